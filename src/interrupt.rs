@@ -4,11 +4,12 @@
 use std::collections::HashMap;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::thread::{self, ThreadId};
 use std::time::{Duration, Instant};
 
 use checkers::Cancel;
+use parking_lot::Mutex;
 use tokio::runtime::Runtime;
 
 /// Creating this file in a run folder stops the run early. Any process may create it.
@@ -92,7 +93,7 @@ impl Interrupt {
 
     /// Sets or clears this thread's active run. An interrupt creates the stop file in its folder.
     pub fn set_run(&self, folder: Option<&Path>) {
-        let mut runs = self.0.runs.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut runs = self.0.runs.lock();
         match folder {
             Some(folder) => runs.insert(thread::current().id(), folder.to_owned()),
             None => runs.remove(&thread::current().id()),
@@ -118,7 +119,7 @@ impl Interrupt {
 
     /// Creates the stop file of each active run. Returns `false` if none was written.
     fn write_stop_files(&self) -> bool {
-        let runs = self.0.runs.lock().unwrap_or_else(PoisonError::into_inner);
+        let runs = self.0.runs.lock();
         // If the disk is too full for an empty file, a second signal still works.
         let written = runs
             .values()
@@ -128,8 +129,13 @@ impl Interrupt {
 }
 
 /// Whether this process was started by `nohup` or the like. SIGHUP is the lowest bit of the mask.
+#[cfg(target_os = "linux")]
 fn ignores_hangups() -> bool {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
-    mask.is_some_and(|mask| u64::from_str_radix(mask.trim(), 16).is_ok_and(|mask| mask & 1 == 1))
+    let status = procfs::process::Process::myself().and_then(|it| it.status());
+    status.is_ok_and(|status| status.sigign & 1 == 1)
+}
+
+#[cfg(all(unix, not(target_os = "linux")))]
+fn ignores_hangups() -> bool {
+    false
 }

@@ -1,6 +1,9 @@
 //! Messages from the controller in the sandbox to the command outside. They are JSON lines on the
 //! controller's standard output.
 
+use std::io::Write;
+use std::sync::mpsc;
+
 use serde::{Deserialize, Serialize};
 
 /// An event to show to the user. Times are milliseconds since the run's start.
@@ -66,6 +69,39 @@ pub enum Notice {
     Failed(Failure),
 }
 
+impl Notice {
+    /// Sends the notice to the process that started this one.
+    pub(crate) fn print(&self) {
+        let mut line = serde_json::to_vec(self).unwrap_or_default();
+        line.push(b'\n');
+        // If the reader is gone, this process is about to be killed anyway.
+        let _ = std::io::stdout().lock().write_all(&line);
+    }
+
+    /// Reads a printed line. One that is no notice came from something else, and is shown as it is.
+    pub(crate) fn of_line(text: String) -> Self {
+        serde_json::from_str(&text).unwrap_or(Notice::Phase { text })
+    }
+}
+
+/// Sends notices from any thread of the controller, and traces them.
+#[derive(Clone)]
+pub(crate) struct Notifier(pub mpsc::Sender<Notice>);
+
+impl Notifier {
+    pub fn send(&self, notice: Notice) {
+        if !matches!(notice, Notice::Progress(_)) {
+            tracing::info!("{notice:?}");
+        }
+        // Nobody listens after the last notice.
+        let _ = self.0.send(notice);
+    }
+
+    pub fn phase(&self, text: impl Into<String>) {
+        self.send(Notice::Phase { text: text.into() });
+    }
+}
+
 /// Why a run failed to start or to finish.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failure {
@@ -91,6 +127,12 @@ impl From<String> for Failure {
             text,
             is_unavailable: false,
         }
+    }
+}
+
+impl From<basics::Error> for Failure {
+    fn from(error: basics::Error) -> Self {
+        error.to_string().into()
     }
 }
 

@@ -1,10 +1,30 @@
 //! A run from its plan to its reports.
+//!
+//! This file is portable. The controller and all that it uses need Linux. Imports run one way:
+//! `clock` and `phase` < `clients` and `nemesis` < `system` < `monitors` < `backends` <
+//! `controller`.
 
-#[cfg_attr(not(target_os = "linux"), path = "run/controller/elsewhere.rs")]
+#[cfg(target_os = "linux")]
+mod backends;
+#[cfg(target_os = "linux")]
+mod clients;
+#[cfg(target_os = "linux")]
+mod clock;
+#[cfg_attr(not(target_os = "linux"), path = "run/elsewhere.rs")]
 pub(crate) mod controller;
+pub(crate) mod execution;
+#[cfg(target_os = "linux")]
+mod monitors;
+#[cfg(target_os = "linux")]
+mod nemesis;
+#[cfg(target_os = "linux")]
+mod phase;
+#[cfg(target_os = "linux")]
+mod system;
 
 use std::path::Path;
 
+use basics::{Error, Result};
 use checkers::Verdict;
 use histories::{Encoding, History};
 
@@ -22,6 +42,9 @@ use crate::store::{RunFolder, StoreError, catalog};
 pub(crate) const NEEDS_LINUX: &str = "clusters need Linux (hint: use a Linux machine, a virtual machine or WSL 2; \
     `check`, `convert`, `merge`, `runs` and `serve` work here on what it records)";
 
+/// The file in the run folder that receives the trace, if there is one.
+const TRACE_FILE: &str = "trace.log";
+
 /// Runs a plan and checks the recorded history.
 ///
 /// In a `#[test]`, or any program whose `main` does not begin with `whitewater::main`, the `whitewater`
@@ -38,9 +61,11 @@ pub fn run(
 ) -> Result<Outcome, StoreError> {
     let folder = RunFolder::create(store, plan)?;
     let _claim = catalog::claim(folder.path());
+    let _trace = cluster::trace::into_file(&folder.path().join(TRACE_FILE));
+    tracing::info!(folder = %folder.path().display(), seed = plan.seed, "run begins");
     let mut live_check = live::LiveCheck::start(plan, &folder);
     let parts_check = live::PartsCheck::start(plan, &folder);
-    let conducted = controller::conduct(plan, &folder, interrupt, &mut |notice| {
+    let execution = controller::execute(plan, &folder, interrupt, &mut |notice| {
         live_check.pass_on(notice, &mut |notice| {
             if let Notice::Progress(progress) = notice {
                 // Only for `runs` and `serve`.
@@ -57,8 +82,8 @@ pub fn run(
         plan: plan.clone(),
         judged: None,
         failure: Some(UNJUDGED.to_owned().into()),
-        unavailable: conducted.unavailable,
-        stopped: conducted.stopped,
+        unavailable: execution.unavailable,
+        stopped: execution.stopped,
         online: live_check.finish(),
         complaints: Vec::new(),
         violations: Violations::default(),
@@ -66,7 +91,8 @@ pub fn run(
     // The live check's result must survive a kill during the final check. A failure to write it is
     // reported by the second write.
     let _ = report::write_verdict(&outcome);
-    outcome.failure = conducted.failure;
+    tracing::info!("checking the history");
+    outcome.failure = execution.failure;
     match judge_run(&outcome, parts_check.finish()) {
         Ok((history, judged)) => {
             let model = criteria::Criteria::of_plan(plan)
@@ -76,6 +102,7 @@ pub fn run(
             outcome.judged = Some((history, judged));
         }
         Err(why) => {
+            tracing::warn!(%why, "not judged");
             outcome.failure.get_or_insert(why.into());
             outcome
                 .complaints
@@ -86,6 +113,7 @@ pub fn run(
                 }));
         }
     }
+    tracing::info!(verdict = ?outcome.verdict(), "writing the reports");
     let unwritten = report::write(&outcome);
     outcome.complaints.extend(unwritten);
     if outcome.judged.is_some() && outcome.verdict() != Verdict::Valid {
@@ -99,13 +127,13 @@ pub fn run(
 const UNJUDGED: &str = "the final check did not end (hint: whitewater check RUN-FOLDER)";
 
 /// Reads and judges the history of a run.
-fn judge_run(run: &Outcome, early: judge::parts::Early) -> Result<(History, Judged), String> {
+fn judge_run(run: &Outcome, early: judge::parts::Early) -> Result<(History, Judged)> {
     let path = run
         .folder
         .history_path(Encoding::from(run.plan.history_format));
     if !path.exists() {
-        return Err("nothing was recorded".to_owned());
+        return Err(Error::failed("nothing was recorded"));
     }
-    let (history, judged) = judge::judge_file(&path, &run.plan, early)?;
+    let (history, judged) = judge::judge_file(&path, &run.plan, early).map_err(Error::failed)?;
     Ok((history, live::confirm(judged, &run.online)))
 }

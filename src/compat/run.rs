@@ -1,7 +1,14 @@
 //! Released names of runs and their notes.
 
 pub mod controller {
-    pub use crate::run::controller::{CONDUCTOR, Conducted, conduct, conduct_inside, set_program};
+    pub use crate::run::controller::execute as conduct;
+    #[cfg(target_os = "linux")]
+    pub use crate::run::controller::{
+        delegate::set_program,
+        sandbox::{SUBCOMMAND as CONDUCTOR, serve as conduct_inside},
+    };
+    pub use crate::run::execution::Execution as Conducted;
+
     pub mod notice {
         pub use crate::notice::{Failure, Notice, OnlineProgress, Progress, UnavailableFault};
     }
@@ -20,3 +27,7 @@ pub mod versions {
 }
 
 pub use crate::run::run;
+
+// The lock of its runs is never held while code of the caller runs.
+impl std::panic::UnwindSafe for crate::interrupt::Interrupt {}
+impl std::panic::RefUnwindSafe for crate::interrupt::Interrupt {}

@@ -1,0 +1,106 @@
+//! Where the nodes of a run live. Each backend is one file, and one line in [`ALL`].
+
+mod containers;
+mod hosts;
+mod local;
+mod pipes;
+mod remote;
+
+use std::time::Instant;
+
+use basics::{Error, Result};
+use cluster::{Entrance, Mode};
+use faults::Target;
+use histories::Recorder;
+use systems::Place;
+
+use super::clients::load::Load;
+use super::monitors::exits::Exits;
+use super::system::System;
+use crate::plan::Plan;
+use crate::store::RunFolder;
+
+/// The first that the plan asks for is chosen.
+const ALL: &[Starter] = &[
+    pipes::STARTER,
+    containers::STARTER,
+    hosts::STARTER,
+    local::STARTER,
+];
+
+/// Returns how the plan's nodes start.
+pub fn of(plan: &Plan) -> &'static Starter {
+    let asked = ALL.iter().find(|it| (it.is_asked_for)(plan));
+    asked.unwrap_or(&local::STARTER)
+}
+
+/// What is known of a backend before its nodes run.
+pub struct Starter {
+    pub name: &'static str,
+    is_asked_for: fn(&Plan) -> bool,
+    /// Whether its faults would otherwise touch this machine's network.
+    pub wants_sandbox: bool,
+    /// Whether its nodes are those of the plan's system definition.
+    pub has_definition: bool,
+    /// Starts every node and waits until each serves.
+    pub start: fn(&Setup<'_>) -> Result<Started>,
+}
+
+/// What a backend starts from.
+pub struct Setup<'a> {
+    pub plan: &'a Plan,
+    pub folder: &'a RunFolder,
+    /// Whether this process is in a sandbox.
+    pub mode: Mode,
+    pub exits: &'a Exits,
+}
+
+/// A serving cluster with its clients.
+pub struct Started {
+    pub backend: Box<dyn Backend>,
+    /// The definition, filled in. Without it the controller cannot probe the nodes.
+    pub system: Option<System>,
+    pub load: Load,
+}
+
+/// A cluster whose nodes have started. No method that affects a verdict has a default.
+pub trait Backend: Sync {
+    /// Returns the cluster as a fault target.
+    fn target(&self) -> &dyn Target;
+
+    /// Returns the entrance to the clients' network.
+    fn clients_entrance(&self) -> Entrance {
+        Entrance::plain()
+    }
+
+    /// Returns the entrance to the network from which the controller probes nodes. If it is the
+    /// plain one, cuts that affect the clients affect the probes too.
+    fn control_entrance(&self) -> Entrance {
+        Entrance::plain()
+    }
+
+    /// Takes in when the run's time began.
+    fn begin(&self, _zero: Instant) {}
+
+    /// Waits for what nodes must do after a restart and before they take requests.
+    fn await_restarts(&self) -> Result<()> {
+        Ok(())
+    }
+
+    /// Returns whether the cluster must recover even if the user has set no limit for that.
+    fn must_recover(&self) -> bool;
+
+    /// Returns whether a node is known to have written nothing to disk.
+    fn has_no_data(&self, _node: &Place) -> bool {
+        false
+    }
+
+    /// Returns why the run cannot continue, such as a lost host.
+    fn lost(&self) -> Option<Error>;
+
+    /// Records what happened besides faults, in a run of so many operations that began at `zero`.
+    fn record_notes(&self, recorder: &Recorder, zero: Instant, operations: u64);
+
+    /// Stops every node.
+    fn stop(self: Box<Self>) -> Result<()>;
+}

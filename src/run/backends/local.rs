@@ -1,0 +1,199 @@
+//! Nodes that are processes on this machine, in a sandbox if it can have one.
+
+use std::fs;
+use std::os::linux::net::SocketAddrExt;
+use std::os::unix::net::{SocketAddr, UnixDatagram};
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Instant;
+
+use basics::{Context, Error, Result};
+use cluster::network::Network;
+use cluster::{Addresses, CaptureSpec, Cluster, ClusterSpec, Entrance, Mode, NetworkSpec};
+use faults::Target;
+use histories::Recorder;
+use systems::Place;
+
+use super::{Backend, Setup, Started, Starter};
+use crate::notes::Note;
+use crate::notes::incidents::Disturbance;
+use crate::plan::{DiskKind, NetworkPlan};
+use crate::run::system::commands::SystemCommands;
+use crate::run::system::{System, members};
+
+pub const STARTER: Starter = Starter {
+    name: "local",
+    is_asked_for: |_| true,
+    wants_sandbox: true,
+    has_definition: true,
+    start,
+};
+
+struct Local {
+    cluster: Cluster,
+    /// Held until the nodes have ended.
+    _subnet: Option<Subnet>,
+}
+
+fn start(setup: &Setup<'_>) -> Result<Started> {
+    let Setup {
+        plan,
+        folder,
+        mode,
+        exits,
+    } = *setup;
+    let subnet = (mode == Mode::Plain).then(Subnet::claim).flatten();
+    let addresses = match &subnet {
+        Some(subnet) => Addresses::plan_in(mode, subnet.first_bytes, &plan.system.nodes),
+        None => Addresses::plan(mode, &plan.system.nodes),
+    };
+    let addresses = addresses.map_err(Error::failed)?;
+    let system = System::local(plan, folder, &addresses)?;
+    let nodes = system.nodes()?;
+    write_files(&system)?;
+    let exit_reporter = exits.clone();
+    let capture = plan.network.pcap.then(|| CaptureSpec {
+        path: folder.capture_path(),
+        frame_bytes_max: plan.network.pcap_frame_bytes_max,
+    });
+    if mode == Mode::Plain && plan.network != NetworkPlan::default() {
+        return Err(Error::failed(
+            "without a sandbox there is no virtual network to capture or to choose",
+        )
+        .with_hint("`whitewater doctor` says what this machine lacks"));
+    }
+    let spec = ClusterSpec {
+        addresses,
+        nodes,
+        network: NetworkSpec {
+            backend: plan.network.backend.into(),
+            seed: plan.seed,
+            capture,
+        },
+        disk_faults: plan.disk_faults,
+        one_by_one: system.definition.start.one_by_one,
+        ready_limit_ms: system.definition.ready.limit_ms,
+        on_exit: Arc::new(move |exit| exit_reporter.report(&exit)),
+    };
+    let cluster = Cluster::start_with_teardown(spec, system.teardown()?);
+    let mut cluster = cluster.or_failed("failed to start the cluster")?;
+    let restarts = cluster.restart_with(system.restarts()?);
+    restarts.map_err(Error::failed)?;
+    if plan.disk == DiskKind::Ordered {
+        cluster.order_disks();
+    }
+    let bootstrapped = cluster.control_entrance().run(|| system.bootstrap());
+    bootstrapped.map_err(Error::failed)??;
+    let versions = system.versions()?;
+    if !versions.is_empty() {
+        let on_start = exits.versions().begin(&versions);
+        let set = cluster.set_versions(&versions, &on_start);
+        set.map_err(Error::failed)?;
+    }
+    let commands = SystemCommands::of(&system, cluster.control_entrance())?;
+    if let Some(commands) = commands {
+        cluster.set_commands(Box::new(commands));
+    }
+    if let Some(members) = members::of(&system, cluster.control_entrance())? {
+        cluster.set_membership(members);
+    }
+    Ok(Started {
+        load: system.load(plan, folder)?,
+        system: Some(system),
+        backend: Box::new(Local {
+            cluster,
+            _subnet: subnet,
+        }),
+    })
+}
+
+impl Backend for Local {
+    fn target(&self) -> &dyn Target {
+        &self.cluster
+    }
+
+    fn clients_entrance(&self) -> Entrance {
+        self.cluster.clients_entrance()
+    }
+
+    fn control_entrance(&self) -> Entrance {
+        self.cluster.control_entrance()
+    }
+
+    fn must_recover(&self) -> bool {
+        true
+    }
+
+    fn has_no_data(&self, node: &Place) -> bool {
+        !holds_data(&node.folder)
+    }
+
+    fn lost(&self) -> Option<Error> {
+        None
+    }
+
+    fn record_notes(&self, recorder: &Recorder, _: Instant, _: u64) {
+        if let Some(missed @ 1..) = self.cluster.packet_network().map(Network::missed_packets) {
+            let text = format!("the packet switch lost {missed} packets that no fault dropped");
+            Disturbance(text).record(recorder);
+        }
+    }
+
+    fn stop(self: Box<Self>) -> Result<()> {
+        self.cluster.stop().map_err(Error::failed)
+    }
+}
+
+/// Loopback addresses that no other run in plain mode uses.
+struct Subnet {
+    first_bytes: [u8; 3],
+    /// An abstract socket name is shared by all users, and is released however its process exits.
+    _claim: UnixDatagram,
+}
+
+impl Subnet {
+    fn claim() -> Option<Self> {
+        (0..=u8::MAX).find_map(|number| {
+            let name =
+                SocketAddr::from_abstract_name(format!("whitewater-subnet-{number}")).ok()?;
+            Some(Subnet {
+                first_bytes: [127, 77, number],
+                _claim: UnixDatagram::bind_addr(&name).ok()?,
+            })
+        })
+    }
+}
+
+/// Writes the files that the definition gives every node.
+fn write_files(system: &System) -> Result<()> {
+    for at in 0..system.nodes_count() {
+        let place = system.place(at);
+        for folder in [&place.folder, &place.data] {
+            fs::create_dir_all(folder)
+                .or_failed(format!("failed to create {}", folder.display()))?;
+        }
+        for (path, text) in system.files(at)? {
+            let folder = path.parent().unwrap_or(&place.folder);
+            let written = fs::create_dir_all(folder).and_then(|()| fs::write(&path, text));
+            written.or_failed(format!("failed to write {}", path.display()))?;
+        }
+    }
+    Ok(())
+}
+
+/// Returns whether `folder` contains a non-empty file other than the standard stream logs. Returns
+/// `true` if it cannot be read.
+fn holds_data(folder: &Path) -> bool {
+    let Ok(entries) = fs::read_dir(folder) else {
+        return true;
+    };
+    let is_printed = |name: &std::ffi::OsStr| name == "stdout.log" || name == "stderr.log";
+    let mut entries = entries
+        .flatten()
+        .filter(|entry| !is_printed(&entry.file_name()));
+    entries.any(|entry| match entry.metadata() {
+        Ok(facts) if facts.is_dir() => holds_data(&entry.path()),
+        Ok(facts) => facts.len() > 0,
+        Err(_) => true,
+    })
+}

@@ -1,0 +1,107 @@
+//! What hosts and containers share: an agent runs each node.
+
+use std::sync::Arc;
+use std::time::Instant;
+
+use basics::{Context, Error, Result};
+use cluster::Entrance;
+use cluster::remote::{HostOptions, NodePlace, Remote, RemoteNode, RemoteNodes};
+use faults::Target;
+use histories::Recorder;
+
+use super::{Backend, Setup, Started};
+use crate::notes::Note;
+use crate::notes::incidents::Disturbance;
+use crate::plan::DiskKind;
+use crate::run::system::commands::SystemCommands;
+use crate::run::system::{System, members};
+use crate::store::RunFolder;
+
+/// Has the connected agents start their nodes.
+pub fn start(setup: &Setup<'_>, mut remote: Remote, places: &[NodePlace]) -> Result<Started> {
+    let Setup { plan, folder, .. } = *setup;
+    let (system, programs) = System::remote(plan, folder, places)?;
+    if !system.definition.node.args_of_new_cluster.is_empty() {
+        return Err(Error::usage(
+            "`node.args_of_new_cluster` of the definition is for nodes on this machine: elsewhere every start is alike",
+        ));
+    }
+    let exits = setup.exits.clone();
+    let spec = RemoteNodes {
+        nodes: nodes(&system, folder)?,
+        programs,
+        user: system.definition.node.user.clone(),
+        one_by_one: system.definition.start.one_by_one,
+        ready_limit_ms: system.definition.ready.limit_ms,
+        on_exit: Arc::new(move |exit| exits.report(&exit)),
+    };
+    let mut options = HostOptions::default();
+    options.teardown = system.teardown()?;
+    options.disk_faults = plan.disk_faults;
+    options.ordered_disks = plan.disk == DiskKind::Ordered;
+    options.own_data_dir = plan.system.data_dir.is_some();
+    options.keep_data = plan.system.keep_data;
+    options.capture_bytes = plan
+        .network
+        .pcap
+        .then_some(plan.network.pcap_frame_bytes_max);
+    let started = remote.start_with(spec, options);
+    started.or_failed("failed to start the cluster")?;
+    system.bootstrap()?;
+    if let Some(commands) = SystemCommands::of(&system, Entrance::plain())? {
+        remote.set_commands(Box::new(commands));
+    }
+    if let Some(members) = members::of(&system, Entrance::plain())? {
+        remote.set_membership(members);
+    }
+    Ok(Started {
+        load: system.load(plan, folder)?,
+        system: Some(system),
+        backend: Box::new(remote),
+    })
+}
+
+fn nodes(system: &System, folder: &RunFolder) -> Result<Vec<RemoteNode>> {
+    let nodes = system.nodes()?.into_iter().enumerate().map(|(at, spec)| {
+        let here = folder.node_path(&spec.name);
+        let streams = ["stdout.log", "stderr.log"].map(|name| here.join(name));
+        let logs = system.own_logs(at)?;
+        let kept = logs.iter().map(|log| system.kept(folder, at, log));
+        Ok(RemoteNode {
+            fetched: streams.into_iter().chain(kept).collect(),
+            spec,
+            folder: system.place(at).folder.clone(),
+            files: system.files(at)?,
+            logs,
+        })
+    });
+    nodes.collect()
+}
+
+impl Backend for Remote {
+    fn target(&self) -> &dyn Target {
+        self
+    }
+
+    fn must_recover(&self) -> bool {
+        true
+    }
+
+    fn lost(&self) -> Option<Error> {
+        Remote::lost(self).map(Error::failed)
+    }
+
+    fn record_notes(&self, recorder: &Recorder, zero: Instant, _: u64) {
+        for (at, text) in self.disturbances() {
+            let text = match at.checked_duration_since(zero) {
+                Some(time) => format!("at {:.1} s: {text}", time.as_secs_f64()),
+                None => format!("before the run: {text}"),
+            };
+            Disturbance(text).record(recorder);
+        }
+    }
+
+    fn stop(self: Box<Self>) -> Result<()> {
+        Remote::stop(*self).map_err(Error::failed)
+    }
+}

@@ -1,0 +1,330 @@
+//! Runs the clients concurrently on one thread, each with one operation in flight.
+
+mod arrivals;
+pub mod final_reads;
+pub mod load;
+pub mod tally;
+#[cfg(test)]
+mod tests;
+
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::mpsc;
+use std::time::Duration;
+
+use basics::{Context as _, Error, Result};
+use futures_util::future::join_all;
+use histories::{Completion, Invocation, Outcome, RecordError, Recorder};
+use tokio::task::LocalSet;
+use workloads::{Client, Context, Generator};
+
+use super::clock::Clock;
+use super::phase::{Phase, Signal};
+use crate::plan::Plan;
+use arrivals::Arrivals;
+use final_reads::{ATTEMPTS_MAX, Doubt, Doubts, FinalReads};
+use load::Load;
+use tally::Tally;
+
+/// How often an idle client checks for final reads.
+const IDLE_POLL_MS: u64 = 5;
+
+/// The maximum number of consecutive draws of unsupported operations.
+const DRAWS_MAX: u32 = 10_000;
+
+/// What all clients of a run share with each other and with the controller.
+pub struct Clients<'a> {
+    plan: &'a Plan,
+    pub load: Load,
+    count: u32,
+    signal: Signal,
+    recorder: &'a Recorder,
+    /// Started when every client is ready.
+    clock: Clock,
+    pub tally: Tally,
+    /// Whether a fault is active.
+    pub disturbed: AtomicBool,
+    /// The keys whose state may differ between nodes.
+    pub doubts: Doubts,
+    /// The reads of the last phase.
+    pub final_reads: FinalReads,
+    /// How many clients have completed their last generated operation.
+    resting: AtomicU64,
+    /// How many clients have made their own final reads.
+    done_reading: AtomicU64,
+}
+
+/// The moments that the controller waits for.
+pub struct Milestones {
+    /// Every client is ready. Carries the operations that they do not support.
+    pub ready: mpsc::Sender<Vec<&'static str>>,
+    /// An update invoked in the `Recover` phase has succeeded.
+    pub recovered: mpsc::Sender<()>,
+}
+
+impl<'a> Clients<'a> {
+    pub fn new(
+        plan: &'a Plan,
+        load: Load,
+        signal: Signal,
+        recorder: &'a Recorder,
+        clock: Clock,
+    ) -> Self {
+        Clients {
+            plan,
+            load,
+            count: u32::try_from(plan.workload.clients).unwrap_or(u32::MAX),
+            signal,
+            recorder,
+            clock,
+            tally: Tally::default(),
+            disturbed: AtomicBool::default(),
+            doubts: Doubts::default(),
+            final_reads: FinalReads::default(),
+            resting: AtomicU64::default(),
+            done_reading: AtomicU64::default(),
+        }
+    }
+
+    /// Returns whether all final reads are done, both shared and per client.
+    pub fn has_read(&self) -> bool {
+        self.done_reading.load(Ordering::Relaxed) >= u64::from(self.count)
+            && self.final_reads.are_over()
+    }
+
+    /// Returns whether every client has completed its last generated operation. An earlier final
+    /// read could miss that operation's effect.
+    pub fn is_quiescent(&self) -> bool {
+        self.resting.load(Ordering::Relaxed) >= u64::from(self.count)
+    }
+
+    /// Runs every client on the calling thread until the run is over.
+    pub fn run(&self, milestones: &Milestones) -> Result<()> {
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .max_blocking_threads(self.count.max(1) as usize)
+            .enable_all()
+            .build()
+            .or_failed("failed to run the clients")?;
+        let loops = self.loops();
+        let recorded = LocalSet::new().block_on(&runtime, self.run_loops(loops, milestones));
+        recorded.map_err(Error::failed)
+    }
+
+    fn loops(&self) -> Vec<ClientLoop> {
+        (0..self.count)
+            .map(|number| ClientLoop::new(self, number))
+            .collect()
+    }
+
+    async fn run_loops(
+        &self,
+        mut loops: Vec<ClientLoop>,
+        milestones: &Milestones,
+    ) -> Result<(), RecordError> {
+        join_all(loops.iter_mut().map(ClientLoop::get_ready)).await;
+        self.clock.start();
+        let lacks = |f: &&'static str| loops.iter().any(|one| !one.client.has(f));
+        let operations = self.load.workload.operations().into_iter();
+        // The receiver may have stopped waiting.
+        let _ = milestones.ready.send(operations.filter(lacks).collect());
+        let running = loops.into_iter().map(|one| async {
+            let recorded = one.run(self, milestones).await;
+            recorded.inspect_err(|_| self.signal.advance(Phase::Over))
+        });
+        join_all(running).await.into_iter().collect()
+    }
+}
+
+/// One client: its process, its generator, its connection.
+struct ClientLoop {
+    process: u64,
+    client: Box<dyn Client>,
+    generator: Box<dyn Generator>,
+    context: Context,
+    /// Whether it has completed its last generated operation.
+    is_resting: bool,
+    /// Whether it has made its own final reads.
+    is_done_reading: bool,
+}
+
+impl ClientLoop {
+    fn new(all: &Clients<'_>, number: u32) -> Self {
+        let client = all.load.factory.client(number);
+        let context = Context {
+            client: number,
+            clients: all.count,
+            keys: all.load.keys.clone(),
+        };
+        let (workload, seed) = (all.load.workload, all.plan.seed);
+        let mut generator = workload
+            .transactions(seed, &context, &all.load.transactions)
+            .unwrap_or_else(|| workload.generator(seed, &context, &all.load.options));
+        generator.set_mix(all.plan.workload.mix);
+        ClientLoop {
+            process: u64::from(number),
+            generator,
+            client,
+            context,
+            is_resting: false,
+            is_done_reading: false,
+        }
+    }
+
+    /// Opens the client and waits until it can take its first operation.
+    async fn get_ready(&mut self) {
+        self.client.open(self.process);
+        self.client.get_ready().await;
+    }
+
+    async fn run(mut self, all: &Clients<'_>, milestones: &Milestones) -> Result<(), RecordError> {
+        let mut arrivals = Arrivals::new(all.plan, all.count, self.context.client);
+        loop {
+            match all.signal.phase() {
+                Phase::Main | Phase::Heal | Phase::Recover => {
+                    if let Some(arrivals) = &mut arrivals
+                        && !arrivals.wait(&all.signal, &mut *self.client).await
+                    {
+                        continue;
+                    }
+                    let Some(invocation) = self.draw(all) else {
+                        // The final reads must not wait for this client.
+                        self.rest(all);
+                        all.done_reading.fetch_add(1, Ordering::Relaxed);
+                        return Ok(());
+                    };
+                    let recovering = all.signal.phase() == Phase::Recover;
+                    let outcome = self.operate(all, &invocation).await?;
+                    if recovering
+                        && matches!(outcome, workloads::Outcome::Ok(_))
+                        && !all.load.workload.is_read(&invocation)
+                    {
+                        // Only the first success is awaited.
+                        let _ = milestones.recovered.send(());
+                    }
+                }
+                Phase::Rest => {
+                    self.rest(all);
+                    tokio::time::sleep(Duration::from_millis(IDLE_POLL_MS)).await;
+                }
+                Phase::FinalReads if !self.is_done_reading => self.read_own(all).await?,
+                Phase::FinalReads => self.read_shared(all).await?,
+                Phase::Over => return Ok(()),
+            }
+        }
+    }
+
+    /// Counts this client as idle, once. It generates no more operations.
+    fn rest(&mut self, all: &Clients<'_>) {
+        if !std::mem::replace(&mut self.is_resting, true) {
+            // Relaxed is enough: this counter orders no other memory.
+            all.resting.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+
+    /// Makes this client's next own final read. If every attempt fails, skips the rest.
+    async fn read_own(&mut self, all: &Clients<'_>) -> Result<(), RecordError> {
+        if let Some(read) = self.generator.next_final(&self.context) {
+            for _ in (0..ATTEMPTS_MAX).take_while(|_| all.signal.phase() < Phase::Over) {
+                if let workloads::Outcome::Ok(_) = self.operate(all, &read).await? {
+                    return Ok(());
+                }
+            }
+        }
+        self.is_done_reading = true;
+        all.done_reading.fetch_add(1, Ordering::Relaxed);
+        Ok(())
+    }
+
+    /// Makes the next shared final read, or sleeps briefly if none is queued.
+    async fn read_shared(&mut self, all: &Clients<'_>) -> Result<(), RecordError> {
+        let Some(read) = all.final_reads.take() else {
+            tokio::time::sleep(Duration::from_millis(IDLE_POLL_MS)).await;
+            return Ok(());
+        };
+        if !read.prepare(&mut *self.client) {
+            all.final_reads.refused();
+            return Ok(());
+        }
+        let outcome = self.operate(all, read.invocation()).await?;
+        self.client.keep_to(None, false);
+        all.final_reads.done(read, all.load.workload, &outcome);
+        Ok(())
+    }
+
+    /// Draws the next supported operation. Gives up after `DRAWS_MAX` draws.
+    fn draw(&mut self, all: &Clients<'_>) -> Option<workloads::Invocation> {
+        let drawn = (0..DRAWS_MAX).map(|_| self.generator.next(&self.context));
+        let has = |f: &str| !all.load.lacking.contains(&f) && self.client.has(f);
+        let mut drawn = drawn.filter(|drawn| has(&drawn.f));
+        drawn.next()
+    }
+
+    /// Runs one operation and records its invocation and completion. An unknown outcome retires the
+    /// process, and the client continues under a new process number.
+    async fn operate(
+        &mut self,
+        all: &Clients<'_>,
+        invocation: &workloads::Invocation,
+    ) -> Result<workloads::Outcome, RecordError> {
+        let process = self.process;
+        all.recorder.invoke(Invocation {
+            process,
+            f: invocation.f.clone(),
+            key: invocation.key.clone(),
+            value: invocation.value.clone(),
+            node: None,
+        })?;
+        let completion = self.client.invoke(invocation).await;
+        let is_read = all.load.workload.is_read(invocation);
+        let (outcome, value, count) = match &completion.outcome {
+            workloads::Outcome::Ok(value) => {
+                let reads_or_writes = match is_read {
+                    true => &all.tally.ok_reads,
+                    false => &all.tally.ok_writes,
+                };
+                (Outcome::Ok, value.clone(), reads_or_writes)
+            }
+            workloads::Outcome::Fail => (Outcome::Fail, histories::Value::Nil, &all.tally.fail),
+            workloads::Outcome::Info => (Outcome::Info, histories::Value::Nil, &all.tally.info),
+        };
+        let recorded = Completion {
+            process,
+            f: invocation.f.clone(),
+            key: invocation.key.clone(),
+            outcome,
+            value,
+            node: completion.node,
+            error: completion.error.clone(),
+            path: completion.path,
+        };
+        let position = self.client.position();
+        all.recorder.complete_at(recorded, position)?;
+        count.fetch_add(1, Ordering::Relaxed);
+        if !is_read {
+            if !all.tally.has_served() {
+                all.tally.note_refusal(completion.error.clone());
+            }
+            self.note_doubt(all, invocation, outcome);
+        }
+        self.generator.observe(invocation, &completion.outcome);
+        if let Some(error) = &completion.error {
+            self.generator.observe_error(invocation, error);
+        }
+        if outcome == Outcome::Info {
+            self.process += u64::from(all.count);
+            self.client.open(self.process);
+        }
+        Ok(completion.outcome)
+    }
+
+    /// Remembers a key whose change may not have reached every node.
+    fn note_doubt(&self, all: &Clients<'_>, invocation: &workloads::Invocation, outcome: Outcome) {
+        let doubt = match outcome {
+            Outcome::Info => Doubt::Unknown,
+            Outcome::Ok if all.disturbed.load(Ordering::Relaxed) => Doubt::Disturbed,
+            _ => return,
+        };
+        if let Some(key) = &invocation.key {
+            all.doubts.add(key, doubt);
+        }
+    }
+}

@@ -1,0 +1,57 @@
+//! Paces a client when the run has a rate.
+
+use std::time::Duration;
+
+use seeds::{Purpose, Stream};
+use tokio::time::{Instant, sleep_until};
+use workloads::Client;
+
+use crate::plan::Plan;
+use crate::run::phase::{Phase, Signal};
+
+/// How often a waiting client checks the phase.
+const POLL_MS: u64 = 50;
+/// The longest gap between operations during recovery. Without it, a low rate could leave a
+/// recovered cluster without a request until the limit.
+const RECOVERY_GAP_MAX: Duration = Duration::from_millis(500);
+
+/// One client's open-loop arrival times, an independent Poisson process.
+pub(super) struct Arrivals {
+    stream: Stream,
+    next: Instant,
+    mean_ns: u64,
+}
+
+impl Arrivals {
+    /// Returns `None` if the rate is unlimited.
+    pub fn new(plan: &Plan, clients: u32, number: u32) -> Option<Self> {
+        let rate_per_1000_s = plan.workload.rate_per_s * 1_000 + plan.workload.rate_thousandths;
+        (rate_per_1000_s > 0).then(|| {
+            let mean_ns = 1_000_000_000_000 * u64::from(clients) / rate_per_1000_s;
+            let mut stream = Stream::new(plan.seed, Purpose::Arrivals, number);
+            let first = Duration::from_nanos(stream.exponential(mean_ns));
+            Arrivals {
+                stream,
+                next: Instant::now() + first,
+                mean_ns,
+            }
+        })
+    }
+
+    /// Waits for the next arrival, unless it is overdue. Returns `false` if the run reaches a phase
+    /// without generated operations first.
+    pub async fn wait(&mut self, signal: &Signal, client: &mut dyn Client) -> bool {
+        while Instant::now() < self.next {
+            match signal.phase() {
+                Phase::Main | Phase::Heal => {}
+                Phase::Recover => self.next = self.next.min(Instant::now() + RECOVERY_GAP_MAX),
+                _ => return false,
+            }
+            client.idle().await;
+            let next_poll = Instant::now() + Duration::from_millis(POLL_MS);
+            sleep_until(self.next.min(next_poll)).await;
+        }
+        self.next += Duration::from_nanos(self.stream.exponential(self.mean_ns));
+        true
+    }
+}

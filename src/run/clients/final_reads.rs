@@ -1,0 +1,209 @@
+//! The final reads of a run: each key once, then through every node while time remains.
+
+use std::collections::{HashMap, VecDeque};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use histories::Value;
+use parking_lot::Mutex;
+use workloads::{Client, Invocation, Outcome, Workload};
+
+/// The maximum number of attempts for a final read.
+pub const ATTEMPTS_MAX: u32 = 5;
+/// The maximum number of attempts for a read pinned to one node.
+const ATTEMPTS_THROUGH_MAX: u32 = 2;
+
+/// One final read.
+#[derive(Debug, Clone)]
+pub struct FinalRead {
+    invocation: Invocation,
+    /// The node to read from, or `None` to let the client choose.
+    through: Option<Arc<str>>,
+    /// Whether that node answers from its own state.
+    stale: bool,
+    attempt: u32,
+}
+
+impl FinalRead {
+    /// Creates a read for which the client chooses the node.
+    pub fn anywhere(invocation: Invocation) -> Self {
+        FinalRead {
+            invocation,
+            through: None,
+            stale: false,
+            attempt: 1,
+        }
+    }
+
+    /// Creates a read pinned to `node`.
+    pub fn through(invocation: &Invocation, node: &Arc<str>, stale: bool) -> Self {
+        FinalRead {
+            through: Some(node.clone()),
+            stale,
+            ..FinalRead::anywhere(invocation.clone())
+        }
+    }
+
+    /// Returns the operation to invoke.
+    pub fn invocation(&self) -> &Invocation {
+        &self.invocation
+    }
+
+    /// Pins the client to this read's node, if any. Returns `false` if the client cannot do that.
+    pub fn prepare(&self, client: &mut dyn Client) -> bool {
+        match &self.through {
+            Some(node) => client.keep_to(Some(node), self.stale),
+            None => true,
+        }
+    }
+
+    /// Returns the read to queue again after `outcome`, if any.
+    fn again(self, workload: &dyn Workload, outcome: &Outcome) -> Option<Self> {
+        let attempts_max = match self.through {
+            Some(_) => ATTEMPTS_THROUGH_MAX,
+            None => ATTEMPTS_MAX,
+        };
+        match outcome {
+            Outcome::Ok(_) => workload
+                .is_unfinished(&self.invocation, outcome)
+                .then_some(self),
+            _ if self.attempt < attempts_max => Some(FinalRead {
+                attempt: self.attempt + 1,
+                ..self
+            }),
+            _ => None,
+        }
+    }
+}
+
+/// The reads that clients still have to make.
+#[derive(Debug, Default)]
+pub struct FinalReads {
+    waiting: Mutex<VecDeque<FinalRead>>,
+    /// The number of reads queued or in flight.
+    open: AtomicU64,
+}
+
+impl FinalReads {
+    /// Adds reads, to be made in this order.
+    pub fn add(&self, reads: impl IntoIterator<Item = FinalRead>) {
+        let mut waiting = self.waiting.lock();
+        let before = waiting.len();
+        waiting.extend(reads);
+        let added = waiting.len() - before;
+        self.open.fetch_add(added as u64, Ordering::Relaxed);
+    }
+
+    /// Takes the next read. [`FinalReads::done`] or [`FinalReads::refused`] must follow.
+    pub fn take(&self) -> Option<FinalRead> {
+        self.waiting.lock().pop_front()
+    }
+
+    /// Completes a read, or queues it again if `outcome` calls for that.
+    pub fn done(&self, read: FinalRead, workload: &dyn Workload, outcome: &Outcome) {
+        match read.again(workload, outcome) {
+            Some(again) => self.waiting.lock().push_back(again),
+            None => drop(self.open.fetch_sub(1, Ordering::Relaxed)),
+        }
+    }
+
+    /// Drops a read because the client cannot choose its node.
+    pub fn refused(&self) {
+        self.open.fetch_sub(1, Ordering::Relaxed);
+    }
+
+    /// Returns whether every read has completed or been abandoned.
+    pub fn are_over(&self) -> bool {
+        self.open.load(Ordering::Relaxed) == 0
+    }
+
+    /// Abandons the reads that are still queued.
+    pub fn give_up(&self) {
+        let mut waiting = self.waiting.lock();
+        self.open.fetch_sub(waiting.len() as u64, Ordering::Relaxed);
+        waiting.clear();
+    }
+}
+
+/// Why a key's state may differ between nodes, in increasing order of likelihood.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Doubt {
+    /// The key was updated during a fault.
+    Disturbed,
+    /// An update of the key has an unknown outcome.
+    Unknown,
+}
+
+/// The keys that are most likely to differ between nodes.
+#[derive(Debug, Default)]
+pub struct Doubts(Mutex<HashMap<Value, Doubt>>);
+
+impl Doubts {
+    /// Remembers a doubt about a key.
+    pub fn add(&self, key: &Value, doubt: Doubt) {
+        let mut doubts = self.0.lock();
+        match doubts.get_mut(key) {
+            Some(known) => *known = doubt.max(*known),
+            None => drop(doubts.insert(key.clone(), doubt)),
+        }
+    }
+
+    /// Puts reads of doubtful keys first, and keeps the order otherwise.
+    pub fn sort(&self, reads: &mut [Invocation]) {
+        let doubts = self.0.lock();
+        let doubt = |read: &Invocation| doubts.get(read.key.as_ref()?).copied();
+        reads.sort_by_key(|read| std::cmp::Reverse(doubt(read)));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read(key: &str) -> Invocation {
+        Invocation {
+            f: "read".into(),
+            key: Some(key.into()),
+            value: Value::Nil,
+        }
+    }
+
+    #[test]
+    fn a_read_is_tried_again_until_it_is_answered_or_given_up() {
+        let workload = workloads::by_name("register").expect("there is one");
+        for (through, attempts) in [(false, ATTEMPTS_MAX), (true, ATTEMPTS_THROUGH_MAX)] {
+            let reads = FinalReads::default();
+            reads.add([match through {
+                true => FinalRead::through(&read("a"), &"n1".into(), false),
+                false => FinalRead::anywhere(read("a")),
+            }]);
+            for _ in 0..attempts {
+                assert!(!reads.are_over());
+                let next = reads.take().expect("a retry is queued");
+                reads.done(next, workload, &Outcome::Fail);
+            }
+            assert!(reads.are_over() && reads.take().is_none());
+        }
+        let reads = FinalReads::default();
+        reads.add([
+            FinalRead::anywhere(read("a")),
+            FinalRead::anywhere(read("b")),
+        ]);
+        let first = reads.take().expect("there are two");
+        reads.done(first, workload, &Outcome::Ok(Value::Nil));
+        reads.give_up();
+        assert!(reads.are_over());
+    }
+
+    #[test]
+    fn keys_in_doubt_come_first() {
+        let doubts = Doubts::default();
+        doubts.add(&"b".into(), Doubt::Disturbed);
+        doubts.add(&"c".into(), Doubt::Unknown);
+        doubts.add(&"c".into(), Doubt::Disturbed);
+        let mut reads = ["a", "b", "c", "d"].map(read);
+        doubts.sort(&mut reads);
+        let keys = reads.map(|read| read.key.expect("it has one").to_string());
+        assert_eq!(keys, ["\"c\"", "\"b\"", "\"a\"", "\"d\""]);
+    }
+}

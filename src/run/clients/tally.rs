@@ -1,0 +1,58 @@
+//! Counts the clients' operations while they run.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use parking_lot::Mutex;
+
+/// The maximum number of different errors that are counted before the first update succeeds.
+const REFUSALS_MAX: usize = 100;
+const REFUSALS_SHOWN_MAX: usize = 3;
+
+/// Counts of operations by outcome.
+#[derive(Debug, Default)]
+pub struct Tally {
+    /// Reads that were answered.
+    pub ok_reads: AtomicU64,
+    /// Updates that took effect.
+    pub ok_writes: AtomicU64,
+    /// Operations that definitely did not take effect.
+    pub fail: AtomicU64,
+    /// Operations with an unknown outcome.
+    pub info: AtomicU64,
+    /// The errors of updates before the first that succeeded, with their counts.
+    refusals: Mutex<BTreeMap<Arc<str>, u64>>,
+}
+
+impl Tally {
+    /// Returns whether an update has succeeded.
+    pub fn has_served(&self) -> bool {
+        self.ok_writes.load(Ordering::Relaxed) > 0
+    }
+
+    /// Lists the most frequent errors of updates before that. One alone may only be a replica's
+    /// refusal of all updates.
+    pub fn refusal(&self) -> Option<String> {
+        let refusals = self.refusals.lock();
+        let mut errors = Vec::from_iter(refusals.iter());
+        errors.sort_by_key(|(_, count)| std::cmp::Reverse(**count));
+        let errors = errors.iter().take(REFUSALS_SHOWN_MAX);
+        let errors = Vec::from_iter(errors.map(|(error, _)| &***error));
+        (!errors.is_empty()).then(|| errors.join("; "))
+    }
+
+    pub(super) fn note_refusal(&self, error: Option<Arc<str>>) {
+        let error = error.unwrap_or_else(|| "the client gave no reason".into());
+        let mut refusals = self.refusals.lock();
+        if refusals.len() < REFUSALS_MAX || refusals.contains_key(&error) {
+            *refusals.entry(error).or_default() += 1;
+        }
+    }
+
+    /// Returns the counts of successful reads, successful updates, failures and unknown outcomes.
+    pub fn counts(&self) -> [u64; 4] {
+        [&self.ok_reads, &self.ok_writes, &self.fail, &self.info]
+            .map(|count| count.load(Ordering::Relaxed))
+    }
+}

@@ -1,0 +1,25 @@
+//! The run's clock. It starts when every client is ready, so slow clients use up no run time.
+
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant};
+
+/// A clock that is started once.
+#[derive(Debug, Clone, Default)]
+pub struct Clock(Arc<OnceLock<Instant>>);
+
+impl Clock {
+    /// Starts the clock. Later calls have no effect.
+    pub fn start(&self) {
+        self.0.get_or_init(Instant::now);
+    }
+
+    /// Returns the start time, or the current time if the clock has not started.
+    pub fn beginning(&self) -> Instant {
+        self.0.get().copied().unwrap_or_else(Instant::now)
+    }
+
+    /// Returns the time since the start.
+    pub fn elapsed(&self) -> Duration {
+        self.beginning().elapsed()
+    }
+}

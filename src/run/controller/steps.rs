@@ -1,0 +1,317 @@
+//! The steps of one run, from starting the nodes to stopping them.
+
+mod beginning;
+mod ending;
+mod injection;
+mod notes;
+mod progress;
+mod setup;
+
+use std::fs::File;
+use std::sync::{Arc, mpsc};
+use std::thread::{self, Scope, ScopedJoinHandle};
+use std::time::Instant;
+
+use basics::{Context, Error, Result};
+use cluster::Mode;
+use faults::{Injector, Kind, Ledger};
+use histories::Recorder;
+use parking_lot::Mutex;
+use workloads::clients::Node;
+
+use crate::interrupt::STOP_FILE;
+use crate::notes::Note;
+use crate::notes::incidents::Disturbance;
+use crate::notice::{Failure, Notice, Notifier};
+use crate::plan::Plan;
+use crate::run::backends::{self, Backend, Setup, Started};
+use crate::run::clients::{Clients, Milestones};
+use crate::run::clock::Clock;
+use crate::run::monitors::exits::Exits;
+use crate::run::monitors::leader::{Change, LeaderMonitor};
+use crate::run::monitors::logs::{Excuses, Keeper};
+use crate::run::monitors::replicas::Probes;
+use crate::run::phase::{Phase, Signal};
+use crate::run::system::System;
+use crate::store::RunFolder;
+use crate::units::ms;
+
+/// The polling interval for a stop request.
+const POLL_MS: u64 = 100;
+/// The minimum of the default recovery limit. An explicit limit may be lower.
+const RECOVERY_LIMIT_MIN_MS: u64 = 10_000;
+
+/// Executes the run on its own thread and passes notices to `watch`. The last notice is `Finished`
+/// or `Failed`.
+pub fn execute(plan: &Plan, folder: &RunFolder, mode: Mode, watch: &mut dyn FnMut(&Notice)) {
+    let (sender, notices) = mpsc::channel();
+    let notifier = Notifier(sender);
+    let failed = thread::scope(|scope| {
+        let work = scope.spawn(move || {
+            let last = start_run_and_stop(plan, folder, mode, &notifier);
+            notifier.send(last.unwrap_or_else(Notice::Failed));
+        });
+        for notice in notices {
+            watch(&notice);
+            if matches!(notice, Notice::Finished { .. } | Notice::Failed(_)) {
+                break;
+            }
+        }
+        work.join().is_err()
+    });
+    if failed {
+        watch(&Notice::Failed(bug("the controller").into()));
+    }
+}
+
+fn start_run_and_stop(
+    plan: &Plan,
+    folder: &RunFolder,
+    mode: Mode,
+    notifier: &Notifier,
+) -> Result<Notice, Failure> {
+    let begun = Instant::now();
+    let (starter, exits) = (backends::of(plan), &Exits::default());
+    let definition = plan
+        .system
+        .definition()
+        .ok()
+        .filter(|_| starter.has_definition);
+    let logs = Keeper::start(plan, folder, definition, exits.excuses.clone())?;
+    tracing::info!(backend = starter.name, ?mode, "starting the nodes");
+    let Started {
+        backend,
+        system,
+        load,
+    } = (starter.start)(&Setup {
+        plan,
+        folder,
+        mode,
+        exits,
+    })?;
+    let system = system.as_ref();
+    let nodes = system.map(System::client_nodes).unwrap_or_default();
+    let probes = system.map_or(Ok(Vec::new()), System::role_probes)?;
+    let leaders = LeaderMonitor::new(nodes.clone(), probes);
+    let (available, unavailable) = setup::split_by_availability(plan, backend.target())?;
+    if let Some(system) = system {
+        logs.add_files(system, folder);
+        notifier.phase(system.describe());
+        notifier.send(Notice::Sandbox {
+            namespaces: mode == Mode::Sandbox,
+            hosts: plan.system.hosts.len() as u64,
+            image: plan.system.docker.clone(),
+            unavailable,
+        });
+    }
+    setup::find_leader(plan, system, &*backend, &leaders)?;
+    let (clock, signal) = (Clock::default(), Signal::default());
+    let recorder = Arc::new(setup::start_recorder(
+        plan,
+        folder,
+        &available,
+        clock.clone(),
+    )?);
+    exits.record_from_now(recorder.clone(), clock.clone(), notifier.clone());
+    let after_ms = ms(begun.elapsed());
+    notifier.send(Notice::Ready { after_ms });
+    let run = Run {
+        plan,
+        folder,
+        backend: &*backend,
+        system,
+        nodes,
+        clients: Clients::new(plan, load, signal.clone(), &recorder, clock.clone()),
+        leaders,
+        available,
+        active: Mutex::default(),
+        excuses: &exits.excuses,
+        signal,
+        recorder: &recorder,
+        start_took_ms: after_ms,
+        clock: &clock,
+        notifier,
+    };
+    run.note_beginning()?;
+    let stopped = run.go_through_phases();
+    run.note_end();
+    // A lost cluster is the cause of any later error, so report the loss.
+    if let Some(why) = backend.lost() {
+        // The partial history is still checked.
+        if let Err(error) = recorder.finish() {
+            tracing::warn!(%error, "the history is incomplete");
+        }
+        return Err(why.into());
+    }
+    let zero = clock.beginning();
+    exits.excuses.note_end(Instant::now());
+    drop(run);
+    tracing::info!("stopping the nodes");
+    let ended = backend.stop();
+    // Only now are the logs complete.
+    let logs = logs.finish(zero);
+    for text in logs.cuts {
+        Disturbance(text).record(&recorder);
+    }
+    if let Some(failures) = logs.failures {
+        failures.record(&recorder);
+    }
+    let recorded = recorder.finish();
+    let stopped = stopped?;
+    let events = recorded.map_err(Error::failed)?.events;
+    ended.map_err(|error| error.within("failed to end the nodes"))?;
+    Ok(Notice::Finished { stopped, events })
+}
+
+/// A run with its nodes serving.
+struct Run<'a> {
+    plan: &'a Plan,
+    folder: &'a RunFolder,
+    backend: &'a dyn Backend,
+    system: Option<&'a System>,
+    /// Empty without a system.
+    nodes: Arc<[Node]>,
+    clients: Clients<'a>,
+    leaders: LeaderMonitor,
+    /// The kinds of faults that can be injected.
+    available: Vec<Kind>,
+    /// The ID and kind of each active fault.
+    active: Mutex<Vec<(u64, String)>>,
+    /// The log ranges in which a fault explains failures.
+    excuses: &'a Excuses,
+    signal: Signal,
+    recorder: &'a Recorder,
+    /// How long the cluster took to start.
+    start_took_ms: u64,
+    clock: &'a Clock,
+    notifier: &'a Notifier,
+}
+
+/// The thread of the clients. If they fail to start, joining it returns the error.
+type ClientsThread<'scope> = ScopedJoinHandle<'scope, Result<()>>;
+
+impl Run<'_> {
+    /// Runs clients and faults concurrently, then heals, awaits recovery and makes the final reads.
+    /// Returns whether the run stopped early.
+    fn go_through_phases(&self) -> Result<bool> {
+        self.leave_out(&self.clients.load.lacking)?;
+        let ledger = File::create(self.folder.ledger_path());
+        let ledger = ledger.or_failed("failed to create the ledger of undos")?;
+        let mut injector = Injector::new(Ledger::new(ledger));
+        let (recovered, recoveries) = mpsc::channel();
+        let (ready, clients_ready) = mpsc::channel();
+        let milestones = Milestones { ready, recovered };
+        let entrance = self.backend.control_entrance();
+        let probes = match self.system {
+            Some(system) => Probes::of(system, &self.leaders.probes, entrance)?,
+            None => None,
+        };
+        let replicated = probes.as_ref().filter(|_| self.nodes.len() > 1);
+        let before = replicated.map(Probes::ask).transpose()?;
+        thread::scope(|scope| {
+            // Stop the other threads on every path out of this scope.
+            let _over = OverOnDrop(&self.signal);
+            let clients = spawn(scope, "clients", || {
+                (self.backend.clients_entrance().enter()).map_err(Error::failed)?;
+                self.clients.run(&milestones)
+            })?;
+            self.await_clients(&clients_ready, &clients)?;
+            if self.roles().is_some() {
+                spawn(scope, "leaders", || self.watch_leaders())?;
+            }
+            self.await_service(replicated.zip(before))?;
+            let zero = self.schedule_zero();
+            let nemesis = spawn(scope, "nemesis", move || {
+                if !self.is_over() {
+                    self.inject_faults(zero, &mut injector);
+                }
+                injector
+            })?;
+            let is_playing = || self.election_ms().is_some() && !nemesis.is_finished();
+            let stopped = self.await_end(zero, &is_playing);
+            self.signal.advance(Phase::Heal);
+            let mut injector = nemesis.join().map_err(|_| bug("the nemesis"))?;
+            self.heal(&mut injector)?;
+            let never_served = stopped && self.system.is_some() && !self.clients.tally.has_served();
+            self.signal.advance(match self.is_broken() || never_served {
+                true => Phase::Over,
+                false => Phase::Recover,
+            });
+            if self.signal.phase() < Phase::Over
+                && let Some(has_recovered) = self.await_recovery(&recoveries)
+            {
+                self.await_nodes(has_recovered)?;
+                self.run_final_reads(&clients, probes.as_ref(), has_recovered)?;
+            }
+            self.signal.advance(Phase::Over);
+            clients.join().map_err(|_| bug("a client"))??;
+            // A broken client's results are no evidence about the system.
+            match self.clients.load.complaints.first() {
+                Some(complaint) => Err(Error::failed(complaint)),
+                None => Ok(stopped),
+            }
+        })
+    }
+
+    /// Records the changes of leader and roles until the run is over.
+    fn watch_leaders(&self) {
+        let entered = self.backend.control_entrance().enter();
+        let watched = entered.map_err(Error::failed).and_then(|()| {
+            (self.leaders).watch(&self.signal, self.election_ms(), &|change| match change {
+                Change::Leader(leader) => self.note_leader(leader),
+                Change::Role(node, answer) => self.note_role(node, answer),
+            })
+        });
+        // If the leader is unknown, the schedule's node order picks the fault targets.
+        if let Err(error) = watched {
+            tracing::warn!(%error, "cannot watch the leader");
+        }
+    }
+
+    /// Returns whether a broken client or a lost cluster keeps the run from continuing.
+    fn is_broken(&self) -> bool {
+        self.clients.load.complaints.first().is_some() || self.backend.lost().is_some()
+    }
+
+    fn is_asked_to_stop(&self) -> bool {
+        self.folder.path().join(STOP_FILE).exists()
+    }
+
+    /// Returns whether the run should end without further faults.
+    fn is_over(&self) -> bool {
+        self.signal.phase() > Phase::Main || self.is_broken() || self.is_asked_to_stop()
+    }
+
+    fn roles(&self) -> Option<&systems::Roles> {
+        self.system?.definition.roles.as_ref()
+    }
+
+    /// The election timeout, in a run of scenarios.
+    fn election_ms(&self) -> Option<u64> {
+        Some(self.plan.faults.scenarios.as_ref()?.timing.election_ms)
+    }
+}
+
+/// Stops every thread of a run if the controller returns early.
+struct OverOnDrop<'a>(&'a Signal);
+
+impl Drop for OverOnDrop<'_> {
+    fn drop(&mut self) {
+        self.0.advance(Phase::Over);
+    }
+}
+
+fn spawn<'scope, T: Send + 'scope>(
+    scope: &'scope Scope<'scope, '_>,
+    name: &str,
+    work: impl FnOnce() -> T + Send + 'scope,
+) -> Result<ScopedJoinHandle<'scope, T>> {
+    let named = thread::Builder::new().name(name.to_owned());
+    named
+        .spawn_scoped(scope, work)
+        .or_failed("failed to start a thread")
+}
+
+fn bug(who: &str) -> Error {
+    Error::failed(format!("{who} failed; this is a bug in Whitewater"))
+}

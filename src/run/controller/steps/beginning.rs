@@ -1,0 +1,148 @@
+//! The beginning of a run: no fault comes before the cluster has served and replicated. A cluster
+//! that does neither is set up wrongly, and a fault would shift the blame to the system.
+
+use std::sync::mpsc;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use basics::{Error, Result};
+
+use super::{ClientsThread, RECOVERY_LIMIT_MIN_MS, Run};
+use crate::run::monitors::replicas::{Probes, State};
+use crate::units::ms;
+
+/// The polling interval while waiting for the first update.
+const POLL_MS: u64 = 2;
+/// The clients' error is shown after this long, while the wait goes on.
+const NOTICE_MS: u64 = 2_000;
+/// A client startup that takes this long is reported.
+const CLIENTS_SLOW_MS: u64 = 1_000;
+
+impl Run<'_> {
+    /// Waits until every client is ready and starts the clock.
+    pub(super) fn await_clients(
+        &self,
+        ready: &mpsc::Receiver<Vec<&'static str>>,
+        clients: &ClientsThread<'_>,
+    ) -> Result<()> {
+        let begun = Instant::now();
+        let lacking = loop {
+            match ready.recv_timeout(Duration::from_millis(super::POLL_MS)) {
+                Ok(lacking) => break lacking,
+                Err(_) if clients.is_finished() => break Vec::new(),
+                Err(_) => {}
+            }
+        };
+        self.clock.start();
+        self.backend.begin(self.clock.beginning());
+        let took_ms = ms(begun.elapsed());
+        tracing::info!(took_ms, "the clients have started");
+        if took_ms >= CLIENTS_SLOW_MS {
+            self.notifier
+                .phase(format!("clients ready after {took_ms} ms"));
+        }
+        self.leave_out(&lacking)
+    }
+
+    /// Reports the operations that are left out of the workload.
+    ///
+    /// # Errors
+    /// Fails if the workload requires one of them.
+    pub(super) fn leave_out(&self, lacking: &[&str]) -> Result<()> {
+        let workload = self.clients.load.workload;
+        let optional = workload.optional();
+        if let Some(needed) = lacking.iter().find(|f| !optional.contains(f)) {
+            let name = workload.name();
+            return Err(Error::usage(format!(
+                "the client has no {needed}, and the workload {name} needs it"
+            )));
+        }
+        if !lacking.is_empty() {
+            let lacking = lacking.join(", ");
+            self.notifier.phase(format!(
+                "the client has no {lacking}: left out of the workload"
+            ));
+        }
+        Ok(())
+    }
+
+    /// Waits until an update has succeeded and reached every node. `before` has the nodes' states
+    /// before the first operation.
+    ///
+    /// # Errors
+    /// Fails if all updates fail, or a node does not replicate.
+    pub(super) fn await_service(&self, replicas: Option<(&Probes<'_>, Vec<State>)>) -> Result<()> {
+        // Only a system with a definition promises to answer.
+        if self.system.is_none() {
+            return Ok(());
+        }
+        self.await_first_update()?;
+        tracing::info!(
+            has_served = self.clients.tally.has_served(),
+            "waited for the first update"
+        );
+        let Some((probes, before)) = replicas.filter(|_| self.clients.tally.has_served()) else {
+            return Ok(());
+        };
+        let limit_ms = self.settle_ms(probes).max(RECOVERY_LIMIT_MIN_MS);
+        let idle = probes.await_replication(before, limit_ms, &|| self.is_over())?;
+        if idle.is_empty() {
+            return Ok(());
+        }
+        let why = format!(
+            "{} never replicated: without any fault, {limit_ms} ms of updates changed the digests \
+             of the other nodes only",
+            idle.join(", ")
+        );
+        Err(Error::failed(why).with_hint("the nodes' logs in the run folder may say why"))
+    }
+
+    fn await_first_update(&self) -> Result<()> {
+        let (begun, limit_ms) = (Instant::now(), self.service_limit_ms());
+        let mut is_told = false;
+        while !self.clients.tally.has_served() && !self.is_over() {
+            let waited_ms = ms(begun.elapsed());
+            if waited_ms >= limit_ms {
+                // At a low rate no update may have been tried yet.
+                return self.clients.tally.refusal().map_or(Ok(()), |error| {
+                    let hint = format!(
+                        "no update succeeded in {limit_ms} ms without a fault; check the client's \
+                         options, or wait longer with --recovery-limit"
+                    );
+                    Err(Error::failed(error)
+                        .within("the cluster never served")
+                        .with_hint(hint))
+                });
+            }
+            if waited_ms >= NOTICE_MS
+                && !is_told
+                && let Some(error) = self.clients.tally.refusal()
+            {
+                is_told = true;
+                self.notifier
+                    .phase(format!("no update has succeeded yet: {error}"));
+            }
+            thread::sleep(Duration::from_millis(POLL_MS));
+        }
+        Ok(())
+    }
+
+    /// A cluster with a leader should serve at once. Any other may still be electing one, as after
+    /// a fault.
+    fn service_limit_ms(&self) -> u64 {
+        let patience_ms = match self.leaders.leader() {
+            Some(_) => self.plan.faults.recovery_limit_ms.max(self.start_took_ms),
+            None => self.recovery_limit_ms(),
+        };
+        let two_attempts_ms = self.plan.workload.timeout_ms.saturating_mul(2);
+        patience_ms.max(two_attempts_ms).max(RECOVERY_LIMIT_MIN_MS)
+    }
+
+    /// Returns when the schedule's time begins: when the clients did, or so much later that the
+    /// wait for service has cut no fault short.
+    pub(super) fn schedule_zero(&self) -> Instant {
+        let faults = self.plan.schedule.faults.iter();
+        let first = Duration::from_millis(faults.map(|it| it.at_ms).min().unwrap_or(0));
+        self.clock.beginning() + self.clock.elapsed().saturating_sub(first)
+    }
+}

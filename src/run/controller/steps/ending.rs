@@ -1,0 +1,249 @@
+//! The end of a run: heals the faults, waits for recovery and reads from every node.
+
+use std::sync::mpsc;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use basics::{Context, Error, Result};
+use faults::Injector;
+
+use super::{ClientsThread, POLL_MS, RECOVERY_LIMIT_MIN_MS, Run};
+use crate::notes::ending::{Nodes, Recovery, Replicas, Settled};
+use crate::notes::incidents::Disturbance;
+use crate::notes::stall::Stall;
+use crate::run::clients::final_reads::FinalRead;
+use crate::run::monitors::logs;
+use crate::run::monitors::readiness::{self, ReadinessCheck};
+use crate::run::monitors::replicas::{Digests, Probes};
+use crate::run::nemesis;
+use crate::run::phase::Phase;
+use crate::units::{amount, ms};
+
+/// The default recovery limit, as a multiple of the cluster's startup time.
+const RECOVERY_PER_START: u64 = 3;
+/// The time limit for the final reads of all keys.
+const FINAL_READS_LIMIT_MS: u64 = 20_000;
+/// The time limit for the extra reads through every node.
+const REPLICA_READS_LIMIT_MS: u64 = 800;
+/// The limit for those reads if the digests differ, to find a key that shows the difference.
+const DIFFERENCE_LIMIT_MS: u64 = 5_000;
+/// The polling interval while waiting for the clients.
+const CLIENTS_POLL_MS: u64 = 5;
+
+impl Run<'_> {
+    /// Heals every fault and restarts the nodes that exited.
+    pub(super) fn heal(&self, injector: &mut Injector) -> Result<()> {
+        self.notifier.phase("healing");
+        let target = self.backend.target();
+        let healed = nemesis::heal(injector, target, &|fault| self.record(&fault));
+        if let Some(why) = self.backend.lost() {
+            return Err(why);
+        }
+        for node in target.nodes() {
+            target
+                .start(&node)
+                .or_failed(format!("failed to start {node} again"))?;
+        }
+        if !healed {
+            let error = Error::failed("a fault could not be healed");
+            return Err(error.with_hint("the history says which and why"));
+        }
+        self.backend.await_restarts()
+    }
+
+    /// Returns the recovery limit: the user's, else the definition's, else one derived from the
+    /// startup time and the election timeout.
+    pub(super) fn recovery_limit_ms(&self) -> u64 {
+        let by_start = RECOVERY_LIMIT_MIN_MS.max(self.start_took_ms * RECOVERY_PER_START);
+        let by_start = by_start.max(self.plan.elections_ms());
+        match self.plan.faults.recovery_limit_ms {
+            0 => self
+                .system
+                .and_then(|it| it.definition.ready.recovery_limit_ms)
+                .unwrap_or(by_start),
+            typed => typed,
+        }
+    }
+
+    /// Waits until an update invoked after healing succeeds, and records the delay. Returns whether
+    /// one succeeded within the limit, or `None` if the run is broken.
+    pub(super) fn await_recovery(&self, recoveries: &mpsc::Receiver<()>) -> Option<bool> {
+        let limit_ms = self.recovery_limit_ms();
+        let mut healed = Instant::now();
+        let limit = Duration::from_millis(limit_ms);
+        let (has_recovered, stall) = Stall::during(|| {
+            loop {
+                if self.start_dead_nodes() {
+                    healed = Instant::now();
+                }
+                let left = limit.saturating_sub(healed.elapsed());
+                let poll_interval = left.min(Duration::from_millis(POLL_MS));
+                match recoveries.recv_timeout(poll_interval) {
+                    Ok(()) => return Some(true),
+                    // Broken clients cannot observe a recovery.
+                    Err(_) if self.is_broken() => return None,
+                    Err(mpsc::RecvTimeoutError::Timeout) if poll_interval < left => {}
+                    Err(_) => return Some(false),
+                }
+            }
+        });
+        let (has_recovered, took_ms) = (has_recovered?, ms(healed.elapsed()));
+        self.note(Recovery {
+            limit_ms,
+            took_ms: has_recovered.then_some(took_ms),
+            stall: Some(stall),
+            decides: self.backend.must_recover() || self.plan.faults.recovery_limit_ms != 0,
+        });
+        self.notifier.phase(if has_recovered {
+            format!("serving again after {took_ms} ms")
+        } else {
+            format!("not serving again within {limit_ms} ms")
+        });
+        Some(has_recovered)
+    }
+
+    /// Waits until every node serves, since one update shows only that a majority does. Records the
+    /// nodes that do not, with their log tails. If no update succeeded, records all log tails.
+    pub(super) fn await_nodes(&self, has_recovered: bool) -> Result<()> {
+        let Some(system) = self.system else {
+            return Ok(());
+        };
+        let nodes = ReadinessCheck::all(system)?;
+        let limit_ms = self.recovery_limit_ms();
+        let limit_ms = limit_ms.max(system.definition.ready.limit_ms);
+        let is_over =
+            || self.signal.phase() >= Phase::Over || self.is_broken() || self.excuses.has_dead();
+        let entrance = self.backend.control_entrance();
+        let (problems, stall) = Stall::during(|| {
+            loop {
+                let problems = entrance.run(|| readiness::await_all(&nodes, limit_ms, &is_over));
+                if !self.start_dead_nodes() {
+                    return problems;
+                }
+            }
+        });
+        let problems = problems.map_err(Error::failed)?;
+        tracing::info!(?problems, "asked every node whether it serves");
+        let mut note = Nodes {
+            limit_ms,
+            stall: Some(stall),
+            ..Nodes::default()
+        };
+        for (at, problem) in problems.into_iter().enumerate() {
+            let place = system.place(at);
+            if (problem.is_some() || !has_recovered)
+                && let Some(lines) = logs::last_lines(system, self.folder, at)
+            {
+                note.logs.push(&place.name, lines);
+            }
+            if self.backend.has_no_data(place) {
+                note.without_data.push(place.name.to_string());
+            }
+            note.problems.push(&place.name, problem);
+        }
+        self.note(note);
+        Ok(())
+    }
+
+    /// Quiesces the clients, compares the nodes' digests and reads every key once more. While time
+    /// remains, reads the keys through every node, starting with those most likely to differ.
+    pub(super) fn run_final_reads(
+        &self,
+        thread: &ClientsThread<'_>,
+        probes: Option<&Probes<'_>>,
+        has_recovered: bool,
+    ) -> Result<()> {
+        let (clients, workload) = (&self.clients, self.clients.load.workload);
+        let wait = |limit_ms, is_done: &dyn Fn() -> bool| {
+            let end = Instant::now() + Duration::from_millis(limit_ms);
+            while !thread.is_finished() && !self.is_broken() && Instant::now() < end {
+                if is_done() {
+                    return true;
+                }
+                thread::sleep(Duration::from_millis(CLIENTS_POLL_MS));
+            }
+            false
+        };
+        self.signal.advance(Phase::Rest);
+        if !wait(
+            FINAL_READS_LIMIT_MS + self.plan.workload.timeout_ms,
+            &|| clients.is_quiescent(),
+        ) {
+            self.note_skip("an operation never ended, so there were no final reads or digests");
+            return Ok(());
+        }
+        if let Some(settle_ms) = self.plan.settle_ms() {
+            self.notifier
+                .phase(format!("leaving the nodes alone for {settle_ms} ms"));
+            wait(settle_ms, &|| false);
+            self.note(Settled);
+        }
+        let mut reads = workload.final_reads(&clients.load.keys);
+        let (digests, stall) = Stall::during(|| probes.map(|it| self.compare_digests(it)));
+        let digests = digests.transpose()?;
+        if self.system.is_some() {
+            self.note(Replicas {
+                keys: reads.len() as u64,
+                nodes: self.nodes.iter().map(|it| it.name.to_string()).collect(),
+                states: digests.as_ref().map(Digests::to_note),
+                stall: Some(stall),
+            });
+        }
+        self.notifier.phase(match reads.len() as u64 {
+            0 => "last reads".to_owned(),
+            keys => format!("reading {} once more", amount(keys, "key")),
+        });
+        let final_reads = &clients.final_reads;
+        final_reads.add(reads.iter().cloned().map(FinalRead::anywhere));
+        self.signal.advance(Phase::FinalReads);
+        if !wait(FINAL_READS_LIMIT_MS, &|| clients.has_read()) {
+            self.note_skip("the final reads ran out of time, so some keys were not read");
+            return Ok(());
+        }
+        if !workload.has_pure_reads() {
+            return Ok(());
+        }
+        clients.doubts.sort(&mut reads);
+        // The model judges reads of local state too, so they need nodes that must have caught up.
+        let had_time = has_recovered && !stall.is_severe();
+        let kinds = match had_time && digests.as_ref().is_some_and(|it| !it.may_lag()) {
+            true => &[true, false][..],
+            false => &[false],
+        };
+        for stale in kinds {
+            let through = |read| {
+                let nodes = self.nodes.iter();
+                nodes.map(move |node| FinalRead::through(read, &node.name, *stale))
+            };
+            final_reads.add(reads.iter().flat_map(through));
+        }
+        let differ = digests.is_some_and(|digests| digests.differ());
+        let limit_ms = match differ {
+            true => DIFFERENCE_LIMIT_MS,
+            false => REPLICA_READS_LIMIT_MS,
+        };
+        wait(limit_ms, &|| final_reads.are_over());
+        final_reads.give_up();
+        wait(FINAL_READS_LIMIT_MS, &|| final_reads.are_over());
+        Ok(())
+    }
+
+    /// Puts a skipped step into the verdict. A broken run has its own reason.
+    fn note_skip(&self, text: &str) {
+        tracing::warn!("{text}");
+        if !self.is_broken() {
+            self.note(Disturbance(text.to_owned()));
+        }
+    }
+
+    /// Returns the nodes' state digests once they agree or have stopped changing.
+    fn compare_digests(&self, probes: &Probes<'_>) -> Result<Digests> {
+        self.notifier.phase("comparing the states of the nodes");
+        probes.settled(self.settle_ms(probes))
+    }
+
+    /// Returns how long a replica may stand still. It may have to wait for an election.
+    pub(super) fn settle_ms(&self, probes: &Probes<'_>) -> u64 {
+        probes.settle_ms().max(self.plan.elections_ms())
+    }
+}

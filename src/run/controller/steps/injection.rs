@@ -1,0 +1,116 @@
+//! The faults of a run: gives the nemesis what it needs, and records what it does.
+
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+use faults::{Injector, Observed};
+use histories::{Fault, FaultPhase};
+
+use super::Run;
+use crate::notice::Notice;
+use crate::run::monitors::logs;
+use crate::run::nemesis::{self, Nemesis};
+use crate::run::phase::Phase;
+use crate::units::ms;
+
+impl Run<'_> {
+    pub(super) fn inject_faults(&self, start: Instant, injector: &mut Injector) {
+        let nemesis = Nemesis {
+            schedule: &self.plan.schedule,
+            available: &self.available,
+            target: self.backend.target(),
+            start,
+            signal: &self.signal,
+            leader: &|| self.leaders.leader().map(|leader| leader.node.to_string()),
+            observed: &|| Observed {
+                leaders: self.leaders.changes(),
+                leader: self.leaders.leader().map(|leader| leader.node),
+                leading: self.leaders.leading(),
+                ok_writes: self.clients.tally.ok_writes.load(Ordering::Relaxed),
+                ok_reads: self.clients.tally.ok_reads.load(Ordering::Relaxed),
+                ..Observed::default()
+            },
+            all_follow: &|| self.leaders.all_follow(),
+            record: &|fault| self.record(&fault),
+        };
+        let never_begun = nemesis::follow(&nemesis, injector);
+        // Scenarios always advance. Like timed faults, theirs are skipped only if the run stops
+        // early.
+        if let Some(time_ms) = self.election_ms() {
+            // Give the clients time to observe the effects of the last scenario.
+            self.signal
+                .wait_until(Instant::now() + Duration::from_millis(time_ms), Phase::Main);
+        } else {
+            never_begun.iter().for_each(|fault| self.record(fault));
+        }
+    }
+
+    pub(super) fn record(&self, fault: &Fault) {
+        if let Some(system) = self.system {
+            self.excuses.note(fault, Instant::now(), |node| {
+                let place = self.nodes.iter().position(|it| *it.name == *node);
+                Vec::from_iter(
+                    place
+                        .into_iter()
+                        .flat_map(|at| logs::files(system, self.folder, at)),
+                )
+            });
+        }
+        let mut active = self.active.lock();
+        match fault.phase {
+            FaultPhase::Begin | FaultPhase::Inject | FaultPhase::Error => {
+                active.retain(|(id, _)| *id != fault.id);
+                active.push((fault.id, fault.kind.to_string()));
+            }
+            FaultPhase::Heal => active.retain(|(id, _)| *id != fault.id),
+        }
+        self.clients
+            .disturbed
+            .store(!active.is_empty(), Ordering::Relaxed);
+        drop(active);
+        // If the history cannot be written, the clients stop the run.
+        if let Err(error) = self.recorder.fault(fault) {
+            tracing::debug!(fault.id, %error, "fault not recorded");
+        }
+        tracing::debug!(fault.id, kind = %fault.kind, phase = ?fault.phase, "fault");
+        let text = match fault.phase {
+            FaultPhase::Begin => {
+                let scene = self
+                    .plan
+                    .scenes()
+                    .iter()
+                    .find(|it| it.first_fault == fault.id);
+                scene.map(|scene| format!("scenario {}", scene.scenario))
+            }
+            _ => Some(nemesis::describe(fault)),
+        };
+        if let Some(text) = text {
+            self.notifier.send(Notice::Fault {
+                at_ms: ms(self.clock.elapsed()),
+                text,
+            });
+        }
+    }
+
+    /// Starts the nodes that died of a fault after its healing, which would have started them. Does
+    /// nothing during a fault, since that may hold a node down. Returns whether it started any.
+    pub(super) fn start_dead_nodes(&self) -> bool {
+        // No fault begins while this lock is held.
+        let active = self.active.lock();
+        let is_calm = active.is_empty() || self.signal.phase() > Phase::Heal;
+        if !is_calm {
+            return false;
+        }
+        let dead = self.excuses.take_dead();
+        for node in &dead {
+            self.notifier.phase(format!(
+                "starting {node} again, which died of a healed fault"
+            ));
+            // A node that stays down fails the check `nodes`.
+            if let Err(error) = self.backend.target().start(node) {
+                tracing::warn!(%node, %error, "failed to start it again");
+            }
+        }
+        !dead.is_empty()
+    }
+}

@@ -1,0 +1,100 @@
+//! History notes that the controller records, such as the disk kind, consistency models and roles.
+
+use std::time::UNIX_EPOCH;
+
+use basics::{Error, Result};
+use workloads::clients::Node;
+
+use super::Run;
+use crate::notes::Note;
+use crate::notes::incidents::{CutShort, Disturbance};
+use crate::notes::roles::{LeaderChange, RoleChange};
+use crate::notes::setup::{Availability, Capture, Disk, Failover, Sql};
+use crate::plan::criteria::Criteria;
+use crate::run::monitors::leader::{Answer, Leader};
+
+impl Run<'_> {
+    pub(super) fn note(&self, note: impl Note) {
+        note.record(self.recorder);
+    }
+
+    /// Records the notes that precede the first operation.
+    pub(super) fn note_beginning(&self) -> Result<()> {
+        if self.plan.disk_faults && self.backend.target().disks().is_ok() {
+            self.note(Disk(self.plan.disk));
+        }
+        if let Some(leader) = self.leaders.leader() {
+            self.note_leader(Some(&leader));
+        }
+        if self.plan.expects_failover() {
+            let election_ms = self.plan.election_ms();
+            self.note(Failover { election_ms });
+        }
+        if let Some(wanted) = self.plan.availability() {
+            self.note(Availability { wanted });
+        }
+        let load = &self.clients.load;
+        if let Some(script) = &load.script {
+            self.note(Sql(script.clone()));
+        }
+        let criteria = Criteria::of_plan(self.plan).map_err(Error::usage)?;
+        if criteria.has_transactions() && !load.consistency.models.is_empty() {
+            load.consistency.record(self.recorder);
+        }
+        Ok(())
+    }
+
+    /// Records the capture's time origin, the backend's notes and any loss of the cluster.
+    pub(super) fn note_end(&self) {
+        if self.plan.network.pcap {
+            let zero = UNIX_EPOCH
+                .elapsed()
+                .unwrap_or_default()
+                .saturating_sub(self.clock.elapsed());
+            let zero_unix_us = zero.as_micros() as u64;
+            self.note(Capture { zero_unix_us });
+        }
+        let operations = self.clients.tally.counts().iter().sum();
+        (self.backend).record_notes(self.recorder, self.clock.beginning(), operations);
+        if let Some(mix) = self.system.and_then(|it| it.mix()) {
+            let text = format!("the nodes' program is {mix}");
+            self.note(Disturbance(text));
+        }
+        if let Some(why) = self.backend.lost() {
+            self.note(CutShort(why.to_string()));
+        }
+    }
+
+    pub(super) fn note_leader(&self, leader: Option<&Leader>) {
+        self.note(LeaderChange {
+            leader: leader.map(|leader| leader.node.to_string()),
+            term: leader.and_then(|leader| storable(leader.term)),
+        });
+    }
+
+    /// Records the role that a node reports, or why it does not answer.
+    pub(super) fn note_role(&self, node: &Node, answer: &Answer) {
+        let node = Some(node.name.to_string());
+        self.note(match answer {
+            Ok(role) => RoleChange {
+                node,
+                leads: Some(role.leads),
+                term: storable(role.term),
+                commit: storable(role.commit),
+                follows: role.follows.as_deref().map(String::from),
+                term_is_kept: self.roles().map(|it| it.term_is_kept).filter(|it| *it),
+                silent: None,
+            },
+            Err(why) => RoleChange {
+                node,
+                silent: Some(why.to_string()),
+                ..RoleChange::default()
+            },
+        });
+    }
+}
+
+/// Limits a node's number to the integers of a history.
+fn storable(number: Option<u64>) -> Option<u64> {
+    Some(number?.min(i64::MAX.cast_unsigned()))
+}

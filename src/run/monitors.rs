@@ -1,0 +1,8 @@
+//! What the controller observes of the nodes, apart from the clients' operations.
+
+pub mod exits;
+pub mod leader;
+pub mod logs;
+pub mod readiness;
+pub mod replicas;
+mod versions;

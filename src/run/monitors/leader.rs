@@ -1,0 +1,396 @@
+//! Tracks the cluster's leader from the roles that the nodes report.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use basics::{Error, Result};
+use parking_lot::Mutex;
+use systems::Standing;
+use workloads::clients::Node;
+
+use crate::run::phase::{Phase, Signal};
+use crate::run::system::probe::{RoleProbe, runtime};
+
+/// How often every node is asked.
+const POLL_MS: u64 = 100;
+/// Scenarios must react quickly to a new leader, so they poll this many times per election timeout,
+/// at least `POLL_MS_MIN` apart.
+const POLLS_PER_ELECTION: u64 = 8;
+const POLL_MS_MIN: u64 = 20;
+/// How long a node still counts as leader after its last claim. Responses can be late, and
+/// elections take time.
+const LEADERLESS_AFTER: Duration = Duration::from_secs(1);
+/// How many polls a claim to lead must last to be accepted if its term is not new.
+const CLAIM_POLLS_MIN: u64 = 5;
+/// The minimum interval between reports that only a node's commit index changed.
+const COMMIT_REPORT_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The role that a node reports, or why it does not answer.
+pub type Answer = Result<Standing>;
+
+/// Polls the nodes' roles, and knows the leader. Without probes it knows none.
+#[derive(Debug)]
+pub struct LeaderMonitor {
+    nodes: Arc<[Node]>,
+    /// The role probe of each node.
+    pub probes: Vec<RoleProbe>,
+    seen: Mutex<Seen>,
+}
+
+#[derive(Debug, Default)]
+struct Seen {
+    /// The current leader.
+    leader: Option<Leader>,
+    /// The most recent leader, kept while there is none.
+    newest: Option<Leader>,
+    /// When a leader was last seen.
+    led: Option<Instant>,
+    /// The number of leader changes.
+    changes: u64,
+    /// How many nodes claimed to lead in the last poll.
+    leading: u64,
+    /// Whether all nodes answered the last poll and agreed on one leader.
+    all_follow: bool,
+    /// The number of polls so far.
+    polls: u64,
+    /// For each node, the poll since which it has claimed to lead, or 0 if it does not.
+    claims: Vec<u64>,
+}
+
+/// A leader, with its term where the system has terms.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Leader {
+    /// The node.
+    pub node: Arc<str>,
+    /// Its term.
+    pub term: Option<u64>,
+}
+
+impl std::fmt::Display for Leader {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self.term {
+            Some(term) => write!(f, "{} (term {term})", self.node),
+            None => write!(f, "{}", self.node),
+        }
+    }
+}
+
+impl LeaderMonitor {
+    pub fn new(nodes: Arc<[Node]>, probes: Vec<RoleProbe>) -> Self {
+        let seen = Mutex::default();
+        LeaderMonitor {
+            nodes,
+            probes,
+            seen,
+        }
+    }
+
+    /// Starts from this leader, which counts as no change.
+    pub fn begin(&self, leader: Option<Leader>) {
+        *self.seen.lock() = Seen {
+            newest: leader.clone(),
+            leader,
+            led: Some(Instant::now()),
+            ..Seen::default()
+        };
+    }
+
+    /// Returns the current leader, if one is known.
+    pub fn leader(&self) -> Option<Leader> {
+        self.seen.lock().leader.clone()
+    }
+
+    /// Returns the number of leader changes since the beginning.
+    pub fn changes(&self) -> u64 {
+        self.seen.lock().changes
+    }
+
+    /// Returns how many nodes claimed to lead in the last poll. There are several if a deposed
+    /// leader has not noticed yet, or if two were elected.
+    pub fn leading(&self) -> u64 {
+        self.seen.lock().leading
+    }
+
+    /// Whether every node answered when last asked, and all agreed on one leader.
+    pub fn all_follow(&self) -> bool {
+        self.seen.lock().all_follow
+    }
+}
+
+impl Seen {
+    /// Applies the answers of one poll. Returns whether the leader changed or was lost.
+    fn apply_poll(&mut self, nodes: &[Node], answers: &[Answer], now: Instant) -> bool {
+        self.polls += 1;
+        self.claims.resize(nodes.len(), 0);
+        for (claim, answer) in self.claims.iter_mut().zip(answers) {
+            match answer {
+                Ok(standing) if !standing.leads => *claim = 0,
+                Ok(_) if *claim == 0 => *claim = self.polls,
+                // An unresponsive node may still lead.
+                _ => {}
+            }
+        }
+        let leading = answers.iter().flatten().filter(|standing| standing.leads);
+        self.leading = leading.count() as u64;
+        let followers = answers.iter().flatten().filter(|standing| !standing.leads);
+        let followed: Vec<_> = followers.map(|standing| &standing.follows).collect();
+        self.all_follow = self.leading == 1
+            && followed.len() + 1 == answers.len()
+            && followed.windows(2).all(|pair| pair[0] == pair[1]);
+        let leader = self.newest_leader(nodes, answers);
+        if leader.is_some() {
+            self.led = Some(now);
+        } else if self.led.is_some_and(|led| now - led < LEADERLESS_AFTER) {
+            return false;
+        }
+        if leader.is_some() && leader != self.newest {
+            self.newest.clone_from(&leader);
+            self.changes += 1;
+        }
+        std::mem::replace(&mut self.leader, leader.clone()) != leader
+    }
+
+    /// Returns the claimant with the highest term, unless it is known to be stale. With equal or no
+    /// terms, the most recent claim wins, since older claimants may have been deposed.
+    fn newest_leader(&self, nodes: &[Node], answers: &[Answer]) -> Option<Leader> {
+        let named = nodes.iter().zip(answers).zip(&self.claims);
+        let leading = named.filter_map(|((node, answer), claim)| {
+            let standing = answer.as_ref().ok().filter(|standing| standing.leads)?;
+            Some((standing.term, *claim, node))
+        });
+        let (term, claim, node) = leading.max_by_key(|(term, claim, _)| (*term, *claim))?;
+        let leader = Leader {
+            node: node.name.clone(),
+            term,
+        };
+        let Some(newest) = self.newest.as_ref().filter(|newest| **newest != leader) else {
+            return Some(leader);
+        };
+        let (Some(before), Some(term)) = (newest.term, term) else {
+            return Some(leader);
+        };
+        if term > before {
+            return Some(leader);
+        }
+        // Either it was deposed and does not know, or the nodes have forgotten their terms.
+        let place = nodes.iter().position(|node| node.name == newest.node);
+        let has_resigned = place.is_some_and(|place| self.claims[place] == 0);
+        let forgotten = |answer: &&Answer| {
+            let term = answer.as_ref().ok().and_then(|standing| standing.term);
+            term.is_some_and(|term| term < before)
+        };
+        let are_forgotten = answers.iter().filter(forgotten).count() > answers.len() / 2;
+        let has_lasted = self.polls - claim >= CLAIM_POLLS_MIN;
+        (has_lasted && (has_resigned || are_forgotten)).then_some(leader)
+    }
+}
+
+/// A change found by polling the nodes.
+pub enum Change<'a> {
+    /// The leader changed or was lost.
+    Leader(Option<&'a Leader>),
+    /// A node's answer changed, or it stopped answering.
+    Role(&'a Node, &'a Answer),
+}
+
+/// The last reported answer of each node, with its time.
+struct Reported(Vec<Option<(Answer, Instant)>>);
+
+impl Reported {
+    /// Returns whether this answer should be reported, and if so remembers it.
+    fn should_report(&mut self, at: usize, answer: &Answer, now: Instant) -> bool {
+        let last = &mut self.0[at];
+        let should_report = match (&*last, answer) {
+            (Some((Err(_), _)), Err(_)) => false,
+            (Some((Ok(before), since)), Ok(standing)) => {
+                let without_commit = |standing: &Standing| Standing {
+                    commit: None,
+                    ..standing.clone()
+                };
+                let is_due = now - *since >= COMMIT_REPORT_INTERVAL;
+                without_commit(before) != without_commit(standing)
+                    || is_due && before.commit != standing.commit
+            }
+            _ => true,
+        };
+        if should_report {
+            *last = Some((answer.clone(), now));
+        }
+        should_report
+    }
+}
+
+impl LeaderMonitor {
+    /// Polls every node on the calling thread until the run is over. Calls `on_change` for each change.
+    pub fn watch(
+        &self,
+        signal: &Signal,
+        election_ms: Option<u64>,
+        on_change: &dyn Fn(Change<'_>),
+    ) -> Result<()> {
+        let poll_ms = election_ms.map_or(POLL_MS, |time_ms| {
+            (time_ms / POLLS_PER_ELECTION).clamp(POLL_MS_MIN, POLL_MS)
+        });
+        let runtime = runtime()?;
+        let mut reported = Reported(vec![None; self.nodes.len()]);
+        while signal.phase() != Phase::Over {
+            let answers = runtime.block_on(self.ask());
+            let now = Instant::now();
+            for (at, (node, answer)) in self.nodes.iter().zip(&answers).enumerate() {
+                if reported.should_report(at, answer, now) {
+                    on_change(Change::Role(node, answer));
+                }
+            }
+            let has_leader_changed = self.seen.lock().apply_poll(&self.nodes, &answers, now);
+            if has_leader_changed {
+                on_change(Change::Leader(self.leader().as_ref()));
+            }
+            runtime.block_on(async { tokio::time::sleep(Duration::from_millis(poll_ms)).await });
+        }
+        Ok(())
+    }
+
+    /// Waits for a leader that a majority follows. Called before clients and faults start.
+    ///
+    /// # Errors
+    /// Fails with each node's answer if there is no such leader within the limit.
+    pub fn await_leader(&self, limit_ms: u64) -> Result<Leader> {
+        let runtime = runtime()?;
+        let deadline = Instant::now() + Duration::from_millis(limit_ms);
+        loop {
+            let answers = runtime.block_on(self.ask());
+            let mut seen = Seen::default();
+            seen.apply_poll(&self.nodes, &answers, Instant::now());
+            if let Some(leader) = seen.leader
+                && self.is_followed(&leader, &answers)
+            {
+                return Ok(leader);
+            }
+            if Instant::now() >= deadline {
+                let named = self.nodes.iter().zip(&answers);
+                let descriptions: Vec<String> = named
+                    .map(|(node, answer)| format!("{} {}", node.name, describe(answer)))
+                    .collect();
+                let none = format!("no leader within {limit_ms} ms of the start");
+                return Err(Error::failed(descriptions.join(", "))
+                    .within(none)
+                    .with_hint("the nodes' logs are in the run folder"));
+            }
+            let pause = Duration::from_millis(POLL_MS / 4);
+            runtime.block_on(async { tokio::time::sleep(pause).await });
+        }
+    }
+
+    async fn ask(&self) -> Vec<Answer> {
+        futures_util::future::join_all(self.probes.iter().map(RoleProbe::ask)).await
+    }
+
+    /// Returns whether a majority reports the same leader and term as the leader itself.
+    fn is_followed(&self, leader: &Leader, answers: &[Answer]) -> bool {
+        if self.probes.iter().all(|one| one.roles.follows.is_none()) {
+            return true;
+        }
+        let place = self.nodes.iter().position(|node| node.name == leader.node);
+        let Some(Ok(own)) = place.map(|place| &answers[place]) else {
+            return false;
+        };
+        let agrees = |answer: &&Answer| {
+            let Ok(answer) = answer else { return false };
+            answer.follows.is_some() && answer.follows == own.follows && answer.term == own.term
+        };
+        answers.iter().filter(agrees).count() > answers.len() / 2
+    }
+}
+
+/// Describes a node's answer for the user.
+fn describe(answer: &Answer) -> String {
+    match answer {
+        Err(why) => format!("does not answer ({why})"),
+        Ok(standing) => {
+            let leads = if standing.leads {
+                "leads"
+            } else {
+                "does not lead"
+            };
+            let term = standing.term.map(|term| format!(" in term {term}"));
+            let follows = standing.follows.as_ref();
+            let follows = follows.map(|leader| format!(" and follows {leader}"));
+            [
+                leads.to_owned(),
+                term.unwrap_or_default(),
+                follows.unwrap_or_default(),
+            ]
+            .concat()
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Checks polls 100 ms apart. Each has the nodes' terms and the expected leader. `*` marks a
+    /// claim to lead, and `-` a silent node.
+    fn check(polls: &[(&str, &str)]) {
+        let (mut seen, begun) = (Seen::default(), Instant::now());
+        for (number, (text, expected)) in polls.iter().enumerate() {
+            let answers: Vec<Answer> = text.split(' ').map(answer).collect();
+            let node = |number| Node {
+                name: format!("n{number}").into(),
+                address: ([127, 0, 0, 1], 1).into(),
+            };
+            let nodes: Vec<Node> = (1..=answers.len()).map(node).collect();
+            let now = begun + Duration::from_millis(POLL_MS) * number as u32;
+            seen.apply_poll(&nodes, &answers, now);
+            let leader = seen.leader.as_ref();
+            let leader = leader.map_or_else(|| "none".to_owned(), Leader::to_string);
+            assert_eq!(leader, *expected, "poll {number} of {polls:?}");
+        }
+    }
+
+    fn answer(text: &str) -> Answer {
+        match text {
+            "-" => Err(Error::failed("no answer")),
+            text => Ok(Standing {
+                leads: text.ends_with('*'),
+                term: text.trim_end_matches('*').parse().ok(),
+                ..Standing::default()
+            }),
+        }
+    }
+
+    #[test]
+    fn the_leader_of_the_highest_term_wins() {
+        check(&[
+            ("4* 4 4", "n1 (term 4)"),
+            // n1 is partitioned and does not know that it was deposed.
+            ("4* 5* 5", "n2 (term 5)"),
+            ("4* - 5", "n2 (term 5)"),
+            ("5 5* 5", "n2 (term 5)"),
+        ]);
+    }
+
+    #[test]
+    fn without_a_leader_none_is_known_after_a_second() {
+        let mut polls = vec![("4* 4 4", "n1 (term 4)")];
+        polls.extend([("- 4 4", "n1 (term 4)"); 9]);
+        polls.extend([("- 5 5", "none"); 2]);
+        polls.push(("- 6* 6", "n2 (term 6)"));
+        check(&polls);
+    }
+
+    #[test]
+    fn terms_that_all_nodes_forgot_do_not_hide_the_leader() {
+        let mut polls = vec![("9* 9 9", "n1 (term 9)"), ("- - -", "n1 (term 9)")];
+        polls.extend([("1 1* 1", "n1 (term 9)"); 5]);
+        polls.push(("1 1* 1", "n2 (term 1)"));
+        check(&polls);
+    }
+
+    #[test]
+    fn without_terms_the_latest_claim_wins() {
+        let x = [("x* x x", "n1"), ("x* x x*", "n3"), ("x* x x*", "n3")];
+        check(&x);
+        check(&[x[0], x[1], ("- x x*", "n3"), ("x* x x*", "n3")]);
+    }
+}

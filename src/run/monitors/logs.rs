@@ -1,0 +1,91 @@
+//! Finds the failures that a system's definition names in the nodes' logs, and reads log tails.
+
+mod excuses;
+mod keeper;
+mod search;
+
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::io::{Read, Seek, SeekFrom};
+use std::path::{Path, PathBuf};
+
+use crate::run::system::System;
+use crate::store::RunFolder;
+pub use excuses::Excuses;
+pub use keeper::Keeper;
+
+/// How many characters of a line are reported.
+const LINE_CHARS_MAX: usize = 300;
+/// How many lines of a log's tail are reported, and how many bytes are read to find them.
+const LAST_LINES: usize = 3;
+const LAST_BYTES: u64 = 16 * 1024;
+
+/// Returns the tail or last panic of node `at`'s standard error, or else of its standard output.
+/// Returns `None` if both are empty or missing.
+pub fn last_lines(system: &System, folder: &RunFolder, at: usize) -> Option<String> {
+    let node = folder.node_path(&system.place(at).name);
+    let mut logs = ["stderr.log", "stdout.log"].into_iter();
+    logs.find_map(|name| {
+        let mut file = File::open(node.join(name)).ok()?;
+        let from = file.metadata().ok()?.len().saturating_sub(LAST_BYTES);
+        file.seek(SeekFrom::Start(from)).ok()?;
+        let mut bytes = Vec::new();
+        file.take(LAST_BYTES).read_to_end(&mut bytes).ok()?;
+        let text = String::from_utf8_lossy(&bytes);
+        let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
+        let lines: Vec<&str> = lines.collect();
+        let shortened = last_of(&lines)
+            .iter()
+            .map(|line| line.chars().take(LINE_CHARS_MAX));
+        let shortened: Vec<String> = shortened.map(Iterator::collect).collect();
+        (!shortened.is_empty()).then(|| shortened.join(" | "))
+    })
+}
+
+/// Returns the first few lines of the last panic, or else the last few lines.
+fn last_of<'a>(lines: &'a [&'a str]) -> &'a [&'a str] {
+    let is_panic = |line: &&str| line.contains("panic") || line.contains("fatal error");
+    let last = lines.len().saturating_sub(LAST_LINES);
+    let from = lines.iter().rposition(is_panic).unwrap_or(last);
+    &lines[from..lines.len().min(from + LAST_LINES)]
+}
+
+/// Returns the paths of a node's logs.
+pub fn files(system: &System, folder: &RunFolder, at: usize) -> BTreeSet<PathBuf> {
+    let mut files = BTreeSet::new();
+    // Paths with invalid placeholders were rejected before the nodes started.
+    let own = system.own_logs(at).unwrap_or_default();
+    files.extend(own.iter().map(|log| system.kept(folder, at, log)));
+    let node = folder.node_path(&system.place(at).name);
+    files.extend(["stdout.log", "stderr.log"].map(|name| node.join(name)));
+    files
+}
+
+/// Returns the path relative to the `nodes` folder, such as `n1/stderr.log`.
+fn shown(folder: &RunFolder, path: &Path) -> String {
+    let nodes = folder.path().join("nodes");
+    path.strip_prefix(nodes)
+        .unwrap_or(path)
+        .display()
+        .to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_log_tail_starts_at_the_last_panic() {
+        let lines = [
+            "one",
+            "panic: no log",
+            "goroutine 1",
+            "main.main()",
+            "at 324",
+            "+0xbd",
+        ];
+        assert_eq!(last_of(&lines), &lines[1..4]);
+        assert_eq!(last_of(&lines[2..]), &lines[3..]);
+        assert_eq!(last_of(&lines[..1]), &lines[..1]);
+    }
+}

@@ -1,0 +1,265 @@
+//! Watches the nodes' logs during a run: notes when they grow, and keeps them within their limit.
+//!
+//! Nodes write straight to their files, so they never wait for us. The middle of a log that is too
+//! long is freed by punching a hole, which keeps all offsets. The hole is closed at the end.
+
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Read, Seek, SeekFrom, Write};
+use std::ops::Range;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use basics::{Context, Result};
+use nix::fcntl::{FallocateFlags, fallocate};
+use parking_lot::Mutex;
+use systems::Definition;
+
+use super::search::Search;
+use super::{Excuses, files, shown};
+use crate::notes::incidents::LogFailures;
+use crate::plan::Plan;
+use crate::run::system::System;
+use crate::store::RunFolder;
+use crate::store::log_times;
+
+/// The polling interval, and so the precision of log times.
+const PERIOD: Duration = Duration::from_millis(10);
+/// How much of a log is searched per poll, so that a flood cannot delay enforcing the size limit.
+const SEARCH_BYTES_MAX: u64 = 1 << 20;
+
+/// Watches all logs of a run.
+pub struct Keeper {
+    logs: Arc<Mutex<Vec<Log>>>,
+    excuses: Arc<Excuses>,
+    _stop: Sender<()>,
+}
+
+/// The findings from the complete logs.
+pub struct Kept {
+    /// `None` if the definition names no failures.
+    pub failures: Option<LogFailures>,
+    /// A message for each log that was shortened.
+    pub cuts: Vec<String>,
+}
+
+struct Log {
+    path: PathBuf,
+    /// How much is kept of each end. None for a file that the system manages itself.
+    end_bytes: Option<u64>,
+    dropped: Range<u64>,
+    /// Each observed length, with its time.
+    lengths: Vec<(u64, Instant)>,
+    search: Search,
+}
+
+impl Keeper {
+    /// Starts watching the nodes' standard streams, before any node runs.
+    /// They are searched for the failures that `definition` names.
+    pub fn start(
+        plan: &Plan,
+        folder: &RunFolder,
+        definition: Option<Arc<Definition>>,
+        excuses: Arc<Excuses>,
+    ) -> Result<Self> {
+        // Two streams, each with two ends.
+        let end_bytes = (plan.system.log_limit_mib() << 20) / 4;
+        let streams = plan.system.nodes.iter().flat_map(|node| {
+            ["stderr.log", "stdout.log"].map(|name| folder.node_path(node).join(name))
+        });
+        let logs = streams.map(|path| {
+            Log::new(
+                Search::new(shown(folder, &path), definition.clone()),
+                path,
+                Some(end_bytes),
+            )
+        });
+        let logs = Arc::new(Mutex::new(logs.collect()));
+        let (stop, stopped) = channel();
+        let keeper = Keeper {
+            logs: Arc::clone(&logs),
+            excuses: Arc::clone(&excuses),
+            _stop: stop,
+        };
+        let watch = move || {
+            while stopped.recv_timeout(PERIOD) == Err(RecvTimeoutError::Timeout) {
+                logs.lock().iter_mut().for_each(|log| log.poll(&excuses));
+            }
+        };
+        let started = thread::Builder::new().name("logs".to_owned()).spawn(watch);
+        started
+            .map(|_| keeper)
+            .or_failed("failed to start a thread")
+    }
+
+    /// Also watches the log files that the definition names.
+    pub fn add_files(&self, system: &System, folder: &RunFolder) {
+        let mut logs = self.logs.lock();
+        for path in (0..system.nodes_count()).flat_map(|at| files(system, folder, at)) {
+            if logs.iter().all(|log| log.path != path) {
+                logs.push(Log::new(
+                    Search::new(shown(folder, &path), Some(system.definition.clone())),
+                    path,
+                    None,
+                ));
+            }
+        }
+    }
+
+    /// Searches the rest, closes the holes, and writes each log's times, counted from `zero`.
+    pub fn finish(&self, zero: Instant) -> Kept {
+        let mut logs = std::mem::take(&mut *self.logs.lock());
+        logs.sort_by(|one, other| one.path.cmp(&other.path));
+        let mut cuts = Vec::new();
+        for log in &mut logs {
+            log.poll(&self.excuses);
+            // A program need not write its own log file.
+            if log.end_bytes.is_some() || log.path.exists() {
+                log.search.read(&log.path, u64::MAX, &self.excuses);
+            }
+            if !log.dropped.is_empty() {
+                let (name, bytes) = (log.search.name.clone(), log.dropped.end - log.dropped.start);
+                cuts.push(match log.close_hole() {
+                    Ok(()) => format!(
+                        "{name} reached --log-limit: {bytes} bytes in its middle were dropped"
+                    ),
+                    Err(error) => {
+                        format!("{name} reached --log-limit and could not be shortened: {error}")
+                    }
+                });
+            }
+            // Write only inside the run folder. The report shows no lines of a log without times.
+            if !log.lengths.is_empty() && !log.search.name.starts_with('/') {
+                let times = log
+                    .lengths
+                    .iter()
+                    .map(|(length, at)| (*length, at.saturating_duration_since(zero)));
+                if let Err(error) = log_times::write(&log.path, times) {
+                    tracing::warn!(log = log.search.name, %error, "failed to write its times");
+                }
+            }
+        }
+        Kept {
+            failures: Search::to_note(logs.iter().map(|log| &log.search), &self.excuses),
+            cuts,
+        }
+    }
+}
+
+impl Drop for Keeper {
+    fn drop(&mut self) {
+        // A run that failed leaves no holes either.
+        for mut log in self
+            .logs
+            .lock()
+            .drain(..)
+            .filter(|log| !log.dropped.is_empty())
+        {
+            log.poll(&self.excuses);
+            if let Err(error) = log.close_hole() {
+                tracing::warn!(log = log.search.name, %error, "failed to shorten it");
+            }
+        }
+    }
+}
+
+impl Log {
+    fn new(search: Search, path: PathBuf, end_bytes: Option<u64>) -> Self {
+        Log {
+            path,
+            end_bytes,
+            dropped: 0..0,
+            lengths: Vec::new(),
+            search,
+        }
+    }
+
+    fn poll(&mut self, excuses: &Excuses) {
+        let length = fs::metadata(&self.path).map_or(0, |it| it.len());
+        let known = self.lengths.last().map_or(0, |(length, _)| *length);
+        if length == known {
+            return;
+        }
+        if length < known {
+            // The system has rotated or truncated it.
+            (self.lengths, self.dropped) = (Vec::new(), 0..0);
+            self.search.rewind();
+        }
+        self.lengths.push((length, Instant::now()));
+        let search_end = self.search.offset() + SEARCH_BYTES_MAX;
+        let Some(end_bytes) = self.end_bytes else {
+            // The system may rotate or truncate it before the run ends.
+            return self.search.try_read(&self.path, search_end, excuses);
+        };
+        // The search stays ahead of the hole, and of an exit that a logged failure excuses.
+        self.search.read(&self.path, search_end, excuses);
+        if length > 2 * end_bytes {
+            self.dropped = end_bytes..length - end_bytes;
+            self.search.skip_to(self.dropped.end);
+            let at = |offset| self.lengths.partition_point(|(length, _)| *length < offset);
+            let (first, end) = (at(self.dropped.start) + 1, at(self.dropped.end));
+            self.lengths.drain(first.min(end)..end);
+            // A file system without holes gets the space back at the end.
+            let _ = self.punch_hole();
+        }
+    }
+
+    fn punch_hole(&self) -> io::Result<()> {
+        let file = OpenOptions::new().write(true).open(&self.path)?;
+        let flags = FallocateFlags::FALLOC_FL_PUNCH_HOLE | FallocateFlags::FALLOC_FL_KEEP_SIZE;
+        let Range { start, end } = self.dropped;
+        Ok(fallocate(
+            &file,
+            flags,
+            start.cast_signed(),
+            (end - start).cast_signed(),
+        )?)
+    }
+
+    /// Replaces the hole by a line that says how much is missing.
+    fn close_hole(&mut self) -> io::Result<()> {
+        let Range { start, end } = self.dropped;
+        let mark = format!("\n[whitewater: {} bytes dropped here]\n", end - start);
+        let shortened = self.path.with_extension("shortened");
+        let (mut old, mut new) = (File::open(&self.path)?, File::create(&shortened)?);
+        io::copy(&mut (&old).take(start), &mut new)?;
+        new.write_all(mark.as_bytes())?;
+        old.seek(SeekFrom::Start(end))?;
+        io::copy(&mut old, &mut new)?;
+        fs::rename(shortened, &self.path)?;
+        for (length, _) in self
+            .lengths
+            .iter_mut()
+            .filter(|(length, _)| *length > start)
+        {
+            *length = start + mark.len() as u64 + length.saturating_sub(end);
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_survives_the_rotation_of_its_log() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let definition = include_str!("../../../../systems/raft-kv.toml").to_owned()
+            + "[logs]\nfailures = ['^panic: ']\nexcept = ['harmless']";
+        let search = Search::new("log".to_owned(), Some(toml::from_str(&definition).unwrap()));
+        let mut log = Log::new(search, file.path().to_owned(), None);
+        for text in ["panic: ", "panic: harmless\npanic: a gap\n", "started\n"] {
+            fs::write(&file, text).unwrap();
+            log.poll(&Excuses::default());
+        }
+        let found = Search::to_note([&log.search].into_iter(), &Excuses::default()).unwrap();
+        assert_eq!(found.count, Some(1));
+        assert!(
+            found.lines[0].text.starts_with("log:2: panic: a gap"),
+            "{found:?}"
+        );
+    }
+}

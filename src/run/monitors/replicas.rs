@@ -1,0 +1,319 @@
+//! Asks the nodes for digests of their states: at the start, to see that they replicate, and at the
+//! end, to compare them.
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::hash_map::DefaultHasher;
+use std::hash::{Hash, Hasher};
+use std::time::{Duration, Instant};
+
+use basics::{Error, Result};
+use cluster::Entrance;
+use futures_util::future::join_all;
+use systems::Replicas;
+
+use crate::notes::ending::States;
+use crate::run::system::System;
+use crate::run::system::probe::{NodeProbe, RoleProbe, runtime};
+use crate::units::ms;
+
+/// How long one node may take for its digest, in milliseconds.
+const ANSWER_LIMIT_MS: u64 = 10_000;
+/// The pause between rounds of probes, in milliseconds.
+const RETRY_MS: u64 = 50;
+/// A longer answer is kept as a hash of it.
+const DIGEST_BYTES_MAX: usize = 100;
+/// How much longer than the settle time nodes that still advance are awaited.
+const CATCH_UP_LIMIT_MS: u64 = 60_000;
+/// If no digest shows the first updates within this time, they cannot show replication either.
+const FIRST_CHANGE_LIMIT_MS: u64 = 1_000;
+
+/// The digest probes of all nodes.
+pub struct Probes<'a> {
+    replicas: &'a Replicas,
+    nodes: Vec<(String, NodeProbe)>,
+    /// They tell the commit index, which stands in for a position that the digest lacks.
+    roles: &'a [RoleProbe],
+    entrance: Entrance,
+}
+
+/// What one node told in a round of probes.
+#[derive(Debug, Clone)]
+pub struct State {
+    node: String,
+    digest: DigestResult,
+    position: Option<u64>,
+}
+
+/// The result of one node's digest probe.
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum DigestResult {
+    Digest(String),
+    /// The node answered but has no digest. A retry would not help.
+    Nothing,
+    /// Why there is no digest.
+    Failed(String),
+}
+
+impl State {
+    fn digest(&self) -> Option<&str> {
+        match &self.digest {
+            DigestResult::Digest(digest) => Some(digest),
+            _ => None,
+        }
+    }
+
+    fn has_failed(&self) -> bool {
+        matches!(self.digest, DigestResult::Failed(_))
+    }
+}
+
+impl<'a> Probes<'a> {
+    /// Returns `None` if the definition has no digest.
+    pub fn of(
+        system: &'a System,
+        roles: &'a [RoleProbe],
+        entrance: Entrance,
+    ) -> Result<Option<Self>> {
+        let Some(replicas) = &system.definition.replicas else {
+            return Ok(None);
+        };
+        let nodes = (0..system.nodes_count()).map(|at| {
+            let probe = NodeProbe::new(&replicas.ask, system, at)?;
+            Ok((system.place(at).name.clone(), probe.within(ANSWER_LIMIT_MS)))
+        });
+        Ok(Some(Probes {
+            replicas,
+            nodes: nodes.collect::<Result<_>>()?,
+            roles,
+            entrance,
+        }))
+    }
+
+    /// The definition's settle time.
+    pub fn settle_ms(&self) -> u64 {
+        self.replicas.settle_ms
+    }
+
+    /// Asks all nodes at once.
+    pub fn ask(&self) -> Result<Vec<State>> {
+        let ask_all = || {
+            let states = (0..self.nodes.len()).map(|at| self.ask_node(at));
+            Ok(runtime()?.block_on(join_all(states)))
+        };
+        let states = self.entrance.run(ask_all);
+        states.map_err(Error::failed)?
+    }
+
+    async fn ask_node(&self, at: usize) -> State {
+        let (node, probe) = &self.nodes[at];
+        let answer = probe.ask().await;
+        let mut position = (answer.as_ref().ok()).and_then(|it| self.replicas.position_in(it));
+        if position.is_none()
+            && let Some(role) = self.roles.get(at).filter(|it| it.roles.commit.is_some())
+            && let Ok(role) = role.ask().await
+        {
+            position = role.commit;
+        }
+        State {
+            node: node.clone(),
+            digest: digest(self.replicas, answer),
+            position,
+        }
+    }
+
+    /// Polls the nodes until `decide` has a result for a round and the time before it.
+    fn poll<T>(&self, mut decide: impl FnMut(Vec<State>, u64) -> Option<T>) -> Result<T> {
+        let begun = Instant::now();
+        loop {
+            let at_ms = ms(begun.elapsed());
+            if let Some(result) = decide(self.ask()?, at_ms) {
+                return Ok(result);
+            }
+            std::thread::sleep(Duration::from_millis(RETRY_MS));
+        }
+    }
+
+    /// Waits until the first updates have reached every node. Returns the nodes that keep the state
+    /// that they had `before` them for `limit_ms`, while others change. Gives up if `is_over`.
+    pub fn await_replication(
+        &self,
+        before: Vec<State>,
+        limit_ms: u64,
+        is_over: &dyn Fn() -> bool,
+    ) -> Result<Vec<String>> {
+        let mut start = Start::new(before);
+        self.poll(|round, at_ms| match is_over() {
+            true => Some(Vec::new()),
+            false => start.observe(&round, at_ms, limit_ms),
+        })
+    }
+
+    /// Waits until the digests agree, or no node has changed for `settle_ms`.
+    pub fn settled(&self, settle_ms: u64) -> Result<Digests> {
+        let mut digests = Digests::new(settle_ms);
+        self.poll(|round, at_ms| digests.observe(round, at_ms).then_some(()))?;
+        Ok(digests)
+    }
+}
+
+/// Follows the nodes from their states before the first update.
+struct Start {
+    /// Each node's first state, until it is seen to change.
+    unchanged: Vec<Option<State>>,
+}
+
+impl Start {
+    fn new(before: Vec<State>) -> Self {
+        Start {
+            unchanged: before.into_iter().map(Some).collect(),
+        }
+    }
+
+    /// Returns the nodes that do not replicate, once that is decided.
+    fn observe(&mut self, round: &[State], at_ms: u64, limit_ms: u64) -> Option<Vec<String>> {
+        let (mut idle, mut changed) = (Vec::new(), Vec::new());
+        for (first, now) in self.unchanged.iter_mut().zip(round) {
+            let Some(digest) = now.digest() else { continue };
+            if let Some(before) = first.as_mut().filter(|it| it.digest().is_none()) {
+                *before = now.clone();
+            }
+            let has_moved = |before: &mut State| {
+                let positions = before.position.zip(now.position);
+                before.digest != now.digest || positions.is_some_and(|(then, now)| then < now)
+            };
+            first.take_if(has_moved);
+            match first {
+                Some(_) => idle.push(now),
+                None => changed.push(digest),
+            }
+        }
+        // A state can return to the first one, as that of a queue does.
+        idle.retain(|it| it.digest().is_some_and(|digest| !changed.contains(&digest)));
+        if self.unchanged.iter().all(Option::is_some) {
+            return (idle.is_empty() || at_ms >= FIRST_CHANGE_LIMIT_MS).then(Vec::new);
+        }
+        let nodes = idle.iter().map(|it| it.node.clone());
+        (idle.is_empty() || at_ms >= limit_ms).then(|| nodes.collect())
+    }
+}
+
+/// The states of the nodes at the end of a run.
+#[derive(Debug)]
+pub struct Digests {
+    settle_ms: u64,
+    /// The last round of probes.
+    states: Vec<State>,
+    /// How long the cluster had been quiescent before that round.
+    quiet_ms: u64,
+    /// Each node's last answer with a digest, and when the node last advanced.
+    progress: Vec<(Option<State>, Option<u64>)>,
+}
+
+impl Digests {
+    fn new(settle_ms: u64) -> Self {
+        Digests {
+            settle_ms,
+            states: Vec::new(),
+            quiet_ms: 0,
+            progress: Vec::new(),
+        }
+    }
+
+    /// Takes in a round of probes. Returns whether the wait is over.
+    fn observe(&mut self, round: Vec<State>, at_ms: u64) -> bool {
+        // An idle log may grow for ever, so a new position is progress only for a node that is behind.
+        let foremost = self.states.iter().filter_map(|it| it.position).max();
+        self.progress.resize(round.len(), (None, None));
+        for ((last, advanced_ms), now) in self.progress.iter_mut().zip(&round) {
+            if now.digest().is_none() {
+                continue;
+            }
+            let has_advanced = match last.replace(now.clone()) {
+                // A node that is busy catching up may answer late. One answer shows no standstill.
+                None => !self.states.is_empty(),
+                Some(last) => {
+                    let was_behind = last.position.is_some() && last.position < foremost;
+                    last.digest != now.digest || was_behind && last.position < now.position
+                }
+            };
+            if has_advanced {
+                *advanced_ms = Some(at_ms);
+            }
+        }
+        (self.states, self.quiet_ms) = (round, at_ms);
+        let agree = !self.states.iter().any(State::has_failed) && !self.differ();
+        let is_still = at_ms >= self.settle_ms && self.advancing().is_empty();
+        agree || is_still || at_ms >= self.settle_ms.saturating_add(CATCH_UP_LIMIT_MS)
+    }
+
+    /// Returns the nodes that advanced within the last settle time.
+    fn advancing(&self) -> Vec<&str> {
+        let is_recent = |at_ms: u64| self.quiet_ms - at_ms < self.settle_ms;
+        let nodes = self.states.iter().zip(&self.progress);
+        let advancing = nodes.filter(|(_, (_, advanced_ms))| advanced_ms.is_some_and(is_recent));
+        advancing.map(|(state, _)| &*state.node).collect()
+    }
+
+    /// Returns whether any two digests differ.
+    pub fn differ(&self) -> bool {
+        let mut digests = self.states.iter().filter_map(State::digest);
+        let first = digests.next();
+        digests.any(|digest| Some(digest) != first)
+    }
+
+    /// Returns whether a node may not have caught up. Its own state is then no evidence.
+    pub fn may_lag(&self) -> bool {
+        let positions = self.states.iter().filter_map(|it| it.position);
+        let are_apart = positions.clone().min() != positions.max();
+        self.states.iter().any(|it| it.digest().is_none())
+            || self.differ() && (are_apart || !self.advancing().is_empty())
+    }
+
+    /// Returns what the history says about them.
+    pub fn to_note(&self) -> States {
+        let mut note = States {
+            advancing: self.advancing().into_iter().map(String::from).collect(),
+            quiet_ms: self.quiet_ms,
+            ..States::default()
+        };
+        for State {
+            node,
+            digest,
+            position,
+        } in &self.states
+        {
+            match digest {
+                DigestResult::Digest(digest) => note.digests.push(node, digest.clone()),
+                DigestResult::Nothing => note.unasked.push(node, "it has none".to_owned()),
+                DigestResult::Failed(why) => note.unasked.push(node, why.clone()),
+            }
+            if let Some(position) = position.and_then(|it| i64::try_from(it).ok()) {
+                note.positions.push(node, position);
+            }
+        }
+        note
+    }
+}
+
+/// Extracts the digest from a node's response.
+fn digest(replicas: &Replicas, answer: Result<String>) -> DigestResult {
+    let answer = match answer {
+        Ok(answer) if answer.trim().is_empty() => return DigestResult::Nothing,
+        Ok(answer) => answer,
+        Err(why) => return DigestResult::Failed(why.to_string()),
+    };
+    match replicas.digest_in(&answer) {
+        Some(digest) if digest.len() <= DIGEST_BYTES_MAX => DigestResult::Digest(digest),
+        Some(long) => {
+            let mut hasher = DefaultHasher::new();
+            long.hash(&mut hasher);
+            DigestResult::Digest(format!("hash {:016x}", hasher.finish()))
+        }
+        None => {
+            let excerpt: String = answer.chars().take(DIGEST_BYTES_MAX).collect();
+            DigestResult::Failed(format!("there is no digest in its answer: {excerpt}"))
+        }
+    }
+}

@@ -1,0 +1,158 @@
+//! The nemesis injects and heals the schedule's faults when they are due.
+
+use std::time::{Duration, Instant};
+
+use faults::evidence::Parameters;
+use faults::{Agenda, Injector, Kind, Next, Observed, Planned, Schedule, Target};
+use histories::{Fault, FaultPhase, Value};
+
+use super::phase::{Phase, Signal};
+use crate::units::ms;
+
+/// The maximum number of attempts to heal a fault at the end of a run.
+const HEAL_ATTEMPTS_MAX: u32 = 3;
+/// The polling interval for the conditions that faults wait for.
+const POLL_MS: u64 = 5;
+
+/// Its inputs and callbacks.
+pub struct Nemesis<'a> {
+    /// The faults.
+    pub schedule: &'a Schedule,
+    /// The kinds that can be injected here. Other faults are skipped.
+    pub available: &'a [Kind],
+    /// The cluster.
+    pub target: &'a dyn Target,
+    /// When the run started.
+    pub start: Instant,
+    /// Ends the schedule early.
+    pub signal: &'a Signal,
+    /// The leader at this moment, as far as known.
+    pub leader: &'a dyn Fn() -> Option<String>,
+    /// Returns the leaders and operations observed so far. The nemesis adds the faults.
+    pub observed: &'a dyn Fn() -> Observed,
+    /// Whether every node answers and all agree on one leader.
+    pub all_follow: &'a dyn Fn() -> bool,
+    /// Records a fault event.
+    pub record: &'a dyn Fn(Fault),
+}
+
+/// Follows the schedule until it ends or the run leaves its first phase. Active faults are left for
+/// [`heal`]. Returns an error event for each fault whose conditions were never met.
+pub fn follow(nemesis: &Nemesis<'_>, injector: &mut Injector) -> Vec<Fault> {
+    let mut agenda = Agenda::new(nemesis.schedule, nemesis.available);
+    let mut faults_seen = Observed::default();
+    loop {
+        let observed = Observed {
+            injected: faults_seen.injected.clone(),
+            healed: faults_seen.healed.clone(),
+            ..(nemesis.observed)()
+        };
+        agenda.set_all_follow((nemesis.all_follow)());
+        match agenda.next(ms(nemesis.start.elapsed()), &observed) {
+            Next::Inject(planned) => {
+                if inject(nemesis, injector, &agenda.cast(planned)) {
+                    faults_seen.injected.insert(planned.id);
+                }
+            }
+            Next::Heal(planned) => {
+                if let Some(fault) = injector.heal(planned.id, nemesis.target) {
+                    if fault.phase == FaultPhase::Heal {
+                        faults_seen.healed.insert(planned.id);
+                    }
+                    (nemesis.record)(fault);
+                }
+            }
+            Next::Beat(planned) => {
+                if let Some(fault) = injector.beat(planned.id, nemesis.target) {
+                    (nemesis.record)(fault);
+                }
+            }
+            Next::Over => break,
+            next => {
+                let next_poll = Instant::now() + Duration::from_millis(POLL_MS);
+                let until = match next {
+                    Next::At(at_ms) => {
+                        let at = nemesis.start + Duration::from_millis(at_ms);
+                        if agenda.is_waiting() {
+                            at.min(next_poll)
+                        } else {
+                            at
+                        }
+                    }
+                    _ => next_poll,
+                };
+                if !nemesis.signal.wait_until(until, Phase::Main) {
+                    break;
+                }
+            }
+        }
+    }
+    let never = agenda.never_begun();
+    never
+        .map(|(planned, condition)| never_begun(planned, &condition.to_string()))
+        .collect()
+}
+
+/// Begins and injects a fault. Returns whether it was injected.
+fn inject(nemesis: &Nemesis<'_>, injector: &mut Injector, planned: &Planned) -> bool {
+    let leader = (nemesis.leader)();
+    let begun = injector.begin(planned, leader.as_deref());
+    let refused = begun.phase == FaultPhase::Error;
+    (nemesis.record)(begun);
+    if refused {
+        return false;
+    }
+    let Some(fault) = injector.inject(planned.id, nemesis.target) else {
+        return false;
+    };
+    let injected = fault.phase == FaultPhase::Inject;
+    (nemesis.record)(fault);
+    injected
+}
+
+fn never_begun(planned: &Planned, condition: &str) -> Fault {
+    let why = format!("its condition was never met: {condition}");
+    Fault {
+        id: planned.id,
+        kind: planned.action.kind().name().into(),
+        phase: FaultPhase::Error,
+        targets: Vec::new(),
+        parameters: Value::Nil,
+        evidence: Value::Map(vec![("errors".into(), Value::List(vec![why.into()]))]),
+        effective: Some(false),
+    }
+}
+
+/// Heals all active faults. Returns whether that succeeded.
+pub fn heal(injector: &mut Injector, target: &dyn Target, record: &dyn Fn(Fault)) -> bool {
+    for _ in 0..HEAL_ATTEMPTS_MAX {
+        injector.heal_all(target).into_iter().for_each(record);
+        if injector.active().next().is_none() {
+            return true;
+        }
+    }
+    false
+}
+
+/// Describes a fault event for the user.
+pub fn describe(fault: &Fault) -> String {
+    let what = match fault.phase {
+        FaultPhase::Begin => "begin",
+        FaultPhase::Inject => "inject",
+        FaultPhase::Heal => "heal",
+        FaultPhase::Error => "could not go on with",
+    };
+    let shape = Parameters::of(&fault.parameters).shape;
+    let shape = shape.map_or_else(String::new, |shape| format!(" {shape}"));
+    let targets: Vec<&str> = fault.targets.iter().map(|name| &**name).collect();
+    let targets = match targets.is_empty() {
+        true => String::new(),
+        false => format!(" on {}", targets.join(" ")),
+    };
+    let doubt = match (fault.phase, fault.effective) {
+        (FaultPhase::Heal, Some(false)) => " (it had no effect)".to_owned(),
+        (FaultPhase::Error, _) => format!(" ({})", fault.evidence),
+        _ => String::new(),
+    };
+    format!("{what} {}{shape}{targets}{doubt}", fault.kind)
+}

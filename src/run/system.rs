@@ -1,0 +1,288 @@
+//! The system under test: its definition, filled in for one run's nodes.
+
+pub mod commands;
+mod inventory;
+mod load;
+pub mod members;
+mod nodes;
+pub mod probe;
+
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use basics::{Error, Result};
+use cluster::Addresses;
+use cluster::remote::{NodePlace, Shell};
+use systems::{Definition, Layout, Place, Scope};
+use workloads::clients::{ClientOptions, Node};
+
+use crate::plan::programs::{self, Found};
+use crate::plan::{Plan, SystemPlan};
+use crate::store::RunFolder;
+
+/// The system under test.
+pub struct System {
+    pub definition: Arc<Definition>,
+    pub program: Found,
+    /// The named versions, oldest first. The first is `program`. Empty if the plan names none.
+    versions: Vec<(String, Found)>,
+    places: Vec<Place>,
+    /// Each node's shell, if commands for it do not run locally.
+    shells: Vec<Option<Shell>>,
+    /// Whether the nodes see this machine's programs and files.
+    is_local: bool,
+    plan: SystemPlan,
+    /// Every program that the definition runs.
+    programs: Vec<inventory::Used>,
+}
+
+impl System {
+    /// Finds the program, and gives every node its place in the run folder.
+    pub fn local(plan: &Plan, folder: &RunFolder, addresses: &Addresses) -> Result<Self> {
+        let plan = plan.system.clone();
+        let definition = plan.definition().map_err(Error::failed)?;
+        let versions = plan.versions.iter().map(|version| {
+            let found = programs::find_version(&definition, version, plan.here());
+            Ok((version.name.clone(), found.map_err(Error::failed)?))
+        });
+        let versions: Vec<_> = versions.collect::<Result<_>>()?;
+        let program = match versions.first() {
+            Some((_, first)) => Ok(first.clone()),
+            None => programs::find(&definition, plan.binary.as_deref(), plan.here()),
+        };
+        let program = program.map_err(Error::failed)?;
+        // A run with several versions ends on any of them, so all must need the change.
+        let adapt = |found: &Found| definition.adapted_to(found.version.as_deref()?);
+        let adapted = adapt(&program).filter(|_| versions.iter().all(|it| adapt(&it.1).is_some()));
+        let definition = adapted.map_or(definition, Arc::new);
+        let place = |(name, ip): (&Arc<str>, _)| {
+            let folder = folder.node_path(name);
+            Place {
+                name: name.to_string(),
+                ip,
+                data: folder.join("data"),
+                folder,
+            }
+        };
+        let system = System {
+            definition,
+            program,
+            versions,
+            places: addresses.nodes().map(place).collect(),
+            shells: Vec::new(),
+            is_local: true,
+            plan,
+            programs: Vec::new(),
+        };
+        system.with_programs_recorded(folder)
+    }
+
+    /// Lists the programs of the run, also in its folder.
+    fn with_programs_recorded(mut self, folder: &RunFolder) -> Result<Self> {
+        self.programs = self.inventory().map_err(|why| self.problem(why))?;
+        let list = serde_json::to_vec_pretty(&self.programs).map_err(Error::failed)?;
+        let written = folder.write(inventory::FILE, &list);
+        written.map_err(Error::failed)?;
+        Ok(self)
+    }
+
+    /// Says which programs of the run are not of the nodes' installation, if any.
+    pub fn mix(&self) -> Option<String> {
+        inventory::mix(&self.programs)
+    }
+
+    /// Creates the system for nodes on hosts or in containers. Also returns the candidate names of
+    /// the nodes' program there. An empty list means this executable.
+    pub fn remote(
+        plan: &Plan,
+        folder: &RunFolder,
+        places: &[NodePlace],
+    ) -> Result<(Self, Vec<String>)> {
+        let plan = plan.system.clone();
+        let definition = plan.definition().map_err(Error::failed)?;
+        let found = programs::on_hosts(&definition, plan.binary.as_deref());
+        let (program, programs) = found.map_err(Error::failed)?;
+        let programs = match plan.binary {
+            Some(_) => programs,
+            None => programs::filled(&programs, plan.here()),
+        };
+        let shells = places.iter().map(|place| place.shell.clone()).collect();
+        let run = folder.path().file_name().unwrap_or_default().display();
+        let home = |place: &NodePlace| match &plan.data_dir {
+            Some(chosen) => chosen.join(format!("{run}-{}", place.name)),
+            None => place.folder.clone(),
+        };
+        let places = places.iter().map(|place| Place {
+            name: place.name.to_string(),
+            ip: place.address,
+            data: home(place).join("data"),
+            folder: place.folder.clone(),
+        });
+        let system = System {
+            definition,
+            program,
+            versions: Vec::new(),
+            places: places.collect(),
+            shells,
+            is_local: false,
+            plan,
+            programs: Vec::new(),
+        };
+        Ok((system.with_programs_recorded(folder)?, programs))
+    }
+
+    /// Describes the system and its program for the user.
+    pub fn describe(&self) -> String {
+        let mut text = self.definition.name.clone();
+        let describe = |Found { path, version, .. }: &Found| {
+            let path = path.as_ref().map(|path| format!("({})", path.display()));
+            let parts = [version.clone(), path].into_iter().flatten();
+            parts.map(|part| format!(" {part}")).collect::<String>()
+        };
+        match &self.versions[..] {
+            [] => text.push_str(&describe(&self.program)),
+            versions => {
+                let versions = versions.iter().map(|(name, found)| match &found.path {
+                    Some(path) => format!("{name} ({})", path.display()),
+                    None => name.clone(),
+                });
+                let versions: Vec<String> = versions.collect();
+                let plural = if versions.len() > 1 { "s" } else { "" };
+                text.push_str(&format!(" in version{plural} {}", versions.join(", ")));
+            }
+        }
+        if let Some(mix) = self.mix() {
+            text.push_str(&format!(", {mix}"));
+        }
+        if self.definition.roles.is_none() {
+            text.push_str(": no leaders, so faults of the leader hit the first node drawn");
+        }
+        text
+    }
+
+    /// Returns the path and content of each file that the definition gives node `at`.
+    pub fn files(&self, at: usize) -> Result<Vec<(PathBuf, String)>> {
+        let scope = self.scope(at)?;
+        let files = self.definition.files.iter().filter(|file| file.on.has(at));
+        let files =
+            files.map(|file| Ok((fill(&scope, &file.path)?.into(), fill(&scope, &file.text)?)));
+        files.collect()
+    }
+
+    /// Returns node `at`'s logs other than its standard streams, as paths on its host.
+    pub fn own_logs(&self, at: usize) -> Result<Vec<PathBuf>> {
+        let scope = self.scope(at)?;
+        let files = self.definition.logs.files.iter();
+        files.map(|file| Ok(fill(&scope, file)?.into())).collect()
+    }
+
+    /// Returns the local path of one of node `at`'s logs.
+    pub fn kept(&self, folder: &RunFolder, at: usize, log: &Path) -> PathBuf {
+        if self.is_local {
+            return log.to_owned();
+        }
+        let place = &self.places[at];
+        let below = log.strip_prefix(&place.folder);
+        let below = below.or_else(|_| log.strip_prefix("/")).unwrap_or(log);
+        folder.node_path(&place.name).join(below)
+    }
+
+    /// Returns the nodes with their client addresses.
+    pub fn client_nodes(&self) -> Arc<[Node]> {
+        let port = self.definition.client_port();
+        let nodes = self.places.iter().map(|place| Node {
+            name: place.name.as_str().into(),
+            address: SocketAddr::from((place.ip, port)),
+        });
+        nodes.collect()
+    }
+
+    /// Returns the client's options, with placeholders filled in.
+    fn client(&self) -> Result<ClientOptions> {
+        let client = self.plan.client().map_err(Error::failed)?;
+        let filled = self.layout().client(&client);
+        filled.map_err(|error| self.problem(Error::usage(error)))
+    }
+
+    /// Returns the number of nodes.
+    pub fn nodes_count(&self) -> usize {
+        self.places.len()
+    }
+
+    /// Returns the name, address and folders of node `at`.
+    pub fn place(&self, at: usize) -> &Place {
+        &self.places[at]
+    }
+
+    /// Returns the shell of node `at`, or `None` if commands for it run locally.
+    pub fn shell(&self, at: usize) -> Option<&Shell> {
+        self.shells.get(at)?.as_ref()
+    }
+
+    /// Returns the placeholder values for node `at`.
+    pub fn scope(&self, at: usize) -> Result<Scope> {
+        self.scope_of(at, &self.program)
+    }
+
+    /// Returns the placeholder values for node `at`, while it runs this program.
+    fn scope_of(&self, at: usize, program: &Found) -> Result<Scope> {
+        let path = self.path_of(program);
+        let scope = self
+            .layout()
+            .scope(at)
+            .map_err(Error::usage)?
+            .running(&path);
+        // A remote node's program may be a bare name. Its tools are then where a candidate is.
+        let candidates = self.candidates();
+        let mut paths = [path.as_path()]
+            .into_iter()
+            .chain(candidates.iter().map(Path::new));
+        let folder = paths.find_map(|path| path.parent().filter(|it| *it != Path::new("")));
+        Ok(match folder {
+            Some(folder) => scope.beside(folder),
+            None => scope,
+        })
+    }
+
+    /// Returns the path of the nodes' program. For remote nodes, it is the first name to look up.
+    fn path_of(&self, program: &Found) -> PathBuf {
+        let named = program.path.clone().or_else(|| self.plan.binary.clone());
+        let named = named.or_else(|| self.candidates().first().map(PathBuf::from));
+        named.unwrap_or_else(|| std::env::current_exe().unwrap_or_default())
+    }
+
+    fn candidates(&self) -> Vec<String> {
+        programs::filled(&self.definition.program.candidates, self.plan.here())
+    }
+
+    /// Resolves a program name from the definition to the path to execute.
+    pub fn program_named(&self, name: &str) -> PathBuf {
+        cluster::programs::find(name).unwrap_or_else(|| name.into())
+    }
+
+    fn layout(&self) -> Layout<'_> {
+        Layout {
+            definition: &self.definition,
+            nodes: &self.places,
+            here: self.plan.here(),
+            options: &self.plan.options,
+        }
+    }
+
+    fn problem(&self, error: Error) -> Error {
+        error.within(format_args!(
+            "cannot use the definition of {}",
+            self.definition.name
+        ))
+    }
+}
+
+/// Fills in the placeholders of a text from the definition.
+fn fill(scope: &Scope, template: &str) -> Result<String> {
+    scope.fill(template).map_err(Error::usage)
+}
+
+fn fill_all(scope: &Scope, words: &[String]) -> Result<Vec<String>> {
+    words.iter().map(|word| fill(scope, word)).collect()
+}

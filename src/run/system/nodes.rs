@@ -1,0 +1,179 @@
+//! The commands that start each node of a system.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use basics::{Context, Error, Result};
+use cluster::{NodeCommand, NodeSpec, Readiness, Teardown, User, VersionSpec};
+use faults::Name;
+use systems::{Place, Step};
+
+use super::probe::NodeProbe;
+use super::{System, fill, fill_all};
+use crate::plan::programs::Found;
+
+impl System {
+    /// Returns the specification of each node.
+    pub fn nodes(&self) -> Result<Vec<NodeSpec>> {
+        let numbers = 0..self.places.len();
+        numbers
+            .map(|at| self.node(at).map_err(|why| self.problem(why)))
+            .collect()
+    }
+
+    fn node(&self, at: usize) -> Result<NodeSpec> {
+        let place = &self.places[at];
+        for path in [&place.folder, &place.data] {
+            if path.to_str().is_none() {
+                let path = path.display();
+                return Err(Error::usage(format!("the folder {path} is not text")));
+            }
+        }
+        let version = self.versions.first().map(|(name, _)| name.as_str());
+        let mut commands = self.commands(at, &self.program, version)?;
+        if let Some(main) = commands.first_mut() {
+            let args = self
+                .layout()
+                .args_of_new_cluster(at)
+                .map_err(Error::usage)?;
+            main.args.extend(args.into_iter().map(Into::into));
+        }
+        let prepare = self.as_user(self.steps(&self.definition.prepare, at, &self.program)?)?;
+        let port = self.definition.port(&self.definition.ready.port);
+        let readiness = match &self.definition.ready.ask {
+            None => Readiness::TcpPort(port),
+            Some(ask) => {
+                let probe = NodeProbe::new(ask, self, at)?;
+                Readiness::Answer(port, Arc::new(move |_| Ok(probe.ask_blocking().map(drop)?)))
+            }
+        };
+        tracing::debug!(node = place.name, ip = %place.ip, "to be started");
+        Ok(NodeSpec {
+            name: place.name.as_str().into(),
+            commands,
+            prepare,
+            readiness,
+            data_dir: place.data.clone(),
+            log_dir: place.folder.clone(),
+        })
+    }
+
+    /// Returns the commands of node `at` for this program and optional version.
+    fn commands(
+        &self,
+        at: usize,
+        program: &Found,
+        version: Option<&str>,
+    ) -> Result<Vec<NodeCommand>> {
+        let scope = self.scope_of(at, program)?;
+        let mut args = self.layout().args(at).map_err(Error::usage)?;
+        if self.definition.program.embedded.is_some() {
+            let bugs = self.plan.bugs.iter();
+            args.extend(bugs.flat_map(|bug| ["--bug".to_owned(), bug.clone()]));
+        }
+        if let Some(version) = version {
+            args.extend(
+                self.layout()
+                    .args_of_version(at, version)
+                    .map_err(Error::usage)?,
+            );
+        }
+        let args = program.subcommand.iter().chain(&args).map(Into::into);
+        let mut main = NodeCommand::own(args);
+        if let Some(path) = &program.path {
+            main.program.clone_from(path);
+        }
+        for (name, value) in &self.definition.node.env {
+            main.env.push((name.into(), fill(&scope, value)?.into()));
+        }
+        let mut commands = vec![main];
+        commands.extend(self.steps(&self.definition.beside, at, program)?);
+        self.as_user(commands)
+    }
+
+    /// Makes local commands run as the user that the definition names.
+    fn as_user(&self, mut commands: Vec<NodeCommand>) -> Result<Vec<NodeCommand>> {
+        if let Some(user) = &self.definition.node.user
+            && self.is_local
+        {
+            let user = User::Mapped(user_number(user)?);
+            let all = commands.iter_mut();
+            all.for_each(|command| command.user = Some(user));
+        }
+        Ok(commands)
+    }
+
+    /// Returns each node's restart commands, if they differ from those of its first start.
+    pub fn restarts(&self) -> Result<BTreeMap<Name, Vec<NodeCommand>>> {
+        if self.definition.node.args_of_new_cluster.is_empty() {
+            return Ok(BTreeMap::new());
+        }
+        let places = self.places.iter().enumerate();
+        let commands = places.map(|(at, place)| {
+            let commands = self.commands(at, &self.program, None);
+            let commands = commands.map_err(|why| self.problem(why))?;
+            Ok((place.name.as_str().into(), commands))
+        });
+        commands.collect()
+    }
+
+    /// The commands that each node runs after its last stop.
+    pub fn teardown(&self) -> Result<Teardown> {
+        let of_node = |(at, place): (usize, &Place)| {
+            Ok((
+                place.name.as_str().into(),
+                self.as_user(self.steps(&self.definition.teardown, at, &self.program)?)?,
+            ))
+        };
+        self.places.iter().enumerate().map(of_node).collect()
+    }
+
+    /// Returns each node's commands per version, oldest first. Empty if the plan names no versions.
+    pub fn versions(&self) -> Result<Vec<VersionSpec>> {
+        let versions = self.versions.iter().map(|(name, program)| {
+            let commands = self.places.iter().enumerate().map(|(at, place)| {
+                let commands = self.commands(at, program, Some(name));
+                let commands = commands.map_err(|why| self.problem(why))?;
+                Ok((place.name.as_str().into(), commands))
+            });
+            Ok(VersionSpec {
+                name: name.clone(),
+                commands: commands.collect::<Result<_>>()?,
+            })
+        });
+        versions.collect()
+    }
+
+    /// Returns the commands of the steps that apply to node `at`, while it runs `own`.
+    fn steps(&self, steps: &[Step], at: usize, own: &Found) -> Result<Vec<NodeCommand>> {
+        let scope = self.scope_of(at, own)?;
+        let steps = steps.iter().filter(|step| step.on.has(at));
+        let commands = steps.map(|step| {
+            let words = fill_all(&scope, &step.command)?;
+            let (program, args) =
+                (words.split_first()).ok_or_else(|| Error::usage("there is no command"))?;
+            let mut command = NodeCommand::own(args.iter().map(Into::into));
+            command.program = match self.is_local {
+                true => self.program_named(program),
+                // The agent looks up the program.
+                false => program.into(),
+            };
+            Ok(command)
+        });
+        commands.collect()
+    }
+}
+
+/// Resolves a user name or number to a UID.
+fn user_number(user: &str) -> Result<u32> {
+    if let Ok(number) = user.parse() {
+        return Ok(number);
+    }
+    let found = nix::unistd::User::from_name(user);
+    match found.or_failed(format!("cannot look up the user {user}"))? {
+        Some(user) => Ok(user.uid.as_raw()),
+        None => Err(Error::failed(format!(
+            "there is no user {user} on this machine"
+        ))),
+    }
+}

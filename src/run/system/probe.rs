@@ -1,0 +1,215 @@
+//! Probes nodes by HTTP, TCP or a command.
+
+use std::net::SocketAddr;
+use std::process::Stdio;
+use std::time::Duration;
+
+use basics::{Context, Error, Result};
+use cluster::remote::Shell;
+use systems::{HttpProbe, Probe, Roles, Scope, Standing};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
+use tokio::process::Command;
+use tokio::runtime::{Builder, Runtime};
+use tokio::time::{Instant, timeout_at};
+use workloads::clients::http::{Line, Reply, Request};
+
+use super::{System, fill, fill_all};
+
+/// How long a node is given to answer, in milliseconds.
+const ANSWER_LIMIT_MS: u64 = 300;
+/// The time limit for a command, which needs time to start.
+const COMMAND_LIMIT_MS: u64 = 2_000;
+/// The time limit for one bootstrap command.
+const BOOTSTRAP_LIMIT_MS: u64 = 60_000;
+/// How much of an answer is read.
+const ANSWER_BYTES_MAX: u64 = 1 << 20;
+/// How much of a refusal an error quotes.
+const QUOTED_CHARS_MAX: usize = 200;
+
+/// A probe of one node, with placeholders filled in. Run it on a thread whose network reaches the
+/// node.
+#[derive(Debug, Clone)]
+pub struct NodeProbe {
+    query: Query,
+    limit_ms: u64,
+}
+
+#[derive(Debug, Clone)]
+enum Query {
+    Http(SocketAddr, HttpProbe, Request),
+    Tcp(SocketAddr, String),
+    Command(Vec<String>),
+    /// A command that runs in the node's container.
+    Remote(Shell, Vec<String>),
+}
+
+/// Asks one node for its role.
+#[derive(Debug, Clone)]
+pub struct RoleProbe {
+    probe: NodeProbe,
+    /// How to interpret the response.
+    pub roles: Roles,
+}
+
+impl RoleProbe {
+    pub async fn ask(&self) -> Result<Standing> {
+        Ok(self.roles.judge(&self.probe.ask().await?))
+    }
+}
+
+impl System {
+    /// Returns each node's role probe. Empty for a leaderless system.
+    pub fn role_probes(&self) -> Result<Vec<RoleProbe>> {
+        let Some(roles) = &self.definition.roles else {
+            return Ok(Vec::new());
+        };
+        let of_node = |at| {
+            Ok(RoleProbe {
+                probe: NodeProbe::new(&roles.ask, self, at)?,
+                roles: roles.filled(&self.scope(at)?).map_err(Error::usage)?,
+            })
+        };
+        let probes: Result<_> = (0..self.nodes_count()).map(of_node).collect();
+        probes.map_err(|why| self.problem(why))
+    }
+
+    /// Runs the bootstrap commands. Call it on a thread whose network reaches every node.
+    pub fn bootstrap(&self) -> Result<()> {
+        for words in &self.definition.start.bootstrap {
+            tracing::debug!(?words, "bootstrapping");
+            let probe = NodeProbe::new(&Probe::Command(words.clone()), self, 0)?;
+            let done = probe.within(BOOTSTRAP_LIMIT_MS).ask_blocking();
+            done.map_err(|why| why.within("failed to start the cluster as a whole"))?;
+        }
+        Ok(())
+    }
+}
+
+impl NodeProbe {
+    /// Creates a probe of node `at`. Fails if a placeholder cannot be filled in.
+    pub fn new(probe: &Probe, system: &System, at: usize) -> Result<Self> {
+        NodeProbe::about(probe, system, at, &system.scope(at)?)
+    }
+
+    /// Creates a probe of node `at`, with placeholders filled in from `scope`.
+    pub fn about(probe: &Probe, system: &System, at: usize, scope: &Scope) -> Result<Self> {
+        let address = |port: &str| {
+            let port = system.definition.port(port);
+            SocketAddr::from((system.place(at).ip, port))
+        };
+        let query = match probe {
+            Probe::Http(http) => {
+                let method = http.method.parse();
+                let request = Request {
+                    method: method.map_err(|_| {
+                        Error::usage(format!("{:?} is no HTTP method", http.method))
+                    })?,
+                    path: fill(scope, &http.path)?,
+                    headers: vec![("content-type".to_owned(), "application/json".to_owned())],
+                    body: fill(scope, &http.body)?.into(),
+                };
+                Query::Http(address(&http.port), http.clone(), request)
+            }
+            Probe::Tcp(tcp) => Query::Tcp(address(&tcp.port), fill(scope, &tcp.send)?),
+            Probe::Command(words) => {
+                let mut words = fill_all(scope, words)?;
+                if let Some(shell) = system.shell(at) {
+                    Query::Remote(shell.clone(), words)
+                } else {
+                    if let Some(program) = words.first_mut() {
+                        *program = system.program_named(program).display().to_string();
+                    }
+                    Query::Command(words)
+                }
+            }
+        };
+        let limit_ms = match query {
+            Query::Command(_) | Query::Remote(..) => COMMAND_LIMIT_MS,
+            _ => ANSWER_LIMIT_MS,
+        };
+        Ok(NodeProbe { query, limit_ms })
+    }
+
+    /// Sets the time limit for the response.
+    pub fn within(self, limit_ms: u64) -> Self {
+        NodeProbe { limit_ms, ..self }
+    }
+
+    /// Runs the probe on a new runtime and blocks until it completes.
+    pub fn ask_blocking(&self) -> Result<String> {
+        runtime()?.block_on(self.ask())
+    }
+
+    /// Runs the probe and returns the response.
+    pub async fn ask(&self) -> Result<String> {
+        let limit_ms = self.limit_ms;
+        let until = Instant::now() + Duration::from_millis(limit_ms);
+        let late = |_| Error::failed(format!("no answer within {limit_ms} ms"));
+        match &self.query {
+            Query::Http(address, http, request) => {
+                match Line::default().exchange(*address, request, until).await {
+                    Reply::Answer { status, body, .. } if http.accepts(status) => {
+                        Ok(String::from_utf8_lossy(&body).into_owned())
+                    }
+                    Reply::Answer { status, body, .. } => {
+                        let text = String::from_utf8_lossy(&body);
+                        let text: String = text.trim().chars().take(QUOTED_CHARS_MAX).collect();
+                        Err(Error::failed(format!("answer {status}: {text:?}")))
+                    }
+                    Reply::NotSent(why) | Reply::Lost(why) => Err(Error::failed(why)),
+                }
+            }
+            Query::Tcp(address, text) => timeout_at(until, exchange(*address, text))
+                .await
+                .map_err(late)?,
+            Query::Command(words) => timeout_at(until, output(words)).await.map_err(late)?,
+            Query::Remote(shell, words) => {
+                let (shell, words) = (shell.clone(), words.clone());
+                let run = move || shell.run(&words, limit_ms);
+                let result = tokio::task::spawn_blocking(run).await;
+                result.or_failed("failed to ask")?.map_err(Error::failed)
+            }
+        }
+    }
+}
+
+/// Returns a runtime for probes on the calling thread, and so in its network.
+pub fn runtime() -> Result<Runtime> {
+    let built = Builder::new_current_thread().enable_all().build();
+    built.or_failed("failed to start a runtime")
+}
+
+/// Sends a text and reads until the connection is closed.
+async fn exchange(address: SocketAddr, text: &str) -> Result<String> {
+    let talk = async {
+        let mut stream = TcpStream::connect(address).await?;
+        stream.write_all(text.as_bytes()).await?;
+        let mut answer = Vec::new();
+        stream
+            .take(ANSWER_BYTES_MAX)
+            .read_to_end(&mut answer)
+            .await?;
+        Ok::<_, std::io::Error>(answer)
+    };
+    let answer = talk.await.map_err(Error::failed)?;
+    Ok(String::from_utf8_lossy(&answer).into_owned())
+}
+
+/// Runs a command and returns its standard output. Fails unless it exits with status 0.
+async fn output(words: &[String]) -> Result<String> {
+    let (program, args) = words
+        .split_first()
+        .ok_or_else(|| Error::usage("there is no command"))?;
+    let mut command = Command::new(program);
+    command.args(args).stdin(Stdio::null()).kill_on_drop(true);
+    cluster::end_with_parent(command.as_std_mut());
+    let output = command.output().await;
+    let output = output.or_failed(format!("cannot run {program}"))?;
+    if output.status.success() {
+        return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
+    }
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    let ended = format!("{program} ended with {}", output.status);
+    Err(Error::failed(stderr.trim()).within(ended))
+}
