@@ -108,7 +108,7 @@ impl Backend for Cluster {
     }
 
     fn stop(self: Box<Self>) -> Result<()> {
-        Cluster::stop(*self).map_err(Error::failed)
+        Cluster::stop(&self).map_err(Error::failed)
     }
 }
 

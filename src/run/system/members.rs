@@ -174,3 +174,54 @@ impl<I: Interface> Membership for Changer<I> {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use parking_lot::Mutex;
+
+    use super::*;
+
+    /// The answers to come, each with the node that must be asked for it.
+    struct Scripted(Mutex<std::vec::IntoIter<(usize, Attempt)>>);
+
+    impl Interface for Scripted {
+        const RETRY_PAUSE: Duration = Duration::from_millis(20);
+
+        async fn send(&self, asked: usize, _: &Change) -> Result<Attempt> {
+            let (expected, attempt) = self.0.lock().next().ok_or(Error::failed("all asked"))?;
+            assert_eq!(asked, expected);
+            Ok(attempt)
+        }
+
+        async fn give_up(&self, _: &Change, _: Failed) -> Result<Evidence> {
+            Err(Error::failed("out of time"))
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_busy_leader_is_asked_again_and_any_other_node_is_not() {
+        let why = || Error::failed("no");
+        let script = vec![
+            (1, Attempt::Busy(why())),
+            (1, Attempt::Unknown(why())),
+            (2, Attempt::Refused(why())),
+            (0, Attempt::Redirected(Some(2))),
+            (2, Attempt::Redirected(None)),
+            (0, Attempt::Busy(why())),
+        ];
+        let changer = Changer {
+            interface: Scripted(Mutex::new(script.into_iter())),
+            nodes: ["n1", "n2", "n3"].map(String::from).into(),
+            entrance: Entrance::plain(),
+        };
+        let change = Change {
+            node: 0,
+            part: Part::Outside,
+            first: 1,
+            wait_ms: 600_000,
+            deadline: Instant::now() + Duration::from_secs(600),
+        };
+        let error = changer.ask(&change).await.err().map(String::from);
+        assert_eq!(error.as_deref(), Some("all asked"));
+    }
+}
