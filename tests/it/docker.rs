@@ -7,7 +7,7 @@ use std::process::Command;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
-use crate::engine::Engine;
+use crate::support::docker_engine::Engine;
 use crate::support::{
     ONE_OF_EACH, Output, Running, cluster_lock, eventually, only_run, store, text, whitewater,
 };

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use nix::sys::signal::Signal;
 
-use crate::lab::Lab;
+use crate::support::ssh_hosts::Lab;
 use crate::support::{
     ONE_OF_EACH, Running, cluster_lock, eventually, only_run, read_json, skip, store, text,
     whitewater,

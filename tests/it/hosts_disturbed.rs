@@ -6,7 +6,7 @@ use std::path::Path;
 use nix::sys::signal::Signal;
 
 use crate::hosts::{cut_in_force, on_three};
-use crate::lab::Lab;
+use crate::support::ssh_hosts::Lab;
 use crate::support::{Running, cluster_lock, eventually, only_run, store, text, there_is};
 
 #[test]

@@ -9,7 +9,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use crate::support::{BINARY, Output, Running, runs, skip, store, text, whitewater};
+use crate::support::{BINARY, Output, Running, runs, store, text, whitewater};
 
 /// A format, a model and a small linearizable history in that format.
 const HISTORIES: [(&str, &str, &str); 6] = [
@@ -345,36 +345,6 @@ fn mistakes_in_a_plan_are_named_with_line_and_suggestion() {
         .expect(2)
         .says(&[text(&plan)]);
     assert!(runs(&run).is_empty());
-}
-
-/// Histories that others recorded, with the verdicts that others established.
-#[test]
-fn recorded_cases_are_judged_as_expected_even_cut_off() {
-    let cases = Path::new(env!("CARGO_MANIFEST_DIR")).join("../shared/cases");
-    let Ok(expected) = fs::read_to_string(cases.join("expected.tsv")) else {
-        return skip("the recorded cases are not here");
-    };
-    let folder = store();
-    let file = folder.path().join("history");
-    let mut kinds: Vec<&str> = Vec::new();
-    for row in expected.lines().skip(1) {
-        let mut columns = row.split('\t');
-        let mut next = || columns.next().unwrap_or_default();
-        let (name, verdict, args) = (next(), next(), next());
-        // The first valid one of each kind: all of them are tried by `shared/cases/run`.
-        let kind = name.split('/').next().unwrap();
-        if verdict != "valid" || kinds.contains(&kind) {
-            continue;
-        }
-        kinds.push(kind);
-        let args: Vec<&str> = args.split_whitespace().collect();
-        let contents = fs::read(cases.join(name)).unwrap();
-        check(&file, &contents, &args).expect(0);
-        let output = check(&file, &contents[..contents.len() * 2 / 3], &args);
-        let code = output.status.code();
-        output.expect(if code == Some(0) { 0 } else { 2 });
-    }
-    assert!(kinds.len() >= 3, "{kinds:?}");
 }
 
 /// With overlong values, keys, nodes and processes, the picture stays within 100 columns. Control

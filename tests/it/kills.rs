@@ -10,8 +10,8 @@ use std::time::Duration;
 use nix::sys::signal::Signal;
 use seeds::{Purpose, Stream};
 
-use crate::engine::Engine;
-use crate::lab::Lab;
+use crate::support::docker_engine::Engine;
+use crate::support::ssh_hosts::Lab;
 use crate::support::{
     Running, User, assert_nothing_left, cluster_lock, command, eventually, interfaces, mounts,
     processes_with, runs, text,

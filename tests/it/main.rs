@@ -1,7 +1,7 @@
 //! End to end: the real binary, real clusters of real processes, on loopback and in namespaces.
 //!
 //! `cargo test --test it` runs them. What a machine does not allow is skipped with its reason, and
-//! fails where the environment has `CI`.
+//! fails if `WHITEWATER_NO_SKIPS` is set.
 
 #![allow(clippy::unwrap_used)]
 
@@ -12,26 +12,25 @@ mod certificates;
 mod clients;
 mod clocks;
 mod convert;
-mod course;
 mod definitions;
 mod dialects;
 mod disks;
 mod docker;
-mod engine;
+mod environment_failures;
 mod evidence;
 mod files;
 mod hosts;
 mod hosts_disturbed;
 mod input;
-mod kernel;
+mod interruptions;
 mod kills;
 mod known;
-mod lab;
 mod library;
 mod limits;
+mod linux_guarantees;
 mod long;
-mod machine;
 mod maelstrom;
+mod maelstrom_solutions;
 mod network;
 mod nights;
 mod online;
@@ -42,7 +41,6 @@ mod runs;
 mod schema;
 mod serve;
 mod sql;
-mod stops;
 mod stores;
 mod support;
 mod systems;

@@ -2,7 +2,7 @@
 
 mod jobs;
 mod keeping;
-mod stops;
+mod unfinished;
 
 use std::collections::BTreeSet;
 use std::fs;

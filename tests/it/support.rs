@@ -1,5 +1,8 @@
 //! Shared test support: the real binary with a timeout, temporary stores and checks for leftovers.
 
+pub mod docker_engine;
+pub mod ssh_hosts;
+
 use std::ffi::OsStr;
 use std::fs;
 use std::io::Read;
@@ -70,7 +73,8 @@ pub fn whitewater(args: &[&str]) -> Output {
 /// The binary with these arguments, not yet started.
 pub fn command(args: &[&str]) -> Command {
     let mut command = Command::new(BINARY);
-    command.args(args);
+    // There, a campaign would print annotations.
+    command.args(args).env_remove("GITHUB_ACTIONS");
     command
 }
 
@@ -189,6 +193,11 @@ impl Running {
         self.stderr.so_far().contains(text)
     }
 
+    /// How often standard error has this text so far.
+    pub fn times_said(&self, text: &str) -> usize {
+        self.stderr.so_far().matches(text).count()
+    }
+
     /// Waits until this text appears on standard error.
     #[track_caller]
     pub fn await_said(&mut self, text: &str) {
@@ -291,11 +300,12 @@ pub fn eventually(what: &str, mut is_true: impl FnMut() -> bool) {
     }
 }
 
-/// Reports why a test is skipped. Fails instead if `CI` is set.
+/// Reports why a test is skipped. Fails instead if `WHITEWATER_NO_SKIPS` is set.
 #[track_caller]
 pub fn skip(why: &str) {
     let name = thread::current().name().unwrap_or("a test").to_owned();
-    assert!(std::env::var_os("CI").is_none(), "{name}: {why}");
+    let may_skip = std::env::var_os("WHITEWATER_NO_SKIPS").is_none();
+    assert!(may_skip, "{name}: {why}");
     eprintln!("skipped {name}: {why}");
 }
 

@@ -4,10 +4,12 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
+use nix::sys::signal::Signal;
+
 use crate::schema::assert_fits;
 use crate::support::{
-    assert_nothing_left, cluster_lock, exclusive_lock, only_run, read_json, run_in, store, text,
-    there_is, whitewater,
+    Running, assert_nothing_left, cluster_lock, command, eventually, exclusive_lock, only_run,
+    read_json, run_in, store, text, there_is, whitewater,
 };
 
 /// Returns a path in the examples folder.
@@ -363,19 +365,28 @@ is_learner = '"learners":\[[^]]*"{node.name}"'
         at = "500ms"
         fault = "member-change"
         target = "leader"
+        wait_ms = 30000
         for = "1s"
 
         [[schedule]]
         after = "fault 1 healed"
         fault = "member-change"
         learner = true
+        wait_ms = 30000
         for = "1s"
     "#;
     fs::write(&schedule, faults).unwrap();
     let runs = folder.path().join("runs");
     let system = ["--system", text(&file), "--nodes", "3", "--seed", "3"];
-    let faults = ["--time", "6s", "--schedule", text(&schedule)];
-    run_in(&runs, &[&system[..], &faults].concat()).expect(0);
+    // On a busy machine the changes take long, so the run ends when they are done.
+    let faults = ["--time", "10m", "--schedule", text(&schedule)];
+    let run = ["run", "--store", text(&runs)];
+    let running = Running::start(command(&[&run[..], &system, &faults].concat()));
+    eventually("both changes are healed", || {
+        running.times_said("heal member-change") == 2
+    });
+    running.signal(Signal::SIGINT);
+    running.finish().expect(0);
     let history = fs::read_to_string(only_run(&runs).join("history.jsonl")).unwrap();
     let changes: Vec<serde_json::Value> = history
         .lines()

@@ -1,7 +1,6 @@
 //! Integration tests for reading, writing and recording histories.
 
 mod binary;
-mod cases;
 mod consistency;
 mod edn;
 mod foreign;

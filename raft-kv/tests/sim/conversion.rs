@@ -5,7 +5,7 @@ use raft_kv::raft::{Chance, HardState, Members, Write};
 use raft_kv::storage::{Files, LogFormat, Storage};
 
 use crate::disk::Disk;
-use crate::lab::members;
+use crate::scripted_cluster::members;
 
 /// The number of random power-loss outcomes to try.
 const SEEDS: u64 = 50;

@@ -14,9 +14,9 @@ mod figure8;
 #[cfg(test)]
 mod invariants;
 #[cfg(test)]
-mod lab;
-#[cfg(test)]
 mod positions;
+#[cfg(test)]
+mod scripted_cluster;
 #[cfg(test)]
 mod scripts;
 #[cfg(test)]

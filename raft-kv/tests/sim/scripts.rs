@@ -3,7 +3,7 @@
 use raft_kv::raft::{MemberChange, Reads, Role};
 use raft_kv::{Bug, Bugs};
 
-use crate::lab::{ADDRESS, Lab, members, name};
+use crate::scripted_cluster::{ADDRESS, ScriptedCluster, members, name};
 
 #[track_caller]
 fn check(bug: Bug, breaks: fn(Bugs) -> bool) {
@@ -19,15 +19,15 @@ fn remove(node: usize) -> MemberChange {
 #[test]
 fn overlapping_member_changes_split_the_cluster() {
     check(Bug::OverlappingChanges, |bugs| {
-        let mut lab = Lab::new(5, &members(5, 0), Reads::ReadIndex, bugs);
-        lab.elect(0, &[1, 2, 3, 4]);
-        lab.reach(0, &[1, 2, 3, 4], 2);
-        assert!(lab.change(0, remove(2)));
-        let is_accepted = lab.change(0, remove(3)) && lab.change(0, remove(4));
-        lab.reach(0, &[1], 2);
-        lab.elect(2, &[3, 4]);
-        lab.reach(2, &[3, 4], 2);
-        is_accepted && lab.differ_below_commit(0, 2)
+        let mut cluster = ScriptedCluster::new(5, &members(5, 0), Reads::ReadIndex, bugs);
+        cluster.elect(0, &[1, 2, 3, 4]);
+        cluster.reach(0, &[1, 2, 3, 4], 2);
+        assert!(cluster.change(0, remove(2)));
+        let is_accepted = cluster.change(0, remove(3)) && cluster.change(0, remove(4));
+        cluster.reach(0, &[1], 2);
+        cluster.elect(2, &[3, 4]);
+        cluster.reach(2, &[3, 4], 2);
+        is_accepted && cluster.differ_below_commit(0, 2)
     });
 }
 
@@ -35,21 +35,21 @@ fn overlapping_member_changes_split_the_cluster() {
 #[test]
 fn a_member_change_before_the_noop_splits_the_cluster() {
     check(Bug::ChangeWithoutNoop, |bugs| {
-        let mut lab = Lab::new(5, &members(4, 0), Reads::ReadIndex, bugs);
-        lab.elect(0, &[1, 2, 3]);
-        lab.reach(0, &[1, 2, 3], 2);
+        let mut cluster = ScriptedCluster::new(5, &members(4, 0), Reads::ReadIndex, bugs);
+        cluster.elect(0, &[1, 2, 3]);
+        cluster.reach(0, &[1, 2, 3], 2);
         // S1 adds S5, and only S5 receives the change.
-        assert!(lab.change(0, MemberChange::Add(name(4), ADDRESS)));
-        lab.reach(0, &[4], 2);
+        assert!(cluster.change(0, MemberChange::Add(name(4), ADDRESS)));
+        cluster.reach(0, &[4], 2);
         // S2 is elected and removes S1 at once; only S3 hears of that.
-        lab.elect(1, &[2, 3]);
-        let removed = lab.change(1, remove(0));
-        lab.reach(1, &[2], 4);
+        cluster.elect(1, &[2, 3]);
+        let removed = cluster.change(1, remove(0));
+        cluster.reach(1, &[2], 4);
         // S1 is re-elected by S5 and by S4, which never received S2's entries.
-        lab.elect(0, &[3, 4]);
-        lab.propose(0);
-        lab.reach(0, &[3, 4], 4);
-        removed && lab.differ_below_commit(0, 1)
+        cluster.elect(0, &[3, 4]);
+        cluster.propose(0);
+        cluster.reach(0, &[3, 4], 4);
+        removed && cluster.differ_below_commit(0, 1)
     });
 }
 
@@ -58,14 +58,14 @@ fn a_member_change_before_the_noop_splits_the_cluster() {
 #[test]
 fn reordering_causes_no_excessive_retransmission() {
     const ENTRIES: usize = 500;
-    let mut lab = Lab::new(3, &members(3, 0), Reads::ReadIndex, Bugs::default());
-    lab.elect(0, &[1]);
+    let mut cluster = ScriptedCluster::new(3, &members(3, 0), Reads::ReadIndex, Bugs::default());
+    cluster.elect(0, &[1]);
     for _ in 0..ENTRIES {
-        lab.propose_text(0, &"x".repeat(1024));
+        cluster.propose_text(0, &"x".repeat(1024));
     }
-    lab.reach(0, &[1], 2);
-    let delivered = lab.catch_up(0, 2, 10 * ENTRIES);
-    let has = lab.nodes[2].log().last_index();
+    cluster.reach(0, &[1], 2);
+    let delivered = cluster.catch_up(0, 2, 10 * ENTRIES);
+    let has = cluster.nodes[2].log().last_index();
     assert!(
         delivered.is_some(),
         "after {} messages it has {has}",
@@ -77,10 +77,10 @@ fn reordering_causes_no_excessive_retransmission() {
 #[test]
 fn a_duplicated_vote_counts_once() {
     check(Bug::CountVoteTwice, |bugs| {
-        let mut lab = Lab::new(5, &members(5, 0), Reads::ReadIndex, bugs);
-        lab.duplicates_replies = true;
-        let both = lab.is_elected(0, &[1]) && lab.is_elected(4, &[3]);
-        both && lab.nodes[0].term() == lab.nodes[4].term()
+        let mut cluster = ScriptedCluster::new(5, &members(5, 0), Reads::ReadIndex, bugs);
+        cluster.duplicates_replies = true;
+        let both = cluster.is_elected(0, &[1]) && cluster.is_elected(4, &[3]);
+        both && cluster.nodes[0].term() == cluster.nodes[4].term()
     });
 }
 
@@ -88,45 +88,45 @@ fn a_duplicated_vote_counts_once() {
 #[test]
 fn a_removed_leader_that_counts_itself_commits_without_a_majority() {
     check(Bug::RemovedLeaderCountsItself, |bugs| {
-        let mut lab = Lab::new(4, &members(4, 0), Reads::ReadIndex, bugs);
-        lab.elect(0, &[1, 2, 3]);
-        lab.reach(0, &[1, 2, 3], 2);
-        assert!(lab.change(0, remove(0)));
-        lab.reach(0, &[1, 2, 3], 2);
-        if lab.nodes[0].role() != Role::Leader {
+        let mut cluster = ScriptedCluster::new(4, &members(4, 0), Reads::ReadIndex, bugs);
+        cluster.elect(0, &[1, 2, 3]);
+        cluster.reach(0, &[1, 2, 3], 2);
+        assert!(cluster.change(0, remove(0)));
+        cluster.reach(0, &[1, 2, 3], 2);
+        if cluster.nodes[0].role() != Role::Leader {
             return false;
         }
-        lab.propose(0);
-        lab.reach(0, &[1], 2);
-        lab.elect(2, &[3]);
-        lab.reach(2, &[3], 2);
-        lab.differ_below_commit(0, 2)
+        cluster.propose(0);
+        cluster.reach(0, &[1], 2);
+        cluster.elect(2, &[3]);
+        cluster.reach(2, &[3], 2);
+        cluster.differ_below_commit(0, 2)
     });
 }
 
 /// Returns whether the old leader, isolated with `with`, serves a read after a new leader commits.
-fn is_stale(lab: &mut Lab, with: &[usize], next: usize, voters: &[usize]) -> bool {
-    lab.elect(next, voters);
-    lab.propose(next);
-    lab.reach(next, voters, 2);
-    assert!(lab.nodes[next].commit() > lab.nodes[0].commit());
-    lab.now_ms += 50;
-    lab.tick(0);
-    lab.replicate(0, with);
-    let leads = lab.nodes[0].role() == Role::Leader && lab.nodes[0].read(7).is_ok();
-    lab.replicate(0, with);
-    leads && !lab.nodes[0].take_ready_reads().is_empty()
+fn is_stale(cluster: &mut ScriptedCluster, with: &[usize], next: usize, voters: &[usize]) -> bool {
+    cluster.elect(next, voters);
+    cluster.propose(next);
+    cluster.reach(next, voters, 2);
+    assert!(cluster.nodes[next].commit() > cluster.nodes[0].commit());
+    cluster.now_ms += 50;
+    cluster.tick(0);
+    cluster.replicate(0, with);
+    let leads = cluster.nodes[0].role() == Role::Leader && cluster.nodes[0].read(7).is_ok();
+    cluster.replicate(0, with);
+    leads && !cluster.nodes[0].take_ready_reads().is_empty()
 }
 
 /// A leader is isolated with a learner, whose replies must not renew its lease.
 #[test]
 fn learners_do_not_confirm_a_lease() {
     check(Bug::LeaseCountsLearners, |bugs| {
-        let mut lab = Lab::new(4, &members(3, 1), Reads::Lease, bugs);
-        lab.elect(0, &[1, 2]);
-        lab.reach(0, &[1, 2, 3], 2);
-        lab.reach(0, &[3], 20);
-        is_stale(&mut lab, &[3], 1, &[2])
+        let mut cluster = ScriptedCluster::new(4, &members(3, 1), Reads::Lease, bugs);
+        cluster.elect(0, &[1, 2]);
+        cluster.reach(0, &[1, 2, 3], 2);
+        cluster.reach(0, &[3], 20);
+        is_stale(&mut cluster, &[3], 1, &[2])
     });
 }
 
@@ -134,11 +134,11 @@ fn learners_do_not_confirm_a_lease() {
 #[test]
 fn a_follower_with_a_live_leader_grants_no_vote() {
     check(Bug::VoteWhileLed, |bugs| {
-        let mut lab = Lab::new(5, &members(5, 0), Reads::Lease, bugs);
-        lab.elect(0, &[1, 2, 3, 4]);
-        lab.reach(0, &[1, 2, 3, 4], 4);
-        lab.reach(0, &[2, 3, 4], 14);
-        is_stale(&mut lab, &[], 1, &[2, 3])
+        let mut cluster = ScriptedCluster::new(5, &members(5, 0), Reads::Lease, bugs);
+        cluster.elect(0, &[1, 2, 3, 4]);
+        cluster.reach(0, &[1, 2, 3, 4], 4);
+        cluster.reach(0, &[2, 3, 4], 14);
+        is_stale(&mut cluster, &[], 1, &[2, 3])
     });
 }
 
@@ -146,24 +146,24 @@ fn a_follower_with_a_live_leader_grants_no_vote() {
 #[test]
 fn a_lease_does_not_outlast_a_pause() {
     check(Bug::LeaseSurvivesPause, |bugs| {
-        let mut lab = Lab::new(3, &members(3, 0), Reads::Lease, bugs);
-        lab.elect(0, &[1, 2]);
-        lab.reach(0, &[1, 2], 4);
-        is_stale(&mut lab, &[], 1, &[2])
+        let mut cluster = ScriptedCluster::new(3, &members(3, 0), Reads::Lease, bugs);
+        cluster.elect(0, &[1, 2]);
+        cluster.reach(0, &[1, 2], 4);
+        is_stale(&mut cluster, &[], 1, &[2])
     });
 }
 
 /// While a leader has its lease, it answers reads at once, and no other can be elected.
 #[test]
 fn a_lease_allows_reads_and_blocks_elections() {
-    let mut lab = Lab::new(3, &members(3, 0), Reads::Lease, Bugs::default());
-    lab.elect(0, &[1, 2]);
-    lab.reach(0, &[1, 2], 4);
-    lab.nodes[0].read(7).unwrap();
-    assert_eq!(lab.nodes[0].take_ready_reads().len(), 1);
+    let mut cluster = ScriptedCluster::new(3, &members(3, 0), Reads::Lease, Bugs::default());
+    cluster.elect(0, &[1, 2]);
+    cluster.reach(0, &[1, 2], 4);
+    cluster.nodes[0].read(7).unwrap();
+    assert_eq!(cluster.nodes[0].take_ready_reads().len(), 1);
     // Without replies the lease expires before the others would vote, so this read must wait.
-    lab.now_ms += 270;
-    lab.tick(0);
-    lab.nodes[0].read(8).unwrap();
-    assert_eq!(lab.nodes[0].take_ready_reads().len(), 0);
+    cluster.now_ms += 270;
+    cluster.tick(0);
+    cluster.nodes[0].read(8).unwrap();
+    assert_eq!(cluster.nodes[0].take_ready_reads().len(), 0);
 }

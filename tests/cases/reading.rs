@@ -1,8 +1,7 @@
-//! Reads third-party histories stored next to the repository, and checks their formats and event
-//! counts. The expected counts were obtained independently.
+//! Each case is recognised, read and converted. The expected counts were obtained independently.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use histories::{FailedCas, Format, History, Outcome, Process, compare, read_file, write_jsonl};
 
@@ -62,7 +61,7 @@ const ETCD_COUNTS: [usize; 5] = [4177, 2655, 884, 638, 0];
 
 #[test]
 fn every_case_is_read_and_counted() {
-    let Some(cases) = cases() else { return };
+    let cases = crate::folder();
     for (name, expected) in COUNTS {
         let format = if name.starts_with("porcupine") {
             Format::PorcupineKv
@@ -94,7 +93,11 @@ fn counts(path: &Path, format: Format) -> [usize; 5] {
     );
     let history = read_file(path, None).unwrap_or_else(|error| panic!("{error}"));
     assert!(!history.torn);
-    assert_eq!(crate::lines(&history).len(), history.events.len());
+    assert!((0..history.events.len()).all(|at| history.events.line(at).is_some()));
+    // A file that was cut off is refused, or has fewer events.
+    if let Ok(part) = histories::read("part", &bytes[..bytes.len() * 2 / 3], Some(format)) {
+        assert!(part.events.len() < history.events.len());
+    }
 
     for written in Format::ALL {
         round_trip(&history, written);
@@ -153,19 +156,4 @@ fn round_trip(history: &History, format: Format) {
     if let Err(error) = compare(history, &again, format) {
         panic!("{error}");
     }
-}
-
-/// Returns the directory of cases. It may be absent, except in CI.
-fn cases() -> Option<PathBuf> {
-    let cases = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/cases");
-    if cases.is_dir() {
-        return Some(cases);
-    }
-    assert!(
-        std::env::var_os("CI").is_none(),
-        "no cases at {}",
-        cases.display()
-    );
-    println!("skipped: no cases at {}", cases.display());
-    None
 }

@@ -13,7 +13,7 @@ pub const ADDRESS: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 const HEARTBEAT_MS: u64 = 50;
 const ELECTION_TICKS_MAX: u64 = 500;
 
-pub struct Lab {
+pub struct ScriptedCluster {
     pub nodes: Vec<Raft>,
     pub now_ms: u64,
     /// Whether replies are delivered twice.
@@ -34,9 +34,9 @@ pub fn members(voters: usize, learners: usize) -> Members {
     (0..voters + learners).map(member).collect()
 }
 
-impl Lab {
+impl ScriptedCluster {
     /// Creates the nodes. Those not in `members` start outside the cluster.
-    pub fn new(nodes: usize, members: &Members, reads: Reads, bugs: Bugs) -> Lab {
+    pub fn new(nodes: usize, members: &Members, reads: Reads, bugs: Bugs) -> ScriptedCluster {
         let mut chance = Chance::new(8);
         let mut node = |number| {
             let (name, seed) = (name(number), chance.next_u64());
@@ -55,7 +55,7 @@ impl Lab {
             };
             Raft::new(config, recovered, Time::default())
         };
-        Lab {
+        ScriptedCluster {
             nodes: (0..nodes).map(&mut node).collect(),
             now_ms: 0,
             duplicates_replies: false,

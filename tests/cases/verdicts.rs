@@ -1,24 +1,7 @@
-//! Histories that other people recorded, with the verdicts other people established.
-
-use std::path::{Path, PathBuf};
+//! Each case gets the verdict that others established, with a small counterexample.
 
 use checkers::{Cancel, Limits, ModelOptions, NilReads, Verdict, linearizability};
 use histories::{Format, Value};
-
-/// Returns the folder of cases, which lies outside the repository.
-fn cases() -> Option<PathBuf> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/cases");
-    if folder.is_dir() {
-        return Some(folder);
-    }
-    assert!(
-        std::env::var_os("CI").is_none(),
-        "{} is missing",
-        folder.display()
-    );
-    eprintln!("skipped: no {}", folder.display());
-    None
-}
 
 /// Parses `nil`, a number, or a map such as `{:x,0,:y,0}`.
 fn initial(text: &str) -> Value {
@@ -70,7 +53,7 @@ fn arguments(args: &str) -> (Format, ModelOptions) {
 
 #[test]
 fn every_case_has_the_verdict_expected() {
-    let Some(folder) = cases() else { return };
+    let folder = crate::folder();
     let table = std::fs::read_to_string(folder.join("expected.tsv")).unwrap();
     let mut checked = 0;
     for row in table.lines().skip(1) {
