@@ -73,4 +73,5 @@ await_background() {
 }
 
 # The exact names of the slow tests that .ci/run runs.
+# shellcheck disable=SC2034 # The callers use it.
 mapfile -t sample < <(grep '^[a-z]' .ci/sample.txt)
