@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use crate::{History, Operation, Outcome, Value};
+use crate::history::{History, Operation, Outcome};
+use crate::value::Value;
 
 /// Jepsen's name for the operation that empties a queue.
 pub(crate) const DRAIN: &str = "drain";
@@ -49,7 +50,7 @@ impl History {
 
 #[cfg(test)]
 mod tests {
-    use crate::read;
+    use crate::formats::read;
 
     #[test]
     fn a_drain_expands_to_dequeues() {

@@ -7,8 +7,8 @@
 use std::borrow::Cow;
 use std::fmt;
 
-use crate::Value;
 use crate::scanner::{Scanner, SyntaxDeviations, SyntaxError, lookalike};
+use crate::value::Value;
 
 /// The maximum nesting depth. It keeps the recursive reader from overflowing the stack.
 pub const DEPTH_MAX: usize = 64;
@@ -126,22 +126,12 @@ impl<'a> Reader<'a> {
     }
 
     /// Parses a map. Calls `entry` with each key, whether its value is a keyword, and the value.
-    pub fn map(
-        &mut self,
-        mut entry: impl FnMut(Value, bool, Value) -> Result<(), String>,
-    ) -> Result<Result<(), String>, SyntaxError> {
+    pub fn map(&mut self, entry: impl FnMut(Value, bool, Value)) -> Result<(), SyntaxError> {
         if self.peek()? != Some(b'{') {
             return Err(self.error("a map, `{`"));
         }
         self.scanner.take(b'{');
-        // Keep the first callback error but finish parsing: syntax errors take precedence.
-        let mut callback_result = Ok(());
-        self.entries("", |key, is_keyword, value| {
-            if callback_result.is_ok() {
-                callback_result = entry(key, is_keyword, value);
-            }
-        })?;
-        Ok(callback_result)
+        self.entries("", entry)
     }
 
     /// Parses the next value.

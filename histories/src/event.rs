@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use crate::Value;
+use crate::value::Value;
 
 /// The process that an event belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -25,7 +25,8 @@ impl fmt::Display for Process {
 }
 
 /// The type of an event: an invocation or one of three completions.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum EventType {
     /// The operation began: stamped just before the request was sent.
     Invoke,
@@ -48,12 +49,7 @@ impl EventType {
 
     /// Returns the name used in history files.
     pub fn name(self) -> &'static str {
-        match self {
-            EventType::Invoke => "invoke",
-            EventType::Ok => "ok",
-            EventType::Fail => "fail",
-            EventType::Info => "info",
-        }
+        self.into()
     }
 
     /// Returns the type with this name.

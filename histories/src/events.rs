@@ -26,7 +26,9 @@ pub(crate) use processes::{NEMESIS, Processes};
 pub(crate) use steps::Steps;
 pub(crate) use values::Values;
 
-use crate::{Event, EventType, Position, Process, Value};
+use crate::event::{Event, EventType, Process};
+use crate::position::Position;
+use crate::value::Value;
 
 /// The maximum number of events in a history.
 pub const EVENTS_MAX: usize = u32::MAX as usize - 1;

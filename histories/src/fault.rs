@@ -2,10 +2,12 @@
 
 use std::sync::Arc;
 
-use crate::{Event, EventType, Process, Value};
+use crate::event::{Event, EventType, Process};
+use crate::value::Value;
 
 /// A stage in a fault's lifecycle.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum FaultPhase {
     /// The undo is recorded, but the fault is not injected yet.
     Begin,
@@ -57,12 +59,7 @@ impl FaultPhase {
 
     /// Returns the name used in history files.
     pub fn name(self) -> &'static str {
-        match self {
-            FaultPhase::Begin => "begin",
-            FaultPhase::Inject => "inject",
-            FaultPhase::Heal => "heal",
-            FaultPhase::Error => "error",
-        }
+        self.into()
     }
 }
 

@@ -3,8 +3,8 @@
 //!
 //! Only built for tests and with the feature `fuzz`.
 
-use crate::formats::{binary, edn_lines, jsonl, window};
-use crate::{Format, History, read, write_binary, write_jsonl};
+use crate::formats::{Format, binary, edn_lines, jsonl, read, window, write_binary, write_jsonl};
+use crate::history::History;
 
 /// Parses `bytes` in `format` and exercises the resulting history, if any.
 ///
@@ -50,7 +50,7 @@ pub fn survive(format: Format, bytes: &[u8]) {
             );
         }
         // Format detection must not panic, whatever it returns.
-        let _ = crate::detect(&bytes);
+        let _ = crate::formats::detect(&bytes);
     }
 }
 
@@ -79,11 +79,11 @@ fn exercise(history: &History) {
     assert_eq!(again.header, history.header);
     for format in Format::ALL {
         let mut bytes = Vec::new();
-        if crate::write(history, format, &mut bytes).is_ok()
+        if crate::formats::write(history, format, &mut bytes).is_ok()
             && let Ok(again) = read("h", &bytes, Some(format))
         {
             // An error is acceptable here, but a panic is not.
-            let _ = crate::compare(history, &again, format);
+            let _ = crate::formats::compare(history, &again, format);
         }
     }
 }

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use crate::{Events, FailedCas, Inconsistency, Value, validate};
+use crate::events::Events;
+use crate::validate::{self, Inconsistency};
+use crate::value::Value;
 
 /// A recorded history: header, and events in index order.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -17,6 +19,17 @@ pub struct History {
     pub failed_cas: FailedCas,
     /// The names of unknown fields that the reader ignored, up to about twenty.
     pub passed_over: Vec<String>,
+}
+
+/// The meaning of a failed `cas` that carries no error. It depends on the format.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub enum FailedCas {
+    /// The `cas` observed a value other than the expected one. The operation becomes `Ok` with the
+    /// output `false`.
+    Observed,
+    /// The `cas` changed nothing, and implies nothing about the value.
+    #[default]
+    NoEffect,
 }
 
 impl History {

@@ -11,8 +11,8 @@ use std::io::Write;
 use serde::de::{self, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::Value;
 use crate::scanner::{Scanner, SyntaxError};
+use crate::value::Value;
 
 /// The maximum nesting depth, which prevents stack overflow. It covers every value that the EDN
 /// reader accepts, since one EDN level takes at most three JSON levels.
@@ -41,34 +41,22 @@ pub(crate) fn parse_member(text: &str) -> Option<(Value, usize)> {
 }
 
 /// Parses exactly one JSON object, calling `member` for each member.
-pub(crate) fn parse_object(
-    text: &str,
-    mut member: impl FnMut(&str, Value) -> Result<(), String>,
-) -> Result<Result<(), String>, SyntaxError> {
+pub(crate) fn parse_object(text: &str, member: impl FnMut(&str, Value)) -> Result<(), SyntaxError> {
     let mut scanner = Scanner::new(text);
-    let callback_result = next_object(&mut scanner, &mut member)?;
-    end(&mut scanner)?;
-    Ok(callback_result)
+    next_object(&mut scanner, member)?;
+    end(&mut scanner)
 }
 
 /// Parses the next JSON object, calling `member` for each member.
 pub(crate) fn next_object(
     scanner: &mut Scanner<'_>,
-    mut member: impl FnMut(&str, Value) -> Result<(), String>,
-) -> Result<Result<(), String>, SyntaxError> {
+    mut member: impl FnMut(&str, Value),
+) -> Result<(), SyntaxError> {
     skip_space(scanner);
     if scanner.peek() != Some(b'{') {
         return Err(scanner.error("a JSON object, `{`"));
     }
-    // Keep the first callback error but finish parsing. Syntax errors take precedence, so that a
-    // torn line is never reported as malformed.
-    let mut callback_result = Ok(());
-    members(scanner, 0, |name, value| {
-        if callback_result.is_ok() {
-            callback_result = member(&name, value);
-        }
-    })?;
-    Ok(callback_result)
+    members(scanner, 0, |name, value| member(&name, value))
 }
 
 /// Writes a value, on one line.

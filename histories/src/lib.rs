@@ -1,19 +1,27 @@
-//! Histories of concurrent operations: events, the recorder and the file formats.
+//! Histories of concurrent operations.
 //!
-//! A history is read ([`read`], [`read_file`]) or recorded ([`Recorder`]), and then validated
-//! ([`History::validate`]). It has two views: operations ([`History::operations`]) and faults
-//! ([`History::faults`]).
+//! [`read_file`] and [`read`] load a [`History`] in any [`Format`]. [`History::operations`] pairs
+//! its events into [`Operations`], which the checkers take.
+//!
+//! ```
+//! let text = "{:process 0, :type :invoke, :f :read}\n{:process 0, :type :ok, :f :read, :value 3}";
+//! let history = histories::read("example", text.as_bytes(), None)?;
+//! let operations = history.operations().to_vec();
+//! assert_eq!(operations[0].output, histories::Value::Int(3));
+//! # Ok::<(), histories::ReadError>(())
+//! ```
 
 #[cfg(test)]
 mod chance;
 mod drains;
+#[doc(hidden)]
 pub mod edn;
 mod event;
 mod events;
 mod fault;
-mod foreign;
 mod formats;
 #[cfg(any(test, feature = "fuzz"))]
+#[doc(hidden)]
 pub mod fuzz;
 mod history;
 mod json;
@@ -29,23 +37,31 @@ mod typed;
 mod validate;
 mod value;
 
-pub use event::{Event, EventType, Process};
-pub use events::{EVENTS_MAX, Events, Iter, List, Packed, Symbol};
-pub use fault::{Fault, FaultPhase, NotAFault};
-pub use formats::{
-    CHUNK_EVENTS_MAX, CannotExpress, Encoding, Format, HISTORY_BYTES_MAX, PartId, Parts, ReadError,
-    ReadErrorKind, Splitter, Tail, UnknownFormat, VERSION, WriteError, compare, detect, left_out,
-    open, read, read_file, write, write_binary, write_jsonl,
-};
-pub use history::{Header, History, Operation, Outcome, Point, RunInfo};
-pub use operations::{FailedCas, OperationIter, Operations, PackedOperation, Place, Turn, Turns};
-pub use position::Position;
-pub use recorder::{
-    CHUNK_LINGER_MS_MAX, Completion, Invocation, Observer, QUEUE_EVENTS_MAX,
-    RECORDED_CHUNK_EVENTS_MAX, RecordError, Recorded, Recorder,
-};
-pub use spans::FaultSpan;
-pub use tuples::{NotTuples, Tuples};
-pub use typed::{from_value, to_value};
-pub use validate::{At, Contradiction, Inconsistency};
+pub use formats::{Format, ReadError, read, read_file};
+pub use history::{History, Operation, Outcome, Point};
+pub use operations::Operations;
 pub use value::Value;
+
+// For Whitewater's other crates, and released.
+#[doc(hidden)]
+pub use {
+    event::{Event, EventType, Process},
+    events::{EVENTS_MAX, Events, Iter, List, Packed, Symbol},
+    fault::{Fault, FaultPhase, NotAFault},
+    formats::{
+        CHUNK_EVENTS_MAX, CannotExpress, Encoding, HISTORY_BYTES_MAX, PartId, Parts, ReadErrorKind,
+        Splitter, Tail, UnknownFormat, VERSION, WriteError, compare, detect, left_out, open, write,
+        write_binary, write_jsonl,
+    },
+    history::{FailedCas, Header, RunInfo},
+    operations::{OperationIter, PackedOperation, Place, Turn, Turns},
+    position::Position,
+    recorder::{
+        CHUNK_LINGER_MS_MAX, Completion, Invocation, Observer, QUEUE_EVENTS_MAX,
+        RECORDED_CHUNK_EVENTS_MAX, RecordError, Recorded, Recorder,
+    },
+    spans::FaultSpan,
+    tuples::{NotTuples, Tuples},
+    typed::{from_value, to_value},
+    validate::{At, Contradiction, Inconsistency},
+};

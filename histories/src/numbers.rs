@@ -5,8 +5,11 @@
 
 use std::collections::{HashMap, HashSet};
 
+use crate::event::{EventType, Process};
+use crate::events::Packed;
+use crate::history::History;
 use crate::operations::CAS;
-use crate::{EventType, History, Packed, Process, Value};
+use crate::value::Value;
 
 /// Longer decimals are left unchanged, because two of them could round to the same `f64`.
 const DIGITS_MAX: usize = 15;

@@ -2,22 +2,11 @@
 
 use std::iter::FusedIterator;
 
-use crate::events::NEMESIS;
-use crate::{
-    Event, EventType, Events, History, Operation, Outcome, Packed, Point, Position, Process,
-    Symbol, Value,
-};
-
-/// The meaning of a failed `cas` that carries no error. It depends on the format.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
-pub enum FailedCas {
-    /// The `cas` observed a value other than the expected one. The operation becomes `Ok` with the
-    /// output `false`.
-    Observed,
-    /// The `cas` changed nothing, and implies nothing about the value.
-    #[default]
-    NoEffect,
-}
+use crate::event::{Event, EventType, Process};
+use crate::events::{Events, NEMESIS, Packed, Symbol};
+use crate::history::{FailedCas, History, Operation, Outcome, Point};
+use crate::position::Position;
+use crate::value::Value;
 
 /// The only operation whose negative result some formats record as `fail`.
 pub(crate) const CAS: &str = "cas";

@@ -1,8 +1,10 @@
 //! Builds an operation from its events, for readers of a growing history. Use
-//! [`crate::Operations`] for a complete history.
+//! [`crate::operations::Operations`] for a complete history.
 
+use crate::event::{Event, EventType};
+use crate::history::{FailedCas, Operation, Outcome};
 use crate::operations::{CAS, point};
-use crate::{Event, EventType, FailedCas, Operation, Outcome, Value};
+use crate::value::Value;
 
 impl Operation {
     /// Creates an operation from its invocation, with an unknown outcome.
@@ -51,7 +53,9 @@ impl Operation {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Events, History, Process};
+    use crate::event::Process;
+    use crate::events::Events;
+    use crate::history::History;
 
     /// Incremental pairing gives the same operation as pairing the whole history.
     #[test]

@@ -2,16 +2,22 @@
 
 use std::io::{self, Write};
 use std::mem;
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, TryRecvError, sync_channel};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
+
+use crate::event::{Event, EventType, Process};
+use crate::fault::Fault;
+use crate::formats::Encoding;
 use crate::formats::binary::{self, Chunk};
 use crate::formats::jsonl;
-use crate::{
-    Encoding, Event, EventType, FailedCas, Fault, Header, Outcome, Point, Position, Process, Value,
-};
+use crate::history::{FailedCas, Header, Outcome, Point};
+use crate::position::Position;
+use crate::value::Value;
 
 /// The capacity of the writer's queue. Recording blocks while the queue is full.
 pub const QUEUE_EVENTS_MAX: usize = 4096;
@@ -109,6 +115,12 @@ pub enum RecordError {
     Finished,
 }
 
+impl From<RecordError> for basics::Error {
+    fn from(error: RecordError) -> Self {
+        basics::Error::failed(error)
+    }
+}
+
 /// Records a live history as JSON lines or binary chunks, written by a background thread.
 ///
 /// An operation's interval may be widened, never narrowed, so call [`Recorder::invoke`] *before*
@@ -125,6 +137,10 @@ pub struct Recorder {
     failure: Arc<OnceLock<RecordError>>,
     writer: Mutex<Writer>,
 }
+
+// Released, with locks that poison. No panic leaves their contents half changed.
+impl UnwindSafe for Recorder {}
+impl RefUnwindSafe for Recorder {}
 
 /// An event with its position in the system's log.
 type Placed = (Event, Position);
@@ -321,8 +337,8 @@ impl Recorder {
     ///
     /// Fails if some events could not be written.
     pub fn finish(&self) -> Result<Recorded, RecordError> {
-        let mut writer = locked(&self.writer);
-        locked(&self.stamp).queue = None;
+        let mut writer = self.writer.lock();
+        self.stamp.lock().queue = None;
         let before = mem::replace(&mut *writer, Writer::Finished(Err(RecordError::Stopped)));
         let result = match before {
             Writer::Finished(result) => result,
@@ -345,7 +361,7 @@ impl Recorder {
         if let Some(failure) = self.failure.get() {
             return Err(failure.clone());
         }
-        let mut stamp = locked(&self.stamp);
+        let mut stamp = self.stamp.lock();
         // Keep times monotonic, or readers would reject the history.
         let time_ns = stamp.last_time_ns.max((stamp.clock)());
         let index = stamp.next_index;
@@ -526,9 +542,4 @@ fn write_error(error: io::Error) -> RecordError {
         kind: error.kind(),
         message: error.to_string(),
     }
-}
-
-/// Locks a mutex, ignoring poisoning by a panicking clock. The guarded fields are always valid.
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

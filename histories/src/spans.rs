@@ -2,8 +2,10 @@
 
 use std::sync::Arc;
 
+use crate::fault::{Fault, FaultPhase};
+use crate::history::{History, Point};
 use crate::operations::point;
-use crate::{Fault, FaultPhase, History, Point, Value};
+use crate::value::Value;
 
 /// One fault of a run, from beginning to end.
 #[derive(Debug, Clone, PartialEq, Eq)]

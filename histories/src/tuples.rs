@@ -1,8 +1,10 @@
 //! Independent keys as Jepsen writes them: the value of an operation is a tuple `[key value]`.
 
 use crate::drains::{DEQUEUE, DRAIN};
-use crate::events::NEMESIS;
-use crate::{EventType, Events, History, Packed, Process, Value};
+use crate::event::{EventType, Process};
+use crate::events::{Events, NEMESIS, Packed};
+use crate::history::History;
+use crate::value::Value;
 
 /// Operations that take no argument besides the key, and whose value is their result.
 pub(crate) const QUERIES: [&str; 7] = [

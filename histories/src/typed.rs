@@ -4,7 +4,8 @@ use serde::de::value::{Error, MapAccessDeserializer, MapDeserializer, SeqDeseria
 use serde::de::{DeserializeOwned, IntoDeserializer, Visitor};
 use serde::{Deserializer, Serialize, forward_to_deserialize_any};
 
-use crate::{Value, json};
+use crate::json;
+use crate::value::Value;
 
 /// Returns `fact` as a history would read it from JSON. Fields keep their order. A fraction, an
 /// integer beyond `i64` and the key of a map become text.

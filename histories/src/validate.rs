@@ -3,8 +3,8 @@
 use std::fmt;
 use std::sync::Arc;
 
-use crate::events::NEMESIS;
-use crate::{EventType, Events};
+use crate::event::EventType;
+use crate::events::{Events, NEMESIS};
 
 /// An event's location, for error messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -7,6 +7,9 @@
 //! request (`madvise` in `/sys/kernel/mm/transparent_hugepage/enabled`), and `std`'s allocator does
 //! not request them.
 
+// A part of Whitewater, not of its documented interface.
+#![doc(hidden)]
+
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::sync::OnceLock;
 

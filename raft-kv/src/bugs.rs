@@ -17,22 +17,11 @@ mod transactions;
 use std::fmt;
 use std::str::FromStr;
 
-macro_rules! bugs {
-    ($($(#[$doc:meta])* $bug:ident,)*) => {
-        /// One way to get Raft wrong.
-        #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
-        pub enum Bug {
-            $($(#[$doc])* $bug,)*
-        }
+use strum::VariantArray;
 
-        impl Bug {
-            /// Every bug, in the order of [`Bug`].
-            pub const ALL: [Bug; [$(Bug::$bug),*].len()] = [$(Bug::$bug),*];
-        }
-    };
-}
-
-bugs! {
+/// One way to get Raft wrong.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, VariantArray)]
+pub enum Bug {
     /// A vote is not recorded.
     ForgetVote,
     /// A term learned from another node is not recorded.
@@ -220,6 +209,9 @@ const CATALOGUE: [&[Facts]; 9] = [
 ];
 
 impl Bug {
+    /// Every bug, in the order of [`Bug`].
+    pub const ALL: [Bug; Bug::VARIANTS.len()] = *Bug::VARIANTS.as_array().expect("of that length");
+
     /// Returns the name that enables the bug, such as `stale-read`.
     pub fn name(self) -> &'static str {
         self.facts().name
@@ -312,15 +304,10 @@ impl Bug {
         }
     }
 
-    /// Returns the bug with the most similar name, for use in a hint.
+    /// Returns the bug with the most similar name, or an example if none is similar.
     pub fn nearest(name: &str) -> Bug {
-        // The distance takes memory for the product of the lengths.
-        let name = &name[..name.floor_char_boundary(100)];
-        let distance = |bug: &&Bug| strsim::damerau_levenshtein(bug.name(), name);
-        Bug::ALL
-            .iter()
-            .min_by_key(distance)
-            .copied()
+        let near = basics::nearest(name, Bug::ALL.map(Bug::name));
+        near.and_then(|it| it.parse().ok())
             .unwrap_or(Bug::StaleRead)
     }
 

@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use basics::Error;
 use clap::Parser;
 
 use crate::bugs::Bug;
@@ -148,7 +149,8 @@ pub fn check_options(options: &BTreeMap<String, String>) -> Result<(), String> {
         let first = text.lines().next().unwrap_or_default();
         first.trim_start_matches("error: ").to_owned()
     })?;
-    settings(args).map(drop)
+    settings(args)?;
+    Ok(())
 }
 
 /// Logs a line. Write errors are ignored, so that a full disk does not stop the node here.
@@ -179,21 +181,21 @@ pub fn list_bugs() -> String {
     text
 }
 
-fn settings(args: Args) -> Result<Settings, String> {
+fn settings(args: Args) -> basics::Result<Settings> {
     let (Some(node), Some(data)) = (args.node, args.data) else {
-        return Err("--node and --data are needed".into());
+        return Err(Error::usage("--node and --data are needed"));
     };
     if args.heartbeat_ms * 2 > args.election_ms {
-        return Err(format!(
-            "an election timeout of {} ms leaves no room for heartbeats every {} ms (hint: at \
-             least twice as long)",
+        let refusal = Error::usage(format!(
+            "an election timeout of {} ms leaves no room for heartbeats every {} ms",
             args.election_ms, args.heartbeat_ms
         ));
+        return Err(refusal.with_hint("at least twice as long"));
     }
     let mut cluster = crate::raft::Members::new();
     for (name, ip) in args.cluster {
         if cluster.insert(Name::from(&*name), ip.into()).is_some() {
-            return Err(format!("node {name} is in --cluster twice"));
+            return Err(Error::usage(format!("node {name} is in --cluster twice")));
         }
     }
     Ok(Settings {
@@ -212,13 +214,15 @@ fn settings(args: Args) -> Result<Settings, String> {
     })
 }
 
-fn read_member(text: &str) -> Result<(String, IpAddr), String> {
+fn read_member(text: &str) -> basics::Result<(String, IpAddr)> {
     let (name, ip) = text
         .split_once('=')
         .filter(|(name, _)| !name.is_empty())
-        .ok_or_else(|| format!("`{text}` is not NAME=IP (hint: such as n1=10.0.0.1)"))?;
+        .ok_or_else(|| {
+            Error::usage(format!("`{text}` is not NAME=IP")).with_hint("such as n1=10.0.0.1")
+        })?;
     let ip = ip
         .parse()
-        .map_err(|_| format!("`{ip}` is not an IP address"))?;
+        .map_err(|_| Error::usage(format!("`{ip}` is not an IP address")))?;
     Ok((name.to_owned(), ip))
 }

@@ -6,6 +6,9 @@
 //! - [`storage`] handles the disk, [`transport`] the network and [`server`] the process.
 //! - [`bugs`] lists the switchable bugs, and [`cli`] is the command line.
 
+// A part of Whitewater, not of its documented interface.
+#![doc(hidden)]
+
 pub mod bugs;
 pub mod cli;
 pub mod kv;

@@ -25,7 +25,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde::{Deserialize, Serialize};
 
 use crate::bugs::{Bug, Bugs};
 use crate::raft::{Entry, HardState, LogImage, Members, Recovered, Snapshot, Write};
@@ -389,7 +389,8 @@ fn read_log(path: &Path, bytes: &[u8], begin: usize, bugs: Bugs) -> Result<Scan,
             }
             break;
         };
-        let changes: Vec<Change> = parse(record.payload).map_err(|cause| damaged(offset, cause))?;
+        let changes: Vec<Change> = postcard::from_bytes(record.payload)
+            .map_err(|error| damaged(offset, unreadable(error)))?;
         scan.changes.extend(changes);
         scan.sequence += 1;
         scan.valid_bytes += HEADER_BYTES + record.payload.len();
@@ -412,7 +413,7 @@ impl Scan {
         }
         let mut payload = rest[HEADER_BYTES..].to_vec();
         payload.resize(length, 0);
-        if let Ok(changes) = parse::<Vec<Change>>(&payload) {
+        if let Ok(changes) = postcard::from_bytes::<Vec<Change>>(&payload) {
             self.padding = Some(encode(path, self.sequence, &changes)?);
             self.sequence += 1;
             self.changes.extend(changes);
@@ -451,7 +452,8 @@ fn recover_snapshot(
     };
     let record =
         decode(&bytes).ok_or_else(|| damaged("the snapshot does not match its checksum".into()))?;
-    let snapshot: Snapshot = parse(record.payload).map_err(damaged)?;
+    let snapshot: Snapshot =
+        postcard::from_bytes(record.payload).map_err(|error| damaged(unreadable(error)))?;
     replace(files, SNAPSHOT, &bytes, bugs)?;
     Ok(Some(Arc::new(snapshot)))
 }
@@ -475,8 +477,8 @@ fn redo(mut log: LogImage, change: Change) -> LogImage {
     log
 }
 
-fn parse<T: DeserializeOwned>(payload: &[u8]) -> Result<T, String> {
-    postcard::from_bytes(payload).map_err(|error| format!("a record cannot be read ({error})"))
+fn unreadable(error: postcard::Error) -> String {
+    format!("a record cannot be read ({error})")
 }
 
 fn failed(what: &'static str, path: &Path) -> impl FnOnce(io::Error) -> StorageError {

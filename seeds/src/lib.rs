@@ -5,6 +5,9 @@
 //! Everything is derived from `next_u64`, because the distributions of the `rand` crate may
 //! change their output between versions. Golden vectors in the tests pin the output.
 
+// A part of Whitewater, not of its documented interface.
+#![doc(hidden)]
+
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
 

@@ -3,7 +3,7 @@
 use super::{
     Events, Packed, Positions, Processes, RESERVED_EVENTS_MAX, Steps, Symbol, Symbols, Values,
 };
-use crate::EventType;
+use crate::event::EventType;
 
 /// The columns for an event's order, time, type and process.
 pub(crate) struct Stamps<'a> {

@@ -1,6 +1,6 @@
 //! Values in eight bytes each.
 
-use crate::Value;
+use crate::value::Value;
 
 /// A value packed into eight bytes. Nil, booleans, 63-bit integers and pairs of 30-bit integers are
 /// stored inline. Any other value is an index into its history's value table.

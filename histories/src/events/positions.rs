@@ -1,6 +1,6 @@
 //! A sparse column of log positions. It costs nothing if the history has none.
 
-use crate::Position;
+use crate::position::Position;
 
 /// Positions by event, in order.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use crate::Process;
+use crate::event::Process;
 
 /// The slot of the nemesis.
 pub(crate) const NEMESIS: u32 = u32::MAX;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::intern::{FoldedHasher, HashIndex, hash_text};
 use super::list::{Elements, List};
 use super::packed::Packed;
-use crate::Value;
+use crate::value::Value;
 
 /// Interned values, indexed by number. Lists and maps hold packed values, so equal containers hold
 /// the same numbers. An element's number is always lower than its container's.

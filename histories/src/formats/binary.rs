@@ -31,7 +31,10 @@ use super::HISTORY_BYTES_MAX;
 use super::error::{ReadError, ReadErrorKind};
 use super::jsonl;
 use super::parts::Start;
-use crate::{Events, FailedCas, Fault, Header, History, json};
+use crate::events::Events;
+use crate::fault::Fault;
+use crate::history::{FailedCas, Header, History};
+use crate::json;
 
 /// The file signature. The first byte cannot start UTF-8 text, and the last four reveal corruption
 /// by a tool that treats the file as text.

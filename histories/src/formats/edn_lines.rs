@@ -11,8 +11,9 @@ use super::maps;
 use super::threads::{self, Lines};
 use super::window::Window;
 use crate::edn::Reader;
+use crate::history::History;
 use crate::scanner::SyntaxDeviations;
-use crate::{History, Value};
+use crate::value::Value;
 
 /// Reads a history of about `length` bytes from the beginning of `source`.
 pub(super) fn read(mut source: impl Read + Seek + Send, length: u64) -> Result<History, ReadError> {

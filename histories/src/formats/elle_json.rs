@@ -17,8 +17,9 @@ use super::error::{ReadError, ReadErrorKind};
 use super::fields::{Fields, Style};
 use super::jsonl::{Lines, read_header};
 use super::window::Window;
+use crate::history::{FailedCas, Header, History};
+use crate::json;
 use crate::scanner::{Scanner, SyntaxDeviations, SyntaxError};
-use crate::{FailedCas, Header, History, json};
 
 /// The default operation name.
 const TRANSACTION: &str = "txn";
@@ -130,13 +131,10 @@ impl Layout {
             column: Some(begin.1),
             ..Fields::default()
         };
-        let set = json::next_object(&mut scanner, |name, value| {
+        json::next_object(&mut scanner, |name, value| {
             fields.set(Style::Json, name, value)
         })?;
-        let fields = match set {
-            Ok(()) => Ok(fields),
-            Err(what) => Err(fields.malformed(what)),
-        };
+        let fields = fields.refuse_repeats().map(|()| fields);
         Ok((fields, self.at(&scanner)))
     }
 

@@ -3,8 +3,8 @@
 use std::fmt;
 use std::io;
 
-use crate::foreign::Span;
-use crate::{At, Inconsistency};
+use crate::formats::foreign::Span;
+use crate::validate::{At, Inconsistency};
 
 /// An error from reading a history, with its location.
 #[derive(Debug, thiserror::Error)]
@@ -25,7 +25,7 @@ pub struct ReadError {
 pub enum ReadErrorKind {
     /// An I/O error occurred.
     Unreadable(io::Error),
-    /// It is longer than [`crate::HISTORY_BYTES_MAX`].
+    /// It is longer than [`crate::formats::HISTORY_BYTES_MAX`].
     TooLong,
     /// The file is empty.
     Empty,
@@ -133,7 +133,11 @@ impl fmt::Display for ReadErrorKind {
         match self {
             ReadErrorKind::Unreadable(error) => write!(f, "cannot be read: {error}"),
             ReadErrorKind::TooLong => {
-                write!(f, "is longer than {} bytes", crate::HISTORY_BYTES_MAX)
+                write!(
+                    f,
+                    "is longer than {} bytes",
+                    crate::formats::HISTORY_BYTES_MAX
+                )
             }
             ReadErrorKind::Empty => f.write_str("is empty: expected a history"),
             ReadErrorKind::Unrecognised => f.write_str(
@@ -180,6 +184,12 @@ impl fmt::Display for ReadErrorKind {
                 alone.contradiction
             ),
         }
+    }
+}
+
+impl From<ReadError> for basics::Error {
+    fn from(error: ReadError) -> Self {
+        basics::Error::usage(error)
     }
 }
 

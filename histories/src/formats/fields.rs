@@ -6,11 +6,15 @@ use std::sync::Arc;
 use super::error::{ReadError, ReadErrorKind};
 use super::plain::{self, InternCache};
 use crate::edn::Marks;
-use crate::foreign::{self, PresentFields};
-use crate::{Event, EventType, Events, History, Position, Process, Value};
+use crate::event::{Event, EventType, Process};
+use crate::events::Events;
+use crate::formats::foreign::{self, PresentFields};
+use crate::history::History;
+use crate::position::Position;
+use crate::value::Value;
 
 /// Names of unknown fields are no longer collected once there are this many.
-const PASSED_OVER_MAX: usize = 20;
+const UNKNOWN_MAX: usize = 20;
 
 /// How a format writes the names of fields, for messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,19 +51,17 @@ pub(crate) struct Fields {
     /// What the value's EDN had in it.
     pub marks: Marks,
     /// The names of unknown fields.
-    pub passed_over: Vec<String>,
+    pub unknown: Vec<String>,
+    /// The first field that was set twice, as its format writes it.
+    pub repeated: Option<String>,
 }
 
 impl Fields {
     /// Sets a field. For an unknown field, records only the name.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the field is already set.
-    pub fn set(&mut self, style: Style, name: &str, value: Value) -> Result<(), String> {
+    pub fn set(&mut self, style: Style, name: &str, value: Value) {
         let field = match name {
             // Jepsen's records hold -1 until they are stamped.
-            "index" | "time" if style == Style::Edn && value == Value::Int(-1) => return Ok(()),
+            "index" | "time" if style == Style::Edn && value == Value::Int(-1) => return,
             "index" => &mut self.index,
             "time" => &mut self.time,
             "process" => &mut self.process,
@@ -73,17 +75,19 @@ impl Fields {
             "position" if is_position(&value) => &mut self.position,
             "as_of" if is_position(&value) => &mut self.as_of,
             "stale" if matches!(value, Value::Bool(_) | Value::Nil) => &mut self.stale,
-            _ => {
-                self.passed_over.push(name.to_owned());
-                return Ok(());
-            }
+            _ => return self.unknown.push(name.to_owned()),
         };
-        match field.replace(value) {
+        if field.replace(value).is_some() {
+            self.repeated.get_or_insert_with(|| style.quote(name));
+        }
+    }
+
+    /// Refuses a field that was set twice. Call it after parsing, so that a torn line is reported
+    /// as torn.
+    pub fn refuse_repeats(&self) -> Result<(), ReadError> {
+        match &self.repeated {
+            Some(name) => Err(self.malformed(format!("expected {name} once, found it twice"))),
             None => Ok(()),
-            Some(_) => Err(format!(
-                "expected {} once, found it twice",
-                style.quote(name)
-            )),
         }
     }
 
@@ -98,7 +102,10 @@ impl Fields {
 
     /// Builds an error at this event's location.
     pub fn malformed(&self, what: String) -> ReadError {
-        let kind = ReadErrorKind::Malformed(what);
+        self.locate(ReadErrorKind::Malformed(what))
+    }
+
+    fn locate(&self, kind: ReadErrorKind) -> ReadError {
         ReadError {
             column: self.column,
             ..kind.at_line(self.line as usize)
@@ -126,7 +133,7 @@ pub(crate) struct HistoryBuilder {
     /// Whether the operations omit their process, as in some of Elle's examples. They are then
     /// read as sequential calls by one process.
     anonymous: Option<bool>,
-    passed_over: BTreeSet<String>,
+    unknown: BTreeSet<String>,
     has_sets: bool,
 }
 
@@ -139,7 +146,7 @@ impl HistoryBuilder {
             indexed: None,
             timed: None,
             anonymous: None,
-            passed_over: BTreeSet::new(),
+            unknown: BTreeSet::new(),
             has_sets: false,
         }
     }
@@ -173,18 +180,17 @@ impl HistoryBuilder {
     ///
     /// Fails if a required field is missing or a field has the wrong type.
     pub fn push(&mut self, mut fields: Fields) -> Result<Event, ReadError> {
-        if fields.kind.is_none() && !fields.passed_over.is_empty() {
-            fields.passed_over.truncate(PASSED_OVER_MAX);
+        if fields.kind.is_none() && !fields.unknown.is_empty() {
+            fields.unknown.truncate(UNKNOWN_MAX);
             return Err(fields.malformed(format!(
                 "expected an event with {}, found the fields {} (hint: a history is a sequence of \
                  events, with nothing around it)",
                 self.style.quote("type"),
-                fields.passed_over.join(", ")
+                fields.unknown.join(", ")
             )));
         }
-        if self.passed_over.len() < PASSED_OVER_MAX {
-            self.passed_over
-                .append(&mut fields.passed_over.drain(..).collect());
+        if self.unknown.len() < UNKNOWN_MAX {
+            self.unknown.append(&mut fields.unknown.drain(..).collect());
         }
         match self.event(&mut fields) {
             // The missing elements would look lost.
@@ -199,7 +205,7 @@ impl HistoryBuilder {
                     .push_with_line(&event, fields.position(), fields.line);
                 Ok(event)
             }
-            Err(what) => Err(fields.malformed(what)),
+            Err(kind) => Err(fields.locate(kind)),
         }
     }
 
@@ -248,7 +254,7 @@ impl HistoryBuilder {
             }
             *mine = mine.or(others);
         }
-        self.passed_over.append(&mut other.passed_over);
+        self.unknown.append(&mut other.unknown);
         self.has_sets |= other.has_sets;
         if other.indexed == Some(false) {
             other.events.number_from(self.events.len() as u64);
@@ -275,7 +281,7 @@ impl HistoryBuilder {
 
     /// Returns the unvalidated events and the names of unknown fields.
     pub fn into_events(self) -> (Events, Vec<String>) {
-        (self.events, self.passed_over.into_iter().collect())
+        (self.events, self.unknown.into_iter().collect())
     }
 
     /// Whether the events so far have both index and time.
@@ -290,10 +296,10 @@ impl HistoryBuilder {
             processes: self.anonymous != Some(true),
         };
         let has_sets = self.has_sets;
-        let (events, passed_over) = self.into_events();
+        let (events, unknown) = self.into_events();
         let mut history = History {
             events,
-            passed_over,
+            passed_over: unknown,
             ..History::default()
         };
         match foreign::repair_and_validate(&mut history, present) {
@@ -306,7 +312,7 @@ impl HistoryBuilder {
         }
     }
 
-    fn event(&mut self, fields: &mut Fields) -> Result<Event, String> {
+    fn event(&mut self, fields: &mut Fields) -> Result<Event, ReadErrorKind> {
         let process = self.process(fields.process.take())?;
         let kind = self.kind(fields.kind.take())?;
         let position = self.events.len() as u64;
@@ -352,7 +358,7 @@ impl HistoryBuilder {
         })
     }
 
-    fn process(&self, process: Option<Value>) -> Result<Process, String> {
+    fn process(&self, process: Option<Value>) -> Result<Process, ReadErrorKind> {
         match process {
             Some(Value::Text(name)) if &*name == "nemesis" => Ok(Process::Nemesis),
             other => match other.as_ref().and_then(whole) {
@@ -370,7 +376,7 @@ impl HistoryBuilder {
         }
     }
 
-    fn kind(&self, kind: Option<Value>) -> Result<EventType, String> {
+    fn kind(&self, kind: Option<Value>) -> Result<EventType, ReadErrorKind> {
         let name = kind.as_ref().and_then(Value::as_text);
         let named = name.and_then(|name| {
             let spelled = || EventType::from_name(&name.trim().to_lowercase());
@@ -391,7 +397,7 @@ impl HistoryBuilder {
         name: &str,
         value: Option<Value>,
         wanted: Option<bool>,
-    ) -> Result<Option<u64>, String> {
+    ) -> Result<Option<u64>, ReadErrorKind> {
         let value = value.filter(|value| !value.is_nil());
         let read = if name == "time" { timestamp } else { whole };
         let number = value.as_ref().and_then(read);
@@ -400,14 +406,13 @@ impl HistoryBuilder {
         }
         if number.is_some() && wanted == Some(false) {
             let name = self.style.quote(name);
-            return Err(format!(
-                "expected no {name}, as in the events before, found one"
-            ));
+            let what = format!("expected no {name}, as in the events before, found one");
+            return Err(ReadErrorKind::Malformed(what));
         }
         Ok(number)
     }
 
-    fn path(&mut self, path: Option<Value>) -> Result<Vec<Arc<str>>, String> {
+    fn path(&mut self, path: Option<Value>) -> Result<Vec<Arc<str>>, ReadErrorKind> {
         let Some(path) = path.filter(|path| !path.is_nil()) else {
             return Ok(Vec::new());
         };
@@ -424,15 +429,15 @@ impl HistoryBuilder {
         self.events.shared_name(symbol)
     }
 
-    fn expected(&self, name: &str, wanted: &str, found: Option<&Value>) -> String {
+    fn expected(&self, name: &str, wanted: &str, found: Option<&Value>) -> ReadErrorKind {
         let name = self.style.quote(name);
-        match found {
+        ReadErrorKind::Malformed(match found {
             None => format!("expected {name} to be {wanted}, found none"),
             Some(Value::Text(text)) if self.style == Style::Edn => {
                 format!("expected {name} to be {wanted}, found {text}")
             }
             Some(found) => format!("expected {name} to be {wanted}, found {found}"),
-        }
+        })
     }
 }
 

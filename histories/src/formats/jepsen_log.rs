@@ -18,8 +18,10 @@ use super::fields::{Fields, HistoryBuilder, Style};
 use super::pasted::without_colours;
 use crate::drains::EXHAUSTED;
 use crate::edn::Reader;
+use crate::event::{Event, EventType};
+use crate::history::{FailedCas, History};
 use crate::scanner::{SyntaxError, lookalike};
-use crate::{Event, EventType, FailedCas, History, Value};
+use crate::value::Value;
 
 /// The parts of Jepsen that log operations, in earlier and later versions.
 const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];

@@ -25,7 +25,10 @@ use super::elle_json;
 use super::error::{ReadError, ReadErrorKind};
 use super::threads;
 use super::window::Window;
-use crate::{Event, History, Position, Process, json};
+use crate::event::{Event, Process};
+use crate::history::History;
+use crate::json;
+use crate::position::Position;
 
 pub(crate) use header::{read_header, write_header};
 pub(super) use lines::Lines;

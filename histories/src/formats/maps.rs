@@ -9,8 +9,9 @@ use super::error::{ReadError, ReadErrorKind, column};
 use super::fields::{Fields, HistoryBuilder, Style};
 use super::window::Window;
 use crate::edn::Reader;
+use crate::history::History;
 use crate::scanner::{SyntaxDeviations, SyntaxError};
-use crate::{History, Value};
+use crate::value::Value;
 
 /// The default operation name in a history of unnamed transactions.
 const TRANSACTION: &str = "txn";
@@ -173,18 +174,14 @@ pub(super) fn operation(
         column: Some(begin.1),
         ..Fields::default()
     };
-    let set = reader.map(|key, is_keyword, value| {
-        let Some(name) = key.as_text() else {
-            return Ok(());
-        };
-        fields.value_is_keyword |= is_keyword && name == "value";
-        fields.set(Style::Edn, name, value)
+    reader.map(|key, is_keyword, value| {
+        if let Some(name) = key.as_text() {
+            fields.value_is_keyword |= is_keyword && name == "value";
+            fields.set(Style::Edn, name, value);
+        }
     })?;
     fields.marks = std::mem::take(&mut reader.marks);
-    Ok(match set {
-        Ok(()) => Ok(fields),
-        Err(what) => Err(fields.malformed(what)),
-    })
+    Ok(fields.refuse_repeats().map(|()| fields))
 }
 
 /// Collects the operations of an EDN history.

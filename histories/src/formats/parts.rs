@@ -14,8 +14,9 @@ use std::path::Path;
 
 use super::error::{ReadError, ReadErrorKind};
 use super::{Encoding, binary};
-use crate::events::NEMESIS;
-use crate::{EventType, Events, History, Packed};
+use crate::event::EventType;
+use crate::events::{Events, NEMESIS, Packed};
+use crate::history::History;
 use sections::Sections;
 pub(crate) use sections::Start;
 pub use splitter::Splitter;
@@ -64,7 +65,7 @@ impl Parts {
     ///
     /// # Errors
     ///
-    /// Fails in the same cases as [`read_file`](crate::read_file).
+    /// Fails in the same cases as [`read_file`](crate::formats::read_file).
     pub fn open(path: &Path, memory_bytes: u64) -> Result<Option<Parts>, ReadError> {
         Splitter::open(path, memory_bytes)?.map_or(Ok(None), Splitter::finish)
     }

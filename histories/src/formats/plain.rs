@@ -7,8 +7,9 @@ mod json;
 mod line;
 
 use super::fields::Style;
+use crate::event::EventType;
 use crate::events::{Events, Packed, Symbol};
-use crate::{EventType, Position};
+use crate::position::Position;
 use line::{Line, Text};
 
 /// One bit flag per field.

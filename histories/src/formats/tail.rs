@@ -3,14 +3,16 @@
 use super::binary::{self, IncrementalReader};
 use super::error::{ReadError, ReadErrorKind};
 use super::fields::{Fields, HistoryBuilder, Style};
-use crate::{Event, Events, json};
+use crate::event::Event;
+use crate::events::Events;
+use crate::json;
 
 /// The line length limit. Whitewater's events are shorter.
 const LINE_BYTES_MAX: usize = 64 << 20;
 
 /// An incremental parser for JSON lines and binary histories. Input may be split at any byte.
 ///
-/// It does not check that the events are consistent with each other. [`crate::read`] does that for
+/// It does not check that the events are consistent with each other. [`crate::formats::read`] does that for
 /// a whole history.
 #[derive(Debug, Default)]
 pub struct Tail {
@@ -85,7 +87,6 @@ impl Tail {
         let Ok(text) = std::str::from_utf8(line.trim_ascii()) else {
             return Err(ReadErrorKind::NotText.at_line(number));
         };
-        let malformed = |what: String| ReadErrorKind::Malformed(what).at_line(number);
         if text.is_empty() {
             return Ok(());
         }
@@ -96,10 +97,10 @@ impl Tail {
         };
         json::parse_object(text, |name, value| {
             is_header |= name == "format" && number == 1;
-            fields.set(Style::Json, name, value)
+            fields.set(Style::Json, name, value);
         })
-        .map_err(|error| malformed(error.to_string()))?
-        .map_err(malformed)?;
+        .map_err(|error| fields.malformed(error.to_string()))?;
+        fields.refuse_repeats()?;
         if !is_header {
             builder.push(fields)?;
         }
@@ -110,9 +111,11 @@ impl Tail {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        EventType, Header, History, Position, Process, RunInfo, Value, write_binary, write_jsonl,
-    };
+    use crate::event::{EventType, Process};
+    use crate::formats::{write_binary, write_jsonl};
+    use crate::history::{Header, History, RunInfo};
+    use crate::position::Position;
+    use crate::value::Value;
 
     fn history() -> History {
         let event = |index: u64| Event {

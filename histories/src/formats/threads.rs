@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::io::Read;
 use std::num::NonZero;
 use std::sync::mpsc::{SyncSender, sync_channel};
-use std::sync::{Mutex, PoisonError};
 use std::thread;
+
+use parking_lot::Mutex;
 
 use super::HISTORY_BYTES_MAX;
 use super::blocks::{BlockError, Blocks};
@@ -96,7 +97,7 @@ fn read_on<L: Lines>(
             thread::Builder::new().spawn_scoped(scope, work).is_ok()
         };
         if (0..threads).take_while(start).count() == 0 {
-            let mut blocks = blocks.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut blocks = blocks.lock();
             return read_alone(whole, &mut blocks.0);
         }
         drop(parts_in);
@@ -123,7 +124,7 @@ fn read_blocks<L: Lines>(blocks: &Mutex<(Blocks<impl Read>, usize)>, parts: &Syn
     let mut block = Vec::new();
     loop {
         let (number, got) = {
-            let mut blocks = blocks.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut blocks = blocks.lock();
             let number = blocks.1;
             blocks.1 += 1;
             (number, blocks.0.next_into(&mut block))

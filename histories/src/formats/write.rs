@@ -3,8 +3,13 @@
 use std::fmt::Write as _;
 use std::io::{self, Write};
 
+use basics::Error;
+
 use super::{Format, binary, jsonl};
-use crate::{Event, EventType, FailedCas, History, Outcome, Position, Process, Value};
+use crate::event::{Event, EventType, Process};
+use crate::history::{FailedCas, History, Outcome};
+use crate::position::Position;
+use crate::value::Value;
 
 /// The maximum nesting depth of values in EDN-based formats.
 const EDN_DEPTH_MAX: usize = crate::edn::DEPTH_MAX - 4;
@@ -18,6 +23,15 @@ pub enum WriteError {
     /// Writing to the output failed.
     #[error("cannot be written: {0}")]
     Io(#[from] io::Error),
+}
+
+impl From<WriteError> for Error {
+    fn from(error: WriteError) -> Self {
+        match error {
+            WriteError::CannotExpress(_) => Error::usage(error),
+            WriteError::Io(_) => Error::failed(error),
+        }
+    }
 }
 
 /// The error for an event that a format cannot express.
@@ -234,10 +248,10 @@ fn write_event(
         Format::PorcupineKv => kv_line(event),
         _ => log_line(event),
     };
-    let line = line.map_err(|what| CannotExpress {
+    let line = line.map_err(|error| CannotExpress {
         format,
         index: event.index,
-        what,
+        what: error.to_string(),
     })?;
     out.extend_from_slice(line.as_bytes());
     out.push(b'\n');
@@ -245,7 +259,7 @@ fn write_event(
 }
 
 /// Formats an event for Jepsen's `history.edn`, with Whitewater's extra fields.
-fn edn_map(event: &Event, position: Position) -> Result<String, String> {
+fn edn_map(event: &Event, position: Position) -> basics::Result<String> {
     let mut line = format!(
         "{{:index {}, :time {}, :process {}, :type :{}, :f {}",
         event.index,
@@ -280,27 +294,36 @@ fn edn_map(event: &Event, position: Position) -> Result<String, String> {
 }
 
 /// Formats an event for Porcupine's tests, which use exactly these fields in this order.
-fn kv_line(event: &Event) -> Result<String, String> {
+fn kv_line(event: &Event) -> basics::Result<String> {
     let f = match &*event.f {
         f @ ("get" | "put" | "append") => f,
-        other => return Err(format!("the operation {other}: only get, put and append")),
+        other => {
+            return Err(Error::usage(format!(
+                "the operation {other}: only get, put and append"
+            )));
+        }
     };
     if !matches!(event.kind, EventType::Invoke | EventType::Ok) {
-        return Err(format!("an outcome of {}: only ok", event.kind.name()));
+        return Err(Error::usage(format!(
+            "an outcome of {}: only ok",
+            event.kind.name()
+        )));
     }
     let key = match &event.key {
         Some(Value::Text(key)) => edn_text(key),
-        Some(other) => return Err(format!("the key {other}: only texts")),
-        None => return Err("an operation without key".to_owned()),
+        Some(other) => return Err(Error::usage(format!("the key {other}: only texts"))),
+        None => return Err(Error::usage("an operation without key")),
     };
     let read_nothing = f == "get" && event.kind == EventType::Ok;
     let value = match &event.value {
         Value::Text(text) => edn_text(text),
         Value::Nil if read_nothing => {
-            return Err("a get that found nothing, which would be the empty text".to_owned());
+            return Err(Error::usage(
+                "a get that found nothing, which would be the empty text",
+            ));
         }
         Value::Nil => "nil".to_owned(),
-        other => return Err(format!("the value {other}: only texts")),
+        other => return Err(Error::usage(format!("the value {other}: only texts"))),
     };
     let (process, kind) = (edn_process(event.process), event.kind.name());
     Ok(format!(
@@ -309,22 +332,22 @@ fn kv_line(event: &Event) -> Result<String, String> {
 }
 
 /// Formats an event as a line of Jepsen's `history.txt`.
-fn log_line(event: &Event) -> Result<String, String> {
+fn log_line(event: &Event) -> basics::Result<String> {
     if event.key.is_some() {
-        return Err("a key".to_owned());
+        return Err(Error::usage("a key"));
     }
     let plain = event
         .f
         .bytes()
         .all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
     if !plain {
-        return Err(format!("the operation's name {:?}", event.f));
+        return Err(Error::usage(format!("the operation's name {:?}", event.f)));
     }
     let (process, kind, f) = (edn_process(event.process), event.kind.name(), &event.f);
     let mut line = format!("{process}\t:{kind}\t:{f}\t{}", edn(&event.value)?);
     if let Some(error) = &event.error {
         if event.process == Process::Nemesis {
-            return Err("an error of the nemesis".to_owned());
+            return Err(Error::usage("an error of the nemesis"));
         }
         let _ = write!(line, "\t{}", edn_text(error));
     }
@@ -348,15 +371,17 @@ fn edn_name(name: &str) -> String {
     }
 }
 
-fn edn(value: &Value) -> Result<String, String> {
+fn edn(value: &Value) -> basics::Result<String> {
     let mut text = String::new();
     write_edn(value, 0, &mut text)?;
     Ok(text)
 }
 
-fn write_edn(value: &Value, depth: usize, out: &mut String) -> Result<(), String> {
+fn write_edn(value: &Value, depth: usize, out: &mut String) -> basics::Result<()> {
     if depth > EDN_DEPTH_MAX {
-        return Err(format!("a value nested deeper than {EDN_DEPTH_MAX} levels"));
+        return Err(Error::usage(format!(
+            "a value nested deeper than {EDN_DEPTH_MAX} levels"
+        )));
     }
     match value {
         Value::Nil => out.push_str("nil"),

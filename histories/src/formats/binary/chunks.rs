@@ -12,8 +12,7 @@ use std::{panic, thread};
 use super::{
     CHUNK_EVENTS_MAX, FRAME_BYTES, Frame, Next, check_frame, decode, malformed, read_frame,
 };
-use crate::Events;
-use crate::events::EVENTS_MAX;
+use crate::events::{EVENTS_MAX, Events};
 use crate::formats::HISTORY_BYTES_MAX;
 use crate::formats::error::{ReadError, ReadErrorKind};
 

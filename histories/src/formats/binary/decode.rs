@@ -6,8 +6,11 @@
 
 use super::chunks::{DecodeError, RawChunk};
 use super::encode::{JSON, TEXT, unzigzag};
+use crate::event::EventType;
 use crate::events::{Contents, NEMESIS, Packed, Stamps, Symbol};
-use crate::{EventType, Position, Value, json};
+use crate::json;
+use crate::position::Position;
+use crate::value::Value;
 
 /// A description of the expected input, for error messages.
 type Expected = &'static str;

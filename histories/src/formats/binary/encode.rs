@@ -13,8 +13,11 @@
 use std::io;
 
 use super::{CHUNK_EVENTS_MAX, CHUNK_FRAME, CHUNK_TEXT_BYTES_MAX, POSITIONS, write_frame};
-use crate::events::{NEMESIS, Packed};
-use crate::{Event, Events, Position, Value, json};
+use crate::event::Event;
+use crate::events::{Events, NEMESIS, Packed};
+use crate::json;
+use crate::position::Position;
+use crate::value::Value;
 
 /// The tag for a string, stored verbatim.
 pub(super) const TEXT: u8 = 0;

@@ -1,7 +1,9 @@
 //! Checks that reading on one thread and on two gives the same history or error.
 
 use super::*;
-use crate::{Event, EventType, Position, Process, Value};
+use crate::event::{Event, EventType, Process};
+use crate::position::Position;
+use crate::value::Value;
 
 /// A splitmix64 random number generator.
 struct SplitMix64(u64);

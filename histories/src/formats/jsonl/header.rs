@@ -2,7 +2,9 @@
 
 use super::{VERSION, write_member, write_names};
 use crate::formats::error::ReadErrorKind;
-use crate::{FailedCas, Header, RunInfo, Value, json};
+use crate::history::{FailedCas, Header, RunInfo};
+use crate::json;
+use crate::value::Value;
 
 /// The value of the header's `format` field.
 const FORMAT: &str = "whitewater-history";

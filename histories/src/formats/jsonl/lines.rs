@@ -4,13 +4,16 @@ use std::io::Read;
 use std::str;
 
 use super::header::read_header;
+use crate::event::Process;
+use crate::fault::Fault;
 use crate::formats::HISTORY_BYTES_MAX;
 use crate::formats::blocks::Blocks;
 use crate::formats::error::{ReadError, ReadErrorKind, column};
 use crate::formats::fields::{Fields, HistoryBuilder, Style};
 use crate::formats::threads;
+use crate::history::{FailedCas, Header, History};
+use crate::json;
 use crate::scanner::SyntaxError;
-use crate::{FailedCas, Fault, Header, History, Process, json};
 
 /// Reads all lines without the fast path.
 pub(super) fn read(source: impl Read) -> Result<Lines, ReadError> {
@@ -199,8 +202,10 @@ fn read_text(text: &str, number: usize, is_beginning: bool) -> Result<Line, Line
         ..Fields::default()
     });
     json::parse_object(text, |name, value| fields.set(Style::Json, name, value))
-        .map_err(LineError::Syntax)?
-        .map_err(|what| LineError::Other(ReadErrorKind::Malformed(what)))?;
+        .map_err(LineError::Syntax)?;
+    fields
+        .refuse_repeats()
+        .map_err(|error| LineError::Other(error.kind))?;
     Ok(Line::Event(fields))
 }
 

@@ -3,9 +3,9 @@
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom};
 
-use crate::History;
 use crate::formats::error::{ReadError, ReadErrorKind};
 use crate::formats::{Encoding, binary, jsonl};
+use crate::history::History;
 
 /// The line length limit. Whitewater's events are shorter.
 const LINE_BYTES_MAX: u64 = 64 << 20;

@@ -11,10 +11,12 @@ use std::path::Path;
 
 use super::sections::{Sections, Start, unreadable};
 use super::{Keys, PartId, Parts, in_file, own_encoding};
-use crate::events::NEMESIS;
+use crate::event::EventType;
+use crate::events::{Events, NEMESIS};
 use crate::formats::Encoding;
 use crate::formats::error::ReadError;
-use crate::{EventType, Events, History, validate};
+use crate::history::History;
+use crate::validate;
 
 const SECTION_BYTES_MAX: u64 = 1 << 20;
 /// A binary history takes up to this many times its length in memory.
@@ -92,7 +94,7 @@ impl Splitter {
     ///
     /// # Errors
     ///
-    /// Fails in the same cases as [`read_file`](crate::read_file).
+    /// Fails in the same cases as [`read_file`](crate::formats::read_file).
     pub fn advance(&mut self) -> Result<bool, ReadError> {
         let sections = &self.indexed.sections;
         let advanced = match sections.file.get_ref().metadata() {
@@ -124,7 +126,7 @@ impl Splitter {
     ///
     /// # Errors
     ///
-    /// Fails in the same cases as [`read_file`](crate::read_file).
+    /// Fails in the same cases as [`read_file`](crate::formats::read_file).
     pub fn finish(mut self) -> Result<Option<Parts>, ReadError> {
         while self
             .index_section(u64::MAX)

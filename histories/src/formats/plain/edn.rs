@@ -5,7 +5,7 @@ use super::{
     ERROR, F, INDEX, InternCache, KEY, LIST_DEPTH_MAX, PROCESS, PlainEvent, REQUIRED, TIME, TYPE,
     VALUE,
 };
-use crate::EventType;
+use crate::event::EventType;
 use crate::events::{Events, Packed};
 
 /// The longest name that is looked up without hashing.

@@ -5,8 +5,9 @@ use super::{
     AS_OF, ERROR, F, INDEX, InternCache, KEY, LIST_DEPTH_MAX, NODE, PATH, POSITION, PROCESS,
     PlainEvent, REQUIRED, STALE, TIME, TYPE, VALUE,
 };
+use crate::event::EventType;
 use crate::events::{Events, Packed};
-use crate::{EventType, json};
+use crate::json;
 
 /// Reads a line.
 #[inline]

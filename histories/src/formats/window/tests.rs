@@ -1,8 +1,7 @@
 use std::io;
 
 use super::*;
-use crate::Format;
-use crate::formats::read_source;
+use crate::formats::{Format, read_source};
 
 /// A reader that counts the bytes read from it.
 struct Counted<'a> {

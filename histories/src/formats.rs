@@ -6,6 +6,7 @@ pub(crate) mod edn_lines;
 mod elle_json;
 mod error;
 mod fields;
+mod foreign;
 mod jepsen_log;
 pub(crate) mod jsonl;
 mod maps;
@@ -33,7 +34,7 @@ pub use parts::{PartId, Parts, Splitter};
 pub use tail::Tail;
 pub use write::{CannotExpress, WriteError, compare, left_out, write};
 
-use crate::History;
+use crate::history::History;
 
 /// The longest history that is read from a pipe or in a foreign format, in bytes. Files that
 /// Whitewater wrote have no limit; see [`Parts`].
@@ -53,7 +54,8 @@ const PASTED_BYTES_MAX: u64 = 64 << 20;
 const PREAMBLE_LINES_MAX: usize = 20;
 
 /// A history file format.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Format {
     /// Whitewater's text format: one JSON object per line, with an optional header.
     Jsonl,
@@ -118,14 +120,7 @@ impl Format {
 
     /// Returns the name that `--format` accepts.
     pub fn name(self) -> &'static str {
-        match self {
-            Format::Jsonl => "jsonl",
-            Format::Binary => "binary",
-            Format::JepsenLog => "jepsen-log",
-            Format::Edn => "edn",
-            Format::ElleJson => "elle-json",
-            Format::PorcupineKv => "porcupine-kv",
-        }
+        self.into()
     }
 }
 

@@ -4,10 +4,14 @@
 //! only where its meaning is unambiguous, and each repair is added to its notes.
 
 use crate::drains::{DEQUEUE, DRAIN};
+use crate::event::{Event, EventType, Process};
+use crate::events::Events;
 use crate::formats::{ReadError, ReadErrorKind};
+use crate::history::History;
+use crate::position::Position;
 use crate::tuples::{QUERIES, has_steps};
 use crate::validate::Contradiction;
-use crate::{Event, EventType, Events, History, Position, Process, Value};
+use crate::value::Value;
 
 /// The largest backward time step that a race between recording threads can explain.
 ///
