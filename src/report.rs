@@ -10,9 +10,10 @@ pub(crate) mod markdown;
 pub(crate) mod messages;
 pub(crate) mod operations;
 pub(crate) mod progress;
+pub(crate) mod proof;
 pub(crate) mod serve;
 #[cfg(test)]
-pub(crate) mod tests;
+mod tests;
 pub(crate) mod text;
 pub(crate) mod transactions;
 
@@ -24,7 +25,7 @@ use crate::judge::outcome::Outcome;
 /// Writes `verdict.json`, `report.html` and `messages.svg` into the run folder. Returns any error
 /// messages.
 pub fn write(outcome: &Outcome) -> Vec<String> {
-    let mut complaints = Vec::from_iter(write_verdict(outcome).err());
+    let mut complaints = Vec::from_iter(write_verdict(outcome).err().map(String::from));
     let mut write = |name: &str, text: String| {
         if let Err(error) = outcome.folder.write(name, text.as_bytes()) {
             complaints.push(error.to_string());
@@ -56,13 +57,10 @@ pub fn write(outcome: &Outcome) -> Vec<String> {
 }
 
 /// Writes `verdict.json`.
-pub(crate) fn write_verdict(outcome: &Outcome) -> Result<(), String> {
+pub(crate) fn write_verdict(outcome: &Outcome) -> basics::Result<()> {
     let text = json::to_text(&json::Document::of_run(outcome));
-    outcome
-        .folder
-        .write("verdict.json", text.as_bytes())
-        .map(drop)
-        .map_err(|error| error.to_string())
+    outcome.folder.write("verdict.json", text.as_bytes())?;
+    Ok(())
 }
 
 /// Returns the command that replays a run folder, quoted for a shell.

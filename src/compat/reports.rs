@@ -4,9 +4,22 @@ pub use super::search::junit;
 pub use crate::report::write;
 
 pub mod context {
-    pub use crate::report::context::{
-        describe_fault, describe_operation, faults_between, leader_at, leaders,
-    };
+    pub use crate::judge::words::describe_operation;
+    pub use crate::report::context::{describe_fault, faults_between};
+
+    #[deprecated(note = "use `roles::Roles::of`")]
+    pub fn leaders(history: &histories::History) -> Vec<(u64, String, i64)> {
+        let leaders = crate::notes::roles::Roles::of(history).leaders.into_iter();
+        leaders
+            .filter_map(|it| Some((it.at_ns, it.node?, it.term?.cast_signed())))
+            .collect()
+    }
+
+    #[deprecated(note = "use `roles::Roles::leader_at`")]
+    pub fn leader_at(leaders: &[(u64, String, i64)], time_ns: u64) -> Option<(&str, i64)> {
+        let (_, leader, term) = leaders.iter().rfind(|it| it.0 <= time_ns)?;
+        Some((leader, *term))
+    }
 }
 
 pub mod html {
@@ -34,7 +47,8 @@ pub mod progress {
 }
 
 pub mod text {
-    pub use crate::report::text::{Context, headline, not_tried, render, still_holds};
+    pub use crate::report::proof::still_holds;
+    pub use crate::report::text::{Context, headline, not_tried, render};
 }
 
 pub mod transactions {

@@ -15,7 +15,12 @@ pub mod controller {
 }
 
 pub mod roles {
-    pub use crate::notes::roles::{LEADER, Leader, ROLE, Rivals, Role, Roles};
+    use crate::notes::Note;
+    pub use crate::notes::roles::{Leader, Rivals, Role, Roles};
+    use crate::notes::roles::{LeaderChange, RoleChange};
+
+    pub const LEADER: &str = LeaderChange::NAME;
+    pub const ROLE: &str = RoleChange::NAME;
 }
 
 pub mod versions {

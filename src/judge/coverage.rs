@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use histories::{FaultSpan, History};
+use histories::{FaultSpan, History, Operations};
 use serde::Serialize;
 
 use crate::notes::roles::Roles;
@@ -36,12 +36,23 @@ impl KindCoverage {
 
 /// Returns the coverage of each injected fault kind, sorted by name.
 pub fn coverage(history: &History) -> Vec<KindCoverage> {
-    let faults = history.faults();
+    among(
+        &history.operations(),
+        &history.faults(),
+        &Roles::of(history),
+    )
+}
+
+pub(super) fn among(
+    operations: &Operations<'_>,
+    faults: &[FaultSpan],
+    roles: &Roles,
+) -> Vec<KindCoverage> {
     let mut kinds: BTreeMap<&str, Vec<&FaultSpan>> = BTreeMap::new();
     for fault in faults.iter().filter(|fault| fault.inject.is_some()) {
         kinds.entry(&fault.kind).or_default().push(fault);
     }
-    let changes_ns = Roles::of(history).changes_ns();
+    let changes_ns = roles.changes_ns();
     let cover = |(kind, spans): (&str, Vec<&FaultSpan>)| {
         let effective: Vec<&FaultSpan> = spans
             .iter()
@@ -52,7 +63,7 @@ pub fn coverage(history: &History) -> Vec<KindCoverage> {
             kind: kind.to_owned(),
             injected: spans.len() as u64,
             effective: effective.len() as u64,
-            overlapped: overlapped(&effective, history),
+            overlapped: overlapped(&effective, operations),
             leader_changes: changes_ns
                 .iter()
                 .filter(|at_ns| effective.iter().any(|span| is_attributed_to(span, **at_ns)))
@@ -73,9 +84,8 @@ fn is_attributed_to(span: &FaultSpan, at_ns: u64) -> bool {
 }
 
 /// Counts the operations that overlap any of these faults.
-fn overlapped(spans: &[&FaultSpan], history: &History) -> u64 {
+fn overlapped(spans: &[&FaultSpan], operations: &Operations<'_>) -> u64 {
     let in_force = merged(spans);
-    let operations = history.operations();
     let touches = |number: &usize| {
         let operation = operations.packed(*number);
         let ends = operation.ended.map_or(u64::MAX, |ended| ended.index);
@@ -111,7 +121,6 @@ mod tests {
     use histories::{Event, EventType, Fault, FaultPhase, Header, Process, Value};
 
     use super::*;
-    use crate::notes::roles::LEADER;
 
     /// Each row is one event: `CLIENT invoke`, `CLIENT ok`, `ID kind inject|heal effect` or
     /// `leader N`.
@@ -157,7 +166,12 @@ mod tests {
         match words[..] {
             ["leader", node] => {
                 let value = vec![("leader".into(), node.into()), ("term".into(), 1.into())];
-                plain(Process::Nemesis, EventType::Info, LEADER, Value::Map(value))
+                plain(
+                    Process::Nemesis,
+                    EventType::Info,
+                    "leader",
+                    Value::Map(value),
+                )
             }
             [client, phase] => {
                 let process = Process::Client(client.parse().expect("a number"));

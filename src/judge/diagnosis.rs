@@ -5,6 +5,7 @@
 
 mod causes;
 mod fsync;
+mod repeats;
 mod scene;
 #[cfg(test)]
 mod tests;

@@ -9,14 +9,19 @@ mod tests;
 use std::collections::HashMap;
 use std::time::Instant;
 
+use basics::{Error, Result};
 use checkers::{Cancel, Check, Limits, Report, Verdict};
 use histories::{History, Parts};
 
-use super::{Judged, REPLICAS, judge, of_maelstrom};
+use super::checks::{assumptions, availability, positions, replicas};
+use super::{Judged, judge};
 use crate::judge::coverage::KindCoverage;
 use crate::plan::criteria::Criteria;
 use crate::units::{amount, ms};
 pub use early::{Decided, Early};
+
+/// The check that tells how a history was split.
+pub(crate) const NAME: &str = "parts";
 
 /// A history that needs more memory than this is split, unless a lower limit is given.
 const MEMORY_BYTES: u64 = 1 << 30;
@@ -35,7 +40,7 @@ pub fn judge_parts(
     criteria: &Criteria,
     limits: &Limits,
     cancel: &Cancel,
-) -> Result<(History, Judged), String> {
+) -> Result<(History, Judged)> {
     let start = Instant::now();
     let mut total = Total::default();
     let standing = decided.standing(parts.outline());
@@ -48,14 +53,14 @@ pub fn judge_parts(
             number += 1;
             continue;
         }
-        let mut part = parts.read(number).map_err(|error| error.to_string())?;
+        let mut part = parts.read(number).map_err(Error::usage)?;
         number += 1;
         // A fault kind need only be exercised in one part, so require it only in the last.
         if let Some(run) = &mut part.header.run {
             run.faults
                 .retain(|kind| is_last && !total.has_exercised(kind));
         }
-        let judged = judge(&part, criteria, limits, cancel).map_err(|error| error.to_string())?;
+        let judged = judge(&part, criteria, limits, cancel)?;
         total.add(&judged, is_last);
         if is_last || shows_operations(&judged.report) {
             part.header = parts.outline().header.clone();
@@ -63,7 +68,7 @@ pub fn judge_parts(
         }
     };
     let nemesis: Vec<_> = part.events.nemesis().collect();
-    total.checks.extend(of_maelstrom::availability_of(
+    total.checks.extend(availability::of_counts(
         &nemesis,
         parts.acknowledged(),
         parts.operations(),
@@ -117,7 +122,11 @@ fn describe_split(judged: usize, parts: &Parts, total: &Total, operations: u64) 
             "details, latencies and plots are those of part {judged}, with {operations} operations"
         ),
     ];
-    if total.checks.iter().any(|check| check.name == "positions") {
+    if total
+        .checks
+        .iter()
+        .any(|check| check.name == positions::NAME)
+    {
         details.push("positions were compared within each part".to_owned());
     }
     if total.decided_parts > 0 {
@@ -128,9 +137,9 @@ fn describe_split(judged: usize, parts: &Parts, total: &Total, operations: u64) 
         ));
     }
     match judged == count {
-        true => Check::valid("parts"),
+        true => Check::valid(NAME),
         false => Check::unknown(
-            "parts",
+            NAME,
             format!("the parts after the violation in part {judged} were not judged"),
         ),
     }
@@ -166,11 +175,11 @@ impl Total {
         for mut check in judged.report.checks.iter().cloned() {
             match check.name {
                 // Availability applies to the whole history. A single part may fall short.
-                of_maelstrom::AVAILABILITY => continue,
+                availability::NAME => continue,
                 // The final reads are those of the newest keys.
-                REPLICAS if !is_last && lacks_final_reads(&check) => continue,
+                replicas::NAME if !is_last && lacks_final_reads(&check) => continue,
                 // A gap in one part's operations does not mean that the system stalled.
-                "assumptions" => check
+                assumptions::NAME => check
                     .details
                     .retain(|line| !line.starts_with("nothing was acknowledged")),
                 _ => {}

@@ -209,11 +209,6 @@ impl std::fmt::Display for Role {
     }
 }
 
-/// The name of [`LeaderChange`].
-pub const LEADER: &str = LeaderChange::NAME;
-/// The name of [`RoleChange`].
-pub const ROLE: &str = RoleChange::NAME;
-
 #[cfg(test)]
 pub(crate) mod tests {
     use histories::{EventType, Process};

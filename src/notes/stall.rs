@@ -4,7 +4,6 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use histories::Value;
 use serde::{Deserialize, Serialize};
 
 use crate::units::ms;
@@ -54,13 +53,5 @@ impl Stall {
     /// Whether a correct node could have missed its deadline.
     pub fn is_severe(self) -> bool {
         self.stalled_ms >= SEVERE_MIN_MS.max(self.waited_ms / 2)
-    }
-
-    /// Reads those fields. Older histories lack them.
-    pub fn of_event(value: &Value) -> Option<Self> {
-        Some(Stall {
-            stalled_ms: value.get("stalled_ms")?.as_u64()?,
-            waited_ms: value.get("waited_ms")?.as_u64()?,
-        })
     }
 }

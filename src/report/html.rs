@@ -19,9 +19,10 @@ use histories::{History, Outcome};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use super::lamport::Diagram;
-use super::text::still_holds;
+use super::proof::still_holds;
 use crate::judge::coverage::coverage;
 use crate::judge::diagnosis::diagnose;
+use crate::judge::parts;
 use crate::judge::violations::Violations;
 use crate::notes::versions::versions;
 use crate::notice::UnavailableFault;
@@ -143,7 +144,7 @@ impl Page<'_> {
             @if self.history.torn {
                 p.warning { "The last line of the history was cut off in the middle and is left out." }
             }
-            @for parts in self.report.checks.iter().filter(|check| check.name == "parts") {
+            @for parts in self.report.checks.iter().filter(|check| check.name == parts::NAME) {
                 p.muted { (parts.details.join("; ")) }
             }
             pre.command title="repeats it; click to select" { (self.command) }

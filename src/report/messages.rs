@@ -5,44 +5,31 @@ use std::fmt::Write;
 use histories::Value;
 use serde_json::{Map, Value as Json};
 
+use crate::notes::messages::MessageCounts;
+
 /// Formats the sent and received counts, in total and per operation, then the dropped, duplicated
 /// and reordered counts.
 pub fn lines(messages: Option<&Value>) -> String {
-    let Some(messages) = messages else {
-        return String::new();
-    };
+    let counts = messages.map(MessageCounts::of).unwrap_or_default();
     let mut text = String::new();
-    let number = |value: Option<&Value>| value.and_then(Value::as_int).unwrap_or(0);
-    for (name, label) in [
-        ("servers", "messages between servers"),
-        ("clients", "messages of clients"),
-        ("all", "all messages"),
+    for (label, traffic) in [
+        ("messages between servers", counts.servers),
+        ("messages of clients", counts.clients),
+        ("all messages", counts.all),
     ] {
-        let Some(counts) = messages.get(name) else {
-            continue;
-        };
-        let each = counts.get("per_operation").and_then(Value::as_text);
+        let Some(traffic) = traffic else { continue };
         let _ = writeln!(
             text,
             "  {label:<24} {:>8} sent  {:>8} received  {:>8} for each operation",
-            number(counts.get("sent")),
-            number(counts.get("received")),
-            each.unwrap_or("?"),
+            traffic.sent, traffic.received, traffic.per_operation,
         );
     }
-    let mut fates: Vec<String> = Vec::new();
-    if let Some(Value::Map(dropped)) = messages.get("dropped") {
-        let fate = |(why, count): &(Value, Value)| {
-            format!("{count} {}", why.as_text().unwrap_or("dropped"))
-        };
-        fates.extend(dropped.iter().map(fate));
-    }
-    for name in ["duplicated", "overtaken"] {
-        match number(messages.get(name)) {
-            0 => {}
-            count => fates.push(format!("{count} {name}")),
-        }
-    }
+    let others = [
+        ("duplicated", &counts.duplicated),
+        ("overtaken", &counts.overtaken),
+    ];
+    let fates = (counts.dropped.iter()).chain(others.into_iter().filter(|it| *it.1 > 0));
+    let fates = Vec::from_iter(fates.map(|(fate, count)| format!("{count} {fate}")));
     if !fates.is_empty() {
         let _ = writeln!(text, "  {:<24} {}", "", fates.join(", "));
     }

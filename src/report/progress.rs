@@ -92,7 +92,7 @@ impl Display {
             }
             Notice::Progress(progress) => self.progress(progress),
             Notice::Violation { text } => self.line(&format!("violation: {text}")),
-            Notice::Online(online) => self.line(&checked(online)),
+            Notice::Online(live) => self.line(&checked(live)),
             Notice::Fault { at_ms, text } => {
                 self.line(&format!("{:>8}  {text}", seconds(*at_ms)));
             }
@@ -165,12 +165,12 @@ pub(crate) fn describe(progress: &Progress, duration_ms: u64) -> String {
     } else {
         progress.faults.join(" + ")
     };
-    let online = progress
+    let live = progress
         .online
         .as_ref()
-        .map_or_else(String::new, |online| format!("  {}", checked(online)));
+        .map_or_else(String::new, |live| format!("  {}", checked(live)));
     format!(
-        "{:.1} of {}  {count} operations, {}/s (ok {:.1} %, fail {:.1} %, info {:.1} %)  leader {}  {faults}{online}",
+        "{:.1} of {}  {count} operations, {}/s (ok {:.1} %, fail {:.1} %, info {:.1} %)  leader {}  {faults}{live}",
         progress.at_ms as f64 / 1e3,
         seconds(duration_ms),
         progress.rate_per_s,
@@ -197,28 +197,25 @@ fn folded(text: &str) -> String {
 }
 
 /// `checked through t = 12.3 s ✓`
-fn checked(online: &OnlineProgress) -> String {
-    if let Some(why) = &online.ended {
+fn checked(live: &OnlineProgress) -> String {
+    if let Some(why) = &live.ended {
         return format!("not checked while it runs: {why}");
     }
-    let Some(through_ms) = online.through_ms else {
+    let Some(through_ms) = live.through_ms else {
         return "nothing checked yet".to_owned();
     };
-    let mark = match online.violations {
+    let mark = match live.violations {
         0 => " ✓".to_owned(),
         count => format!(", {} in violation", amount(count, "key")),
     };
     let mut text = format!("checked through t = {}{mark}", seconds(through_ms));
-    if online.undecided_keys > 0 {
-        text.push_str(&format!(
-            " but for {}",
-            amount(online.undecided_keys, "key")
-        ));
-        if let Some(why) = &online.undecided_why {
+    if live.undecided_keys > 0 {
+        text.push_str(&format!(" but for {}", amount(live.undecided_keys, "key")));
+        if let Some(why) = &live.undecided_why {
             text.push_str(&format!(" ({why}; judged after the run)"));
         }
     }
-    if online.is_behind {
+    if live.is_behind {
         text.push_str(" (behind)");
     }
     text
@@ -249,26 +246,26 @@ mod tests {
             "12.5 of 30.0 s  100 operations, 1210/s (ok 98.0 %, fail 1.0 %, info 1.0 %)  \
              leader n3 (term 4)  pause"
         );
-        let online = Progress {
+        let live = Progress {
             online: Some(OnlineProgress {
                 through_ms: Some(12_340),
                 ..OnlineProgress::default()
             }),
             ..progress
         };
-        let online = describe(&online, 30_000);
-        assert!(folded(&online).lines().all(|line| width(line) < 80));
-        assert_eq!(folded(&online).replace('\n', ""), online);
+        let live = describe(&live, 30_000);
+        assert!(folded(&live).lines().all(|line| width(line) < 80));
+        assert_eq!(folded(&live).replace('\n', ""), live);
         assert!(
-            online.ends_with("pause  checked through t = 12.3 s ✓"),
-            "{online}"
+            live.ends_with("pause  checked through t = 12.3 s ✓"),
+            "{live}"
         );
         let nothing = describe(&Progress::default(), 1_000);
         assert!(nothing.contains("leader unknown  no fault"), "{nothing}");
     }
     #[test]
     fn live_check_progress_names_its_exceptions() {
-        let online = |violations, undecided_keys, is_behind| OnlineProgress {
+        let live = |violations, undecided_keys, is_behind| OnlineProgress {
             through_ms: Some(900),
             is_behind,
             violations,
@@ -276,27 +273,27 @@ mod tests {
             undecided_why: (undecided_keys > 0).then(|| "too much memory".to_owned()),
             ended: None,
         };
-        for (online, expected) in [
+        for (live, expected) in [
             (OnlineProgress::default(), "nothing checked yet"),
-            (online(0, 0, false), "checked through t = 0.9 s ✓"),
-            (online(0, 0, true), "checked through t = 0.9 s ✓ (behind)"),
+            (live(0, 0, false), "checked through t = 0.9 s ✓"),
+            (live(0, 0, true), "checked through t = 0.9 s ✓ (behind)"),
             (
-                online(1, 0, false),
+                live(1, 0, false),
                 "checked through t = 0.9 s, 1 key in violation",
             ),
             (
-                online(0, 2, false),
+                live(0, 2, false),
                 "checked through t = 0.9 s ✓ but for 2 keys (too much memory; judged after the run)",
             ),
             (
                 OnlineProgress {
                     ended: Some("no file".to_owned()),
-                    ..online(0, 0, true)
+                    ..live(0, 0, true)
                 },
                 "not checked while it runs: no file",
             ),
         ] {
-            assert_eq!(checked(&online), expected);
+            assert_eq!(checked(&live), expected);
         }
     }
 }

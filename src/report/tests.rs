@@ -2,8 +2,6 @@
 //!
 //! After an intended change, run these tests with `INSTA_UPDATE=always` and read the diff.
 
-pub(crate) mod story;
-
 use checkers::{Cancel, Limits, ModelKind, ModelOptions};
 use histories::History;
 
@@ -11,13 +9,13 @@ use super::json::{self, Document};
 use super::{html, text};
 use crate::campaign::RunSummary;
 use crate::judge::outcome::Outcome;
+use crate::judge::story::Story;
 use crate::judge::violations::Violations;
 use crate::judge::{Judged, judge, lacking_kinds};
 use crate::notice::UnavailableFault;
 use crate::plan::Plan;
 use crate::plan::criteria::Criteria;
 use crate::store::RunFolder;
-use story::Story;
 
 fn judged(history: &History, criteria: &Criteria) -> Judged {
     let limits = Limits {

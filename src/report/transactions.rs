@@ -6,7 +6,9 @@ use histories::{History, Operation, Outcome, Value};
 use serde::Serialize;
 use workloads::clients::sql::{Script, Statement};
 
-use crate::judge::SQL;
+use crate::judge::checks::durability;
+use crate::notes::Note;
+use crate::notes::setup::Sql;
 
 /// The first violation that a check of transactions found.
 #[derive(Debug)]
@@ -34,7 +36,7 @@ impl<'a> Violation<'a> {
     pub fn first(checks: &'a [Check], history: &History) -> Option<Self> {
         let checks = checks.iter().filter(|check| {
             let analysis = check.name.parse::<Analysis>();
-            check.name == "durability"
+            check.name == durability::NAME
                 || analysis.is_ok_and(|analysis| analysis.is_of_transactions())
         });
         let findings = checks.filter_map(|check| check.findings.as_ref());
@@ -131,6 +133,5 @@ impl Transaction {
 }
 
 fn script(history: &History) -> Option<Script> {
-    let event = history.events.nemesis().find(|event| &*event.f == SQL)?;
-    serde_json::from_value(serde_json::to_value(event.value).ok()?).ok()
+    Some(Sql::last(history.events.nemesis())?.ok()?.0)
 }

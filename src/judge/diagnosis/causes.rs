@@ -1,14 +1,18 @@
 //! The named causes, each with the evidence that it needs.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::BTreeSet;
 
 use checkers::Pattern;
 use faults::Kind;
-use histories::{FaultSpan, Operation, Outcome, Value};
+use histories::{FaultSpan, Operation, Outcome};
 
 use super::fsync::failed_fsync;
+use super::repeats::{applied_twice, rewritten, shows};
 use super::scene::{Scene, end_ns};
-use crate::judge::{NODE_EXIT, losses, terms};
+use crate::judge::checks::{logs, nodes, recovery, replicas, terms};
+use crate::judge::losses;
+use crate::notes::Note;
+use crate::notes::incidents::NodeExit;
 use crate::units::{seconds, span};
 
 /// A cause's title, and its facts besides the contradiction itself.
@@ -16,7 +20,7 @@ pub(super) type Finding = (String, Vec<String>);
 type Test = fn(&Scene<'_>) -> Option<Finding>;
 
 /// All causes, the most specific first.
-pub(super) const ALL: [(&str, Test); 18] = [
+pub(super) const ALL: &[(&str, Test)] = &[
     ("failed-fsync", failed_fsync),
     ("forgotten-term", forgotten_term),
     ("two-leaders", two_leaders),
@@ -43,7 +47,7 @@ pub(super) const ALL: [(&str, Test); 18] = [
 const AFTERMATH_NS: u64 = 1_000_000_000;
 
 fn forgotten_term(scene: &Scene<'_>) -> Option<Finding> {
-    scene.violated("terms")?;
+    scene.violated(terms::NAME)?;
     let first = terms::forgotten(&scene.roles.said).into_iter().next()?;
     Some((
         "A node forgot its term".to_owned(),
@@ -56,7 +60,7 @@ fn forgotten_term(scene: &Scene<'_>) -> Option<Finding> {
 
 fn two_leaders(scene: &Scene<'_>) -> Option<Finding> {
     scene
-        .violated("terms")
+        .violated(terms::NAME)
         .filter(|_| scene.roles.terms_are_kept)?;
     let shared = terms::shared(&scene.roles.said);
     let of_culprit = scene.culprit.as_ref().and_then(|it| scene.role(it)?.term);
@@ -71,86 +75,6 @@ fn two_leaders(scene: &Scene<'_>) -> Option<Finding> {
         format!("Two leaders in term {}", found.term),
         facts.collect(),
     ))
-}
-
-/// A result has an element twice that only one operation put there.
-pub(super) fn applied_twice(scene: &Scene<'_>) -> Option<Finding> {
-    let title = |what: &str| format!("{what} was applied twice");
-    if scene.pattern == Some(Pattern::AppliedTwice) {
-        return Some((title("An operation"), Vec::new()));
-    }
-    let (culprit, mut seen) = (scene.culprit.as_ref()?, HashSet::new());
-    let twice = elements(&culprit.output)
-        .into_iter()
-        .find(|element| !seen.insert(element.clone()))?;
-    let operations = scene.history.operations();
-    let mut sources = operations.iter().filter(|it| {
-        it.key == culprit.key
-            && it.outcome != Outcome::Fail
-            && elements(&it.input) == [twice.clone()]
-    });
-    let source = sources.next().filter(|_| sources.next().is_none())?;
-    let fact = format!(
-        "It has {twice} twice, which only the {} at {} wrote",
-        source.f,
-        seconds(source.invoked.time_ns)
-    );
-    let title = title(if retry(&source).is_some() {
-        "A retry"
-    } else {
-        "An update"
-    });
-    Some((title, [fact].into_iter().chain(retry(&source)).collect()))
-}
-
-/// A write's value was read, replaced while the write was being retried, and then read again.
-fn rewritten(scene: &Scene<'_>) -> Option<Finding> {
-    let (missed, culprit) = scene.pair()?;
-    let mut writes = scene
-        .operations
-        .iter()
-        .filter(|it| ["write", "put"].contains(&&*it.f));
-    let write =
-        writes.find(|it| shows(culprit, &it.input) && end_ns(it) > missed.invoked.time_ns)?;
-    let seen = scene
-        .operations
-        .iter()
-        .find(|it| shows(it, &write.input) && end_ns(it) < culprit.invoked.time_ns)?;
-    let fact = format!(
-        "The {} of {} had already been read at {}",
-        write.f,
-        write.input,
-        seconds(end_ns(seen))
-    );
-    Some((
-        "A retry was applied twice".to_owned(),
-        vec![fact, retry(write)?],
-    ))
-}
-
-/// Describes a request that reached some node twice. A single redirect is no retry.
-fn retry(operation: &Operation) -> Option<String> {
-    let path = &operation.path;
-    (BTreeSet::from_iter(path).len() < path.len())
-        .then(|| format!("That request went to {}", path.join(", ")))
-}
-
-/// Whether an operation's result has this value.
-fn shows(operation: &Operation, value: &Value) -> bool {
-    let found = elements(&operation.output);
-    !value.is_nil()
-        && elements(value)
-            .iter()
-            .all(|element| found.contains(element))
-}
-
-/// Splits a list, or a text made by appends.
-fn elements(value: &Value) -> Vec<Value> {
-    match value {
-        Value::Text(text) => text.split_whitespace().map(Value::from).collect(),
-        Value::List(elements) => elements.clone(),
-        _ => vec![value.clone()],
-    }
 }
 
 /// The answering node's clock was wrong, and it was either deposed or the only node involved.
@@ -260,7 +184,9 @@ fn power_loss(scene: &Scene<'_>) -> Option<Finding> {
 }
 
 fn diverged_replicas(scene: &Scene<'_>) -> Option<Finding> {
-    scene.violated("replicas").filter(|it| !it.has_laggards())?;
+    scene
+        .violated(replicas::NAME)
+        .filter(|it| !it.has_laggards())?;
     let fact = "The nodes' states still differed when every fault was healed and no client wrote"
         .to_owned();
     Some((
@@ -270,7 +196,9 @@ fn diverged_replicas(scene: &Scene<'_>) -> Option<Finding> {
 }
 
 fn stuck_replica(scene: &Scene<'_>) -> Option<Finding> {
-    scene.violated("replicas").filter(|it| it.has_laggards())?;
+    scene
+        .violated(replicas::NAME)
+        .filter(|it| it.has_laggards())?;
     Some(("A replica stopped catching up".to_owned(), Vec::new()))
 }
 
@@ -284,7 +212,7 @@ pub(super) fn follower_read(scene: &Scene<'_>) -> Option<Finding> {
         .filter(|role| !role.leads && ["read", "get"].contains(&&*culprit.f))?;
     (role.term <= scene.role(missed)?.term
         && !has_new_leader(scene)
-        && scene.violated("replicas").is_none())
+        && scene.violated(replicas::NAME).is_none())
     .then(|| {
         (
             "A follower answered a read from an old state".to_owned(),
@@ -372,18 +300,13 @@ fn race(scene: &Scene<'_>) -> Option<Finding> {
 }
 
 fn node_failure(scene: &Scene<'_>) -> Option<Finding> {
-    let check = scene.violated("logs").or_else(|| scene.violated("nodes"))?;
-    let exit = scene
-        .history
-        .events
-        .nemesis()
-        .find(|event| &*event.f == NODE_EXIT);
+    let check = scene
+        .violated(logs::NAME)
+        .or_else(|| scene.violated(nodes::NAME))?;
+    let exit = NodeExit::all(scene.history.events.nemesis()).next();
     let exit = exit.and_then(|exit| {
-        Some(format!(
-            "{} exited at {}",
-            exit.value.get("node")?.as_text()?,
-            seconds(exit.time_ns)
-        ))
+        let at = seconds(exit.time_ns);
+        Some(format!("{} exited at {at}", exit.ok()?.node))
     });
     Some((
         "A node failed".to_owned(),
@@ -393,7 +316,7 @@ fn node_failure(scene: &Scene<'_>) -> Option<Finding> {
 
 /// The cluster did not recover, and terms grew without a leader.
 fn no_leader(scene: &Scene<'_>) -> Option<Finding> {
-    scene.violated("recovery")?;
+    scene.violated(recovery::NAME)?;
     let healed_ns = scene
         .faults
         .iter()
@@ -418,7 +341,7 @@ fn no_leader(scene: &Scene<'_>) -> Option<Finding> {
 
 fn no_recovery(scene: &Scene<'_>) -> Option<Finding> {
     scene
-        .violated("recovery")
+        .violated(recovery::NAME)
         .map(|_| ("The cluster did not recover".to_owned(), Vec::new()))
 }
 
@@ -430,8 +353,8 @@ fn lost<'a>(scene: &'a Scene<'_>) -> Option<(&'a Operation, &'a Operation)> {
     let has_more = scene.pattern == Some(Pattern::OutOfNowhere)
         || shows(culprit, &missed.input)
         || applied_twice(scene).is_some();
-    let is_alone =
-        scene.violated("replicas").is_some() && scene.role(culprit).is_some_and(|role| !role.leads);
+    let is_alone = scene.violated(replicas::NAME).is_some()
+        && scene.role(culprit).is_some_and(|role| !role.leads);
     (!has_more && !is_alone && end_ns(missed) <= culprit.invoked.time_ns)
         .then_some((missed, culprit))
 }

@@ -1,12 +1,18 @@
 //! The cause `failed-fsync`: a node relied on writes that a failed fsync had left in the page cache,
 //! and a power loss took them.
 
-use faults::Kind;
-use histories::{FaultSpan, Outcome, Value};
+use faults::evidence::Parameters;
+use faults::{DiskOperation, Kind};
+use histories::{FaultSpan, Outcome};
 
-use super::causes::{Finding, applied_twice, deposed, follower_read};
+use super::causes::{Finding, deposed, follower_read};
+use super::repeats::applied_twice;
 use super::scene::{Scene, begin_ns, end_ns};
-use crate::judge::{NODE_EXIT, NODES, losses, terms};
+use crate::judge::checks::{logs, nodes, recovery, replicas, terms};
+use crate::judge::losses;
+use crate::notes::Note;
+use crate::notes::ending::Nodes;
+use crate::notes::incidents::NodeExit;
 use crate::units::seconds;
 
 /// A power loss that took stranded writes.
@@ -66,7 +72,7 @@ impl Loss<'_> {
             .scene
             .faults_within(&[Kind::IoError], 0, self.healed_ns());
         let last = errors.into_iter().find(|it| {
-            it.parameters.get("operation").and_then(Value::as_text) == Some("fsync")
+            Parameters::of(&it.parameters).operation == Some(DiskOperation::Fsync)
                 && it.targets.iter().any(|node| self.hit(node))
         });
         let last = last.map_or_else(String::new, |it| {
@@ -112,7 +118,7 @@ impl Loss<'_> {
 
     /// Describes a term from before the loss that was forgotten or used again after it.
     fn lost_term(&self) -> Option<String> {
-        self.scene.violated("terms")?;
+        self.scene.violated(terms::NAME)?;
         let said = &self.scene.roles.said;
         let mut breaches = terms::breaches(&self.scene.roles, true).into_iter();
         let breach = breaches.find(|breach| {
@@ -130,7 +136,7 @@ impl Loss<'_> {
     }
 
     fn diverged(&self) -> Option<String> {
-        self.scene.violated("replicas")?;
+        self.scene.violated(replicas::NAME)?;
         Some("Afterwards the nodes' states differed".to_owned())
     }
 
@@ -138,7 +144,7 @@ impl Loss<'_> {
     /// because the others then have a log that contradicts theirs.
     fn failed_node(&self) -> Option<String> {
         let scene = self.scene;
-        let checks = ["logs", "nodes", "recovery"];
+        let checks = [logs::NAME, nodes::NAME, recovery::NAME];
         checks.iter().find_map(|name| scene.violated(name))?;
         let operations = scene.history.operations();
         let never_served = |node: &str, until_ns: u64| {
@@ -151,19 +157,16 @@ impl Loss<'_> {
         };
         let events = scene.history.events.nemesis();
         let mut events = events.filter(|event| event.time_ns >= begin_ns(self.fault));
-        events.find_map(|event| match (&*event.f, event.value.get("problems")) {
-            (NODE_EXIT, _) => {
-                let node = event.value.get("node")?.as_text()?;
-                never_served(node, event.time_ns)
-                    .then(|| format!("Afterwards {node} exited at {}", seconds(event.time_ns)))
+        events.find_map(|event| {
+            if let Some(exit) = NodeExit::of(&event) {
+                let node = exit.ok()?.node;
+                return never_served(&node, event.time_ns)
+                    .then(|| format!("Afterwards {node} exited at {}", seconds(event.time_ns)));
             }
-            (NODES, Some(Value::Map(problems))) => {
-                let down = problems.iter().filter(|(_, why)| !why.is_nil());
-                let mut down = down.filter_map(|(node, _)| node.as_text());
-                let node = down.find(|node| never_served(node, event.time_ns))?;
-                Some(format!("Afterwards {node} did not serve again"))
-            }
-            _ => None,
+            let problems = Nodes::of(&event)?.ok()?.problems;
+            let mut down = problems.iter().filter(|(_, why)| why.is_some());
+            let (node, _) = down.find(|(node, _)| never_served(node, event.time_ns))?;
+            Some(format!("Afterwards {node} did not serve again"))
         })
     }
 }

@@ -3,9 +3,9 @@
 use checkers::{Anomaly, Check, Counterexample, Pattern, Report, Verdict};
 use histories::{FaultSpan, History, Operation, Outcome};
 
-use crate::judge::terms;
+use crate::judge::checks::terms;
+use crate::judge::words::describe_operation;
 use crate::notes::roles::{Role, Roles};
-use crate::report::context::describe_operation;
 use crate::terminal::shortened;
 use crate::units::{seconds, span};
 
@@ -117,7 +117,7 @@ impl<'a> Scene<'a> {
             .culprit
             .as_ref()
             .map(end_ns)
-            .or_else(|| self.violated("terms").and_then(|_| of_terms()));
+            .or_else(|| self.violated(terms::NAME).and_then(|_| of_terms()));
         shown
             .or(self.history.events.times_ns().last().copied())
             .unwrap_or(0)

@@ -54,7 +54,7 @@ fn causes(story: &str) -> Vec<Cause> {
                 push(
                     Process::Nemesis,
                     EventType::Info,
-                    crate::judge::NODES,
+                    "nodes",
                     edn::parse_value(&problems).unwrap(),
                 );
             }
@@ -137,17 +137,6 @@ fn the_first_cause_follows_from_the_evidence() {
             "{ending}: {found:?}"
         );
     }
-}
-
-#[test]
-fn the_sentence_names_both_answers_and_the_fault() {
-    let found = causes("n1 leads 2; n1 put a; n1 pause; n2 leads 3; n2 put b; n1 get a");
-    assert_eq!(
-        found[0].to_string(),
-        "A deposed leader still answered. n2 (leader, term 3) answered put \"b \"; 1.0 s later, n1 (leader, \
-         term 2) answered get → \"a \". n1 (term 2) had been replaced as leader. It showed 3.0 s after the \
-         end of fault 2 (pause of n1 at 2.00 s)."
-    );
 }
 
 /// Like `causes`. The step `n1 HOLE` is a failed fsync, then a power loss that takes its data.

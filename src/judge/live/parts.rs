@@ -32,7 +32,9 @@ impl PartsCheck {
                 let mut early = Early::default();
                 while !cancel.is_cancelled() {
                     let begun = Instant::now();
-                    let has_advanced = early.advance(&path, &criteria, &limits, &cancel).ok()?;
+                    let has_advanced = (early.advance(&path, &criteria, &limits, &cancel))
+                        .inspect_err(|error| tracing::debug!(%error, "no parts are judged early"))
+                        .ok()?;
                     thread::park_timeout(match has_advanced {
                         true => begun.elapsed() * PAUSE_PER_CHECK,
                         false => POLL_INTERVAL,

@@ -1,8 +1,10 @@
 //! Tests of the live check on fixed histories.
 
+use std::fs::File;
 use std::io::Write;
 
 use super::*;
+use crate::interrupt::STOP_FILE;
 
 const HEADER: &str = r#"{"format":"whitewater-history","version":1}"#;
 
@@ -68,10 +70,10 @@ fn a_valid_history_is_checked_to_its_end() {
     );
     let through = findings.checked_through.map(|through| through.time_ns);
     assert_eq!(through, Some(4_000_000_000));
-    let Some(Notice::Online(online)) = notices.first() else {
+    let Some(Notice::Online(live)) = notices.first() else {
         panic!("{notices:?}")
     };
-    assert_eq!((online.through_ms, online.is_behind), (Some(4_000), false));
+    assert_eq!((live.through_ms, live.is_behind), (Some(4_000), false));
 }
 
 #[test]
@@ -145,8 +147,8 @@ fn an_unconfirmed_violation_gives_unknown() {
     ] {
         let report = confirm(judged(check.clone()), &found).report;
         assert_eq!(report.verdict, verdict);
-        let online = report.checks.iter().find(|check| check.name == "online");
-        let actual = online.and_then(|check| check.hint.as_deref());
+        let added = report.checks.iter().find(|check| check.name == "online");
+        let actual = added.and_then(|check| check.hint.as_deref());
         assert_eq!(actual.is_some(), hint.is_some());
         assert!(actual.is_none_or(|actual| actual.contains(hint.unwrap_or_default())));
         // Without a violation nothing changes.

@@ -3,7 +3,7 @@
 use checkers::{Analysis, AnalysisContext, Cancel, Limits, Verdict};
 use histories::{Event, History, Point};
 
-use crate::judge;
+use crate::judge::promise::Promise;
 use crate::plan::criteria::Criteria;
 
 /// Checks the dependency graph of all transactions so far. Pending transactions count as
@@ -47,7 +47,7 @@ impl Transactions {
         }
         self.judged = events;
         let nemesis: Vec<Event> = self.history.events.nemesis().collect();
-        let consistency = judge::consistency(&self.criteria, &nemesis);
+        let consistency = Promise::of(&self.criteria, &nemesis).models;
         let context = AnalysisContext {
             initial: self.criteria.initial.as_ref(),
             linearizable: None,

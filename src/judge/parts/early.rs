@@ -8,11 +8,12 @@ use std::collections::HashMap;
 use std::ops::RangeInclusive;
 use std::path::Path;
 
+use basics::{Error, Result};
 use checkers::{Cancel, Limits, OnlineLimits, Verdict};
 use histories::{FaultSpan, History, PartId, Parts, Splitter};
 
 use super::{Counts, memory_bytes};
-use crate::judge::{OF_WHOLE_RUN, judge, of_maelstrom};
+use crate::judge::{checks, judge, record};
 use crate::plan::criteria::Criteria;
 
 /// The work that the final check can continue. The default is none.
@@ -54,15 +55,15 @@ impl Early {
         criteria: &Criteria,
         limits: &Limits,
         cancel: &Cancel,
-    ) -> Result<bool, Box<dyn std::error::Error>> {
+    ) -> Result<bool> {
         if self.splitter.is_none() {
-            self.splitter = Splitter::open(path, memory_bytes(limits))?;
+            self.splitter = Splitter::open(path, memory_bytes(limits)).map_err(Error::usage)?;
         }
         let Some(splitter) = &mut self.splitter else {
             return Ok(false);
         };
-        let has_advanced = splitter.advance()?;
-        let Some((id, mut part)) = splitter.next_part()? else {
+        let has_advanced = splitter.advance().map_err(Error::usage)?;
+        let Some((id, mut part)) = splitter.next_part().map_err(Error::usage)? else {
             return Ok(has_advanced);
         };
         // Only the last part has to account for the scheduled faults.
@@ -77,7 +78,7 @@ impl Early {
         };
         let judged = judge(&part, criteria, &limits, cancel)?;
         let mut checks = judged.report.checks.iter();
-        if checks.all(|it| it.verdict == Verdict::Valid || OF_WHOLE_RUN.contains(&it.name)) {
+        if checks.all(|it| it.verdict == Verdict::Valid || checks::is_of_whole_run(it.name)) {
             let span = span(&part);
             self.decided.0.push(ValidPart {
                 id,
@@ -94,12 +95,12 @@ impl Early {
     }
 
     /// Reads the rest of the history after the run. Returns `None` if it should be read whole.
-    pub fn finish(self, path: &Path, limits: &Limits) -> Result<Option<(Parts, Decided)>, String> {
+    pub fn finish(self, path: &Path, limits: &Limits) -> Result<Option<(Parts, Decided)>> {
         let parts = match self.splitter {
             Some(splitter) => splitter.finish(),
             None => Parts::open(path, memory_bytes(limits)),
         };
-        let parts = parts.map_err(|error| error.to_string())?;
+        let parts = parts.map_err(Error::usage)?;
         Ok(parts.map(|parts| (parts, self.decided)))
     }
 }
@@ -141,5 +142,5 @@ fn span(part: &History) -> RangeInclusive<u64> {
 }
 
 fn settled_index(history: &History) -> Option<u64> {
-    of_maelstrom::settled_index(&history.events.nemesis().collect::<Vec<_>>())
+    record::settled_index(&history.events.nemesis().collect::<Vec<_>>())
 }

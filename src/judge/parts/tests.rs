@@ -7,7 +7,6 @@ use histories::{Event, EventType, Fault, FaultPhase, Position, Process, RunInfo,
 use tempfile::NamedTempFile;
 
 use super::*;
-use crate::judge::RECOVERY;
 
 /// The keys of a run. A part has about ten.
 const KEYS: i64 = 100;
@@ -50,7 +49,7 @@ impl Run {
             ("limit_ms".into(), 1_000.into()),
             ("took_ms".into(), 1.into()),
         ];
-        run.note(RECOVERY, Value::Map(fields));
+        run.note("recovery", Value::Map(fields));
         let mut bytes = Vec::new();
         histories::write_jsonl(&run.0, &mut bytes).unwrap();
         bytes
@@ -179,7 +178,7 @@ fn a_violation_of_an_old_key_is_found_whenever_it_is_recorded() {
 #[test]
 fn the_final_reads_of_an_old_key_are_compared() {
     let found = compare_with(KEYS - 1, |run| {
-        run.note(REPLICAS, Value::Map(vec![("keys".into(), 1.into())]));
+        run.note(replicas::NAME, Value::Map(vec![("keys".into(), 1.into())]));
         run.read(OLD, 1, None);
         run.push(2, EventType::Invoke, "read", OLD, Value::Nil, None);
         run.push(2, EventType::Ok, "read", OLD, 7.into(), None);
@@ -221,7 +220,7 @@ fn later_nemesis_events_count_for_a_decided_part() {
         run.push(2, EventType::Invoke, "read", OLD, Value::Nil, None);
     });
     assert_eq!(found, (None, true));
-    let found = compare_with(KEYS - 1, |run| run.note(of_maelstrom::SETTLED, Value::Nil));
+    let found = compare_with(KEYS - 1, |run| run.note("settled", Value::Nil));
     assert_eq!(found, (None, false));
 }
 
@@ -230,7 +229,7 @@ fn final_reads_in_the_last_part_make_up_for_missing_digests() {
     for (has_reads, expected) in [(true, None), (false, Some(("replicas", Verdict::Unknown)))] {
         let found = compare_with(KEYS - 1, |run| {
             let value = r#"{"keys" 1, "digests" {}, "unasked" {"n1" "none", "n2" "none"}}"#;
-            run.note(REPLICAS, histories::edn::parse_value(value).unwrap());
+            run.note(replicas::NAME, histories::edn::parse_value(value).unwrap());
             run.read(KEYS - 1, 1, None);
             if has_reads {
                 run.push(2, EventType::Invoke, "read", KEYS - 1, Value::Nil, None);

@@ -3,11 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use faults::evidence::Parameters;
 use histories::{Event, FaultSpan, History, Operation, Outcome, Value};
 
 use super::scale::in_ms;
-use crate::judge::NODE_EXIT;
+use crate::notes::incidents::NodeExit;
 use crate::notes::roles::{Leader, Roles};
+use crate::notes::{Note, Noted};
 
 /// The number of fault styles. Further fault kinds reuse them.
 const FAULT_STYLES: usize = 6;
@@ -63,11 +65,7 @@ impl Facts {
             bands,
             kinds,
             leaders: Roles::among(&nemesis).leaders,
-            exits: nemesis
-                .iter()
-                .filter(|event| &*event.f == NODE_EXIT)
-                .map(exit)
-                .collect(),
+            exits: NodeExit::all(&nemesis).map(exit).collect(),
             end_ns: history.events.last().map_or(0, |event| event.time_ns),
             clients: history
                 .header
@@ -100,7 +98,8 @@ impl Band {
     fn new(fault: &FaultSpan, kinds: &BTreeMap<Arc<str>, usize>) -> Option<Self> {
         let inject = fault.inject?;
         let to_ns = fault.heal.map(|heal| heal.time_ns);
-        let shape = fault.parameters.get("shape").map(plain).unwrap_or_default();
+        let shape = Parameters::of(&fault.parameters).shape;
+        let shape = shape.map_or_else(String::new, |shape| shape.to_string());
         let words = [&*fault.kind, &shape, &fault.targets.join(" ")].join(" ");
         let words: Vec<&str> = words.split_whitespace().collect();
         let label = format!("#{} {}", fault.id, words.join(" "));
@@ -142,17 +141,14 @@ fn styles(faults: &[FaultSpan]) -> BTreeMap<Arc<str>, usize> {
     kinds
 }
 
-fn exit(event: &Event) -> Exit {
-    let node = event.value.get("node").map(plain);
-    let node = node.or_else(|| event.node.as_deref().map(str::to_owned));
-    // Prefer the controller's message, which includes the tail of the node's log.
-    let details = match event.value.get("text").and_then(Value::as_text) {
-        Some(text) => text.to_owned(),
-        None => readable(&event.value),
+fn exit(noted: Noted<NodeExit>) -> Exit {
+    let (node, details) = match noted.note {
+        Ok(exit) => (exit.node, exit.text),
+        Err(value) => ("?".to_owned(), readable(&value)),
     };
     Exit {
-        at_ns: event.time_ns,
-        node: node.unwrap_or_else(|| "?".to_owned()),
+        at_ns: noted.time_ns,
+        node,
         details,
     }
 }

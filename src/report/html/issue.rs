@@ -3,7 +3,7 @@
 use super::Page;
 use crate::judge::diagnosis::Cause;
 use crate::report::markdown::{escaped, fenced};
-use crate::report::text;
+use crate::report::{proof, text};
 
 /// Trackers limit the length of an issue.
 const PLAN_BYTES_MAX: usize = 40_000;
@@ -19,7 +19,7 @@ pub(super) fn markdown(page: &Page<'_>, cause: Option<&Cause>) -> String {
     }));
     parts.push(fenced(
         "text",
-        &(text::headline(page.report, None) + &text::proof(page.report, page.history)),
+        &(text::headline(page.report, None) + &proof::render(page.report, page.history)),
     ));
     parts.push(format!(
         "To repeat it, with Whitewater {}:",

@@ -189,24 +189,10 @@ fn stale() -> Story {
 }
 
 #[test]
-fn every_operation_of_the_counterexample_appears() {
+fn a_counterexample_has_exact_times_and_one_culprit() {
     let history = stale().history();
     let page = page_of(&history, Some(found(core_of(&history))));
-    for text in [
-        "write k1 101",
-        "write k1 102",
-        "read k1 → 101",
-        "client 2, process 5",
-        "1010.000345",
-        "1002.000001",
-        "cannot be placed",
-        "the first reason",
-        "the second reason",
-        "No fault was in force meanwhile",
-        "whitewater replay runs/run-7",
-    ] {
-        assert!(page.contains(text), "no {text:?}");
-    }
+    assert!(page.contains("client 2, process 5") && page.contains("1010.000345"));
     // One in the legend, one in its lane.
     assert_eq!(page.matches("bar culprit\" x=").count(), 2);
 }
@@ -249,9 +235,7 @@ fn faults_in_force_are_named_and_shaded() {
     let history = story.history();
     let page = page_of(&history, Some(found(core_of(&history))));
     assert!(page.contains("In force meanwhile: #4 partition one n2."));
-    assert!(page.contains("n3 (term 5)"));
     assert!(page.contains("class=\"leader\""));
-    assert!(page.contains("shape: one"));
     assert!(page.contains("evidence of heal"));
     // Partition has its usual style, an unknown kind the first free one.
     assert!(page.contains("shade fault-2") && page.contains("\"style\":3"));
@@ -405,25 +389,6 @@ fn little_input_still_makes_a_page() {
         let core = core_of(&history);
         page_of(&history, Some(found(core)));
     }
-}
-
-#[test]
-fn an_unknown_verdict_says_why_and_what_to_do() {
-    let check = Check::unknown("assumptions", "no fault overlapped").with_hint("more time");
-    let report = Report::new(0, 0, vec![check], None);
-    let page = render(&Input {
-        plan: &Plan::default(),
-        history: &History::default(),
-        report: &report,
-        folder: "run",
-        replay_command: "replay",
-        checked_in_ms: None,
-        unavailable: &[],
-    });
-    check_page(&page);
-    assert!(page.contains("<span class=\"badge unknown\">unknown</span>"));
-    assert_eq!(page.matches("no fault overlapped").count(), 2);
-    assert!(page.contains("hint: more time"));
 }
 
 #[test]

@@ -7,8 +7,9 @@ use histories::History;
 use serde_json::{Value as Json, json};
 
 use super::{text, us};
-use crate::judge::CAPTURE;
 use crate::judge::diagnosis::Scene;
+use crate::notes::Note;
+use crate::notes::setup::Capture;
 use crate::report::html::facts::Facts;
 use crate::store::log_times::{self, Line};
 
@@ -136,14 +137,11 @@ fn around(lines: impl Iterator<Item = Line>, moments_ms: &BTreeSet<u64>) -> Vec<
 
 /// Returns the capture's file, and the Unix time in microseconds at which the run began.
 pub(super) fn capture(folder: &Path, history: &History) -> Option<Json> {
-    let event = history
-        .events
-        .nemesis()
-        .find(|event| &*event.f == CAPTURE)?;
+    let capture = Capture::last(history.events.nemesis())?.ok()?;
     let file = if folder.join("packets.pcapng").exists() {
         "packets.pcapng"
     } else {
         "nodes/*/packets.pcap"
     };
-    Some(json!({ "file": file, "zero": event.value.get("zero_unix_us")?.as_int()? }))
+    Some(json!({ "file": file, "zero": capture.zero_unix_us }))
 }

@@ -8,7 +8,7 @@ use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use super::{text, us};
-use crate::report::context::describe_operation;
+use crate::judge::words::describe_operation;
 use crate::report::html::facts::{Facts, plain};
 
 /// A longer history is cut to this many operations around the violation.

@@ -2,14 +2,25 @@
 
 use std::collections::BTreeMap;
 
-use checkers::Check;
+use checkers::results::Concern;
+use checkers::{Check, Verdict};
 use faults::Kind;
-use histories::{Event, FaultSpan};
+use histories::FaultSpan;
 
+use super::{Checker, Method, Scope, recovery};
+use crate::judge::record::Record;
 use crate::notes::roles::{Role, Roles};
 use crate::units::{amount, seconds};
 
-const NAME: &str = "terms";
+pub(crate) const NAME: &str = "terms";
+
+pub(super) const CHECK: Checker = Checker {
+    name: NAME,
+    applies: |record| record.is_run() && record.roles.said.iter().any(|it| it.term.is_some()),
+    concern: Some((Verdict::Invalid, Concern::NodeState)),
+    scope: Scope::WholeRun,
+    method: Method::Read(terms),
+};
 
 /// The maximum number of findings to list, and likewise of concurrent leaders.
 const LISTED_MAX: usize = 5;
@@ -17,19 +28,16 @@ const LISTED_MAX: usize = 5;
 /// A node may report a term before persisting it. After this long, the term counts as persisted.
 const PERSISTED_AFTER_NS: u64 = 200_000_000;
 
-/// Checks for forgotten terms and for two leaders in one term. Returns `None` if no node reports a
-/// term.
+/// Checks for forgotten terms and for two leaders in one term.
 ///
 /// A definition may use any number that grows with each new leader, such as the term of the last
 /// applied entry, which lags. By default, this therefore only checks that no earlier leader had a
 /// higher term than the last one. With persistent Raft terms (`term_is_kept`), no node's term may
 /// decrease and no term may have two leaders.
-pub(super) fn terms(nemesis: &[Event], faults: &[FaultSpan], recovered: bool) -> Option<Check> {
-    let roles = Roles::among(nemesis);
-    roles.said.iter().find(|role| role.term.is_some())?;
+fn terms(record: &Record<'_>) -> Option<Check> {
     let (mut findings, mut excused) = (Vec::new(), Vec::new());
-    for breach in breaches(&roles, recovered) {
-        match faults.iter().find(|fault| explains(fault, &breach)) {
+    for breach in breaches(&record.roles, recovery::has_recovered(record)) {
+        match record.faults.iter().find(|fault| explains(fault, &breach)) {
             Some(fault) => excused.push(format!(
                 "{}, after fault {} ({}) destroyed synced data",
                 breach.text, fault.id, fault.kind
@@ -50,7 +58,7 @@ pub(super) fn terms(nemesis: &[Event], faults: &[FaultSpan], recovered: bool) ->
     if count > LISTED_MAX {
         findings.push(format!("and {} more", count - LISTED_MAX));
     }
-    findings.extend(rivals(&roles));
+    findings.extend(rivals(&record.roles));
     Some(check.with_details(findings))
 }
 
@@ -191,13 +199,22 @@ fn rivals(roles: &Roles) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use checkers::Verdict;
+    use histories::Event;
+    use histories::edn::parse_value;
 
     use super::*;
-    use crate::notes::roles::tests::events;
+    use crate::judge::tests::result;
+    use crate::notes::roles::tests::{events, nemesis};
+
+    /// Judges the roles in a run that recovered.
+    fn judged(mut events: Vec<Event>) -> Option<Check> {
+        let recovery = parse_value("{:limit_ms 9 :took_ms 1}").unwrap();
+        events.push(nemesis(99, "recovery", recovery));
+        result(NAME, events)
+    }
 
     fn check(rows: &str, are_kept: bool, expected: Option<&str>) {
-        let found = terms(&events(rows, are_kept), &[], true).expect("terms are reported");
+        let found = judged(events(rows, are_kept)).expect("terms are reported");
         assert_eq!(found.reason.as_deref(), expected, "{rows}");
         assert_eq!(found.verdict == Verdict::Valid, expected.is_none());
     }
@@ -230,13 +247,9 @@ mod tests {
             ("bit-flip", "n2", 400, Verdict::Invalid),
             ("power-loss", "n2", 200, Verdict::Invalid),
         ] {
-            let fault = format!(
-                r#"{{"index":0,"time":{at_ms}000000,"process":"nemesis","type":"info","f":"{kind}","value":{{"id":1,"phase":"inject","targets":["{node}"]}}}}"#
-            );
-            let faults = histories::read("fault", fault.as_bytes(), None)
-                .unwrap()
-                .faults();
-            let found = terms(&roles, &faults, true).unwrap();
+            let fault = format!("{{:id 1 :phase :inject :targets [:{node}]}}");
+            let fault = nemesis(at_ms / 100, kind, parse_value(&fault).unwrap());
+            let found = judged([&roles[..], &[fault]].concat()).unwrap();
             assert_eq!(found.verdict, verdict, "{kind} of {node} at {at_ms} ms");
         }
     }
@@ -247,6 +260,6 @@ mod tests {
         check("n1 9*; n2 9; n3 9; n1 0; n2 1*; n3 1", false, Some(back));
         // A majority is in a higher term: n2 is an old leader that does not know it yet.
         check("n1 9*; n2 9; n3 9; n1 -; n2 1*; n3 9", false, None);
-        assert_eq!(terms(&events("n1 -", false), &[], true), None);
+        assert_eq!(judged(events("n1 -", false)), None);
     }
 }

@@ -2,21 +2,31 @@
 
 use checkers::Check;
 use faults::Kind;
-use histories::{Event, FaultSpan, RunInfo, Value};
+use faults::evidence::Parameters;
+use histories::FaultSpan;
 
-use super::FAILOVER;
-use super::of_maelstrom::last;
-use crate::notes::roles::Roles;
+use super::{Checker, Method, Scope};
+use crate::judge::record::Record;
+use crate::notes::setup::Failover;
 use crate::units::{amount, span};
+
+pub(crate) const NAME: &str = "failover";
+
+pub(super) const CHECK: Checker = Checker {
+    name: NAME,
+    applies: |record| record.has::<Failover>(),
+    concern: None,
+    scope: Scope::WholeRun,
+    method: Method::Read(failover),
+};
 
 /// A shorter fault is not meant to force a failover. Some are drawn to end within an election.
 const MEANT_MIN_NS: u64 = 1_000_000_000;
 
 /// Returns `unknown` if a fault took the leader away and no failover was seen in the whole run.
 /// Returns `None` for a run that has no fault to force one.
-pub(super) fn failover(run: &RunInfo, nemesis: &[Event], faults: &[FaultSpan]) -> Option<Check> {
-    let election_ms = last(nemesis, FAILOVER)?.get("election_ms");
-    let roles = Roles::among(nemesis);
+fn failover(record: &Record<'_>) -> Option<Check> {
+    let (run, roles, faults) = (record.run?, &record.roles, &record.faults);
     let led: Vec<_> = roles
         .leaders
         .iter()
@@ -28,7 +38,7 @@ pub(super) fn failover(run: &RunInfo, nemesis: &[Event], faults: &[FaultSpan]) -
     });
     if let changes @ 1.. = changes.count() as u64 {
         let detail = format!("{} of leader", amount(changes, "change"));
-        return Some(Check::valid(FAILOVER).with_details(vec![detail]));
+        return Some(Check::valid(NAME).with_details(vec![detail]));
     }
     let leader = led.first()?.node.as_deref()?;
     let removing = faults.iter().filter(|it| removes(it, leader, &run.nodes));
@@ -42,7 +52,7 @@ pub(super) fn failover(run: &RunInfo, nemesis: &[Event], faults: &[FaultSpan]) -
         fault.kind,
         span(away_ns)
     );
-    let hint = match election_ms.and_then(Value::as_u64) {
+    let hint = match record.note::<Failover>().and_then(|it| it.election_ms) {
         Some(election_ms) => format!(
             "faults must outlast the election timeout of {election_ms} ms several times: raise --time and \
              --fault-duration or leave them out; if the timeout is longer, give it with --election-timeout"
@@ -54,23 +64,23 @@ pub(super) fn failover(run: &RunInfo, nemesis: &[Event], faults: &[FaultSpan]) -
                 .to_owned()
         }
     };
-    Some(Check::unknown(FAILOVER, reason).with_hint(hint))
+    Some(Check::unknown(NAME, reason).with_hint(hint))
 }
 
 /// Returns whether a fault left a connected majority that could not hear the leader.
 fn removes(fault: &FaultSpan, leader: &str, nodes: &[String]) -> bool {
-    let parameter = |name| fault.parameters.get(name);
-    let cuts = parameter("cut")
-        .and_then(Value::as_list)
-        .unwrap_or_default();
-    let is_cut = |from: &str, to: &str| cuts.contains(&Value::List(vec![from.into(), to.into()]));
+    let Parameters {
+        cut,
+        flap_period_ms,
+        ..
+    } = Parameters::of(&fault.parameters);
+    let is_cut = |from: &str, to: &str| cut.iter().any(|it| (&*it.0, &*it.1) == (from, to));
     let is_target = |node: &str| fault.targets.iter().any(|it| **it == *node);
-    let is_steady = parameter("flap_period_ms").is_none_or(|it| *it == Value::Int(0));
     let others = nodes.iter().filter(|node| match fault.kind.parse() {
         Ok(Kind::Kill | Kind::Pause | Kind::Reboot | Kind::PowerLoss) => {
             is_target(leader) && !is_target(node)
         }
-        Ok(Kind::Partition) => is_steady && is_cut(leader, node),
+        Ok(Kind::Partition) => flap_period_ms == 0 && is_cut(leader, node),
         _ => false,
     });
     let others: Vec<&String> = others.collect();
@@ -90,10 +100,10 @@ fn time_alone_ns(fault: &FaultSpan, faults: &[FaultSpan]) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use checkers::Verdict;
-    use histories::History;
     use histories::edn::parse_value;
 
     use super::*;
+    use crate::judge::tests::result;
     use crate::notes::roles::tests::{events, nemesis};
 
     /// A fault's kind, targets and parameters, and its start and end in tenths of a second.
@@ -101,7 +111,7 @@ mod tests {
 
     fn verdict(leaders: &str, rows: &[Row<'_>]) -> Option<Verdict> {
         let mut all = events(leaders, false);
-        all.push(nemesis(0, FAILOVER, Value::Map(Vec::new())));
+        all.push(nemesis(0, NAME, parse_value("{}").unwrap()));
         for (id, (kind, targets, parameters, from, to)) in rows.iter().enumerate() {
             for (phase, at) in [("inject", from), ("heal", to)] {
                 let value = format!(
@@ -110,15 +120,7 @@ mod tests {
                 all.push(nemesis(*at, kind, parse_value(&value).unwrap()));
             }
         }
-        let history = History {
-            events: all.clone().into(),
-            ..History::default()
-        };
-        let run = RunInfo {
-            nodes: ["n1", "n2", "n3"].map(str::to_owned).to_vec(),
-            ..RunInfo::default()
-        };
-        failover(&run, &all, &history.faults()).map(|check| check.verdict)
+        result(NAME, all).map(|check| check.verdict)
     }
 
     #[test]

@@ -1,0 +1,153 @@
+//! The checks of a history. Each states all about itself in its own file.
+
+use std::time::Instant;
+
+use checkers::results::Concern;
+use checkers::{
+    AnalysisContext, Cancel, Check, Consistency, Counterexample, JudgeError, Limits, Verdict,
+};
+
+use super::record::{Record, settled_index};
+use crate::units::ms;
+
+pub(crate) mod analyses;
+pub(crate) mod assumptions;
+pub(crate) mod availability;
+pub(crate) mod criteria;
+pub(crate) mod durability;
+pub(crate) mod environment;
+pub(crate) mod failover;
+pub(crate) mod linearizability;
+pub(crate) mod logs;
+pub(crate) mod node_exits;
+pub(crate) mod nodes;
+pub(crate) mod positions;
+pub(crate) mod protocol;
+pub(crate) mod recovery;
+pub(crate) mod replicas;
+pub(crate) mod terms;
+
+/// All checks, in the order of the report.
+pub(super) const ALL: &[Checker] = &[
+    assumptions::CHECK,
+    node_exits::CHECK,
+    logs::CHECK,
+    environment::CHECK,
+    nodes::CHECK,
+    terms::CHECK,
+    recovery::CHECK,
+    replicas::CHECK,
+    failover::CHECK,
+    availability::CHECK,
+    linearizability::CHECK,
+    analyses::CHECK,
+    durability::CHECK,
+    positions::CHECK,
+    criteria::CHECK,
+    protocol::CHECK,
+];
+
+/// One check over the record of a run.
+pub(super) struct Checker {
+    /// Its name in reports.
+    pub name: &'static str,
+    pub applies: fn(&Record<'_>) -> bool,
+    /// What it means if the check gives this verdict, which ranks it among others with the same.
+    /// `None` if it never gives the reason of a report, or if the crate `checkers` says.
+    pub concern: Option<(Verdict, Concern)>,
+    pub scope: Scope,
+    pub method: Method,
+}
+
+/// What a check judges if a long history is split into parts.
+#[derive(PartialEq, Eq)]
+pub(super) enum Scope {
+    /// The operations of each part.
+    Part,
+    /// The run. Its verdict does not depend on which part is loaded, or is made from the counts of
+    /// all parts.
+    WholeRun,
+}
+
+pub(super) enum Method {
+    /// Reads its result off the record. `None` if it finds nothing to judge.
+    Read(fn(&Record<'_>) -> Option<Check>),
+    /// Searches within the limits.
+    Search(fn(&Record<'_>, &mut Search<'_>) -> Result<Vec<Check>, JudgeError>),
+}
+
+impl Checker {
+    pub fn run(
+        &self,
+        record: &Record<'_>,
+        search: &mut Search<'_>,
+    ) -> Result<Vec<Check>, JudgeError> {
+        let start = Instant::now();
+        let results = match self.method {
+            Method::Read(read) => Vec::from_iter(read(record)),
+            Method::Search(find) => find(record, search)?,
+        };
+        tracing::debug!(
+            check = self.name,
+            verdict = ?results.iter().map(|it| it.verdict).max(),
+            concern = ?self.concern,
+            took_ms = ms(start.elapsed()),
+            "checked"
+        );
+        Ok(results)
+    }
+}
+
+/// Returns whether the check of this name judges a run as a whole.
+pub(super) fn is_of_whole_run(name: &str) -> bool {
+    (ALL.iter()).any(|check| check.name == name && check.scope == Scope::WholeRun)
+}
+
+/// The limits that all searches share, and what the search by the model has found.
+pub(super) struct Search<'a> {
+    start: Instant,
+    limits: &'a Limits,
+    cancel: &'a Cancel,
+    /// The model's verdict, if it implies that of the analyses.
+    implied: Option<Verdict>,
+    /// How many parts the model judged independently.
+    pub parts: Option<u64>,
+    pub counterexample: Option<Counterexample>,
+}
+
+impl<'a> Search<'a> {
+    pub fn new(start: Instant, limits: &'a Limits, cancel: &'a Cancel) -> Self {
+        Search {
+            start,
+            limits,
+            cancel,
+            implied: None,
+            parts: None,
+            counterexample: None,
+        }
+    }
+
+    /// Returns the limits without the time that has passed.
+    fn left(&self) -> Limits {
+        Limits {
+            time_ms: self.limits.time_ms.saturating_sub(ms(self.start.elapsed())),
+            ..*self.limits
+        }
+    }
+
+    fn context(
+        &self,
+        record: &Record<'a>,
+        consistency: &'a [Consistency],
+        limits: &'a Limits,
+    ) -> AnalysisContext<'a> {
+        AnalysisContext {
+            initial: record.criteria.initial.as_ref(),
+            linearizable: self.implied,
+            settled_index: settled_index(&record.nemesis),
+            consistency,
+            limits,
+            cancel: self.cancel,
+        }
+    }
+}

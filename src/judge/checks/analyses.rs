@@ -1,0 +1,43 @@
+//! Runs the specialised checks that the criteria ask for. Each result has its analysis' name.
+
+use checkers::{Analysis, AnalysisContext, Check, JudgeError, Verdict};
+
+use super::{Checker, Method, Scope, Search};
+use crate::judge::promise::Promise;
+use crate::judge::record::Record;
+use crate::plan::named_models;
+
+pub(super) const CHECK: Checker = Checker {
+    name: "analyses",
+    applies: |record| !record.criteria.analyses.is_empty(),
+    concern: None,
+    scope: Scope::Part,
+    method: Method::Search(analyses),
+};
+
+fn analyses(record: &Record<'_>, search: &mut Search<'_>) -> Result<Vec<Check>, JudgeError> {
+    let (promise, limits) = (Promise::of(record.criteria, &record.nemesis), search.left());
+    let context = search.context(record, &promise.models, &limits);
+    let analyse = |analysis: &Analysis| {
+        let mut check = analysis.check(&record.operations, &context);
+        if check.verdict == Verdict::Invalid {
+            check.details.extend(promise.condition.clone());
+            if record.conventions.are_violations_final {
+                search.cancel.note_violation();
+            }
+        }
+        if analysis.is_of_transactions() {
+            for (name, stronger) in &promise.proved_by_stronger {
+                let context = AnalysisContext {
+                    consistency: &[*stronger],
+                    ..context
+                };
+                named_models::settle(&mut check, name, *stronger, || {
+                    analysis.check(&record.operations, &context)
+                });
+            }
+        }
+        check
+    };
+    Ok(record.criteria.analyses.iter().map(analyse).collect())
+}

@@ -1,0 +1,17 @@
+//! Keeps a history from being valid because nothing was asked of it.
+
+use checkers::Check;
+
+use super::{Checker, Method, Scope};
+
+pub(crate) const NAME: &str = "criteria";
+
+pub(super) const CHECK: Checker = Checker {
+    name: NAME,
+    applies: |record| record.criteria.model.is_none() && record.criteria.analyses.is_empty(),
+    concern: None,
+    scope: Scope::Part,
+    method: Method::Read(|_| Some(Check::unknown(NAME, REASON))),
+};
+
+const REASON: &str = "the workload has neither a model nor a check";

@@ -1,0 +1,15 @@
+//! Checks that the final reads find every write of a committed transaction.
+
+use super::{Checker, Method, Scope};
+
+pub(crate) const NAME: &str = "durability";
+
+pub(super) const CHECK: Checker = Checker {
+    name: NAME,
+    applies: |record| {
+        record.conventions.reads_transactions_back && record.criteria.has_transactions()
+    },
+    concern: None,
+    scope: Scope::Part,
+    method: Method::Read(|record| Some(checkers::durability(&record.operations, &record.nemesis))),
+};

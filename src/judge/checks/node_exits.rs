@@ -1,0 +1,91 @@
+//! Checks that every node ran until it was killed or a fault justified its exit.
+//!
+//! Any other exit gives `unknown`: the user must find out whether it was a bug or a lack of memory
+//! or disk space.
+
+use checkers::results::Concern;
+use checkers::{Check, Verdict};
+use faults::Kind;
+use histories::FaultSpan;
+
+use super::{Checker, Method, Scope};
+use crate::judge::record::Record;
+use crate::notes::Noted;
+use crate::notes::incidents::NodeExit;
+
+pub(crate) const NAME: &str = "node-exits";
+
+pub(super) const CHECK: Checker = Checker {
+    name: NAME,
+    applies: |record| record.is_run(),
+    concern: Some((Verdict::Unknown, Concern::Crash)),
+    scope: Scope::WholeRun,
+    method: Method::Read(node_exits),
+};
+
+/// The maximum delay between a node's exit and its detection.
+const NOTICED_LIMIT_NS: u64 = 1_000_000_000;
+
+fn node_exits(record: &Record<'_>) -> Option<Check> {
+    let (mut check, mut details) = (Check::valid(NAME), Vec::new());
+    for exit in record.notes::<NodeExit>() {
+        let excuse = record.faults.iter().find(|it| is_excused_by(&exit, it));
+        let text = exit
+            .note
+            .map_or_else(|value| value.to_string(), |it| it.text);
+        if let Some(FaultSpan { id, kind, .. }) = excuse {
+            details.push(format!("under fault {id} ({kind}): {text}"));
+            continue;
+        }
+        if check.verdict == Verdict::Valid {
+            // Histories store the node's last log lines in the same text. They go in the details.
+            let summary = text.split([';', '\n']).next().unwrap_or_default();
+            check =
+                Check::unknown(NAME, summary).with_hint("the node's logs are in the run folder");
+        }
+        details.push(text);
+    }
+    Some(check.with_details(details))
+}
+
+/// Returns whether this fault explains the node's exit.
+fn is_excused_by(exit: &Noted<NodeExit>, fault: &FaultSpan) -> bool {
+    let Ok(NodeExit { node, died_of, .. }) = &exit.note else {
+        return false;
+    };
+    let kind: Option<Kind> = fault.kind.parse().ok();
+    let may_end = kind.is_some_and(Kind::may_end_nodes);
+    let began = fault.begin.is_some_and(|begin| begin.index < exit.index);
+    // Corruption outlasts its fault. For other faults, allow for the detection delay.
+    let is_over = kind != Some(Kind::BitFlip)
+        && fault
+            .heal
+            .is_some_and(|heal| heal.time_ns + NOTICED_LIMIT_NS < exit.time_ns);
+    let hit = fault.targets.iter().any(|target| **target == **node);
+    may_end && hit && began && (!is_over || *died_of == Some(fault.id))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::judge::tests::verdict;
+
+    #[test]
+    fn an_exit_explained_by_a_fault_is_excused() {
+        for (kind, node, later_ms, expected) in [
+            ("io-error", "n1", 0, Verdict::Valid),
+            ("io-error", "n2", 0, Verdict::Unknown),
+            ("slow-fsync", "n1", 0, Verdict::Unknown),
+            ("io-error", "n1", 3_000, Verdict::Unknown),
+            ("bit-flip", "n1", 3_000, Verdict::Valid),
+            ("fd-limit", "n1", 0, Verdict::Valid),
+            ("memory-limit", "n1", 0, Verdict::Valid),
+            ("cpu-quota", "n1", 0, Verdict::Unknown),
+        ] {
+            let phase = |phase| format!("{kind} {{:id 1 :phase :{phase} :targets [:{node}]}}\n");
+            let fault = ["begin", "inject", "heal"].map(phase).concat();
+            let steps = format!("{fault}wait {later_ms}\nnode-exit {{:node :n1 :text :gone}}");
+            assert_eq!(verdict(NAME, &steps), Some(expected), "{steps}");
+        }
+    }
+}

@@ -1,0 +1,154 @@
+//! Checks that every node serves after healing, unless its disk was corrupted. If nodes report
+//! their leader, also checks that each one led or followed at some point.
+
+use std::collections::BTreeMap;
+
+use checkers::results::Concern;
+use checkers::{Check, Verdict};
+use faults::Kind;
+use histories::{FaultSpan, Operations, Outcome};
+
+use super::{Checker, Method, Scope};
+use crate::judge::record::Record;
+use crate::notes::ending::Nodes;
+use crate::notes::roles::Roles;
+use crate::units::amount;
+
+pub(crate) const NAME: &str = "nodes";
+
+pub(super) const CHECK: Checker = Checker {
+    name: NAME,
+    applies: |record| record.has::<Nodes>(),
+    concern: Some((Verdict::Invalid, Concern::Liveness)),
+    scope: Scope::WholeRun,
+    method: Method::Read(nodes),
+};
+
+/// The minimum number of requests before a node is reported as acknowledging none.
+const ASKED_MIN: u64 = 20;
+
+fn nodes(record: &Record<'_>) -> Option<Check> {
+    let Some(noted) = record.note::<Nodes>() else {
+        return Some(Check::unknown(NAME, "the nodes' reports are missing"));
+    };
+    let unjoined = unjoined(&record.roles);
+    let refused = refused(&record.operations);
+    let (mut dead, mut details, mut cause) = (Vec::new(), Vec::new(), None);
+    for (node, why) in noted.problems.iter() {
+        let Some(why) = why else {
+            let but = match (unjoined.contains(&node.to_owned()), refused.get(node)) {
+                (true, _) => ", and never led or followed a leader".to_owned(),
+                (_, Some(count)) => {
+                    format!(", and acknowledged none of {}", amount(*count, "operation"))
+                }
+                _ => String::new(),
+            };
+            details.push(format!("{node} serves{but}"));
+            continue;
+        };
+        let damages = |fault: &&FaultSpan| fault.kind.parse() == Ok(Kind::BitFlip);
+        let mut damages = record.faults.iter().filter(damages);
+        let is_damaged = damages.any(|fault| fault.targets.iter().any(|it| **it == *node));
+        let damaged = if is_damaged {
+            ", and its data was damaged"
+        } else {
+            ""
+        };
+        details.push(format!("{node} does not serve{damaged}: {why}"));
+        let last = noted.logs.get(node);
+        details.extend(last.map(|lines| format!("its log ends with: {lines}")));
+        if !is_damaged {
+            let line =
+                last.and_then(|lines| lines.split(" | ").find(|line| looks_like_error(line)));
+            cause = cause.or(line);
+            dead.push(node);
+        }
+    }
+    let check = match (&dead[..], &unjoined[..]) {
+        ([], []) => Check::valid(NAME),
+        ([], unjoined) => {
+            let reason = format!(
+                "{} never led or followed a leader: the cluster may have been smaller than it seems",
+                unjoined.join(", ")
+            );
+            Check::unknown(NAME, reason)
+                .with_hint("see in the nodes' logs whether they have joined")
+        }
+        (dead, _) => {
+            let do_not = match dead.len() {
+                1 => "does not",
+                _ => "do not",
+            };
+            let cause = cause.map_or_else(String::new, |line| format!(": {line}"));
+            let reason = format!(
+                "{} {do_not} serve {} ms after every fault was healed{cause}",
+                dead.join(", "),
+                noted.limit_ms
+            );
+            let check = Check::invalid(NAME, reason);
+            check.with_hint("the nodes' logs are in the run folder, under nodes")
+        }
+    };
+    Some(check.with_details(details))
+}
+
+/// Returns whether a log line looks like an error message.
+fn looks_like_error(line: &str) -> bool {
+    let line = line.to_lowercase();
+    ["panic", "fatal", "error", "cannot", "failed"]
+        .iter()
+        .any(|word| line.contains(word))
+}
+
+/// Returns the request count of each node that got at least `ASKED_MIN` and acknowledged none.
+fn refused(operations: &Operations<'_>) -> BTreeMap<String, u64> {
+    let mut asked: BTreeMap<String, (u64, u64)> = BTreeMap::new();
+    for operation in operations.iter() {
+        let Some(node) = operation.node else { continue };
+        let (all, ok) = asked.entry(node.to_string()).or_default();
+        *all += 1;
+        *ok += u64::from(operation.outcome == Outcome::Ok);
+    }
+    let refused = asked
+        .into_iter()
+        .filter(|(_, (all, ok))| *ok == 0 && *all >= ASKED_MIN);
+    refused.map(|(node, (all, _))| (node, all)).collect()
+}
+
+/// Returns the responsive nodes that never led or followed. Empty if no node reports its leader.
+fn unjoined(roles: &Roles) -> Vec<String> {
+    let mut belongs: BTreeMap<&str, bool> = BTreeMap::new();
+    for role in roles.said.iter().filter(|role| role.answers) {
+        *belongs.entry(&role.node).or_default() |= role.leads || role.follows.is_some();
+    }
+    if roles.said.iter().all(|role| role.follows.is_none()) {
+        return Vec::new();
+    }
+    let unjoined = belongs.into_iter().filter(|(_, belongs)| !belongs);
+    unjoined.map(|(node, _)| node.to_owned()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::judge::tests::verdict;
+
+    #[test]
+    fn a_node_that_never_had_a_leader_may_not_belong_to_the_cluster() {
+        for (first, second, expected) in [
+            (":n3", "nil", Verdict::Unknown),
+            (":n3", ":n3", Verdict::Valid),
+            // No node reports its leader.
+            ("nil", "nil", Verdict::Valid),
+        ] {
+            let steps = format!(
+                "
+                role {{:node :n1 :leads false :follows {first}}}
+                role {{:node :n2 :leads false}}
+                role {{:node :n2 :leads false :follows {second}}}
+                nodes {{:problems {{:n1 nil :n2 nil}}}}"
+            );
+            assert_eq!(verdict(NAME, &steps), Some(expected), "{steps}");
+        }
+    }
+}

@@ -1,0 +1,255 @@
+//! The thread that tails a history and checks what is new in it.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use basics::{Context, Error, Result};
+use checkers::{Analysis, Online, OnlineLimits, OnlinePositions, OnlineViolation};
+use histories::Tail;
+use parking_lot::Mutex;
+
+use super::transactions::Transactions;
+use super::{Findings, PAUSE_PER_CHECK, POLL_INTERVAL};
+use crate::interrupt::STOP_FILE;
+use crate::judge::words::describe_operation;
+use crate::plan::Plan;
+use crate::plan::criteria::Criteria;
+use crate::store::RunFolder;
+use crate::units::ms;
+
+/// How many bytes are read at once.
+const READ_BYTES: usize = 256 * 1024;
+/// The time limit for draining the history after the run. The final check follows anyway.
+const DRAIN_LIMIT: Duration = Duration::from_millis(1_000);
+
+/// Creates the live checker for the plan's model.
+fn by_model(plan: &Plan, criteria: &Criteria) -> Result<Online> {
+    let options = criteria.model.as_ref().ok_or_else(|| {
+        let workload = &plan.workload.name;
+        Error::usage(format!(
+            "the workload {workload} has no model: it is judged after the run"
+        ))
+    })?;
+    Online::new(options, limits(plan)).map_err(Error::usage)
+}
+
+/// Returns the default limits, capped by the plan's memory limit.
+fn limits(plan: &Plan) -> OnlineLimits {
+    let limits = OnlineLimits::default();
+    let memory_bytes = plan.check.memory_limit_mib.saturating_mul(1 << 20);
+    OnlineLimits {
+        memory_bytes: limits.memory_bytes.min(memory_bytes),
+        ..limits
+    }
+}
+
+/// Follows a history as it grows.
+pub(super) struct Follower {
+    /// None where the workload has no model.
+    model: Option<Online>,
+    /// None where the workload has no transactions.
+    transactions: Option<Transactions>,
+    /// The earliest time of the next check.
+    next_check: Instant,
+    /// Dropped when it exceeds the memory limit, which leaves positions to the final check.
+    positions: Option<OnlinePositions>,
+    memory_bytes: u64,
+    tail: Tail,
+    path: PathBuf,
+    /// The stop file to create on a violation.
+    stop: Option<PathBuf>,
+    findings: Arc<Mutex<Findings>>,
+    is_over: Arc<AtomicBool>,
+}
+
+impl Follower {
+    pub fn new(
+        plan: &Plan,
+        folder: &RunFolder,
+        findings: Arc<Mutex<Findings>>,
+        is_over: Arc<AtomicBool>,
+    ) -> Self {
+        let criteria = Criteria::of_plan(plan).unwrap_or_default();
+        let positions = OnlinePositions::new(criteria.initial.as_ref());
+        let model = by_model(plan, &criteria);
+        let transactions = Transactions::of(criteria);
+        if let (Err(why), None) = (&model, &transactions) {
+            findings.lock().ended = Some(why.to_string());
+        }
+        Follower {
+            model: model.ok(),
+            transactions,
+            next_check: Instant::now(),
+            positions: Some(positions),
+            memory_bytes: limits(plan).memory_bytes,
+            tail: Tail::new(),
+            path: folder.history_path(plan.history_format.into()),
+            stop: (!plan.check.keep_going).then(|| folder.path().join(STOP_FILE)),
+            findings,
+            is_over,
+        }
+    }
+
+    pub fn follow(mut self) {
+        if let Err(why) = self.follow_to_the_end() {
+            tracing::debug!(%why, "the live check ended early");
+            self.findings.lock().ended = Some(why.to_string());
+        }
+    }
+
+    fn follow_to_the_end(&mut self) -> Result<()> {
+        let mut buffer = vec![0; READ_BYTES];
+        let mut file = None;
+        let mut drain_until = None;
+        loop {
+            // Load the flag before reading, so that EOF with the flag set is final.
+            let is_over = self.is_over.load(Ordering::Acquire);
+            let count = self
+                .read(&mut file, &mut buffer)
+                .or_failed("failed to read the history")?;
+            self.take(&buffer[..count])?;
+            if is_over && count == 0 {
+                if let Some(model) = &mut self.model {
+                    model.finish().map_err(Error::usage)?;
+                }
+                if let Some(transactions) = &mut self.transactions {
+                    transactions.catch_up();
+                }
+                self.note();
+                return Ok(());
+            }
+            if is_over && Instant::now() > *drain_until.get_or_insert(Instant::now() + DRAIN_LIMIT)
+            {
+                return Err(Error::failed(format!(
+                    "what was left of the history took longer than {} ms",
+                    ms(DRAIN_LIMIT)
+                )));
+            }
+            self.check();
+            if count == 0 {
+                thread::sleep(POLL_INTERVAL);
+            }
+        }
+    }
+
+    /// Reads newly appended bytes. Returns 0 if the file does not exist yet.
+    fn read(&self, file: &mut Option<File>, buffer: &mut [u8]) -> io::Result<usize> {
+        if file.is_none() {
+            match File::open(&self.path) {
+                Ok(opened) => *file = Some(opened),
+                Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(0),
+                Err(error) => return Err(error),
+            }
+        }
+        match file {
+            Some(file) => file.read(buffer),
+            None => Ok(0),
+        }
+    }
+
+    fn take(&mut self, bytes: &[u8]) -> Result<()> {
+        let events = self.tail.take(bytes).map_err(Error::usage)?;
+        for (at, event) in events.iter().enumerate() {
+            if let Some(model) = &mut self.model {
+                model.push(&event).map_err(Error::usage)?;
+            }
+            if let Some(positions) = &mut self.positions {
+                positions.push(&event, events.log_position(at));
+            }
+            if let Some(transactions) = &mut self.transactions {
+                transactions.push(event);
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks the new events if the next check is due.
+    fn check(&mut self) {
+        let begun = Instant::now();
+        if begun < self.next_check {
+            return;
+        }
+        if let Some(model) = &mut self.model {
+            model.catch_up();
+        }
+        if let Some(transactions) = &mut self.transactions {
+            transactions.catch_up();
+        }
+        self.note();
+        self.next_check = Instant::now() + POLL_INTERVAL.max(begun.elapsed() * PAUSE_PER_CHECK);
+    }
+
+    /// Updates the findings and stops the run at the first violation.
+    fn note(&mut self) {
+        let mut findings = self.findings.lock();
+        if let Some(model) = &self.model {
+            findings.checked_through = model.checked_through();
+            findings.violations = model.violations();
+            findings.undecided_keys = model.undecided_parts();
+            if findings.undecided_why.is_none() {
+                let first = model.undecided().first();
+                findings.undecided_why = first.map(|first| first.limit.to_string());
+            }
+        }
+        if let Some(transactions) = &self.transactions {
+            findings.checked_through = transactions.checked_through();
+            findings.violations = u64::from(transactions.violation().is_some());
+        }
+        if findings.violation.is_none()
+            && let Some((check, text)) = self.violation()
+        {
+            tracing::info!(violation = text, "the live check found a violation");
+            (findings.violated_check, findings.violation) = (check, Some(text));
+            if let Some(stop) = &self.stop {
+                // If the stop file cannot be written, the run continues to its end.
+                findings.stopped = std::fs::write(stop, "").is_ok();
+            }
+        }
+        let is_too_much = |bytes: usize| bytes as u64 > self.memory_bytes;
+        if (self.positions.as_ref()).is_some_and(|positions| is_too_much(positions.bytes())) {
+            self.positions = None;
+        }
+        if (self.transactions.as_ref()).is_some_and(|all| is_too_much(all.bytes())) {
+            self.transactions = None;
+            let why = "there are too many transactions to check during the run";
+            findings.ended = Some(why.to_owned());
+        }
+    }
+
+    /// Returns a violation from any of the checks, as [`Findings`] holds it.
+    fn violation(&self) -> Option<(Option<&'static str>, String)> {
+        let by_model = self.model.as_ref().and_then(Online::violation);
+        if let Some(violation) = by_model {
+            return Some((None, describe(violation)));
+        }
+        let transactions = self.transactions.as_ref();
+        let of_transactions =
+            transactions.and_then(|all| Some((all.name(), all.violation()?.to_owned())));
+        let positions = self.positions.as_ref();
+        let of_positions = || Some((Analysis::Positions.as_str(), positions?.violation()?));
+        let (check, why) = of_transactions.or_else(of_positions)?;
+        Some((Some(check), format!("{check}: {why}")))
+    }
+}
+
+/// Describes a violation in one line: key, operation, process and completion time.
+fn describe(violation: &OnlineViolation) -> String {
+    let operation = &violation.operation;
+    let key = match &violation.part {
+        Some(key) if !key.is_nil() => format!("key {key}: "),
+        _ => String::new(),
+    };
+    let ended = operation.ended.unwrap_or(operation.invoked);
+    format!(
+        "{key}{} by process {}, which ended at t = {:.3} s, fits into no order of the operations \
+         before it",
+        describe_operation(operation),
+        operation.process,
+        ended.time_ns as f64 / 1e9,
+    )
+}

@@ -1,0 +1,138 @@
+//! All that the checks know about a history.
+
+use std::collections::HashSet;
+
+use checkers::{Contention, ModelKind};
+use histories::{Event, FaultSpan, History, Operations, RunInfo};
+use maelstrom::Challenge;
+
+use crate::notes::ending::Settled;
+use crate::notes::messages::{MessageCounts, Messages};
+use crate::notes::roles::Roles;
+use crate::notes::{Note, Noted};
+use crate::plan::criteria::Criteria;
+use crate::plan::of_maelstrom::SYSTEM;
+
+/// A history, read once, and what it must satisfy.
+pub(crate) struct Record<'a> {
+    pub criteria: &'a Criteria,
+    /// `None` if another tool recorded the history.
+    pub run: Option<&'a RunInfo>,
+    pub conventions: Conventions,
+    pub operations: Operations<'a>,
+    pub faults: Vec<FaultSpan>,
+    pub roles: Roles,
+    /// The events of faults and notes.
+    pub nemesis: Vec<Event>,
+}
+
+/// What differs between Whitewater's own runs and Maelstrom's, and is in no note.
+pub(crate) struct Conventions {
+    /// How the clients must have met for a valid verdict.
+    pub contention: Contention,
+    /// Whether the clients have settings, so that their silence need not be the nodes' fault.
+    pub has_client_settings: bool,
+    /// Whether the run ends by reading all that its transactions wrote.
+    pub reads_transactions_back: bool,
+    /// Whether the nodes need only agree once they were left alone.
+    pub must_settle: bool,
+    /// Whether an analysis' violation may be announced before the rules have seen it.
+    pub are_violations_final: bool,
+}
+
+impl Conventions {
+    fn of(run: Option<&RunInfo>) -> Self {
+        match run {
+            Some(run) if run.system == SYSTEM => Conventions {
+                contention: Contention::InTurn,
+                has_client_settings: false,
+                reads_transactions_back: false,
+                must_settle: Challenge::by_name(&run.workload).is_some_and(|it| it.settles),
+                are_violations_final: false,
+            },
+            _ => Conventions {
+                contention: Contention::Together,
+                has_client_settings: true,
+                reads_transactions_back: run.is_some(),
+                must_settle: false,
+                are_violations_final: true,
+            },
+        }
+    }
+}
+
+impl<'a> Record<'a> {
+    pub fn new(history: &'a History, criteria: &'a Criteria) -> Self {
+        let run = history.header.run.as_ref();
+        let nemesis: Vec<Event> = history.events.nemesis().collect();
+        Record {
+            criteria,
+            run,
+            conventions: Conventions::of(run),
+            operations: history.operations(),
+            faults: history.faults(),
+            roles: Roles::among(&nemesis),
+            nemesis,
+        }
+    }
+
+    /// Whether Whitewater recorded the history, so that it also tells about the cluster.
+    pub fn is_run(&self) -> bool {
+        self.run.is_some()
+    }
+
+    /// Whether this is a run with a note of this kind, even a malformed one.
+    pub fn has<N: Note>(&self) -> bool {
+        self.is_run() && self.nemesis.iter().any(|event| &*event.f == N::NAME)
+    }
+
+    /// Returns the last note of a kind, or `None` if that is missing or malformed.
+    pub fn note<N: Note>(&self) -> Option<N> {
+        N::last(&self.nemesis)?.ok()
+    }
+
+    /// Returns all notes of a kind, in order.
+    pub fn notes<N: Note>(&self) -> impl Iterator<Item = Noted<N>> {
+        N::all(&self.nemesis)
+    }
+
+    /// Returns the counts of the nodes' messages. They are empty unless the run routed them.
+    pub fn messages(&self) -> MessageCounts {
+        let noted = self.note().filter(|_| self.is_run());
+        noted.map_or_else(MessageCounts::default, |Messages(all)| {
+            MessageCounts::of(&all)
+        })
+    }
+
+    /// Counts the keys, given the number of parts that a model has judged.
+    pub fn keys(&self, parts: Option<u64>) -> u64 {
+        match parts {
+            // The model of sets judges elements, or all sets as one.
+            Some(parts) if !self.criteria.has_model(ModelKind::Set) => parts,
+            None if self.criteria.has_transactions() => keys_of_transactions(&self.operations),
+            _ => distinct_keys(&self.operations),
+        }
+    }
+}
+
+/// Returns the event index by which the nodes have had time to converge.
+pub fn settled_index(nemesis: &[Event]) -> Option<u64> {
+    Settled::last(nemesis).map(|noted| noted.index)
+}
+
+fn distinct_keys(operations: &Operations<'_>) -> u64 {
+    let keys = (0..operations.len()).map(|number| operations.packed(number).key);
+    keys.collect::<HashSet<_>>().len() as u64
+}
+
+/// Counts the distinct keys in the transactions' steps.
+fn keys_of_transactions(operations: &Operations<'_>) -> u64 {
+    let events = operations.events();
+    let invoked =
+        (0..operations.len()).map(|number| events.values()[operations.positions(number).0]);
+    let steps = invoked
+        .filter_map(|steps| events.list(steps))
+        .flat_map(|steps| steps.iter());
+    let keys = steps.filter_map(|step| events.list(step)?.get(1));
+    keys.collect::<HashSet<_>>().len() as u64
+}

@@ -1,0 +1,169 @@
+//! Rules that amend the results of checks, mostly where they would blame the system unfairly.
+
+use checkers::{Check, Report, Verdict};
+use histories::Outcome;
+
+use super::checks::{assumptions, availability, nodes, protocol, recovery, replicas};
+use super::losses::losses;
+use super::record::Record;
+use crate::notes::ending::{Nodes, Recovery, Replicas, Settled};
+use crate::notes::incidents::CutShort;
+
+/// Returns what replaces a result that is not valid, or `None` if it stands.
+type Rule = fn(&Record<'_>, &Check) -> Option<Check>;
+
+/// The rules, in order. Each sees what the earlier ones made of a result.
+const RULES: &[Rule] = &[
+    a_stalled_machine_excuses_a_missed_deadline,
+    replicas_may_lag_without_recovery,
+    a_cluster_that_never_served_cannot_fail_to_recover,
+    recovery_may_only_be_reported,
+    mistaken_replies_explain_missing_answers,
+    unsettled_nodes_need_not_agree,
+];
+
+/// Applies the rules to the result of one check.
+pub(super) fn amend(record: &Record<'_>, check: Check) -> Check {
+    RULES.iter().fold(check, |check, rule| match check.verdict {
+        Verdict::Valid => check,
+        _ => rule(record, &check).unwrap_or(check),
+    })
+}
+
+/// Amends the report of an invalid run. Its verdict and its reason stay.
+pub(super) fn conclude(record: &Record<'_>, report: &mut Report) {
+    if report.verdict != Verdict::Invalid || !record.is_run() {
+        return;
+    }
+    let leading = report.leading().map(|check| check.name);
+    for check in &mut report.checks {
+        if Some(check.name) == leading {
+            // Lost data often explains a violation.
+            check.details.extend(losses(record));
+        } else if check.name == assumptions::NAME {
+            // A violation does not need full fault coverage, especially if it stopped the run.
+            *check = assumptions::demanding(record, |_| false);
+        }
+    }
+}
+
+fn a_stalled_machine_excuses_a_missed_deadline(
+    record: &Record<'_>,
+    check: &Check,
+) -> Option<Check> {
+    let stall = match violated(check)? {
+        recovery::NAME => record.note::<Recovery>()?.stall,
+        nodes::NAME => record.note::<Nodes>()?.stall,
+        replicas::NAME => record.note::<Replicas>()?.stall,
+        _ => None,
+    };
+    let stall = stall.filter(|it| it.is_severe())?;
+    let why = format!(
+        "the machine was stalled for {} of the {} ms that the nodes had",
+        stall.stalled_ms, stall.waited_ms
+    );
+    let hint = "run less at the same time, such as with a lower --jobs";
+    Some(withdrawn(check, &why).with_hint(hint))
+}
+
+fn replicas_may_lag_without_recovery(record: &Record<'_>, check: &Check) -> Option<Check> {
+    let why = "the cluster did not recover, so a node that differs may only lag";
+    (violated(check)? == replicas::NAME && record.note::<Recovery>()?.took_ms.is_none())
+        .then(|| withdrawn(check, why))
+}
+
+/// A run stops before it comes to that, but a stored one may not have.
+fn a_cluster_that_never_served_cannot_fail_to_recover(
+    record: &Record<'_>,
+    check: &Check,
+) -> Option<Check> {
+    let applies = violated(check)? == recovery::NAME
+        && record.conventions.has_client_settings
+        && record.operations.iter().all(|it| it.outcome != Outcome::Ok);
+    applies.then(|| {
+        Check::unknown(check.name, "the cluster never served").with_details(check.details.clone())
+    })
+}
+
+fn recovery_may_only_be_reported(record: &Record<'_>, check: &Check) -> Option<Check> {
+    let reason = check.reason.as_ref()?;
+    (check.name == recovery::NAME && !record.note::<Recovery>()?.decides).then(|| {
+        let detail = format!("{reason}; this decides only with --recovery-limit");
+        Check::valid(check.name).with_details(vec![detail])
+    })
+}
+
+fn mistaken_replies_explain_missing_answers(record: &Record<'_>, check: &Check) -> Option<Check> {
+    if ![assumptions::NAME, availability::NAME].contains(&check.name) {
+        return None;
+    }
+    let (reason, why) = (check.reason.as_ref()?, protocol::unanswered(record)?);
+    let mut check = check.clone();
+    (check.reason, check.hint) = (Some(format!("{reason}; {why}")), None);
+    Some(check)
+}
+
+fn unsettled_nodes_need_not_agree(record: &Record<'_>, check: &Check) -> Option<Check> {
+    let name = violated(check).filter(|_| check.findings.is_some())?;
+    let has_settled = record.has::<Settled>() && !record.has::<CutShort>();
+    (record.conventions.must_settle && !has_settled).then(|| {
+        Check::unknown(name, "the run ended before the nodes had time to agree")
+            .with_details(Vec::from_iter(check.reason.clone()))
+    })
+}
+
+/// Returns the name of a check that found a violation.
+fn violated(check: &Check) -> Option<&'static str> {
+    (check.verdict == Verdict::Invalid).then_some(check.name)
+}
+
+/// Turns a violation into `unknown`, and keeps what was found in the details.
+fn withdrawn(check: &Check, why: &str) -> Check {
+    let found = check.reason.iter().chain(&check.details).cloned();
+    Check::unknown(check.name, why).with_details(found.collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use checkers::Verdict::{Invalid, Unknown};
+
+    use crate::judge::tests::verdict;
+
+    #[test]
+    fn a_cluster_that_never_served_cannot_fail_to_recover() {
+        for (write, expected) in [("write 1 ! refused", Unknown), ("write 1", Invalid)] {
+            let steps = format!("n1 {write}\nrecovery {{:limit_ms 9 :took_ms nil}}");
+            assert_eq!(verdict("recovery", &steps), Some(expected));
+        }
+    }
+
+    #[test]
+    fn only_a_severe_stall_during_its_own_wait_excuses_a_check() {
+        for (name, stalled, stalled_ms, waited_ms, expected) in [
+            ("recovery", "recovery", 5_000, 10_000, Unknown),
+            ("recovery", "recovery", 4_999, 10_000, Invalid),
+            ("recovery", "recovery", 400, 500, Invalid),
+            ("recovery", "nodes", 9_000, 10_000, Invalid),
+            ("nodes", "nodes", 9_000, 10_000, Unknown),
+            ("nodes", "replicas", 9_000, 10_000, Invalid),
+            ("replicas", "replicas", 4_000, 5_000, Unknown),
+            ("replicas", "recovery", 4_000, 5_000, Invalid),
+            ("terms", "recovery", 9_000, 10_000, Invalid),
+        ] {
+            let [recovery, nodes, replicas] = ["recovery", "nodes", "replicas"].map(|wait| {
+                let stalled_ms = if wait == stalled { stalled_ms } else { 0 };
+                format!(":stalled_ms {stalled_ms} :waited_ms {waited_ms}")
+            });
+            let steps = format!(
+                "
+                n1 write 1
+                role {{:node :n1 :leads true :term 1 :term_is_kept true}}
+                role {{:node :n2 :leads true :term 1 :term_is_kept true}}
+                recovery {{:limit_ms 9 :took_ms 10 {recovery}}}
+                nodes {{:problems {{:n1 :refused}} {nodes}}}
+                replicas {{:digests {{:n1 :a :n2 :b}} {replicas}}}"
+            );
+            assert_eq!(verdict(name, &steps), Some(expected), "{name}: {steps}");
+        }
+    }
+}

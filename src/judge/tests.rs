@@ -1,0 +1,76 @@
+//! Tests of the list of checks, and helpers for the tests of each.
+
+use checkers::{Analysis, Check, ModelKind, ModelOptions};
+use histories::Event;
+
+use super::story::Story;
+use super::*;
+
+fn report(history: &History, criteria: &Criteria) -> Report {
+    let judged = judge(history, criteria, &Limits::default(), &Cancel::new());
+    judged.unwrap().report
+}
+
+fn run(steps: &str) -> History {
+    Story::run("raft-kv", "register", "", &[]).tell(steps)
+}
+
+fn find(name: &str, history: &History) -> Option<Check> {
+    let checks = report(history, &Criteria::default()).checks;
+    checks.into_iter().find(|check| check.name == name)
+}
+
+/// Returns the verdict of one check on a run with the steps of a [`Story`].
+pub(super) fn verdict(name: &str, steps: &str) -> Option<Verdict> {
+    find(name, &run(steps)).map(|check| check.verdict)
+}
+
+/// Returns the result of one check on a run with these events.
+pub(super) fn result(name: &str, events: Vec<Event>) -> Option<Check> {
+    let mut history = run("");
+    history.events = events.into();
+    find(name, &history)
+}
+
+#[test]
+fn an_empty_history_is_never_valid() {
+    let criteria = Criteria::of_model(ModelOptions::new(ModelKind::Register));
+    for history in [run(""), Story::foreign().tell("")] {
+        assert_eq!(report(&history, &criteria).verdict, Verdict::Unknown);
+    }
+}
+
+#[test]
+fn without_criteria_the_verdict_is_unknown() {
+    let history = Story::foreign().tell("n1 generate nil -> 1");
+    let mut criteria = Criteria::default();
+    assert_eq!(report(&history, &criteria).verdict, Verdict::Unknown);
+    criteria.analyses.push(Analysis::UniqueIds);
+    assert_eq!(report(&history, &criteria).verdict, Verdict::Valid);
+}
+
+#[test]
+fn a_malformed_note_never_favours_the_system() {
+    for (name, note) in [
+        ("node-exits", "node-exit"),
+        ("logs", "log-failures"),
+        ("nodes", "nodes"),
+        ("recovery", "recovery"),
+        ("availability", "availability"),
+    ] {
+        let steps = format!("n1 write 1\n{note} 7");
+        assert_eq!(verdict(name, &steps), Some(Verdict::Unknown), "{note}");
+    }
+}
+
+#[test]
+fn a_check_is_ranked_by_the_concern_that_it_states() {
+    for check in checks::ALL {
+        if let Some((verdict, concern)) = check.concern {
+            let mut result = Check::unknown(check.name, "why");
+            result.verdict = verdict;
+            let ranked = checkers::results::Check::from(result).concern();
+            assert_eq!(ranked, concern, "{}", check.name);
+        }
+    }
+}

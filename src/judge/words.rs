@@ -1,0 +1,24 @@
+//! Describes an operation, for findings and reports alike.
+
+use histories::{Operation, Outcome, Value};
+
+/// Describes an operation: `read → 5`, `write 5`, `cas 5 to 6 → true`, `pop → nil`, `acquire → 7`.
+/// Omits a result that is only an acknowledgement.
+pub fn describe_operation(operation: &Operation) -> String {
+    let input = match (&*operation.f, &operation.input) {
+        ("cas", Value::List(pair)) if pair.len() == 2 => format!(" {} to {}", pair[0], pair[1]),
+        (_, Value::Nil) => String::new(),
+        (_, input) => format!(" {input}"),
+    };
+    let asks = matches!(
+        &*operation.f,
+        "read" | "get" | "cas" | "txn" | "contains" | "pop" | "remove-min" | "dequeue"
+    );
+    let output = &operation.output;
+    let is_plain = matches!(output, Value::Nil | Value::Bool(true)) || *output == operation.input;
+    let output = match operation.outcome {
+        Outcome::Ok if asks || !is_plain => format!(" → {output}"),
+        _ => String::new(),
+    };
+    format!("{}{input}{output}", operation.f)
+}

@@ -1,0 +1,304 @@
+//! The proof of a violation as text: its operations, why they contradict each other, and the
+//! cluster around them.
+
+use std::fmt::Write;
+use std::ops::Range;
+
+use checkers::{Counterexample, Report};
+use histories::{History, Operation, Outcome, Point, RunInfo};
+
+use super::context::{describe_fault, faults_between};
+use super::transactions::Violation;
+use crate::judge::words::describe_operation;
+use crate::notes::roles::{Leader, Roles};
+use crate::notes::versions::{told_at, versions};
+use crate::terminal::{COLUMNS, hanging, harmless, one_line, shortened, width};
+use crate::units::amount;
+
+/// The maximum width of an operation's timeline.
+const LANE_COLUMNS_MAX: usize = 22;
+/// The minimum width of the timeline, used if the other columns leave little room.
+const LANE_COLUMNS_MIN: usize = 8;
+/// Columns for a client, and for a node.
+const NAME_COLUMNS_MAX: usize = 16;
+/// Columns between two cells.
+const SPACE: usize = 2;
+/// Columns for a key.
+const KEY_COLUMNS_MAX: usize = 50;
+/// The maximum number of counterexample rows. Those nearest to the culprit are shown.
+const ROWS_MAX: usize = 40;
+/// Columns for an operation in words.
+const OPERATION_COLUMNS_MAX: usize = 32;
+
+/// Columns for a statement with its result, over several lines.
+const STATEMENT_COLUMNS_MAX: usize = 270;
+
+/// The operations or transactions that contradict each other, and why.
+pub(super) fn render(report: &Report, history: &History) -> String {
+    let operations = report
+        .counterexample
+        .as_ref()
+        .map(|found| explain(found, history));
+    let transactions = Violation::first(&report.checks, history)
+        .map(|found| explain_transactions(&found, history));
+    operations.into_iter().chain(transactions).collect()
+}
+
+/// Renders a counterexample with its explanation and the cluster state around it.
+fn explain(counterexample: &Counterexample, history: &History) -> String {
+    let operations: Vec<&Operation> = counterexample
+        .core
+        .iter()
+        .map(|core| &core.operation)
+        .collect();
+    let what = match operations.len() {
+        1 if counterexample.is_abridged() => {
+            "this operation contradicts a sum of others".to_owned()
+        }
+        count if counterexample.is_abridged() => {
+            format!("these {count} operations contradict a sum of others")
+        }
+        1 => "this operation cannot have happened".to_owned(),
+        count => format!("these {count} operations contradict each other"),
+    };
+    let mut text = match &counterexample.key {
+        Some(key) => {
+            let key = key.to_string();
+            format!("\nOn key {} {what}:\n\n", shortened(&key, KEY_COLUMNS_MAX))
+        }
+        None => format!("\nIn short, {what}:\n\n"),
+    };
+    let times = operations
+        .iter()
+        .any(|operation| operation.invoked.time_ns != operation.invoked.index);
+    let (from, to) = if times {
+        ("from ms", "to ms")
+    } else {
+        ("from event", "to event")
+    };
+    let shown = shown_rows(operations.len(), counterexample.culprit);
+    let run = history.header.run.as_ref();
+    let mut rows = vec![["", from, to, "client", "node", "operation"].map(str::to_owned)];
+    rows.extend(shown.clone().map(|place| {
+        let mark = if place == counterexample.culprit {
+            ">"
+        } else {
+            ""
+        };
+        row(operations[place], times, run, mark)
+    }));
+    let wide = checkers::lanes(counterexample, LANE_COLUMNS_MAX);
+    let wanted = wide.iter().map(|lane| width(lane)).max().unwrap_or(0);
+    let lanes = checkers::lanes(counterexample, fit(&mut rows, wanted));
+    let lanes = lanes.into_iter().enumerate().map(|(place, lane)| {
+        let remark = match operations[place].outcome {
+            _ if place == counterexample.culprit => "impossible",
+            Outcome::Info => "unknown",
+            _ => "",
+        };
+        [lane, remark.to_owned()]
+    });
+    let heads = ["order", ""].map(str::to_owned);
+    let pictures: Vec<[String; 2]> = std::iter::once(heads)
+        .chain(lanes.skip(shown.start).take(shown.len()))
+        .collect();
+    text.push_str(&table(&rows, &pictures));
+    if shown.len() < operations.len() {
+        let left_out = operations.len() - shown.len();
+        let _ = writeln!(text, "  … and {left_out} more, all of them with --json");
+    }
+    if !counterexample.explanation.is_empty() {
+        text.push_str("\nWhy:\n");
+        for line in &counterexample.explanation {
+            text.push_str(&bullet(line));
+        }
+    }
+    text.push_str("\nWeaker guarantees:\n");
+    for line in still_holds(counterexample) {
+        text.push_str(&bullet(&line));
+    }
+    text.push_str(&around(&operations, counterexample.culprit, history));
+    text
+}
+
+/// Renders a violation's transactions with their explanation and the cluster state around them.
+fn explain_transactions(violation: &Violation<'_>, history: &History) -> String {
+    let count = amount(violation.transactions.len() as u64, "transaction");
+    let mut text = format!("\n{}, shown by {count}:\n", violation.title());
+    for transaction in &violation.transactions {
+        text.push('\n');
+        text.push_str(&hanging("  ", &harmless(&transaction.title())));
+        for statement in &transaction.statements {
+            let statement = shortened(statement, STATEMENT_COLUMNS_MAX);
+            text.push_str(&hanging("      ", &harmless(&statement)));
+        }
+    }
+    text.push_str("\nWhy:\n");
+    text.extend(violation.anomaly.text.split("; ").map(bullet));
+    let operations = violation.transactions.iter().map(|it| &it.operation);
+    let mut operations: Vec<&Operation> = operations.collect();
+    operations.sort_by_key(|it| it.ended.unwrap_or(it.invoked).index);
+    text + &around(&operations, operations.len().saturating_sub(1), history)
+}
+
+/// Returns the range of operations to show: all of them, or those nearest to the culprit.
+fn shown_rows(count: usize, culprit: usize) -> Range<usize> {
+    let from = culprit.saturating_sub(ROWS_MAX / 2);
+    let from = from.min(count.saturating_sub(ROWS_MAX));
+    from..count.min(from + ROWS_MAX)
+}
+
+/// Returns the findings on weaker guarantees, one sentence each.
+pub fn still_holds(counterexample: &Counterexample) -> Vec<String> {
+    match &counterexample.guarantees {
+        Some(guarantees) => guarantees.lines(),
+        None => vec!["weaker guarantees were not checked".to_owned()],
+    }
+}
+
+/// Returns an operation's table cells, except for its timeline.
+fn row(operation: &Operation, times: bool, run: Option<&RunInfo>, mark: &str) -> [String; 6] {
+    let at = |point: Point| match times {
+        true => format!("{:.3}", point.time_ns as f64 / 1e6),
+        false => point.index.to_string(),
+    };
+    let short = |text: &str, columns| shortened(&one_line(text), columns).into_owned();
+    [
+        mark.to_owned(),
+        at(operation.invoked),
+        match (operation.outcome, operation.ended) {
+            (Outcome::Ok, Some(ended)) => at(ended),
+            _ => "?".to_owned(),
+        },
+        short(&client(operation.process, run), NAME_COLUMNS_MAX),
+        short(operation.node.as_deref().unwrap_or(""), NAME_COLUMNS_MAX),
+        short(&describe_operation(operation), OPERATION_COLUMNS_MAX),
+    ]
+}
+
+/// Shortens the operations so that each row fits the terminal with its timeline, ideally `wanted`
+/// columns wide. Returns the width available for the timeline.
+fn fit(rows: &mut [[String; 6]], wanted: usize) -> usize {
+    let widths = widths(rows);
+    let others: usize = widths[..5].iter().map(|width| width + SPACE).sum();
+    let remark = SPACE + "impossible".len();
+    let room = COLUMNS.saturating_sub(SPACE + others + SPACE + remark);
+    let operation = widths[5].min(room.saturating_sub(wanted).max(room * 3 / 5));
+    for row in rows {
+        row[5] = shortened(&row[5], operation).into_owned();
+    }
+    let lane = room.saturating_sub(operation);
+    lane.clamp(LANE_COLUMNS_MIN, LANE_COLUMNS_MAX)
+}
+
+/// Labels a process with its client. A client gets a new process number after an unknown outcome.
+fn client(process: u64, run: Option<&RunInfo>) -> String {
+    match run.map(|run| run.clients) {
+        Some(clients) if clients > 0 && process >= clients => {
+            format!("{} as {process}", process % clients)
+        }
+        _ => process.to_string(),
+    }
+}
+
+/// Renders a table with each column as wide as its widest cell. Times are right-aligned.
+fn table(rows: &[[String; 6]], pictures: &[[String; 2]]) -> String {
+    let widths = [&widths(rows)[..], &widths(pictures)[..]].concat();
+    let mut text = String::new();
+    for (row, picture) in rows.iter().zip(pictures) {
+        let mut line = " ".repeat(SPACE);
+        for (column, cell) in row.iter().chain(picture).enumerate() {
+            let pad = " ".repeat(widths[column] - width(cell) + SPACE);
+            match column {
+                1 | 2 => line.extend([&pad[SPACE..], cell, &pad[..SPACE]]),
+                _ => line.extend([cell, &*pad]),
+            }
+        }
+        let _ = writeln!(text, "{}", line.trim_end());
+    }
+    text
+}
+
+fn widths<const N: usize>(rows: &[[String; N]]) -> [usize; N] {
+    std::array::from_fn(|column| {
+        let cells = rows.iter().map(|row| width(&row[column]));
+        cells.max().unwrap_or(0)
+    })
+}
+
+fn bullet(sentence: &str) -> String {
+    hanging("  - ", &one_line(sentence))
+}
+
+/// Describes the leader, and the faults active from the first operation to the culprit's end.
+fn around(operations: &[&Operation], culprit: usize, history: &History) -> String {
+    let Some(culprit) = operations.get(culprit) else {
+        return String::new();
+    };
+    let from = operations
+        .iter()
+        .map(|operation| operation.invoked.index)
+        .min()
+        .unwrap_or(0);
+    let to = culprit.ended.unwrap_or(culprit.invoked);
+    let faults = history.faults();
+    let active = faults_between(&faults, from, to.index);
+    let roles = Roles::of(history);
+    let leader = roles.leader_at(culprit.invoked.time_ns);
+    let versions = told_at(&versions(history), culprit.invoked.time_ns);
+    if active.is_empty() && leader.is_none() && versions.is_none() {
+        return String::new();
+    }
+    let mut text = String::from("\nMeanwhile:\n");
+    for fault in &active {
+        text.push_str(&bullet(&format!("fault {}", describe_fault(fault))));
+    }
+    if let (true, Some(last)) = (
+        active.is_empty(),
+        faults
+            .iter()
+            .rev()
+            .find(|fault| fault.inject.is_some_and(|inject| inject.index < from)),
+    ) {
+        let last = describe_fault(last);
+        text.push_str(&bullet(&format!(
+            "no fault in force; the last before: {last}"
+        )));
+    }
+    if let Some(Leader {
+        node: Some(node),
+        term,
+        ..
+    }) = leader
+    {
+        let term = term.map_or_else(String::new, |term| format!(", in term {term}"));
+        text.push_str(&bullet(&format!(
+            "{node} was the newest known leader{term}"
+        )));
+    }
+    if let Some(versions) = versions {
+        text.push_str(&bullet(&versions));
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_large_counterexample_shows_the_rows_around_the_culprit() {
+        for (count, culprit, expected) in [
+            (1, 0, 0..1),
+            (40, 39, 0..40),
+            (41, 0, 0..40),
+            (41, 40, 1..41),
+            (600, 599, 560..600),
+            (600, 300, 280..320),
+        ] {
+            let shown = shown_rows(count, culprit);
+            assert_eq!(shown, expected);
+            assert!(shown.contains(&culprit));
+        }
+    }
+}
