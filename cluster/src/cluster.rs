@@ -29,7 +29,7 @@ use crate::network::entrance::Entrance;
 use crate::network::{Addresses, CONTROL, Network, NetworkSpec};
 use crate::node::running::Node;
 use crate::node::spec::{NodeCommand, NodeSpec, Readiness};
-use crate::process::scope::{Process, evidence};
+use crate::process::scope::{evidence, gone};
 use crate::trace::OrWarn;
 use basics::{Context, Error, Result};
 pub(crate) use disks::no_disks;
@@ -355,16 +355,8 @@ impl Target for Cluster {
     }
 
     fn terminate(&self, node: &str, grace_ms: u64) -> Result<Value, TargetError> {
-        let end = self
-            .node(node)?
-            .terminate(Duration::from_millis(grace_ms))?;
-        let took_ms = i64::try_from(end.took.as_millis()).unwrap_or(i64::MAX);
-        let by = if end.was_killed { "SIGKILL" } else { "SIGTERM" };
-        Ok(Value::Map(vec![
-            gone(&end.gone),
-            ("by".into(), by.into()),
-            ("took_ms".into(), took_ms.into()),
-        ]))
+        let grace = Duration::from_millis(grace_ms);
+        Ok(self.node(node)?.terminate(grace)?.evidence())
     }
 
     fn start(&self, node: &str) -> Result<Value, TargetError> {
@@ -408,14 +400,9 @@ impl Target for Cluster {
     fn network(&self) -> Result<&dyn faults::Network, Unavailable> {
         match &self.network {
             Some(network) => Ok(network),
-            None => Err(Unavailable {
-                cause: "in plain mode the nodes share the loopback interface, and there is no \
-                        network between them to break"
-                    .into(),
-                remedy: "run without --plain on a machine that allows namespaces; `whitewater \
-                         doctor` says what this one lacks"
-                    .into(),
-            }),
+            None => Err(in_plain_mode(
+                "the nodes share the loopback interface, and there is no network between them to break",
+            )),
         }
     }
 
@@ -426,15 +413,9 @@ impl Target for Cluster {
 
     fn boots(&self) -> Result<&dyn faults::Boots, Unavailable> {
         if self.addresses.mode() == Mode::Plain {
-            return Err(Unavailable {
-                cause:
-                    "in plain mode nodes have no namespaces, and so no clocks of elapsed time of \
-                        their own"
-                        .into(),
-                remedy: "run without --plain on a machine that allows namespaces; `whitewater \
-                         doctor` says what this one lacks"
-                    .into(),
-            });
+            return Err(in_plain_mode(
+                "nodes have no namespaces, and so no clocks of elapsed time of their own",
+            ));
         }
         let tried = self.boots_tried.get_or_init(doctor::try_boots);
         tried.clone().map(|()| self as &dyn faults::Boots)
@@ -490,19 +471,23 @@ impl Drop for Cluster {
     }
 }
 
+/// Returns the reason why a fault needs the sandbox.
+fn in_plain_mode(cause: &str) -> Unavailable {
+    Unavailable {
+        cause: format!("in plain mode {cause}"),
+        remedy:
+            "run without --plain on a machine that allows namespaces; `whitewater doctor` says \
+                 what this one lacks"
+                .into(),
+    }
+}
+
 /// Returns the reason why membership changes are unavailable.
 pub(crate) fn no_membership() -> Unavailable {
     Unavailable {
         cause: "this system defines no way to change its members".into(),
         remedy: "choose a system whose members can be changed, such as raft-kv".into(),
     }
-}
-
-/// Returns the evidence entry that lists killed pids.
-fn gone(processes: &[Process]) -> (Value, Value) {
-    let pids = processes.iter();
-    let pids = pids.map(|process| i64::from(process.pid.as_raw()).into());
-    ("gone".into(), Value::List(pids.collect()))
 }
 
 fn entrance(network: Option<&Network>, name: &str) -> Entrance {

@@ -148,7 +148,7 @@ impl From<ClusterError> for Error {
     fn from(error: ClusterError) -> Self {
         match error {
             ClusterError::Names(_) => Error::usage(error),
-            ClusterError::Unavailable(why) => Error::failed(why.cause).with_hint(why.remedy),
+            ClusterError::Unavailable(why) => why.into(),
             ClusterError::AddressInUse { node, address } => address_in_use(&node, &address),
             _ => Error::failed(error),
         }

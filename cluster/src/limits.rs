@@ -17,8 +17,6 @@ use cpu::CpuLimit;
 use limited::{Limited, number};
 use soft::{Soft, SoftLimit};
 
-use crate::trace::OrWarn;
-
 pub(crate) mod cgroup;
 pub(crate) mod cpu;
 pub(crate) mod gate;
@@ -231,13 +229,5 @@ fn memory_group(node: &Limited<'_>, headroom_kib: u64) -> Option<Group> {
     let limited = group
         .limit_memory(headroom_kib)
         .and_then(|()| group.add_all(|| node.processes()));
-    match limited {
-        Ok(()) => Some(group),
-        Err(error) => {
-            tracing::debug!(%error, "the cgroup takes no limit");
-            // Fall back to an rlimit. If removal fails, the janitor sweeps the group later.
-            group.remove().or_warn("remove a cgroup");
-            None
-        }
-    }
+    group.keep_if(limited)
 }

@@ -211,9 +211,7 @@ impl faults::Network for Network {
             Fabric::Bridge(bridge) if only_cuts => {
                 bridge.set_rules(&self.resolve(rules, |(_, host)| host.address)?)
             }
-            Fabric::Bridge(_) => self
-                .can(NetworkAbility::TreatPackets)
-                .map_err(|unavailable| TargetError(unavailable.to_string())),
+            Fabric::Bridge(_) => Ok(self.can(NetworkAbility::TreatPackets)?),
         }
     }
 

@@ -18,6 +18,7 @@ mod plain;
 mod programs;
 mod shell;
 mod support;
+mod trace;
 mod versions;
 
 use std::fs::{self, OpenOptions};
@@ -44,6 +45,7 @@ fn main() -> ExitCode {
         ["inside", name] => inside::run(name),
         ["outside", name] => outside::run_helper(name),
         ["disk", name] => disk::run(name),
+        ["trace", ref part @ ..] => trace::run(part),
         ["suite", ref filters @ ..] => run_suite(filters),
         ["become", user, ref filters @ ..] => become_user(user.parse().unwrap(), filters),
         ref filters => run_suites(filters),

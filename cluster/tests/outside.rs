@@ -41,6 +41,7 @@ pub const TESTS: &[Test] = &[
         any_moment,
     ),
     ("a_dead_plain_controller_leaves_no_node", plain_controller),
+    ("all_stages_trace_into_one_file", crate::trace::stages),
     ("ctrl_c_is_for_the_controller", ctrl_c),
     ("the_doctor_tries_everything", examination),
     ("the_doctor_says_what_forbids_the_sandbox", refusal),

@@ -16,6 +16,7 @@ pub const TESTS: &[Test] = &[
         "nodes_serve_on_loopback_and_the_network_is_out_of_reach",
         serves,
     ),
+    ("an_agent_sends_its_trace", crate::trace::agent),
     ("a_kill_takes_the_whole_tree", || {
         check_kill_of_a_tree(Mode::Plain)
     }),

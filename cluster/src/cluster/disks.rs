@@ -8,12 +8,13 @@ use std::time::Duration;
 use faults::{DiskRule, Spot, TargetError, Unavailable};
 use histories::Value;
 
-use super::{Cluster, gone};
+use super::{Cluster, in_plain_mode};
 use crate::disk::NodeDisk;
 use crate::doctor;
 use crate::error::ClusterError;
 use crate::node::running::Node;
 use crate::node::spec::NodeSpec;
+use crate::process::scope::gone;
 use crate::trace::OrWarn;
 
 impl faults::Disks for Cluster {
@@ -57,13 +58,9 @@ pub(super) fn check_disks(are_wanted: bool, can_mount: bool) -> Result<(), Unava
         return Err(no_disks());
     }
     if !can_mount {
-        return Err(Unavailable {
-            cause: "in plain mode nodes have no mount namespaces, and so no disks of their own"
-                .into(),
-            remedy: "run without --plain on a machine that allows namespaces; `whitewater \
-                     doctor` says what this one lacks"
-                .into(),
-        });
+        return Err(in_plain_mode(
+            "nodes have no mount namespaces, and so no disks of their own",
+        ));
     }
     doctor::try_disks()
 }

@@ -22,6 +22,7 @@ use procfs::process::MountInfo;
 
 use crate::error::SystemCall;
 use crate::process::scope::Process;
+use crate::trace::OrWarn;
 
 /// The environment variable that gives a sandboxed controller the token for its group names. The
 /// janitor outside uses the token to remove the groups of a killed controller.
@@ -216,6 +217,16 @@ impl Group {
             let found = processes()?;
             Ok(found.iter().map(|process| process.pid.as_raw()).collect())
         })
+    }
+
+    /// Keeps the group if `limited` succeeded. Otherwise the caller falls back to another mechanism.
+    pub fn keep_if(self, limited: io::Result<()>) -> Option<Self> {
+        if limited.or_warn("limit a cgroup").is_some() {
+            return Some(self);
+        }
+        // If removal fails, the janitor sweeps the group later.
+        self.remove().or_warn("remove a cgroup");
+        None
     }
 
     /// Makes the command's child join the group before exec.

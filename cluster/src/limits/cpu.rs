@@ -22,7 +22,6 @@ use super::gate::Gate;
 use super::limited::{Limited, elapsed_ms, number};
 use crate::process::scope::Scope;
 use crate::process::watched::Watched;
-use crate::trace::OrWarn;
 
 /// The interval at which a governor samples CPU use.
 const STEP: Duration = Duration::from_millis(2);
@@ -62,15 +61,7 @@ impl CpuLimit {
             let limited = group
                 .limit_cpu(percent)
                 .and_then(|()| group.add_all(|| node.processes()));
-            match limited {
-                Ok(()) => Some(group),
-                Err(error) => {
-                    tracing::debug!(%error, "the cgroup takes no limit");
-                    // Fall back to signals. If removal fails, the janitor sweeps the group later.
-                    group.remove().or_warn("remove a cgroup");
-                    None
-                }
-            }
+            group.keep_if(limited)
         });
         let throttled_before = group.as_ref().map_or(Ok(0), Group::throttled)?;
         Ok(CpuLimit {

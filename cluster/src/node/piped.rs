@@ -20,8 +20,7 @@ use crate::node::spec::NodeCommand;
 use crate::node::stage;
 use crate::process::init::{Begin, pid_of};
 use crate::process::lifeline::Lifeline;
-use crate::process::scope::evidence;
-use crate::process::scope::{Process, Scope, is_alive};
+use crate::process::scope::{Ended, Scope, evidence, gone, is_alive};
 use crate::process::uptime::Uptime;
 use crate::process::watched::Watched;
 use crate::trace::OrWarn;
@@ -140,24 +139,19 @@ impl Program {
     pub fn terminate(&self, grace: Duration) -> Result<Value, ClusterError> {
         let failed = |error| failed(&self.name, "end", error);
         let begin = Instant::now();
-        let mut gone = Vec::new();
-        let mut by = "SIGTERM";
+        let mut ended = Ended::default();
         if self.init.status().is_none() {
-            gone = self.pids().map_err(failed)?;
+            ended.gone = self.scope.processes().map_err(failed)?;
             self.init
                 .signal(Signal::SIGTERM)
                 .map_err(|error| failed(error.into()))?;
-            if self.init.wait_within(grace).is_none() {
-                by = "SIGKILL";
+            ended.was_killed = self.init.wait_within(grace).is_none();
+            if ended.was_killed {
                 self.kill()?;
             }
         }
-        let took_ms = i64::try_from(begin.elapsed().as_millis()).unwrap_or(i64::MAX);
-        Ok(Value::Map(vec![
-            ("gone".into(), Value::List(gone)),
-            ("by".into(), by.into()),
-            ("took_ms".into(), took_ms.into()),
-        ]))
+        ended.took = begin.elapsed();
+        Ok(ended.evidence())
     }
 
     /// Kills all its processes and waits until they are gone. Harmless if it has already exited.
@@ -168,9 +162,9 @@ impl Program {
     /// Fails if a process survives.
     pub fn kill(&self) -> Result<Value, ClusterError> {
         let failed = |error| failed(&self.name, "kill", error);
-        let mut gone = Vec::new();
+        let mut processes = Vec::new();
         if self.init.status().is_none() {
-            let processes = self.scope.processes().map_err(failed)?;
+            processes = self.scope.processes().map_err(failed)?;
             // The init kills all its descendants on SIGHUP.
             self.init
                 .signal(Signal::SIGHUP)
@@ -179,21 +173,12 @@ impl Program {
                 let why = format!("its init did not end within {KILL_LIMIT:?}");
                 return Err(failed(io::Error::new(io::ErrorKind::TimedOut, why)));
             }
-            for process in processes {
-                if is_alive(process.pid) {
-                    let why = format!("process {} is still there after SIGKILL", process.pid);
-                    return Err(failed(io::Error::other(why)));
-                }
-                gone.push(i64::from(process.pid.as_raw()).into());
+            if let Some(survivor) = processes.iter().find(|it| is_alive(it.pid)) {
+                let why = format!("process {} is still there after SIGKILL", survivor.pid);
+                return Err(failed(io::Error::other(why)));
             }
         }
-        Ok(Value::Map(vec![("gone".into(), Value::List(gone))]))
-    }
-
-    fn pids(&self) -> io::Result<Vec<Value>> {
-        let processes = self.scope.processes()?;
-        let pid = |process: &Process| i64::from(process.pid.as_raw()).into();
-        Ok(processes.iter().map(pid).collect())
+        Ok(Value::Map(vec![gone(&processes)]))
     }
 
     /// Stops all its processes with SIGSTOP.

@@ -35,7 +35,7 @@ use crate::mode::Mode;
 use crate::network::entrance::Entrance;
 use crate::process::init::{Begin, pid_of};
 use crate::process::lifeline::Lifeline;
-use crate::process::scope::{Process, Scope, is_alive};
+use crate::process::scope::{Ended, Process, Scope, is_alive};
 use crate::process::uptime::Uptime;
 use crate::process::watched::Watched;
 
@@ -69,17 +69,6 @@ pub(crate) struct Killed {
     pub processes: Vec<Process>,
     /// The lost disk changes, if the node's power failed.
     pub loss: Option<Losses>,
-}
-
-/// The result of asking a node to terminate.
-#[derive(Default)]
-pub(crate) struct Ended {
-    /// The processes that exited.
-    pub gone: Vec<Process>,
-    /// Whether SIGKILL was needed.
-    pub was_killed: bool,
-    /// How long it took.
-    pub took: Duration,
 }
 
 impl Node {

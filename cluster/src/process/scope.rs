@@ -240,6 +240,39 @@ pub(crate) fn evidence(processes: &[Process]) -> Value {
     Value::List(processes.iter().map(of).collect())
 }
 
+/// Returns the evidence entry that lists killed pids.
+pub(crate) fn gone(processes: &[Process]) -> (Value, Value) {
+    let pids = processes.iter();
+    let pids = pids.map(|process| i64::from(process.pid.as_raw()).into());
+    ("gone".into(), Value::List(pids.collect()))
+}
+
+/// The result of asking processes to terminate.
+#[derive(Default)]
+pub(crate) struct Ended {
+    /// The processes that exited.
+    pub gone: Vec<Process>,
+    /// Whether SIGKILL was needed.
+    pub was_killed: bool,
+    pub took: Duration,
+}
+
+impl Ended {
+    pub fn evidence(&self) -> Value {
+        let took_ms = i64::try_from(self.took.as_millis()).unwrap_or(i64::MAX);
+        let by = if self.was_killed {
+            "SIGKILL"
+        } else {
+            "SIGTERM"
+        };
+        Value::Map(vec![
+            gone(&self.gone),
+            ("by".into(), by.into()),
+            ("took_ms".into(), took_ms.into()),
+        ])
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

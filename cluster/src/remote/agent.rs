@@ -229,7 +229,7 @@ impl Agent {
                 id,
                 self.node().and_then(|node| {
                     let shown = node.cluster.limit(&node.name, resource, amount);
-                    let shown = shown.map_err(Error::failed)?;
+                    let shown = shown?;
                     Ok(Limited {
                         evidence: to_json(&shown.evidence),
                         was_reached: shown.was_reached,
@@ -285,7 +285,7 @@ impl Agent {
         act: impl FnOnce(&Cluster, &str) -> Result<histories::Value, faults::TargetError>,
     ) -> Result<Json> {
         let node = self.node()?;
-        let evidence = act(&node.cluster, &node.name).map_err(Error::failed)?;
+        let evidence = act(&node.cluster, &node.name)?;
         Ok(to_json(&evidence))
     }
 

@@ -127,7 +127,7 @@ impl From<RemoteError> for Error {
                 ),
                 hint,
             ),
-            E::NotMet(why) => hinted(why.cause, &why.remedy),
+            E::NotMet(why) => why.into(),
             E::NoEngine { why, hint } => {
                 hinted(format!("there is no Docker engine to use: {why}"), hint)
             }

@@ -328,7 +328,7 @@ pub(super) fn token_of(pid: Pid) -> Option<String> {
 
 /// Removes a table of the packet filter, if it is there.
 pub(super) fn remove_table(name: &str) -> Result<Option<String>> {
-    let nft = Nft::find().map_err(|why| Error::failed(why.cause).with_hint(why.remedy))?;
+    let nft = Nft::find()?;
     let run = |args: &[&str]| {
         let mut command = nft.command();
         let output = command.args(args).stdin(Stdio::null()).output();

@@ -49,10 +49,8 @@ impl Agent {
                 .iter()
                 .map(|cut| (rule_of(cut), cut.pairs.clone()))
                 .collect();
-            let filter = self
-                .filter(network)
-                .map_err(|why| Error::failed(why.cause).with_hint(why.remedy))?;
-            filter.set_rules(&placed).map_err(Error::failed)?;
+            let filter = self.filter(network)?;
+            filter.set_rules(&placed)?;
             network.cuts = rules.cuts;
         }
         let shapings = rules.shapings.into_iter();
