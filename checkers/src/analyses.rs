@@ -1,7 +1,7 @@
 //! Checks of workload-specific invariants, such as no lost writes, one lock holder at a time, or
 //! one leader per term.
 //!
-//! Each analysis is a function from a history to a [`Check`] with [`Findings`](crate::results::Findings).
+//! Each analysis is a function from a history to a [`Check`] with findings.
 //! All follow three rules:
 //!
 //! - `invalid` requires certainty. An operation with an unknown outcome may have taken effect at
@@ -24,6 +24,7 @@ mod eventual;
 mod kafka;
 mod leader_election;
 mod lock;
+mod notes;
 mod op;
 mod positions;
 mod queue;

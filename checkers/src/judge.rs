@@ -7,9 +7,9 @@ use basics::Named;
 use histories::Operations;
 use rustc_hash::FxHashSet;
 
-use crate::engines::dispatch::{self, Finding};
+use crate::engines::dispatch::{self, Conclusion};
 use crate::engines::subject::Subject;
-use crate::engines::witness::{self, Log, Witness};
+use crate::engines::witness::{self, Log, LogOrder};
 use crate::engines::{columns, normalise};
 use crate::explain;
 use crate::explain::weaker;
@@ -124,12 +124,14 @@ fn judge<M: Model>(
         keys: parts.len() as u64,
         counterexample: None,
     };
-    let mut violated = decided.iter().filter_map(|decided| match &decided.finding {
-        Finding::Violated(violation) => Some((decided.part, violation)),
-        _ => None,
-    });
-    let disputed = decided.iter().find_map(|decided| match decided.finding {
-        Finding::Disagreement(who) => Some((name_of(decided.part.key()), who)),
+    let mut violated = decided
+        .iter()
+        .filter_map(|decided| match &decided.conclusion {
+            Conclusion::Violated(violation) => Some((decided.part, violation)),
+            _ => None,
+        });
+    let disputed = decided.iter().find_map(|decided| match decided.conclusion {
+        Conclusion::Disagreement(who) => Some((name_of(decided.part.key()), who)),
         _ => None,
     });
     if let Some((key, who)) = disputed {
@@ -158,9 +160,9 @@ fn judge<M: Model>(
 /// The result for one part.
 struct Decided<'p, Op> {
     part: &'p Subject<Op>,
-    finding: Finding,
+    conclusion: Conclusion,
     /// The result of trying the order of the system's log.
-    witness: Witness,
+    witness: LogOrder,
 }
 
 /// Decides the parts in parallel, largest first. Stops at the first violation unless `limits.all`
@@ -177,27 +179,27 @@ fn decide_all<'p, M: Model>(
     let has_positions = operations.events().log_positions().next().is_some();
     let decide = |subject: &Subject<M::Op>| {
         if let Err(limit) = budget.check() {
-            return (Finding::Undecided { limit, event: 0 }, Witness::Absent);
+            return (Conclusion::Undecided { limit, event: 0 }, LogOrder::Absent);
         }
         // The order of the system's log spares the engines their search.
         let part = has_positions.then(|| subject.part(model, operations));
         let witness = part.map(|part| witness::of(model, operations, &log, &part, budget));
-        let finding = match witness {
-            Some(Witness::Explains) => Finding::Linearizable,
+        let conclusion = match witness {
+            Some(LogOrder::Explains) => Conclusion::Linearizable,
             _ => dispatch::decide(model, operations, subject, budget, alone),
         };
-        if let Finding::Violated(_) = finding {
+        if let Conclusion::Violated(_) = conclusion {
             budget.cancel.note_violation();
             if !limits.all {
                 budget.stop();
             }
         }
-        (finding, witness.unwrap_or(Witness::Absent))
+        (conclusion, witness.unwrap_or(LogOrder::Absent))
     };
     let found = limits.in_parallel(parts, Subject::operations, decide);
-    let decided = |(part, (finding, witness))| Decided {
+    let decided = |(part, (conclusion, witness))| Decided {
         part,
-        finding,
+        conclusion,
         witness,
     };
     parts.iter().zip(found).map(decided).collect()
@@ -206,8 +208,8 @@ fn decide_all<'p, M: Model>(
 /// Returns a note about parts where the log order did not fit but no violation was found.
 fn misfit<Op: Clone + Eq + std::hash::Hash>(decided: &[Decided<'_, Op>]) -> Option<String> {
     let mut misfits = decided.iter().filter(|decided| {
-        let is_violated = matches!(decided.finding, Finding::Violated(_));
-        decided.witness == Witness::DoesNotFit && !is_violated
+        let is_violated = matches!(decided.conclusion, Conclusion::Violated(_));
+        decided.witness == LogOrder::DoesNotFit && !is_violated
     });
     let first = name_of(misfits.next()?.part.key());
     let keys = match misfits.count() {
@@ -225,10 +227,12 @@ fn undecided<Op: Clone + Eq + std::hash::Hash>(
     operations: &Operations<'_>,
     decided: &[Decided<'_, Op>],
 ) -> Option<Check> {
-    let stuck = decided.iter().filter_map(|decided| match decided.finding {
-        Finding::Undecided { limit, event } => Some((decided.part, limit, event)),
-        _ => None,
-    });
+    let stuck = decided
+        .iter()
+        .filter_map(|decided| match decided.conclusion {
+            Conclusion::Undecided { limit, event } => Some((decided.part, limit, event)),
+            _ => None,
+        });
     let (_, limit, _) = stuck.clone().next()?;
     let shown = stuck.clone().take(UNDECIDED_SHOWN_MAX);
     let details = shown.map(|(part, _, event)| progress(operations, part, event));

@@ -9,7 +9,8 @@
 //!
 //! ```
 //! use checkers::laws::{self, Effort};
-//! use checkers::{NilReads, Register};
+//! use checkers::NilReads;
+//! use checkers::models::Register;
 //!
 //! # fn main() -> Result<(), Box<dyn std::error::Error>> {
 //! let recorded = br#"

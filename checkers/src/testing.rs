@@ -1,5 +1,7 @@
 //! Test helpers that build histories from text, at random, or by exhaustive enumeration.
 
+pub(crate) mod compare;
+
 use std::sync::Arc;
 
 use histories::{History, Operation, Outcome, Point, Value};

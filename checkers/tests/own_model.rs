@@ -1,12 +1,10 @@
 //! Defines a custom model with a few hints, as a user of the crate would. The tests check a
 //! recorded history with it and run the laws on it.
 
+use checkers::judge::{Judgement, linearizability_of};
 use checkers::laws::{self, Effort, Law};
 use checkers::oracle::Interval;
-use checkers::{
-    Access, Cancel, Judgement, Limits, Model, ModelError, RegisterView, Verdict,
-    linearizability_of, oracle,
-};
+use checkers::{Access, Cancel, Limits, Model, ModelError, RegisterView, Verdict, oracle};
 use histories::{Operation, Outcome, Value};
 
 /// A register that only grows: a write of less than it holds changes nothing.

@@ -10,8 +10,11 @@
 
 use std::time::{Duration, Instant};
 
-use checkers::certificate::{certify, verify};
-use checkers::{Cancel, Limits, ModelOptions, Pattern, Verdict, linearizability};
+use checkers::certificates::{certify, verify};
+use checkers::judge::linearizability;
+use checkers::models::ModelOptions;
+use checkers::results::Pattern;
+use checkers::{Cancel, Limits, Verdict};
 use histories::Operations;
 
 mod objects;
@@ -80,10 +83,8 @@ fn main() {
 }
 
 fn options(load: &Load) -> ModelOptions {
-    ModelOptions {
-        initial: load.object.initial(),
-        ..ModelOptions::new(load.object.model().parse().expect("a model"))
-    }
+    let kind = load.object.model().parse().expect("a model");
+    ModelOptions::new(kind).with_initial(load.object.initial())
 }
 
 fn report_verdict(load: &Load, positions: bool, limits: &Limits) {
@@ -115,7 +116,7 @@ fn report_verdict(load: &Load, positions: bool, limits: &Limits) {
     let is_blamed_wrongly = load.wrong_percent.is_none() && verdict == Verdict::Invalid;
     assert!(!is_blamed_wrongly, "the checker is wrong about {load:?}");
     let core = core.map_or_else(String::new, |found| {
-        let pattern = found.pattern().map_or("no pattern", Pattern::as_str);
+        let pattern = found.pattern.map_or("no pattern", Pattern::as_str);
         format!(", core of {}, {pattern}", found.core.len())
     });
     line(load, least, &format!("{verdict}{core}"));

@@ -10,6 +10,7 @@ use histories::{FaultSpan, Operation, Operations, Outcome, Point, RunInfo, Value
 use rustc_hash::FxHashMap;
 
 use super::Analysis;
+use super::notes::{self, Evidence, Failure};
 use crate::models::ModelKind;
 use crate::results::Check;
 use crate::words::amount;
@@ -139,8 +140,12 @@ fn missing(kind: &str, faults: &[FaultSpan], operations: &Operations<'_>) -> Opt
 
 /// Returns whether the evidence from every node says that the fault had no chance to act.
 fn was_idle(span: &FaultSpan) -> bool {
-    let is_idle = |(_, evidence): &(Value, Value)| evidence.get("idle").is_some();
+    let is_idle = |(_, node): &(Value, Value)| of_node(node).idle.is_some();
     matches!(&span.heal_evidence, Value::Map(nodes) if nodes.iter().all(is_idle))
+}
+
+fn of_node(evidence: &Value) -> Evidence {
+    notes::read(evidence).unwrap_or_default()
 }
 
 fn overlaps(span: &FaultSpan, operation: &Operation) -> bool {
@@ -150,14 +155,9 @@ fn overlaps(span: &FaultSpan, operation: &Operation) -> bool {
 
 /// Formats the errors listed in an event's evidence.
 fn errors(evidence: &Value) -> String {
-    let listed = evidence
-        .get("errors")
-        .and_then(Value::as_list)
-        .unwrap_or_default();
-    let texts: Vec<&str> = listed.iter().filter_map(Value::as_text).collect();
-    match texts.is_empty() {
-        true => evidence.to_string(),
-        false => texts.join("; "),
+    match notes::read(evidence) {
+        Some(Failure { errors }) if !errors.is_empty() => errors.join("; "),
+        _ => evidence.to_string(),
     }
 }
 
@@ -175,13 +175,11 @@ fn without_effect(span: &FaultSpan) -> Option<String> {
 }
 
 /// Returns the first error in the per-node evidence of a fault.
-fn cause(evidence: &Value) -> Option<&str> {
+fn cause(evidence: &Value) -> Option<String> {
     let Value::Map(nodes) = evidence else {
         return None;
     };
-    nodes
-        .iter()
-        .find_map(|(_, node)| node.get("error")?.as_text())
+    nodes.iter().find_map(|(_, node)| of_node(node).error)
 }
 
 /// Returns whether an update overlapped another process's operation on the same key.

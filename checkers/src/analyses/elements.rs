@@ -225,7 +225,7 @@ impl Element<'_> {
         let missed = missed.map(|number| reads[number]);
         if let Some(missed) = missed {
             let text = || format!("{}, but in a later read", absence(missed));
-            tally.oddity("stale", key, text, &[witness, missed]);
+            tally.harmless("stale", key, text, &[witness, missed]);
             tally.time("stale for", since(missed));
         }
         // A broadcast's stable latency is how long reads kept missing it, or zero if none did.

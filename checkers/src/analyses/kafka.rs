@@ -253,7 +253,7 @@ impl Log<'_> {
             {
                 let found = listed.map_or("nothing".to_owned(), |listed| listed.to_string());
                 let text = || format!("{commit} committed {offset}, and then {list} found {found}");
-                tally.oddity("stale commits", key, text, &[commit, list]);
+                tally.harmless("stale commits", key, text, &[commit, list]);
             }
         }
     }

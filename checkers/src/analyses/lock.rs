@@ -210,7 +210,7 @@ fn judge_holds(key: &Value, holds: &[Hold<'_>], tally: &mut Tally) {
                     hold.acquire, before.owner
                 )
             };
-            tally.oddity("leases assumed", key, text, &[before.acquire, hold.acquire]);
+            tally.harmless("leases assumed", key, text, &[before.acquire, hold.acquire]);
         }
         longest.push(hold);
         longest.sort_by_key(|hold| Reverse(hold.until));

@@ -2,6 +2,7 @@
 
 use histories::{Event, Process, Value};
 
+use super::notes::{self, Recovery};
 use crate::results::{Check, Concern};
 
 const NAME: &str = "recovery";
@@ -20,33 +21,24 @@ pub fn recovery(events: &[Event]) -> Option<Check> {
 }
 
 fn judge(value: &Value) -> Check {
-    let limit_ms = value.get("limit_ms").and_then(Value::as_int);
-    let took_ms = value.get("took_ms");
-    match (limit_ms, took_ms) {
-        (Some(limit_ms), Some(Value::Int(took_ms))) if *took_ms <= limit_ms => {
+    let Some(Recovery { limit_ms, took_ms }) = notes::read(value) else {
+        let reason = format!("the recovery event says {value}, not limit_ms and took_ms");
+        return Check::unknown(NAME, reason);
+    };
+    let reason = match took_ms {
+        Some(took_ms) if took_ms <= limit_ms => {
             let detail = format!("served again after {took_ms} ms (limit {limit_ms} ms)");
-            Check::valid(NAME).with_details(vec![detail])
+            return Check::valid(NAME).with_details(vec![detail]);
         }
-        (Some(limit_ms), Some(Value::Int(took_ms))) => Check::invalid(
-            NAME,
-            format!(
-                "the cluster took {took_ms} ms to serve again after every fault was healed \
-                 (limit {limit_ms} ms)"
-            ),
-        )
-        .with_concern(Concern::Liveness),
-        (Some(limit_ms), Some(Value::Nil)) => Check::invalid(
-            NAME,
-            format!(
-                "the cluster did not serve again within {limit_ms} ms after every fault was healed"
-            ),
-        )
-        .with_concern(Concern::Liveness),
-        _ => Check::unknown(
-            NAME,
-            format!("the recovery event says {value}, not limit_ms and took_ms"),
+        Some(took_ms) => format!(
+            "the cluster took {took_ms} ms to serve again after every fault was healed \
+             (limit {limit_ms} ms)"
         ),
-    }
+        None => format!(
+            "the cluster did not serve again within {limit_ms} ms after every fault was healed"
+        ),
+    };
+    Check::invalid(NAME, reason).with_concern(Concern::Liveness)
 }
 
 #[cfg(test)]

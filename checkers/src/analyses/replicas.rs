@@ -2,8 +2,7 @@
 //!
 //! At the end of a run, every key is read through several nodes. If the system supports it, each
 //! node also reports a digest of its whole state. The nemesis event `replicas` marks the point
-//! after which nothing changed. Its value has `{keys, nodes}`, plus
-//! `{digests, unasked, positions, advancing, quiet_ms}` if digests were requested.
+//! after which nothing changed. Its value is a [`Rest`].
 //!
 //! An update with an unknown outcome may take effect between two of these reads. So differing reads
 //! of its key are a violation only if the digests differ too.
@@ -17,8 +16,9 @@ mod tests;
 
 use std::collections::BTreeSet;
 
-use histories::{Event, FaultSpan, Operations, Process, Value};
+use histories::{Event, FaultSpan, Operations, Process};
 
+use super::notes::{self, Rest};
 use crate::results::{Check, Concern, Findings, Verdict};
 use crate::words::{amount, listed};
 use digests::{Difference, Digests};
@@ -38,9 +38,9 @@ pub fn replicas(
     nemesis: &[Event],
     faults: &[FaultSpan],
 ) -> Option<Check> {
-    let rest = rest(nemesis)?;
-    let digests = Digests::of(&rest.value);
-    let compared = compared_at_rest(operations, rest.index);
+    let (index, rest) = rest(nemesis)?;
+    let digests = Digests::of(&rest);
+    let compared = compared_at_rest(operations, index);
     if compared.is_empty() && digests.reported.len() + digests.unasked.len() < 2 {
         return None;
     }
@@ -53,11 +53,10 @@ pub fn replicas(
     let differing: Vec<&Key> = compared.iter().filter(is_certain).collect();
     let reads = compared.iter().flat_map(|key| &key.reads);
     let nodes = Vec::from_iter(reads.map(|read| &*read.node).collect::<BTreeSet<_>>());
-    let keys_count = rest.value.get("keys").and_then(Value::as_u64).unwrap_or(0);
     let laggards = difference.as_ref().map_or(0, Difference::laggards);
     let findings = Findings {
         counts: vec![
-            ("keys", keys_count),
+            ("keys", rest.keys),
             ("compared", compared.len() as u64),
             ("nodes", nodes.len() as u64),
             ("differing", differing.len() as u64),
@@ -108,14 +107,15 @@ pub fn replicas(
         0 => "more than one node".to_owned(),
         _ => listed(&nodes),
     };
-    let (count, keys) = (compared.len(), amount(keys_count, "key"));
+    let (count, keys) = (compared.len(), amount(rest.keys, "key"));
     let mut details = vec![format!("{means}: {count} of {keys} read through {through}")];
     details.extend(digests.lines());
     Some(check.with_details(details).with_findings(findings))
 }
 
-/// Returns the event that marks the end of all updates.
-fn rest(nemesis: &[Event]) -> Option<&Event> {
+/// Returns the index and the note of the event that marks the end of all updates.
+fn rest(nemesis: &[Event]) -> Option<(u64, Rest)> {
     let is_rest = |event: &&Event| event.process == Process::Nemesis && &*event.f == NAME;
-    nemesis.iter().rfind(is_rest)
+    let event = nemesis.iter().rfind(is_rest)?;
+    Some((event.index, notes::read(&event.value).unwrap_or_default()))
 }

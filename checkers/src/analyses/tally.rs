@@ -65,7 +65,7 @@ impl Tally {
     }
 
     /// Records an anomaly that does not affect the verdict.
-    pub fn oddity(
+    pub fn harmless(
         &mut self,
         kind: &'static str,
         key: &Value,
@@ -75,7 +75,7 @@ impl Tally {
         self.anomaly(kind, false, key, text, shown_by);
     }
 
-    /// Records a violation or an oddity. All anomalies of one kind must be the same in this.
+    /// Records a violation or a harmless anomaly. All anomalies of one kind must be the same in this.
     pub fn anomaly(
         &mut self,
         kind: &'static str,

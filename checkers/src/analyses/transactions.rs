@@ -114,7 +114,7 @@ fn check(operations: &Operations<'_>, objects: Objects, context: &AnalysisContex
     };
     let graph = Graph::new(&txns, versions.hubs(), |add| versions.each_edge(add));
     let decisions = Decisions::new(&txns, &graph, &*versions, objects, &budget, &mut report);
-    report.finish(|demand| decisions.standing(demand))
+    report.finish(|demand| decisions.ruling(demand))
 }
 
 #[cfg(test)]

@@ -39,7 +39,7 @@ const SHORT_CALLS_MAX: usize = 256;
 
 /// The result of checking a part.
 #[derive(Debug)]
-pub(crate) enum Finding {
+pub(crate) enum Conclusion {
     /// The part is linearizable.
     Linearizable,
     /// The part is not linearizable.
@@ -98,7 +98,7 @@ pub(crate) fn decide<M: Model>(
     subject: &Subject<M::Op>,
     budget: &Budget,
     in_parallel: bool,
-) -> Finding {
+) -> Conclusion {
     let history = match subject {
         Subject::Part(part) => part.intervals(),
         Subject::Register(_) => Vec::new(),
@@ -111,9 +111,9 @@ pub(crate) fn decide<M: Model>(
                 Some(Monitored::Ordered(order)) => {
                     match replay(model, &initial, &history, &order) {
                         // A verified linearization needs no cross-check.
-                        Replayed::Explains => return Finding::Linearizable,
+                        Replayed::Explains => return Conclusion::Linearizable,
                         Replayed::DoesNot => {
-                            return Finding::Disagreement(
+                            return Conclusion::Disagreement(
                                 "the model's own algorithm and its steps",
                             );
                         }
@@ -141,10 +141,10 @@ pub(crate) fn decide<M: Model>(
     };
     match (monitored, by_registers) {
         (None, None) => match violation_in_aspect(model, subject, budget) {
-            Some(violation) => Finding::Violated(violation),
+            Some(violation) => Conclusion::Violated(violation),
             None => by_search(budget),
         },
-        (None, Some(finding)) => finding,
+        (None, Some(conclusion)) => conclusion,
         (Some(monitored), second) => {
             let second = second.unwrap_or_else(|| by_search(&cross_check(CROSS_CHECK_NODES_MAX)));
             agree(monitored, second, &history)
@@ -237,7 +237,7 @@ fn by_registers<M: Model>(
     registers: InRegisters<'_>,
     budget: &Budget,
     in_parallel: bool,
-) -> Option<Finding> {
+) -> Option<Conclusion> {
     let InRegisters {
         history,
         looks_ahead,
@@ -245,7 +245,7 @@ fn by_registers<M: Model>(
     } = registers;
     let (opinion, nodes) = registers::decide(&history, budget, in_parallel);
     let violated = |hint| {
-        Finding::Violated(Violation {
+        Conclusion::Violated(Violation {
             hint,
             in_registers: !looks_ahead,
             nodes,
@@ -260,10 +260,12 @@ fn by_registers<M: Model>(
             };
             let initial = model.initial(part.key.as_ref());
             let repaired = repair::has_order(model, &initial, &part.intervals(), &history, budget);
-            return repaired.then_some(Finding::Linearizable);
+            return repaired.then_some(Conclusion::Linearizable);
         }
-        Opinion::Linearizable => Finding::Linearizable,
-        Opinion::Disagreement => Finding::Disagreement("the zones and the set of configurations"),
+        Opinion::Linearizable => Conclusion::Linearizable,
+        Opinion::Disagreement => {
+            Conclusion::Disagreement("the zones and the set of configurations")
+        }
         Opinion::Undecided(Exhausted::Nodes, reached) if nodes < budget.nodes => {
             // A hard history: alternate the depth-first search with a widening beam search.
             let part = subject.part(model, operations);
@@ -274,20 +276,20 @@ fn by_registers<M: Model>(
             ];
             let turn = problem.moments.len() as u64 * HARD_TURN_NODES_PER_MOMENT;
             match search::race(searches, turn, budget) {
-                Decision::Linearizable => Finding::Linearizable,
+                Decision::Linearizable => Conclusion::Linearizable,
                 Decision::NotLinearizable { .. } => violated(None),
-                Decision::Undecided { limit, event } => Finding::Undecided {
+                Decision::Undecided { limit, event } => Conclusion::Undecided {
                     limit,
                     event: event.max(reached),
                 },
             }
         }
-        Opinion::Undecided(limit, event) => Finding::Undecided { limit, event },
+        Opinion::Undecided(limit, event) => Conclusion::Undecided { limit, event },
     })
 }
 
 /// Combines a monitor's verdict with that of a second engine.
-fn agree<Op>(monitored: Monitored, second: Finding, history: &[Interval<Op>]) -> Finding {
+fn agree<Op>(monitored: Monitored, second: Conclusion, history: &[Interval<Op>]) -> Conclusion {
     let known = match monitored {
         Monitored::Linearizable | Monitored::Ordered(_) => None,
         Monitored::Violated(calls) => Some(Violation {
@@ -301,22 +303,22 @@ fn agree<Op>(monitored: Monitored, second: Finding, history: &[Interval<Op>]) ->
         }),
     };
     match (known, second) {
-        (_, Finding::Disagreement(who)) => Finding::Disagreement(who),
-        (None, Finding::Linearizable | Finding::Undecided { .. }) => Finding::Linearizable,
-        (Some(known), Finding::Violated(violation)) => Finding::Violated(Violation {
+        (_, Conclusion::Disagreement(who)) => Conclusion::Disagreement(who),
+        (None, Conclusion::Linearizable | Conclusion::Undecided { .. }) => Conclusion::Linearizable,
+        (Some(known), Conclusion::Violated(violation)) => Conclusion::Violated(Violation {
             hint: known.hint,
             event: violation.event.or(known.event),
             ..violation
         }),
-        (Some(known), Finding::Undecided { .. }) => Finding::Violated(known),
-        (None, Finding::Violated(_)) | (Some(_), Finding::Linearizable) => {
-            Finding::Disagreement("the model's own algorithm and the search")
+        (Some(known), Conclusion::Undecided { .. }) => Conclusion::Violated(known),
+        (None, Conclusion::Violated(_)) | (Some(_), Conclusion::Linearizable) => {
+            Conclusion::Disagreement("the model's own algorithm and the search")
         }
     }
 }
 
 /// Decides a part with the general search.
-fn search_alone<M: Model>(model: &M, part: &Part<M::Op>, budget: &Budget) -> Finding {
+fn search_alone<M: Model>(model: &M, part: &Part<M::Op>, budget: &Budget) -> Conclusion {
     let problem = part.problem(model, true);
     let nodes = (problem.moments.len() as u64 * SEARCH_NODES_PER_MOMENT).max(SEARCH_NODES_MIN);
     let (mut decision, mut nodes) =
@@ -330,7 +332,7 @@ fn search_alone<M: Model>(model: &M, part: &Part<M::Op>, budget: &Budget) -> Fin
         // A violation near the point where the search is stuck may be easy to find once the earlier
         // history is dropped.
         if let Some(excised) = refuted_locally(&problem, event, budget) {
-            return Finding::Violated(Violation {
+            return Conclusion::Violated(Violation {
                 excised: Some(excised),
                 nodes,
                 ..Violation::default()
@@ -345,13 +347,13 @@ fn search_alone<M: Model>(model: &M, part: &Part<M::Op>, budget: &Budget) -> Fin
         }
     }
     match decision {
-        Decision::Linearizable => Finding::Linearizable,
-        Decision::NotLinearizable { event } => Finding::Violated(Violation {
+        Decision::Linearizable => Conclusion::Linearizable,
+        Decision::NotLinearizable { event } => Conclusion::Violated(Violation {
             event: (!problem.may_be_early(event)).then(|| moment_of(part, &problem, event)),
             nodes,
             ..Violation::default()
         }),
-        Decision::Undecided { limit, event } => Finding::Undecided {
+        Decision::Undecided { limit, event } => Conclusion::Undecided {
             limit,
             event: moment_of(part, &problem, event),
         },

@@ -2,7 +2,7 @@
 //!
 //! Many objects reduce to a register: a key in a store, a lock (free or held by an owner), an
 //! element of a set, or a list whose contents reveal earlier appends. A model gives the reduction
-//! in [`Model::register_view`](crate::model::Model::register_view). The register engines then decide the
+//! in [`Model::register_view`](crate::Model::register_view). The register engines then decide the
 //! history much faster than the general search could.
 
 mod decide;

@@ -17,7 +17,7 @@ use gaps::{Step, Stop};
 
 /// The result of trying a part's log positions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Witness {
+pub(crate) enum LogOrder {
     /// The part has no positions, or following them would cost too much.
     Absent,
     /// The positions give a linearization.
@@ -55,9 +55,9 @@ pub(crate) fn of<M: Model>(
     log: &Log,
     part: &Part<M::Op>,
     budget: &Budget,
-) -> Witness {
+) -> LogOrder {
     let order = order(model, operations, log, part, budget);
-    order.err().unwrap_or(Witness::Explains)
+    order.err().unwrap_or(LogOrder::Explains)
 }
 
 /// Returns the members in the order of the system's log, if that is a linearization.
@@ -67,14 +67,14 @@ pub(crate) fn order<M: Model>(
     log: &Log,
     part: &Part<M::Op>,
     budget: &Budget,
-) -> Result<Vec<usize>, Witness> {
-    let steps = steps(model, operations, log, part).ok_or(Witness::Absent)?;
+) -> Result<Vec<usize>, LogOrder> {
+    let steps = steps(model, operations, log, part).ok_or(LogOrder::Absent)?;
     let (initial, history) = (model.initial(part.key.as_ref()), part.intervals());
     let order = gaps::fill(model, &initial, &history, &steps, budget);
     match order.map(|order| (replay(model, &initial, &history, &order), order)) {
         Ok((Replayed::Explains, order)) => Ok(order),
-        Ok((Replayed::DoesNot, _)) | Err(Stop::NoOrder) => Err(Witness::DoesNotFit),
-        Ok((Replayed::TooLarge, _)) | Err(Stop::Limit) => Err(Witness::Absent),
+        Ok((Replayed::DoesNot, _)) | Err(Stop::NoOrder) => Err(LogOrder::DoesNotFit),
+        Ok((Replayed::TooLarge, _)) | Err(Stop::Limit) => Err(LogOrder::Absent),
     }
 }
 

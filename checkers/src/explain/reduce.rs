@@ -5,7 +5,7 @@ use rustc_hash::FxHashSet;
 
 use super::propose;
 use super::shrink::{Size, remove_chunks};
-use crate::engines::dispatch::{self, Finding, Violation};
+use crate::engines::dispatch::{self, Conclusion, Violation};
 use crate::engines::normalise::Part;
 use crate::engines::subject::Subject;
 use crate::limits::{Budget, Exhausted};
@@ -110,8 +110,8 @@ fn violated<M: Model>(
 ) -> Result<Option<Violated<M::Op>>, Exhausted> {
     let subject = Subject::Part(part);
     match dispatch::decide(model, operations, &subject, budget, false) {
-        Finding::Violated(violation) => Ok(Some((subject, violation))),
-        Finding::Undecided { limit, .. } => Err(limit),
-        Finding::Linearizable | Finding::Disagreement(_) => Ok(None),
+        Conclusion::Violated(violation) => Ok(Some((subject, violation))),
+        Conclusion::Undecided { limit, .. } => Err(limit),
+        Conclusion::Linearizable | Conclusion::Disagreement(_) => Ok(None),
     }
 }

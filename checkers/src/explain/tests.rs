@@ -12,7 +12,7 @@ use histories::{History, Value};
 use rayon::prelude::*;
 use seeds::Stream;
 
-use crate::engines::dispatch::{self, Finding};
+use crate::engines::dispatch::{self, Conclusion};
 use crate::engines::oracle;
 use crate::engines::search::{Decision, Problem, decide};
 use crate::engines::subject::Subject;
@@ -146,8 +146,8 @@ fn cores_of<M: Model>(model: &M, count: usize, ops: impl Fn(&mut Stream) -> Vec<
             let none = recorded.operations();
             let limits = Limits::default();
             let budget = Budget::new(&limits, &Cancel::new());
-            let finding = dispatch::decide(model, &none, &subject, &budget, false);
-            let Finding::Violated(violation) = finding else {
+            let conclusion = dispatch::decide(model, &none, &subject, &budget, false);
+            let Conclusion::Violated(violation) = conclusion else {
                 return 0;
             };
             let (shrunk, _) = super::find_core(model, &none, &subject, &violation, &budget);

@@ -3,7 +3,7 @@
 use histories::{History, Operation, Outcome, Value};
 
 use super::decide_all;
-use crate::engines::dispatch::Finding;
+use crate::engines::dispatch::Conclusion;
 use crate::engines::normalise;
 use crate::engines::subject::Subject;
 use crate::judge::{JudgeError, Judgement, linearizability};
@@ -466,12 +466,12 @@ fn a_violation_ends_the_other_searches() {
     let decided = decide_all(&model, &operations, &parts, &limits, &budget);
     let of = |key: &str| {
         let decided = decided.iter().find(|it| it.part.key() == Some(&value(key)));
-        &decided.unwrap().finding
+        &decided.unwrap().conclusion
     };
-    assert!(matches!(of("bad"), Finding::Violated(_)));
+    assert!(matches!(of("bad"), Conclusion::Violated(_)));
     assert!(matches!(
         of("hard"),
-        Finding::Undecided {
+        Conclusion::Undecided {
             limit: Exhausted::Cancelled,
             ..
         }

@@ -4,7 +4,7 @@ use histories::History;
 
 use super::law::{Law, Tried, require};
 use super::samples::{Group, distinct};
-use crate::engines::dispatch::{self, Finding};
+use crate::engines::dispatch::{self, Conclusion};
 use crate::engines::normalise::Part;
 use crate::engines::oracle;
 use crate::engines::replay::{Replayed, replay};
@@ -208,11 +208,11 @@ impl<'a, M: Model> Case<'a, M> {
         let nothing = History::default();
         let budget = Budget::new(&Limits::default(), &Cancel::new());
         match dispatch::decide(self.model, &nothing.operations(), &subject, &budget, false) {
-            Finding::Linearizable => require(self.has_order, || "the check finds no violation"),
-            Finding::Violated(_) if !self.has_order => HELD,
-            Finding::Violated(_) => broken("the check finds a violation where there is none"),
-            Finding::Undecided { .. } => None,
-            Finding::Disagreement(who) => broken(format!("{who} contradict each other")),
+            Conclusion::Linearizable => require(self.has_order, || "the check finds no violation"),
+            Conclusion::Violated(_) if !self.has_order => HELD,
+            Conclusion::Violated(_) => broken("the check finds a violation where there is none"),
+            Conclusion::Undecided { .. } => None,
+            Conclusion::Disagreement(who) => broken(format!("{who} contradict each other")),
         }
     }
 

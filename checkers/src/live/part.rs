@@ -7,7 +7,7 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use super::findings::{Findings, LiveViolation};
 use super::limits::{LiveLimit, LiveLimits};
-use crate::engines::dispatch::{self, Finding};
+use crate::engines::dispatch::{self, Conclusion};
 use crate::engines::normalise;
 use crate::engines::subject::Subject;
 use crate::limits::{Budget, Exhausted};
@@ -288,10 +288,10 @@ fn is_violated(
     let mut result = Ok(false);
     for part in parts {
         result = match dispatch::decide(model, &operations, &Subject::Part(part), budget, false) {
-            Finding::Linearizable => continue,
-            Finding::Violated(_) => return Ok(true),
-            Finding::Disagreement(_) => Err(LiveLimit::Defect),
-            Finding::Undecided { limit, .. } => Err(match limit {
+            Conclusion::Linearizable => continue,
+            Conclusion::Violated(_) => return Ok(true),
+            Conclusion::Disagreement(_) => Err(LiveLimit::Defect),
+            Conclusion::Undecided { limit, .. } => Err(match limit {
                 Exhausted::Memory => LiveLimit::Memory,
                 Exhausted::Time | Exhausted::Nodes | Exhausted::Cancelled => LiveLimit::Work,
             }),

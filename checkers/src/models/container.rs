@@ -64,8 +64,8 @@ mod tests {
     use histories::Value;
 
     use crate::model::Model;
-    use crate::models::monitors::compare::{every, without_unobserved};
     use crate::models::{PriorityQueue, Stack};
+    use crate::testing::compare::{every, without_unobserved};
     use crate::testing::samples;
 
     fn assert_verdicts_are_kept(model: &impl Model, count: usize) {

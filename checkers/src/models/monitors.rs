@@ -3,7 +3,7 @@
 //! Each monitor decides some histories of one model exactly and returns `None` for the rest. It
 //! never guesses. Tests compare each monitor with the [`oracle`](crate::engines::oracle).
 //!
-//! The monitor of `models/NAME.rs` is `monitors/NAME.rs`. It knows only the operations
+//! The monitor of `models/NAME.rs` is `NAME.rs` here. It knows only the operations
 //! (`models/NAME/op.rs`) or, for a container, what they move. It never uses the model.
 //!
 //! [`Model::monitor`]: crate::model::Model::monitor
@@ -21,9 +21,6 @@ pub(crate) mod sums;
 pub(crate) mod versioned_register;
 
 use crate::model::Monitored;
-
-#[cfg(test)]
-pub(crate) mod compare;
 
 /// The end time of an operation that never returns.
 pub(crate) const NEVER: u64 = u64::MAX;

@@ -34,6 +34,8 @@ fn the_cluster_must_serve_again_within_the_limit() {
     assert_eq!(verdict(recovered(Value::Int(501))), Some(Verdict::Invalid));
     assert_eq!(verdict(recovered(Value::Nil)), Some(Verdict::Invalid));
     assert_eq!(verdict(event(Value::Nil)), Some(Verdict::Unknown));
+    let missed = recovery(&[recovered(Value::Nil)]).unwrap();
+    assert_eq!(missed.concern(), Concern::Liveness);
     let client = Event {
         process: Process::Client(1),
         ..recovered(Value::Nil)

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use histories::Value;
 
+use crate::analyses::notes::Rest;
 use crate::words::listed;
 
 /// The digests that nodes reported, and the nodes that reported none.
@@ -44,9 +45,9 @@ impl Difference<'_> {
 }
 
 impl<'a> Digests<'a> {
-    /// Parses the value of a `replicas` event, which has no digests if none were requested.
-    pub fn of(value: &'a Value) -> Self {
-        let reported = texts(value.get("digests"));
+    /// Groups the nodes by their digests, of which there are none if none were requested.
+    pub fn of(rest: &'a Rest) -> Self {
+        let reported = texts(&rest.digests);
         let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (node, digest) in &reported {
             groups.entry(digest).or_default().push(node);
@@ -54,18 +55,15 @@ impl<'a> Digests<'a> {
         let mut groups: Vec<Vec<&str>> = groups.into_values().collect();
         groups.sort_by_key(|nodes| (Reverse(nodes.len()), nodes[0]));
         let position = |(node, _): &(&'a str, &str)| {
-            Some((*node, value.get("positions")?.get(node)?.as_u64()?))
+            Some((*node, u64::try_from(*rest.positions.get(*node)?).ok()?))
         };
-        let advancing = value.get("advancing").and_then(Value::as_list);
         Digests {
             positions: reported.iter().filter_map(position).collect(),
-            advancing: (advancing.unwrap_or_default().iter())
-                .filter_map(Value::as_text)
-                .collect(),
+            advancing: rest.advancing.iter().map(String::as_str).collect(),
             reported,
-            unasked: texts(value.get("unasked")),
+            unasked: texts(&rest.unasked),
             groups,
-            quiet_ms: value.get("quiet_ms").and_then(Value::as_u64).unwrap_or(0),
+            quiet_ms: rest.quiet_ms,
         }
     }
 
@@ -136,8 +134,8 @@ impl<'a> Digests<'a> {
 }
 
 /// Returns the entries of a map whose key and value are both strings.
-fn texts(map: Option<&Value>) -> Vec<(&str, &str)> {
-    let Some(Value::Map(entries)) = map else {
+fn texts(map: &Value) -> Vec<(&str, &str)> {
+    let Value::Map(entries) = map else {
         return Vec::new();
     };
     (entries.iter())

@@ -9,6 +9,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use super::digests::Digests;
 use crate::analyses::descriptor::Patterns;
 use crate::analyses::name_of;
+use crate::analyses::notes::Rest;
 use crate::analyses::tally::Tally;
 use crate::results::{Check, Pattern};
 
@@ -23,18 +24,18 @@ struct FinalRead {
 
 /// Looks for each committed write in the final read of its key.
 pub fn durability(operations: &Operations<'_>, nemesis: &[Event]) -> Check {
-    let Some(rest) = super::rest(nemesis) else {
+    let Some((index, rest)) = super::rest(nemesis) else {
         return Check::unknown(NAME, "the run ended before its final reads");
     };
     let committed = |at_rest: bool| {
         let numbers = (0..operations.len()).filter(move |&number| {
             let one = operations.packed(number);
-            one.outcome == Outcome::Ok && (one.invoked.index > rest.index) == at_rest
+            one.outcome == Outcome::Ok && (one.invoked.index > index) == at_rest
         });
         numbers.map(|number| operations.get(number))
     };
     let reads = final_reads(committed(true));
-    let is_settled = is_settled(&rest.value);
+    let is_settled = is_settled(&rest);
     let mut tally = Tally::new(NAME, PATTERNS, &["writes", "not read again", "lost"]);
     for writer in committed(false) {
         for (f, key, value) in steps(&writer).filter(|(f, ..)| *f != "r") {
@@ -68,10 +69,9 @@ pub fn durability(operations: &Operations<'_>, nemesis: &[Event]) -> Check {
 }
 
 /// Returns whether no node can be lagging: there is only one, or all reported the same digest.
-fn is_settled(rest: &Value) -> bool {
-    let nodes = rest.get("nodes").and_then(Value::as_list);
+fn is_settled(rest: &Rest) -> bool {
     let digests = Digests::of(rest);
-    match nodes.unwrap_or_default().len() {
+    match rest.nodes.len() {
         0 => false,
         1 => true,
         nodes => digests.reported.len() == nodes && digests.difference().is_none(),

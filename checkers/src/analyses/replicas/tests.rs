@@ -2,6 +2,8 @@ use histories::{EventType, History};
 
 use super::*;
 use crate::results::Verdict;
+use crate::results::tests::assert_facts_are_typed;
+use histories::Value;
 
 /// Parses rows separated by `; `. A row is `F ARGUMENT RESULT NODE` (the result `?` is an unknown
 /// outcome), `rest DIGESTS` or `kill NODE PHASE`.
@@ -103,6 +105,16 @@ fn check(rows: &str, verdict: Option<Verdict>, expected: &str) {
     let nemesis: Vec<Event> = history.events.nemesis().collect();
     let found = replicas(&history.operations(), &nemesis, &history.faults());
     assert_eq!(found.as_ref().map(|check| check.verdict), verdict, "{rows}");
+    if let Some(check) = &found {
+        let is_behind = check.findings.as_ref().unwrap().count(BEHIND) > Some(0);
+        let concern = match (is_behind, check.verdict) {
+            (true, _) => Concern::Liveness,
+            (false, Verdict::Invalid) => Concern::NodeState,
+            (false, _) => Concern::Doubt,
+        };
+        assert_eq!(check.concern(), concern, "{rows}");
+        assert_facts_are_typed(check, None);
+    }
     let text = found.map_or_else(String::new, |check| {
         format!(
             "{}|{}",

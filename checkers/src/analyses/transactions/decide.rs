@@ -4,7 +4,7 @@ use super::commit_order::{self, Ordered};
 use super::cycles::{self, Broken};
 use super::graph::{Derived, Graph, View};
 use super::guarantees::{self, Evidence, Rows};
-use super::models::{Consistency, Demand, Level, Order, Standing};
+use super::models::{Consistency, Demand, Level, Order, Ruling};
 use super::objects::Objects;
 use super::parse::Txns;
 use super::reads_from::ReadsFrom;
@@ -87,17 +87,17 @@ impl<'d, 'a> Decisions<'d, 'a> {
     }
 
     /// Returns the status of a model, using the results of stronger and weaker models too.
-    pub fn standing(&self, demand: Demand) -> Standing {
+    pub fn ruling(&self, demand: Demand) -> Ruling {
         if self
             .broken
             .iter()
             .any(|components| demand.implies(components.demand))
         {
-            Standing::Broken
+            Ruling::Broken
         } else if self.holding.iter().any(|holding| holding.implies(demand)) {
-            Standing::Holds
+            Ruling::Holds
         } else {
-            Standing::Undecided(self.limit.unwrap_or(Exhausted::Time))
+            Ruling::Undecided(self.limit.unwrap_or(Exhausted::Time))
         }
     }
 
@@ -121,7 +121,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
         is_always_needed: bool,
         step: impl Fn(&mut Self, Demand, &Budget) -> Result<(), Exhausted>,
     ) {
-        let is_open = |this: &Self, demand| matches!(this.standing(demand), Standing::Undecided(_));
+        let is_open = |this: &Self, demand| matches!(this.ruling(demand), Ruling::Undecided(_));
         for &demand in demands {
             if !is_open(self, demand) {
                 continue;
@@ -169,7 +169,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
             return Ok(());
         };
         self.look_for_cycles(Demand::new(Level::Committed, Order::Any), budget)?;
-        if self.standing(demand) == Standing::Broken {
+        if self.ruling(demand) == Ruling::Broken {
             return Ok(());
         }
         let (txns, graph, objects) = (self.txns, self.graph, self.objects);

@@ -206,7 +206,7 @@ impl Demand {
 
 /// Whether a model holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Standing {
+pub(super) enum Ruling {
     Holds,
     Broken,
     /// A limit was reached.

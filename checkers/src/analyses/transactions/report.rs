@@ -2,7 +2,7 @@
 
 use histories::{Operation, Packed, Value};
 
-use super::models::{Consistency, Demand, Standing};
+use super::models::{Consistency, Demand, Ruling};
 use super::parse::Txns;
 use crate::analyses::descriptor::Descriptor;
 use crate::analyses::name_of;
@@ -157,16 +157,15 @@ impl Report {
         });
     }
 
-    /// Returns the result. `standing` gives each model's status according to the dependencies.
-    pub fn finish(mut self, standing: impl Fn(Demand) -> Standing) -> Check {
-        let standing = |model: Consistency| match self.shown.iter().any(|kind| model.forbids(kind))
-        {
-            true => Standing::Broken,
-            false => standing(model.demand()),
+    /// Returns the result. `ruling` gives each model's status according to the dependencies.
+    pub fn finish(mut self, ruling: impl Fn(Demand) -> Ruling) -> Check {
+        let ruling = |model: Consistency| match self.shown.iter().any(|kind| model.forbids(kind)) {
+            true => Ruling::Broken,
+            false => ruling(model.demand()),
         };
-        let standings = Consistency::ALL.map(|model| (model, standing(model)));
-        for (model, standing) in standings {
-            if let Standing::Undecided(limit) = standing
+        let rulings = Consistency::ALL.map(|model| (model, ruling(model)));
+        for (model, ruling) in rulings {
+            if let Ruling::Undecided(limit) = ruling
                 && self.wanted.contains(&model)
             {
                 let limit = match limit {
@@ -189,23 +188,21 @@ impl Report {
         let held_against = format!("held against {}", list(&self.wanted));
         check
             .details
-            .push(format!("{held_against}; {}", summarize(&standings)));
+            .push(format!("{held_against}; {}", summarize(&rulings)));
         check
     }
 }
 
 /// Describes the strongest models that hold and the weakest that do not.
-fn summarize(standings: &[(Consistency, Standing)]) -> String {
-    let models = |predicate: fn(Standing) -> bool| -> Vec<Consistency> {
-        let found = standings
-            .iter()
-            .filter(|(_, standing)| predicate(*standing));
+fn summarize(rulings: &[(Consistency, Ruling)]) -> String {
+    let models = |predicate: fn(Ruling) -> bool| -> Vec<Consistency> {
+        let found = rulings.iter().filter(|(_, ruling)| predicate(*ruling));
         found.map(|(model, _)| *model).collect()
     };
-    let holding = models(|standing| standing == Standing::Holds);
-    let broken = models(|standing| standing == Standing::Broken);
-    let undecided = models(|standing| matches!(standing, Standing::Undecided(_)));
-    if holding.len() == standings.len() {
+    let holding = models(|ruling| ruling == Ruling::Holds);
+    let broken = models(|ruling| ruling == Ruling::Broken);
+    let undecided = models(|ruling| matches!(ruling, Ruling::Undecided(_)));
+    if holding.len() == rulings.len() {
         return "nothing contradicts any model".to_owned();
     }
     // Equivalent models are all listed.

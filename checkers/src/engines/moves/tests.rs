@@ -7,8 +7,8 @@ use crate::engines::normalise::Part;
 use crate::engines::oracle;
 use crate::engines::search::drop_surplus;
 use crate::model::{Interval, Model, Monitored};
-use crate::models::monitors::compare::{Comparison, Tally, compare, every, random};
 use crate::models::{FifoQueue, FifoQueueOp, PriorityQueue, PriorityQueueOp, Stack, StackOp};
+use crate::testing::compare::{Comparison, Tally, compare, every, random};
 use crate::testing::{chance, problem, random_intervals};
 
 const NODES_MAX: u64 = 1_000_000;

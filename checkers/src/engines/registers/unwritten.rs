@@ -23,7 +23,7 @@ mod tests {
     use super::*;
     use crate::model::numbered::Numbered;
     use crate::model::{Access, Interval, Monitored};
-    use crate::models::monitors::compare::{Comparison, Tally, compare, every};
+    use crate::testing::compare::{Comparison, Tally, compare, every};
 
     fn judge(history: &[Interval<Access<u32>>]) -> Comparison {
         let (registers, sources) = RegisterHistory::from_intervals(history, 3);

@@ -4,7 +4,7 @@ use super::too_often;
 use crate::engines::normalise::Part;
 use crate::model::{Interval, Model, Monitored, NilReads};
 use crate::models::MultiRegister;
-use crate::models::monitors::compare::{Comparison, Tally, compare, every, random};
+use crate::testing::compare::{Comparison, Tally, compare, every, random};
 use crate::testing::{chance, random_intervals, samples};
 
 const SEEDS: u64 = 3_000;

@@ -3,7 +3,7 @@
 use histories::{Events, History, Operation, Outcome, Point, Position, Value};
 use seeds::Stream;
 
-use super::{Log, Witness, of};
+use super::{Log, LogOrder, of};
 use crate::certificates::certify_of;
 use crate::engines::normalise;
 use crate::judge::{Judgement, linearizability};
@@ -36,12 +36,12 @@ fn with_positions(
     }
 }
 
-fn witness(history: &History) -> Witness {
+fn witness(history: &History) -> LogOrder {
     witness_for(&ModelOptions::new(ModelKind::Kv), history)
 }
 
 /// Tries the positions of the first part.
-fn witness_for(options: &ModelOptions, history: &History) -> Witness {
+fn witness_for(options: &ModelOptions, history: &History) -> LogOrder {
     let (model, operations) = (options.model().unwrap(), history.operations());
     let parts = normalise::parts(&model, &operations).unwrap();
     let budget = Budget::new(&Limits::default(), &Cancel::new());
@@ -73,36 +73,36 @@ fn log_positions_are_only_a_hint() {
         with_places(&operations(row), move |one| places[one.process as usize])
     };
     for (history, expected) in [
-        (places([None, None, None]), Witness::Absent),
-        (places([Some(9), Some(8), Some(9)]), Witness::Explains),
+        (places([None, None, None]), LogOrder::Absent),
+        (places([Some(9), Some(8), Some(9)]), LogOrder::Explains),
         // The read has no position, so it follows the operations that completed before it.
-        (places([Some(9), Some(8), None]), Witness::Explains),
-        (places([Some(8), Some(9), Some(9)]), Witness::DoesNotFit),
+        (places([Some(9), Some(8), None]), LogOrder::Explains),
+        (places([Some(8), Some(9), Some(9)]), LogOrder::DoesNotFit),
     ] {
         assert_eq!(witness(&history), expected);
         let judgement = judge(&history);
         assert_eq!(judgement.check.verdict, Verdict::Valid);
         let notes = judgement.check.details.iter();
         let notes = notes.filter(|line| line.contains("no order was found"));
-        assert_eq!(notes.count(), usize::from(expected == Witness::DoesNotFit));
+        assert_eq!(notes.count(), usize::from(expected == LogOrder::DoesNotFit));
     }
 }
 
 #[test]
 fn an_observed_open_update_is_inserted_into_the_order() {
     for (row, expected) in [
-        ("0 p a 0 1; 1 a b 2 ?; 2 g ab 3 4", Witness::Explains),
+        ("0 p a 0 1; 1 a b 2 ?; 2 g ab 3 4", LogOrder::Explains),
         (
             "0 p a 0 1; 1 a b 2 ?; 3 a c 3 ?; 2 g acb 4 5",
-            Witness::Explains,
+            LogOrder::Explains,
         ),
         // The open put is revealed only after a later append.
         (
             "0 p a 0 1; 1 p b 2 ?; 3 a c 4 5; 2 g bc 6 7",
-            Witness::Explains,
+            LogOrder::Explains,
         ),
         // It began after the read had ended.
-        ("0 p a 0 1; 2 g ab 2 3; 1 a b 4 ?", Witness::DoesNotFit),
+        ("0 p a 0 1; 2 g ab 2 3; 1 a b 4 ?", LogOrder::DoesNotFit),
     ] {
         let history = with_places(&operations(row), |one| {
             (one.outcome == Outcome::Ok).then_some(one.invoked.index)
@@ -112,7 +112,7 @@ fn an_observed_open_update_is_inserted_into_the_order() {
 }
 
 /// Tries a row in the format of [`samples`]. `places` has the positions of the completed operations.
-fn witness_of_row(kind: ModelKind, row: &str, places: &[u64]) -> Witness {
+fn witness_of_row(kind: ModelKind, row: &str, places: &[u64]) -> LogOrder {
     let operations = samples(row);
     let history = with_places(&operations, |one| {
         let mut completed = operations.iter().filter(|it| it.outcome == Outcome::Ok);
@@ -129,8 +129,8 @@ fn open(count: usize, call: &str) -> String {
 
 #[test]
 fn open_updates_take_effect_only_where_the_log_has_room() {
+    use LogOrder::{DoesNotFit, Explains};
     use ModelKind::{Counter, Register, Stack, VersionedRegister};
-    use Witness::{DoesNotFit, Explains};
     let added = "add 1 -> nil; 1 add 1 -> ?; 2 add 1 -> ?; add 1 -> nil; read nil -> 4";
     let other_key = "add 1 -> nil; 1 add 1 -> ?; add@k 1 -> nil; add 1 -> nil; read nil -> 3";
     let oldest = open(40, "write #") + "read nil -> 0";
@@ -212,7 +212,7 @@ fn correct_positions_fit_every_model() {
         for (row, seed) in rows.split('|').flat_map(|row| [(row, 1), (row, 2)]) {
             let history = logged(&options, &samples(row), &mut chance(seed));
             let found = witness_for(&options, &history);
-            assert_eq!(found, Witness::Explains, "{kind} {seed}");
+            assert_eq!(found, LogOrder::Explains, "{kind} {seed}");
         }
     }
 }
@@ -248,7 +248,7 @@ fn no_position_changes_a_verdict() {
         let places: Vec<u64> = operations.iter().map(|_| chance.below(8)).collect();
         let plain = judge(&History::from_operations(&operations));
         let history = with_places(&operations, |one| Some(places[one.process as usize]));
-        explained += u64::from(witness(&history) == Witness::Explains);
+        explained += u64::from(witness(&history) == LogOrder::Explains);
         assert_eq!(
             judge(&history).check.verdict,
             plain.check.verdict,
@@ -267,7 +267,7 @@ fn large_states_silently_fall_back_to_the_engines() {
     let long = "a".repeat(super::gaps::STATE_BYTES_MAX);
     let operations = operations(&format!("0 p {long} 0 1; 1 a b 2 3"));
     let history = with_places(&operations, |one| Some(one.invoked.index));
-    assert_eq!(witness(&history), Witness::Absent);
+    assert_eq!(witness(&history), LogOrder::Absent);
     assert_eq!(judge(&history).check.verdict, Verdict::Valid);
 }
 

@@ -4,8 +4,7 @@ use histories::Outcome;
 
 use super::{counterexample, judged};
 use crate::models::ModelKind;
-use crate::results::Pattern;
-use crate::results::lanes;
+use crate::results::{Pattern, lanes};
 
 /// Goal: an impossible take gets its own explanation instead of a description of the start state.
 #[test]

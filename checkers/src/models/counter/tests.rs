@@ -4,9 +4,9 @@ use histories::Value;
 
 use super::{Counter, CounterOp};
 use crate::model::{Model, NilReads};
-use crate::models::monitors::compare::{every, without_unobserved};
 use crate::models::{ModelKind, ModelOptions};
 use crate::results::Verdict;
+use crate::testing::compare::{every, without_unobserved};
 use crate::testing::{judge_rows, samples};
 
 fn counter() -> Counter {

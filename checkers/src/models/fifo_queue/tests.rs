@@ -6,9 +6,9 @@ use super::{FifoQueue, FifoQueueOp};
 use crate::judge::linearizability;
 use crate::limits::{Cancel, Limits};
 use crate::model::Model;
-use crate::models::monitors::compare::{every, in_order, without_unobserved};
 use crate::models::{ModelKind, ModelOptions};
 use crate::results::Verdict;
+use crate::testing::compare::{every, in_order, without_unobserved};
 
 fn operation(f: &str, input: Value, output: Value, outcome: Outcome) -> Operation {
     let point = |index| Point {

@@ -5,9 +5,9 @@ use histories::Value;
 use super::{Mutex, MutexOp};
 use crate::engines::oracle;
 use crate::model::{Interval, Model};
-use crate::models::monitors::compare::{Comparison, every, without_unobserved_from};
 use crate::models::{ModelKind, ModelOptions, Owner};
 use crate::results::Verdict;
+use crate::testing::compare::{Comparison, every, without_unobserved_from};
 use crate::testing::{judge_rows, samples};
 
 fn mutex() -> Mutex {

@@ -6,9 +6,9 @@ use super::*;
 use crate::engines::normalise;
 use crate::judge::linearizability;
 use crate::limits::{Cancel, Limits};
-use crate::models::monitors::compare::{Comparison, compare, without_unobserved_from};
 use crate::models::{ModelKind, ModelOptions};
 use crate::results::{Pattern, Verdict};
+use crate::testing::compare::{Comparison, compare, without_unobserved_from};
 use crate::testing::{chance, each_history, history_of, judge_rows, random_intervals, samples};
 use Verdict::{Invalid, Valid};
 

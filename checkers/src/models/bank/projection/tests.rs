@@ -4,7 +4,7 @@ use super::*;
 use crate::engines::oracle;
 use crate::model::{Model, NilReads};
 use crate::models::Bank;
-use crate::models::monitors::compare::{Comparison, compare, random, without_unobserved};
+use crate::testing::compare::{Comparison, compare, random, without_unobserved};
 use crate::testing::{chance, random_intervals};
 
 const NODES_MAX: u64 = 1_000_000;

@@ -5,8 +5,8 @@ use seeds::Stream;
 
 use super::decide;
 use crate::model::{Interval, Model, Monitored, NilReads};
-use crate::models::monitors::compare::{Comparison, compare, every, random};
 use crate::models::{Counter, CounterOp};
+use crate::testing::compare::{Comparison, compare, every, random};
 use crate::testing::{chance, random_intervals};
 
 use CounterOp::{Add, AddAndGet, Read};

@@ -5,8 +5,8 @@ use seeds::Stream;
 
 use super::decide;
 use crate::model::{Interval, Model, Monitored};
-use crate::models::monitors::compare::{Comparison, compare, every, in_order, random};
 use crate::models::{FifoQueue, FifoQueueOp};
+use crate::testing::compare::{Comparison, compare, every, in_order, random};
 use crate::testing::{chance, random_intervals};
 
 use FifoQueueOp::{Dequeue, DequeueEmpty, DequeueUnknown, Enqueue};

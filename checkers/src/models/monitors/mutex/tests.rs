@@ -6,8 +6,8 @@ use seeds::Stream;
 use super::decide;
 use crate::engines::oracle;
 use crate::model::{Access, Interval, Model, Monitored, NilReads};
-use crate::models::monitors::compare::{Comparison, compare, every, in_order, random};
 use crate::models::{Mutex, MutexOp, Owner, Register, RegisterOp};
+use crate::testing::compare::{Comparison, compare, every, in_order, random};
 use crate::testing::{chance, random_intervals};
 
 use MutexOp::{Acquire, AcquireRefused, Release, ReleaseRefused};

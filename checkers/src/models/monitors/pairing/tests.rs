@@ -6,10 +6,8 @@ use histories::Value;
 
 use super::Discipline;
 use crate::model::{Interval, Model};
-use crate::models::monitors::compare::{
-    Comparison, Tally, compare, every, random, simulate_history,
-};
 use crate::models::{FifoQueue, FifoQueueOp, Stack, StackOp};
+use crate::testing::compare::{Comparison, Tally, compare, every, random, simulate_history};
 use crate::testing::{chance, random_intervals};
 
 const SEEDS: u64 = 2_000;

@@ -4,8 +4,8 @@ use seeds::Stream;
 
 use super::decide;
 use crate::model::{Interval, Model};
-use crate::models::monitors::compare::{Comparison, compare, every, random, simulate_history};
 use crate::models::{PriorityQueue, PriorityQueueOp};
+use crate::testing::compare::{Comparison, compare, every, random, simulate_history};
 use crate::testing::{chance, random_intervals};
 use histories::Value;
 

@@ -5,8 +5,8 @@ use seeds::Stream;
 
 use super::decide;
 use crate::model::{Interval, Model, Monitored, NilReads};
-use crate::models::monitors::compare::{Comparison, compare, every, in_order, random};
 use crate::models::{Element, Set, SetOp};
+use crate::testing::compare::{Comparison, compare, every, in_order, random};
 use crate::testing::{chance, random_intervals};
 
 fn model(initial: &[i64]) -> Set {

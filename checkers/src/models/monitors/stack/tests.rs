@@ -4,10 +4,8 @@ use histories::Value;
 
 use super::{MaxTree, decide};
 use crate::model::{Interval, Model};
-use crate::models::monitors::compare::{
-    Comparison, compare, every, in_order, random, simulate_history,
-};
 use crate::models::{Stack, StackOp};
+use crate::testing::compare::{Comparison, compare, every, in_order, random, simulate_history};
 use crate::testing::{chance, random_intervals};
 
 use StackOp::{Pop, PopAny, PopEmpty, Push};

@@ -7,8 +7,8 @@ use super::{Effort, Sum, decide_with};
 use crate::engines::oracle;
 use crate::model::{Interval, Model, NilReads};
 use crate::models::bank::sums_of;
-use crate::models::monitors::compare::{Comparison, compare, every, random, simulate_history};
 use crate::models::{Bank, BankOp, Counter, CounterOp};
+use crate::testing::compare::{Comparison, compare, every, random, simulate_history};
 use crate::testing::{chance, each_history, random_intervals, samples};
 
 fn bank(initial: &str) -> Bank {

@@ -1,7 +1,7 @@
-//! Measures the online check's events per second and memory use, over ten million operations from
+//! Measures the live check's events per second and memory use, over ten million operations from
 //! closed-loop clients.
 //!
-//! Run `cargo bench -p checkers --bench online`. Add `-- N` to set the number of operations, or
+//! Run `cargo bench -p checkers --bench live`. Add `-- N` to set the number of operations, or
 //! `-- WORD` to select loads by name. For comparison, `cargo bench -p histories --bench recorder`
 //! measures the recorder's peak events per second.
 //!
@@ -12,7 +12,8 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::time::{Duration, Instant};
 
-use checkers::{ModelKind, ModelOptions, Online, OnlineLimits};
+use checkers::live::{Live, LiveLimits};
+use checkers::models::{ModelKind, ModelOptions};
 use histories::{Event, EventType, Process, Value};
 use seeds::{Purpose, Stream};
 
@@ -89,8 +90,8 @@ fn main() {
 fn run(load: &Load, operations: u64) {
     let mut simulation = Simulation::new(load, operations);
     let options = ModelOptions::new(load.model);
-    let mut online = match Online::new(&options, OnlineLimits::default()) {
-        Ok(online) => online,
+    let mut live = match Live::built_in(&options, LiveLimits::default()) {
+        Ok(live) => live,
         Err(error) => return println!("{}: {error}", load.name),
     };
     let mut events = Vec::with_capacity(BATCH_EVENTS);
@@ -105,17 +106,17 @@ fn run(load: &Load, operations: u64) {
         }
         let begun = Timer::start();
         for event in &events {
-            if let Err(error) = online.push(event) {
+            if let Err(error) = live.push(event) {
                 return println!("{}: {error}", load.name);
             }
         }
         spent += begun.elapsed();
         count += events.len() as u64;
-        let fifth = (online.operations() * 5 / operations.max(1)).min(4) as usize;
-        most[fifth] = most[fifth].max(online.bytes());
+        let fifth = (live.operations() * 5 / operations.max(1)).min(4) as usize;
+        most[fifth] = most[fifth].max(live.bytes());
     }
     let begun = Timer::start();
-    if let Err(error) = online.finish() {
+    if let Err(error) = live.finish() {
         return println!("{}: {error}", load.name);
     }
     spent += begun.elapsed();
@@ -123,7 +124,7 @@ fn run(load: &Load, operations: u64) {
         "{}: {:.0} events a second ({} operations in {:.1} s)",
         load.name,
         count as f64 / spent.as_secs_f64(),
-        online.operations(),
+        live.operations(),
         spent.as_secs_f64()
     );
     println!(
@@ -133,9 +134,9 @@ fn run(load: &Load, operations: u64) {
     );
     println!(
         "  violations {}, undecided keys {} {:?}",
-        online.violations(),
-        online.undecided_parts(),
-        online.undecided().first().map(|first| first.limit)
+        live.violations(),
+        live.undecided_parts(),
+        live.undecided().first().map(|first| first.limit)
     );
 }
 
