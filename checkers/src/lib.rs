@@ -61,6 +61,7 @@ pub mod results;
 mod groups;
 mod limits;
 mod registry;
+mod sort;
 mod words;
 
 #[cfg(test)]

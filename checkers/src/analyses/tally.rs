@@ -8,6 +8,7 @@ use rustc_hash::FxBuildHasher;
 
 use super::descriptor::{Descriptor, Patterns};
 use crate::results::{Anomaly, Check, Cycle, Findings, Latency, Pattern, Witness};
+use crate::sort::sort_few;
 
 /// How many anomalies of each kind are kept; all are counted.
 pub(super) const KEPT_MAX: u64 = 20;
@@ -163,7 +164,7 @@ impl Tally {
     /// Returns the result. `invalid` takes precedence over `unknown`.
     pub fn finish(mut self) -> Check {
         // Violations first.
-        self.anomalies.sort_by_key(|anomaly| !anomaly.is_violation);
+        sort_few(&mut self.anomalies, |anomaly| !anomaly.is_violation);
         let times = self.times_ns.into_iter();
         let latencies: Vec<Latency> = times
             .filter_map(|(name, times)| Latency::of(name, times))

@@ -9,7 +9,8 @@ use crate::engines::registers::{RegisterHistory, overwrite};
 use crate::engines::replay::{Replayed, replay};
 use crate::engines::search::{self, Decision, LookAhead};
 use crate::limits::{Budget, Cancel, Limits};
-use crate::model::{Access, Interval, NilReads};
+use crate::model::erased::{Erased, Op};
+use crate::model::{Access, Interval, Model, NilReads};
 use crate::models::{Register, RegisterOp};
 
 /// The maximum number of operations in a history.
@@ -27,9 +28,11 @@ pub fn disagreement(bytes: &[u8]) -> Option<String> {
     let values = 2 * OPERATIONS_MAX as u32 + 4;
     // The intervals are in invocation order, so each has the number of its call.
     let (history, _) = RegisterHistory::from_intervals(&intervals, values);
-    let model = Register::with_cas(Value::Int(0), NilReads::Observe);
-    let named: Vec<Interval<RegisterOp>> = intervals.iter().map(named).collect();
-    let truth = oracle::is_linearizable(&model, &Value::Int(0), &named, u64::MAX)?;
+    // As in a real check. The search is then not compiled once more.
+    let model = Erased::new(Register::with_cas(Value::Int(0), NilReads::Observe));
+    let start = model.initial(None);
+    let named: Vec<Interval<Op>> = intervals.iter().map(named).collect();
+    let truth = oracle::is_linearizable(&model, &start, &named, u64::MAX)?;
     let budget = Budget::new(&Limits::default(), &Cancel::new());
     let mut answers: Vec<(&str, Option<bool>)> = Vec::new();
     for ahead in [LookAhead::Off, LookAhead::On] {
@@ -51,7 +54,7 @@ pub fn disagreement(bytes: &[u8]) -> Option<String> {
     let orders = [zones::order(&history), overwrite::order(&history, &budget)];
     let wrong = orders.iter().flatten().find(|order| {
         let order: Vec<usize> = order.iter().map(|&call| call as usize).collect();
-        replay(&model, &Value::Int(0), &named, &order) != Replayed::Explains
+        replay(&model, &start, &named, &order) != Replayed::Explains
     });
     wrong.map(|order| format!("{order:?} is no order of {intervals:#?}"))
 }
@@ -113,15 +116,15 @@ fn intervals(bytes: &[u8]) -> Vec<Interval<Access<u32>>> {
     decoded
 }
 
-fn named(interval: &Interval<Access<u32>>) -> Interval<RegisterOp> {
+fn named(interval: &Interval<Access<u32>>) -> Interval<Op> {
     let value = |number: u32| Value::Int(i64::from(number));
     Interval {
-        op: match interval.op {
+        op: Op::new(match interval.op {
             Access::Read(a) => RegisterOp::Read(value(a)),
             Access::Write(a) => RegisterOp::Write(value(a)),
             Access::Not(a) => RegisterOp::Mismatch(value(a)),
             Access::Cas(a, b) => RegisterOp::Cas(value(a), value(b)),
-        },
+        }),
         begins: interval.begins,
         ends: interval.ends,
     }

@@ -10,6 +10,7 @@ use crate::engines::subject::Subject;
 use crate::limits::Budget;
 use crate::model::Model;
 use crate::results::Pattern::{self, AppliedTwice, LostWrite, StaleRead};
+use crate::sort::sort_few;
 
 /// How many moments an observation is moved back, unless it is moved to the start.
 const BACK_MOMENTS: [usize; 2] = [256, 2_048];
@@ -162,7 +163,7 @@ fn changed<'m, M: Model>(
         }
         intervals.push(spread);
     }
-    intervals.sort_by_key(|interval| interval.begins);
+    sort_few(&mut intervals, |interval| interval.begins);
     let changed = Part::of_intervals(key.cloned(), &intervals).problem(window.model, false);
     changed.starting_from(window.starts.clone())
 }

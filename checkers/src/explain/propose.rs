@@ -10,6 +10,7 @@ use crate::engines::subject::{InRegisters, Subject};
 use crate::engines::{oracle, registers};
 use crate::limits::Budget;
 use crate::model::Model;
+use crate::sort::sort_few;
 
 /// With more returns than this, dropping the prefix is cheaper than weakening it.
 const WHOLE_RETURNS_MAX: usize = 128;
@@ -141,7 +142,7 @@ fn pair<'m, M: Model>(
         .take_while(|_| budget.check().is_ok())
         .map(|(pin, start)| whole.pinned_at(pin, start, event + 1, |call| call == last))
         .collect();
-    candidates.sort_by_key(|candidate| candidate.calls.len());
+    sort_few(&mut candidates, |candidate| candidate.calls.len());
     let mut large = None;
     candidates.into_iter().find_map(|candidate| {
         if candidate.calls.len() <= PINNED_CALLS_MAX {

@@ -96,7 +96,7 @@ impl<P: Deref<Target: DynValue>> Dynamic<P> {
 }
 
 impl Op {
-    fn new(op: impl DynValue + Sync) -> Self {
+    pub fn new(op: impl DynValue + Sync) -> Self {
         Dynamic(Arc::new(op))
     }
 }

@@ -12,6 +12,7 @@ use crate::model::erased::Erased;
 use crate::model::{
     Model, ModelError, NilReads, Recorded, Touches, is_blank, is_known, key_of, show,
 };
+use crate::sort::sort_few;
 
 pub(super) static MULTI_REGISTER: Descriptor = Descriptor {
     name: "multi-register",
@@ -59,7 +60,7 @@ impl MultiRegister {
             _ => None,
         })?;
         // Keeps the first value of each register.
-        initial.sort_by(|a, b| a.0.cmp(&b.0));
+        sort_few(&mut initial, |(register, _)| register.clone());
         initial.dedup_by(|a, b| a.0 == b.0);
         Ok(MultiRegister { initial, nil_reads })
     }

@@ -10,6 +10,7 @@ use super::initial::{InitialError, parse_initial};
 use crate::model::erased::Erased;
 use crate::model::{Interval, Model, ModelError, Monitored, Moves, NilReads, Recorded, key_of};
 use crate::models::monitors::priority_queue;
+use crate::sort::sort_few;
 
 pub(super) static PRIORITY_QUEUE: Descriptor = Descriptor {
     name: "priority-queue",
@@ -48,7 +49,7 @@ impl PriorityQueue {
         let expected = "a list of whole numbers";
         let parse = |list: &Value| list.as_list()?.iter().map(Value::as_int).collect();
         let mut numbers: Vec<i64> = parse_initial("priority-queue", initial, expected, parse)?;
-        numbers.sort_unstable_by(|a, b| b.cmp(a));
+        sort_few(&mut numbers, |number| std::cmp::Reverse(*number));
         let initial = numbers.into();
         Ok(PriorityQueue { initial })
     }

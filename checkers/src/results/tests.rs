@@ -95,18 +95,18 @@ fn counterexamples_keep_their_facts_in_other_words() {
         (Register, "read nil -> 7", OutOfNowhere),
         (
             CasRegister,
-            "write 1 -> nil; cas [1 2] -> true; cas [1 3] -> true",
+            "0 write 1 -> nil @0 1; 1 cas [1 2] -> true @2 9; 2 cas [1 3] -> true @3 8",
             LostUpdate,
         ),
         (Set, "add 1 -> nil; read nil -> []", LostWrite),
         (
             Mutex,
-            "0 acquire nil -> true; 1 acquire nil -> true",
+            "0 acquire nil -> nil @0 5; 1 acquire nil -> nil @1 6",
             TwoHolders,
         ),
         (
             FifoQueue,
-            "enqueue 1 -> nil; dequeue nil -> 1; dequeue nil -> 1",
+            "0 enqueue 7 -> nil @0 1; 1 dequeue nil -> 7 @2 5; 2 dequeue nil -> 7 @3 8",
             AppliedTwice,
         ),
         (

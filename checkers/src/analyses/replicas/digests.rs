@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use histories::Value;
 
 use crate::analyses::notes::Rest;
+use crate::sort::sort_few;
 use crate::words::listed;
 
 /// The digests that nodes reported, and the nodes that reported none.
@@ -53,7 +54,7 @@ impl<'a> Digests<'a> {
             groups.entry(digest).or_default().push(node);
         }
         let mut groups: Vec<Vec<&str>> = groups.into_values().collect();
-        groups.sort_by_key(|nodes| (Reverse(nodes.len()), nodes[0]));
+        sort_few(&mut groups, |nodes| (Reverse(nodes.len()), nodes[0]));
         let position = |(node, _): &(&'a str, &str)| {
             Some((*node, u64::try_from(*rest.positions.get(*node)?).ok()?))
         };

@@ -6,6 +6,7 @@ use rustc_hash::FxHashSet;
 use super::keys::{Key, Read};
 use crate::model::show;
 use crate::results::{Anomaly, Witness};
+use crate::sort::sort_few;
 use crate::words::listed;
 
 /// Maximum number of missing or extra elements named.
@@ -53,7 +54,7 @@ fn groups(reads: &[Read]) -> Vec<Vec<&Read>> {
             None => groups.push(vec![read]),
         }
     }
-    groups.sort_by_key(|group| std::cmp::Reverse(group.len()));
+    sort_few(&mut groups, |group| std::cmp::Reverse(group.len()));
     groups
 }
 

@@ -13,6 +13,7 @@ use super::versions::Versions;
 use crate::analyses::name_of;
 use crate::model::show;
 use crate::results::{Cycle, EdgeKind, Step};
+use crate::sort::sort_few;
 use crate::words::amount;
 
 /// Ends the sentence of a step that shows a lost write.
@@ -87,7 +88,7 @@ pub(super) fn explain(
             .filter(|component| !component.iter().any(is_known));
         let mut unreported: Vec<&Vec<u32>> = unreported.collect();
         // Small components give the clearest examples.
-        unreported.sort_by_key(|component| component.len());
+        sort_few(&mut unreported, |component| component.len());
         let mut search = Search::new(&view);
         for component in unreported.into_iter().take(CYCLES_MAX) {
             let cycle = search.cycle(component);

@@ -11,6 +11,7 @@ use super::reads_from::ReadsFrom;
 use super::report::Report;
 use super::versions::Versions;
 use crate::limits::{Budget, Exhausted};
+use crate::sort::sort_few;
 
 /// The time for models that the verdict does not depend on, and how it grows with the history.
 const SPARE_MS: u64 = 2_000;
@@ -67,7 +68,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
         let mut demands = Consistency::ALL.map(Consistency::demand).to_vec();
         // Strongest first: if a model holds, the weaker ones need no check. Strong snapshot
         // isolation waits, because a violation of a weaker form would explain its own.
-        demands.sort_by_key(|demand| {
+        sort_few(&mut demands, |demand| {
             let waits = *demand == Demand::new(Level::Snapshot, Order::Realtime);
             (
                 waits,
@@ -78,9 +79,9 @@ impl<'d, 'a> Decisions<'d, 'a> {
         let (wanted, others): (Vec<Demand>, Vec<Demand>) = demands.into_iter().partition(is_wanted);
         decisions.decide(&wanted);
         decisions.decide(&others);
-        decisions
-            .broken
-            .sort_by_key(|Broken { demand, .. }| (demand.order, demand.level, demand.guarantee));
+        sort_few(&mut decisions.broken, |Broken { demand, .. }| {
+            (demand.order, demand.level, demand.guarantee)
+        });
         decisions.explain_guarantees();
         cycles::explain(txns, graph, versions, &decisions.broken, report);
         decisions
