@@ -84,8 +84,7 @@ pub(crate) fn assert_facts_are_typed(check: &Check, counterexample: Option<&Coun
 fn counterexamples_keep_their_facts_in_other_words() {
     use ModelKind::{CasRegister, Counter, FifoQueue, Mutex, Register, Set};
     use Pattern::*;
-    let adds = (0..9).map(|at| format!("add {} -> nil; ", 1 << at));
-    let sum = adds.collect::<String>() + "read nil -> 510";
+    let sum = "add 1 -> nil; ".repeat(9) + "read nil -> 8";
     let rows = [
         (
             Register,
