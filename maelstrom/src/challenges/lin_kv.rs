@@ -5,7 +5,8 @@
 
 use histories::Value;
 use serde_json::{Value as Json, json};
-use workloads::{Context, Generator, Invocation, Outcome, Register, Workload};
+use workloads::kinds::REGISTER;
+use workloads::{Context, Generator, Invocation, Outcome, Workload};
 
 use super::Challenge;
 use crate::client::CallError;
@@ -18,11 +19,11 @@ pub(super) const LIN_KV: Challenge = Challenge {
     operations: &["read", "write", "cas"],
     reads: &["read"],
     settles: false,
-    based_on: Some(&Register),
+    based_on: Some(&REGISTER),
     keys: 3,
     ops_per_key: 200,
     generator: |seed, context, options| {
-        Box::new(Registers(Register.generator(seed, context, options)))
+        Box::new(Registers(REGISTER.generator(seed, context, options)))
     },
     set_up: None,
     perform,

@@ -5,7 +5,7 @@
 
 use histories::Value;
 use serde_json::{Value as Json, json};
-use workloads::{Invocation, Workload};
+use workloads::{Invocation, Workload, kinds};
 
 use super::Challenge;
 use crate::client::CallError;
@@ -18,10 +18,10 @@ pub(super) const LIST_APPEND: Challenge = Challenge {
     operations: &["txn"],
     reads: &[],
     settles: false,
-    based_on: Some(&workloads::LIST_APPEND),
+    based_on: Some(&kinds::LIST_APPEND),
     keys: 10,
     ops_per_key: 16,
-    generator: |seed, context, options| workloads::LIST_APPEND.generator(seed, context, options),
+    generator: |seed, context, options| kinds::LIST_APPEND.generator(seed, context, options),
     set_up: None,
     perform,
 };
@@ -32,10 +32,10 @@ pub(super) const RW_REGISTER: Challenge = Challenge {
     operations: &["txn"],
     reads: &[],
     settles: false,
-    based_on: Some(&workloads::RW_REGISTER),
+    based_on: Some(&kinds::RW_REGISTER),
     keys: 10,
     ops_per_key: 16,
-    generator: |seed, context, options| workloads::RW_REGISTER.generator(seed, context, options),
+    generator: |seed, context, options| kinds::RW_REGISTER.generator(seed, context, options),
     set_up: None,
     perform: perform_registers,
 };
