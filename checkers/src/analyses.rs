@@ -11,7 +11,7 @@
 //! - No input causes an error. Unrecognized operations are counted and reported.
 //!
 //! An analysis has a file with its descriptor, and one row in [`Analysis`]. The checks that apply
-//! to every run are plain functions: [`assumptions`], [`recovery`], [`replicas`], [`durability`].
+//! to every run are plain functions: `assumptions`, `recovery`, `replicas` and `durability`.
 
 mod assumptions;
 mod bank;

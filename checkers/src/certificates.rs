@@ -1,7 +1,7 @@
 //! Certificates: linearizations that can be verified independently.
 //!
 //! A history is linearizable if some order of its operations explains their results. [`certify`]
-//! uses the engines to find such an order for each part (key). [`verify`] checks it in linear time
+//! uses the engines to find such an order for each part (key). [`verify()`] checks it in linear time
 //! with only the model's step function, so the engines need not be trusted. An order identifies
 //! operations by invocation index.
 //!

@@ -67,7 +67,9 @@ mod words;
 #[cfg(test)]
 mod testing;
 
+// Without `no_inline`, rustdoc lists the names of a hidden glob.
 #[doc(hidden)]
+#[doc(no_inline)]
 pub use compat::*;
 pub use limits::{Cancel, Limits};
 pub use model::{Model, ModelError, NilReads};
