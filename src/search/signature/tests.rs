@@ -1,5 +1,6 @@
 use std::path::Path;
 
+use checkers::results::{Anomaly, Check, Findings};
 use checkers::{Cancel, Limits};
 
 use super::*;
@@ -17,12 +18,21 @@ fn judged(name: &str) -> (History, Report) {
 
 #[test]
 fn stale_reads_and_positions_show_a_missed_update() {
-    for (name, expected) in [
-        ("stale-read", true),
-        ("follower-read-by-positions", true),
-        ("replay-after-snapshot", false),
-        ("fixed-election-timeout", false),
+    for (name, shown, expected) in [
+        ("stale-read", "stale read", true),
+        ("replay-after-snapshot", "applied twice", false),
+        ("follower-read-by-positions", "not linearizable", false),
     ] {
-        assert_eq!(misses_update(&judged(name).1), expected, "{name}");
+        let (_, report) = judged(name);
+        assert_eq!(pattern(&report).as_deref(), Some(shown), "{name}");
+        assert_eq!(misses_update(&report), expected, "{name}");
+    }
+    let (_, mut report) = judged("stale-read");
+    report.counterexample = None;
+    for (name, expected) in [("positions", true), ("watch", false)] {
+        let mut findings = Findings::default();
+        findings.anomalies.push(Anomaly::violation("went back", ""));
+        report.checks = vec![Check::invalid(name, "").with_findings(findings).into()];
+        assert_eq!(misses_update(&report), expected, "{name}");
     }
 }
