@@ -76,7 +76,7 @@ pub use registry::register;
 #[doc(hidden)]
 pub use {complaints::Complaints, options::Factory, protocol::Node};
 
-#[doc(hidden)]
+#[doc(hidden, no_inline)]
 pub use crate::compat::clients::*;
 #[doc(hidden)]
 pub use crate::data::Data;

@@ -27,7 +27,7 @@ pub use client::Client;
 pub use keys::KeyRing;
 pub use operation::{Completion, Invocation, Outcome};
 pub use workload::{Context, Generator};
-#[doc(hidden)]
+#[doc(hidden, no_inline)]
 pub use {
     compat::workloads::*,
     keys::SLOTS_MAX,

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 /// A regular expression, validated when it is parsed.
 #[derive(Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(try_from = "String", into = "String")]
 pub struct Pattern(Regex);
 

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use basics::Error;
 use histories::Value;
 
 use crate::{Completion, Outcome};
@@ -18,6 +19,16 @@ pub(crate) enum Effect {
 }
 
 impl Effect {
+    /// The request was not sent, or was refused.
+    pub fn not_done(error: Error) -> Effect {
+        Effect::NotDone(error.to_string())
+    }
+
+    /// The request may have been sent.
+    pub fn unknown(error: Error) -> Effect {
+        Effect::Unknown(error.to_string())
+    }
+
     /// Prefixes the error message with the node's name.
     pub fn at_node(self, node: &str) -> Effect {
         match self {

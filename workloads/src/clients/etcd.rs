@@ -38,6 +38,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use basics::{Error, Result};
 use checkers::Consistency;
 use histories::{Position, Value};
 use serde::{Deserialize, Serialize};
@@ -57,6 +58,7 @@ use watch::Watches;
 
 /// Options for the etcd client.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct EtcdOptions {
     /// The data type of the keys. Set by the workload.
@@ -334,7 +336,7 @@ impl Call<'_> {
     async fn change(
         &mut self,
         key: &str,
-        change: impl Fn(Option<&str>) -> Result<String, String>,
+        change: impl Fn(Option<&str>) -> Result<String>,
     ) -> Step<()> {
         for _ in 0..ATTEMPTS_MAX {
             let found = self.read(key, false).await?;
@@ -342,7 +344,7 @@ impl Call<'_> {
                 Some(found) => (Some(found.text()?), found.revision),
                 None => (None, 0),
             };
-            let new = change(text).map_err(Effect::NotDone)?;
+            let new = change(text).map_err(Effect::not_done)?;
             let condition = Condition::Revision(key, revision);
             if self.put_if(&condition, request::put(key, &new, 0)).await?.0 {
                 return Ok(());
@@ -496,7 +498,7 @@ async fn add_to_counter(call: &mut Call<'_>, key: &str, amount: i64) -> Step<Val
         let held = number_in(text.unwrap_or("0")).and_then(|held| held.as_int());
         let sum = held.and_then(|held| held.checked_add(amount));
         sum.map(|sum| sum.to_string())
-            .ok_or_else(|| "the counter holds no number that can grow".to_owned())
+            .ok_or_else(|| Error::failed("the counter holds no number that can grow"))
     };
     call.change(key, change).await.map(|()| Value::Nil)
 }

@@ -30,6 +30,7 @@ use session::Session;
 
 /// Options for the MySQL client.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct MysqlOptions {
     /// The user.

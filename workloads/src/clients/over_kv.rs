@@ -23,7 +23,7 @@ use std::sync::Arc;
 use histories::{Position, Value};
 
 use crate::clients::Factory;
-#[doc(hidden)]
+#[doc(hidden, no_inline)]
 pub use crate::compat::over_kv::*;
 use crate::kinds::WorkloadKind;
 use crate::kinds::over_kv::{Change, Plan, Step};

@@ -47,6 +47,7 @@ use session::Session;
 
 /// Options for the PostgreSQL client.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct PostgresOptions {
     /// The data type of the keys. Set by the workload.

@@ -49,6 +49,7 @@ use running::{RequestError, Running};
 
 /// Options for a client program.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct ProgramOptions {
     /// The program and its arguments. In a definition `{here}` is the folder of its file.

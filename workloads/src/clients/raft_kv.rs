@@ -50,6 +50,7 @@ pub use members::{ChangeAnswer, Members, MembersError, change_members, members};
 
 /// Options for the raft-kv client.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct RaftKvOptions {
     /// The timeout after which an outcome is unknown, in milliseconds. Set by the plan.
@@ -145,7 +146,7 @@ impl RaftKv {
         let mut trail = Trail::default();
         let request = match Request::new(invocation, self.route.is_stale()) {
             Ok(request) => request,
-            Err(why) => return self.refuse(trail, why).await,
+            Err(why) => return self.refuse(trail, why.into()).await,
         };
         let Some((mut place, _)) = self.route.next() else {
             return self.refuse(trail, "no nodes".to_owned()).await;

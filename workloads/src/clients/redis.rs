@@ -32,6 +32,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use basics::{Error, Result};
 use checkers::Consistency;
 use histories::Position;
 use serde::{Deserialize, Serialize};
@@ -49,6 +50,7 @@ use resp::Resp;
 
 /// Options for the Redis client.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct RedisOptions {
     /// The data type of the keys. Set by the workload.
@@ -57,7 +59,7 @@ pub struct RedisOptions {
     /// The timeout after which an outcome is unknown, in milliseconds. Set by the plan.
     #[serde(skip)]
     pub timeout_ms: u64,
-    /// The Sentinel port on every node. `None` if there are no Sentinels.
+    /// The Sentinel port on every node. Unset if there are no Sentinels.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sentinel_port: Option<u16>,
     /// The name under which the Sentinels know the master.
@@ -188,7 +190,7 @@ impl Redis {
         };
         let operation = match operation {
             Ok(operation) => operation,
-            Err(why) => return self.route.refuse(why).await,
+            Err(why) => return self.route.refuse(why.into()).await,
         };
         // Sentinel closes the connections of a master that it demotes.
         if !self.options.keep_connections || !self.wire.as_ref().is_some_and(Wire::is_idle) {
@@ -197,7 +199,7 @@ impl Redis {
         let until = Instant::now() + Duration::from_millis(self.options.timeout_ms);
         let place = match self.choose(until).await {
             Ok(place) => place,
-            Err(why) => return self.route.refuse(why).await,
+            Err(why) => return self.route.refuse(why.into()).await,
         };
         let mut effect = self.request(place, &operation, until).await;
         if operation.is_read() {
@@ -212,8 +214,8 @@ impl Redis {
     }
 
     /// Returns the index of the node for the next request.
-    async fn choose(&mut self, until: Instant) -> Result<usize, String> {
-        let (first, _) = self.route.next().ok_or("no nodes")?;
+    async fn choose(&mut self, until: Instant) -> Result<usize> {
+        let (first, _) = self.route.next().ok_or_else(|| Error::failed("no nodes"))?;
         let Some(port) = self
             .options
             .sentinel_port
@@ -225,18 +227,15 @@ impl Redis {
         if self.route.is_pinned() && master != first {
             let nodes = self.route.nodes();
             let (node, master) = (&nodes[first].name, &nodes[master].name);
-            return Err(format!("{node} is not the master, which is {master}"));
+            return Err(Error::failed(format!(
+                "{node} is not the master, which is {master}"
+            )));
         }
         Ok(master)
     }
 
     /// Returns the index of the master. Queries the Sentinels in turn, starting on node `first`.
-    async fn find_master(
-        &mut self,
-        first: usize,
-        port: u16,
-        until: Instant,
-    ) -> Result<usize, String> {
+    async fn find_master(&mut self, first: usize, port: u16, until: Instant) -> Result<usize> {
         if let Some(master) = self.master {
             return Ok(master);
         }
@@ -250,7 +249,9 @@ impl Redis {
                 Ok(address) => {
                     let found = nodes.iter().position(|node| node.address == address);
                     let found = found.ok_or_else(|| {
-                        format!("a Sentinel calls {address} the master, which is not a node")
+                        Error::failed(format!(
+                            "a Sentinel calls {address} the master, which is not a node"
+                        ))
                     })?;
                     self.master = Some(found);
                     return Ok(found);
@@ -258,11 +259,13 @@ impl Redis {
                 Err(error) => why = format!("{}: {error}", nodes[place].name),
             }
         }
-        Err(format!("no Sentinel says which node is the master: {why}"))
+        Err(Error::failed(format!(
+            "no Sentinel says which node is the master: {why}"
+        )))
     }
 
     /// Connects. A Sentinel's view may be stale, so the node must confirm that it is the master.
-    async fn connect(&self, address: SocketAddr, until: Instant) -> Result<Wire, String> {
+    async fn connect(&self, address: SocketAddr, until: Instant) -> Result<Wire> {
         let mut wire = Wire::open(address, until).await?;
         if self.options.sentinel_port.is_none() || self.route.is_stale() {
             return Ok(wire);
@@ -271,8 +274,10 @@ impl Redis {
             Resp::Array(parts) if matches!(parts.first(), Some(Resp::Bulk(role)) if role[..] == *b"master") => {
                 Ok(wire)
             }
-            Resp::Error(error) => Err(error),
-            _ => Err("a Sentinel calls it the master, and its ROLE does not".to_owned()),
+            Resp::Error(error) => Err(Error::failed(error)),
+            _ => Err(Error::failed(
+                "a Sentinel calls it the master, and its ROLE does not",
+            )),
         }
     }
 
@@ -286,7 +291,7 @@ impl Redis {
             Some(wire) => wire,
             None => match self.connect(address, until).await {
                 Ok(wire) => wire,
-                Err(why) => return Effect::NotDone(why),
+                Err(why) => return Effect::not_done(why),
             },
         };
         let mut effect = match operation {
@@ -294,7 +299,7 @@ impl Redis {
                 let parts: Vec<&str> = request.parts.iter().map(String::as_str).collect();
                 match exchange(&mut wire, &parts, until).await {
                     Ok(answer) => request.classify(&answer),
-                    Err(why) => return Effect::Unknown(why),
+                    Err(why) => return Effect::unknown(why),
                 }
             }
             Operation::Transaction(txn) => {
@@ -346,13 +351,13 @@ impl Client for Redis {
     }
 }
 
-async fn exchange(wire: &mut Wire, parts: &[&str], until: Instant) -> Result<Resp, String> {
+async fn exchange(wire: &mut Wire, parts: &[&str], until: Instant) -> Result<Resp> {
     wire.send(&resp::command(parts), until).await?;
     wire.receive(until, resp::parse).await
 }
 
 /// Asks a Sentinel for the master's address.
-async fn master_of(sentinel: SocketAddr, name: &str, until: Instant) -> Result<SocketAddr, String> {
+async fn master_of(sentinel: SocketAddr, name: &str, until: Instant) -> Result<SocketAddr> {
     let mut wire = Wire::open(sentinel, until).await?;
     let parts = ["SENTINEL", "get-master-addr-by-name", name];
     let answer = exchange(&mut wire, &parts, until).await?;
@@ -365,11 +370,11 @@ async fn master_of(sentinel: SocketAddr, name: &str, until: Instant) -> Result<S
             }
             _ => None,
         },
-        Resp::Error(error) => return Err(error.clone()),
-        Resp::Nil => return Err(format!("it knows no master {name:?}")),
+        Resp::Error(error) => return Err(Error::failed(error)),
+        Resp::Nil => return Err(Error::failed(format!("it knows no master {name:?}"))),
         _ => None,
     };
     address
         .map(|(ip, port): (IpAddr, u16)| SocketAddr::new(ip, port))
-        .ok_or_else(|| format!("unexpected answer {answer:?}"))
+        .ok_or_else(|| Error::failed(format!("unexpected answer {answer:?}")))
 }

@@ -34,6 +34,22 @@ macro_rules! built_in {
             }
         }
 
+        #[cfg(feature = "schema")]
+        impl schemars::JsonSchema for options::ClientOptions {
+            fn schema_name() -> std::borrow::Cow<'static, str> {
+                "Client".into()
+            }
+
+            fn json_schema(all: &mut schemars::SchemaGenerator) -> schemars::Schema {
+                let tables = [$(all.subschema_for::<$options>()),+];
+                let tables: serde_json::Value = Self::built_in().into_iter().zip(tables).collect();
+                schemars::json_schema!({
+                    "type": "object", "properties": tables, "additionalProperties": false,
+                    "minProperties": 1, "maxProperties": 1,
+                })
+            }
+        }
+
         impl serde::Serialize for options::ClientOptions {
             fn serialize<S: serde::Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
                 $(if let Some(options) = self.of::<$options>() {

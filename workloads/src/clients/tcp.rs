@@ -3,7 +3,8 @@
 use std::io;
 use std::net::SocketAddr;
 
-use bytes::BytesMut;
+use basics::{Context, Error, Result};
+use bytes::{Buf, BytesMut};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout_at};
@@ -31,15 +32,13 @@ impl Wire {
     ///
     /// # Errors
     /// Fails if it cannot connect in time. Nothing was sent in that case.
-    pub async fn open(address: SocketAddr, until: Instant) -> Result<Self, String> {
+    pub async fn open(address: SocketAddr, until: Instant) -> Result<Self> {
         let stream = match timeout_at(until, TcpStream::connect(address)).await {
             Ok(Ok(stream)) => stream,
-            Ok(Err(error)) => return Err(format!("cannot connect: {error}")),
-            Err(_) => return Err("cannot connect: no answer in time".to_owned()),
+            Ok(Err(error)) => return Err(Error::failed(format!("cannot connect: {error}"))),
+            Err(_) => return Err(Error::failed("cannot connect: no answer in time")),
         };
-        stream
-            .set_nodelay(true)
-            .map_err(|error| format!("cannot connect: {error}"))?;
+        stream.set_nodelay(true).or_failed("cannot connect")?;
         Ok(Wire {
             address,
             stream,
@@ -59,11 +58,11 @@ impl Wire {
     ///
     /// # Errors
     /// Fails on an I/O error or a timeout. Some bytes may have been sent.
-    pub async fn send(&mut self, bytes: &[u8], until: Instant) -> Result<(), String> {
+    pub async fn send(&mut self, bytes: &[u8], until: Instant) -> Result<()> {
         match timeout_at(until, self.stream.write_all(bytes)).await {
             Ok(Ok(())) => Ok(()),
-            Ok(Err(error)) => Err(error.to_string()),
-            Err(_) => Err("not sent in time".to_owned()),
+            Ok(Err(error)) => Err(Error::failed(error)),
+            Err(_) => Err(Error::failed("not sent in time")),
         }
     }
 
@@ -75,32 +74,34 @@ impl Wire {
     pub async fn receive<T>(
         &mut self,
         until: Instant,
-        mut parse: impl FnMut(&[u8]) -> Result<Option<(T, usize)>, String>,
-    ) -> Result<T, String> {
+        mut parse: impl FnMut(&[u8]) -> Result<Option<(T, usize)>>,
+    ) -> Result<T> {
         let why = loop {
             match parse(&self.buffer) {
                 Ok(Some((answer, length))) => {
                     // Keep the remaining bytes for the next response.
-                    let _ = self.buffer.split_to(length.min(self.buffer.len()));
+                    self.buffer.advance(length.min(self.buffer.len()));
                     self.has_answered = true;
                     return Ok(answer);
                 }
                 Ok(None) => {}
-                Err(why) => break why,
+                Err(why) => break why.to_string(),
             }
             if self.buffer.len() > ANSWER_BYTES_MAX {
-                return Err(format!("an answer of more than {ANSWER_BYTES_MAX} bytes"));
+                return Err(Error::failed(format!(
+                    "an answer of more than {ANSWER_BYTES_MAX} bytes"
+                )));
             }
             match timeout_at(until, self.stream.read_buf(&mut self.buffer)).await {
                 Ok(Ok(0)) => break "connection closed".to_owned(),
                 Ok(Ok(_)) => {}
                 Ok(Err(error)) => break error.to_string(),
-                Err(_) => return Err("no answer in time".to_owned()),
+                Err(_) => return Err(Error::failed("no answer in time")),
             }
         };
-        Err(match self.has_answered {
+        Err(Error::failed(match self.has_answered {
             true => why,
             false => never_answered(&why),
-        })
+        }))
     }
 }

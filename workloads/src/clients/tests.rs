@@ -74,8 +74,7 @@ fn client_of(
         complaints: Complaints::default(),
         log_folder: Default::default(),
     };
-    let factory = options.clients(setting).expect("a client of one node");
-    let mut client = factory.client(0);
+    let mut client = options.factory(setting).client(0);
     client.open(0);
     client
 }

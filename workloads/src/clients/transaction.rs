@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use basics::{Error, Result};
 use histories::Value;
 
 use super::text::{element_in, element_text, number_in};
@@ -49,10 +50,12 @@ impl<'a> Transaction<'a> {
     ///
     /// # Errors
     /// Fails unless it is a list of valid steps for `data`.
-    pub fn new(data: Data, value: &'a Value) -> Result<Self, String> {
-        let steps = value.as_list().ok_or("a transaction without steps")?;
+    pub fn new(data: Data, value: &'a Value) -> Result<Self> {
+        let steps = value
+            .as_list()
+            .ok_or_else(|| Error::failed("a transaction without steps"))?;
         let step = |asked: &'a Value| {
-            let odd = || format!("{asked} is not a step of {}", data.workload());
+            let odd = || Error::failed(format!("{asked} is not a step of {}", data.workload()));
             let Some([f, Value::Text(key), value]) = asked.as_list() else {
                 return Err(odd());
             };
@@ -143,14 +146,16 @@ impl<'a> Transaction<'a> {
 ///
 /// # Errors
 /// Describes the mismatch. Accepting such an answer would report a false violation.
-pub(crate) fn check_answer(data: Data, asked: &Value, answer: &Value) -> Result<(), String> {
+pub(crate) fn check_answer(data: Data, asked: &Value, answer: &Value) -> Result<()> {
     let (asked, answered) = (asked.as_list(), answer.as_list());
     let (Some(asked), Some(answered)) = (asked, answered) else {
-        return Err(format!("{answer} is not a list of steps"));
+        return Err(Error::failed(format!("{answer} is not a list of steps")));
     };
     if asked.len() != answered.len() {
         let (found, wanted) = (answered.len(), asked.len());
-        return Err(format!("{found} steps where {wanted} were asked for"));
+        return Err(Error::failed(format!(
+            "{found} steps where {wanted} were asked for"
+        )));
     }
     for (asked, answered) in asked.iter().zip(answered) {
         let is_same = match (asked.as_list(), answered.as_list()) {
@@ -165,7 +170,9 @@ pub(crate) fn check_answer(data: Data, asked: &Value, answer: &Value) -> Result<
             _ => asked == answered,
         };
         if !is_same {
-            return Err(format!("the step {answered} where {asked} was asked for"));
+            return Err(Error::failed(format!(
+                "the step {answered} where {asked} was asked for"
+            )));
         }
     }
     Ok(())

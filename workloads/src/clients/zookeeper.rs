@@ -48,6 +48,7 @@ use session::{BAD_VERSION, Kind, NO_NODE, NODE_EXISTS, Reply, RequestError, Sess
 
 /// Options for the ZooKeeper client.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct ZookeeperOptions {
     /// The data type of the znodes. Set by the workload.

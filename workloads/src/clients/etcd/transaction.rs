@@ -15,7 +15,7 @@ pub(super) async fn perform(
     options: &EtcdOptions,
     steps: &Value,
 ) -> Step<Value> {
-    let transaction = Transaction::new(options.data, steps).map_err(Effect::NotDone)?;
+    let transaction = Transaction::new(options.data, steps).map_err(Effect::not_done)?;
     let keys = transaction.depends_on();
     let (mut held, mut conditions) = (BTreeMap::new(), Vec::new());
     if !keys.is_empty() {

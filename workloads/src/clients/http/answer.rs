@@ -2,6 +2,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use basics::{Error, Result};
 use histories::Value;
 use hyper::StatusCode;
 use serde_json::Value as Json;
@@ -77,13 +78,14 @@ impl Response {
             return Reading::Unknown(self.unexpected(&self.nearest(answers)));
         };
         match (&answer.ok, answer.is) {
-            (Some(source), _) => match self.expected(source, expected) {
-                Ok(value) => Reading::Done(value),
-                Err(why) => {
-                    let why = format!("a rule fits, but not its result{why}");
-                    Reading::Mismatch(self.unexpected(&why))
+            (Some(source), _) => {
+                let mismatch = |why: &str| Reading::Mismatch(self.unexpected(why));
+                match self.expected(source, expected) {
+                    Ok(Some(value)) => Reading::Done(value),
+                    Ok(None) => mismatch("a rule fits, but not its result"),
+                    Err(why) => mismatch(&format!("a rule fits, but not its result: {why}")),
                 }
-            },
+            }
             (None, Some(Meaning::Fail)) => Reading::NotDone(self.summary()),
             (None, Some(Meaning::Redirect)) => Reading::Redirect(match &answer.to {
                 Some(source) => match self.piece(source) {
@@ -155,15 +157,16 @@ impl Response {
         }
     }
 
-    /// Extracts the expected result, or explains why it is missing.
-    fn expected(&self, source: &Source, expected: Expected<'_>) -> Result<Value, String> {
+    /// Extracts the expected result, or explains why a transaction's is missing.
+    fn expected(&self, source: &Source, expected: Expected<'_>) -> Result<Option<Value>> {
         match (expected, source) {
-            (Expected::One(kind), _) => self.result(source, kind).ok_or_else(String::new),
+            (Expected::One(kind), _) => Ok(self.result(source, kind)),
             (Expected::Steps(steps, data), Source::Pointer(pointer)) => {
-                let results = steps::results(self.json.as_ref(), pointer, steps, data);
-                results.map_err(|why| format!(": {why}"))
+                steps::results(self.json.as_ref(), pointer, steps, data).map(Some)
             }
-            (Expected::Steps(..), _) => Err(": it has no pointer to the steps' results".to_owned()),
+            (Expected::Steps(..), _) => {
+                Err(Error::failed("it has no pointer to the steps' results"))
+            }
         }
     }
 

@@ -140,7 +140,7 @@ impl Http {
         let request = match request(operation, &self.headers, invocation, kept) {
             Ok(request) if !self.route.nodes().is_empty() => request,
             Ok(_) => return refused("no nodes".to_owned()),
-            Err(why) => return refused(why),
+            Err(why) => return refused(why.into()),
         };
         let first = self.first_node(operation.node.unwrap_or(options.node));
         let mut tried = Vec::new();

@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 
+use basics::{Error, Result};
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Incoming;
@@ -148,16 +149,12 @@ pub(super) struct Connection {
 }
 
 impl Connection {
-    async fn open(address: SocketAddr) -> Result<Self, String> {
-        let stream = TcpStream::connect(address)
-            .await
-            .map_err(|error| error.to_string())?;
-        stream
-            .set_nodelay(true)
-            .map_err(|error| error.to_string())?;
+    async fn open(address: SocketAddr) -> Result<Self> {
+        let stream = TcpStream::connect(address).await.map_err(Error::failed)?;
+        stream.set_nodelay(true).map_err(Error::failed)?;
         let (sender, connection) = http1::handshake(TokioIo::new(stream))
             .await
-            .map_err(|error| describe(&error))?;
+            .map_err(|error| Error::failed(describe(&error)))?;
         // Connection errors surface in the pending request.
         let connection_task = tokio::spawn(async move { drop(connection.await) });
         Ok(Connection {

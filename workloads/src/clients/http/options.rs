@@ -12,6 +12,7 @@ use crate::clients::route::FAIL_PAUSE_MS;
 
 /// Options for the generic HTTP client. Each operation maps to a request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct HttpOptions {
     /// Headers of every request.
@@ -48,6 +49,7 @@ pub struct HttpOptions {
 /// has `{old}` and `{new}`, and the `json` of a `txn` has `{steps}`. The form `{key.base64}` gives
 /// a value in base64. Values in a path are percent-encoded.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Operation {
     /// The method.
@@ -97,6 +99,7 @@ pub struct Operation {
 
 /// The overrides that make a read use a node's local state. Empty if reads always do.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct StaleForm {
     /// Path and query.
@@ -115,9 +118,11 @@ pub struct StaleForm {
 
 /// A rule that matches a response and gives its outcome.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Answer {
     /// The required status.
+    #[cfg_attr(feature = "schema", schemars(range(min = 100, max = 599)))]
     pub status: u16,
     /// A JSON pointer whose value must be present and not null.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -142,6 +147,7 @@ pub struct Answer {
 
 /// The source of a result.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Source {
     /// Nil: the operation has no result, or found nothing.
@@ -162,6 +168,7 @@ pub enum Source {
 
 /// The meaning of an unsuccessful response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Meaning {
     /// The operation did not take effect and never will.
@@ -174,6 +181,7 @@ pub enum Meaning {
 
 /// Which node an operation goes to.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum NodeChoice {
     /// The node that last responded, or the next one after a failure. One operation in five goes to
@@ -188,6 +196,7 @@ pub enum NodeChoice {
 
 /// The type of an operation's result.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum ResultKind {
     /// An integer, an integer in a string, or a list of those.

@@ -11,6 +11,7 @@ use crate::{Invocation, Pattern};
 
 /// Where a response gives a log position, which is an integer.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum PositionSource {
     /// At this JSON pointer, as a number or as text.

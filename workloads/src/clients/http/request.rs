@@ -2,6 +2,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use basics::{Error, Result};
 use bytes::Bytes;
 use histories::Value;
 use serde_json::{Map, Value as Json};
@@ -23,7 +24,7 @@ pub(super) fn request(
     headers: &[(String, String)],
     invocation: &Invocation,
     kept: &[(String, Value)],
-) -> Result<Request, String> {
+) -> Result<Request> {
     let mut placeholders = Placeholders::of(invocation)?;
     placeholders
         .0
@@ -87,13 +88,16 @@ fn of(operation: &Operation, placeholders: &Placeholders<'_>) -> Result<Request,
 }
 
 impl<'a> Placeholders<'a> {
-    fn of(invocation: &'a Invocation) -> Result<Self, String> {
+    fn of(invocation: &'a Invocation) -> Result<Self> {
         let mut placeholders = Vec::new();
         placeholders.extend(invocation.key.as_ref().map(|key| ("key", key)));
         placeholders.push(("value", &invocation.value));
         if &*invocation.f == "cas" {
             let Some([old, new]) = invocation.value.as_list() else {
-                return Err(format!("a cas of the value {}", invocation.value));
+                return Err(Error::failed(format!(
+                    "a cas of the value {}",
+                    invocation.value
+                )));
             };
             placeholders.extend([("old", old), ("new", new)]);
         }
@@ -120,17 +124,20 @@ impl<'a> Placeholders<'a> {
     }
 
     /// Fills in a JSON template.
-    fn json(&self, template: &Json) -> Result<Json, String> {
+    fn json(&self, template: &Json) -> Result<Json> {
         Ok(match template {
             Json::String(text) => {
                 let name = text
                     .strip_prefix('{')
                     .and_then(|text| text.strip_suffix('}'));
                 match name.and_then(|name| self.value(name)) {
-                    Some(value) => as_json(value).ok_or_else(|| format!("{value} is no JSON"))?,
+                    Some(value) => as_json(value)
+                        .ok_or_else(|| Error::failed(format!("{value} is no JSON")))?,
                     None => {
                         let filled = fill(text, |name| self.text(name));
-                        filled.map_err(|error| self.problem(&error))?.into()
+                        filled
+                            .map_err(|error| Error::failed(self.problem(&error)))?
+                            .into()
                     }
                 }
             }
@@ -145,20 +152,22 @@ impl<'a> Placeholders<'a> {
                 let fields = fields
                     .iter()
                     .map(|(name, item)| Ok((name.clone(), self.json(item)?)));
-                Json::Object(fields.collect::<Result<_, String>>()?)
+                Json::Object(fields.collect::<Result<_>>()?)
             }
             scalar => scalar.clone(),
         })
     }
 
     /// Encodes each step of a transaction with the template for its name.
-    fn steps(&self, forms: &Map<String, Json>, steps: &Value) -> Result<Json, String> {
+    fn steps(&self, forms: &Map<String, Json>, steps: &Value) -> Result<Json> {
         let encode_step = |step: &Value| {
             let parts = steps::parts(step);
-            let (name, key, value) =
-                parts.ok_or_else(|| format!("{step} is not a step of a transaction"))?;
+            let (name, key, value) = parts
+                .ok_or_else(|| Error::failed(format!("{step} is not a step of a transaction")))?;
             let form = forms.get(name);
-            let form = form.ok_or_else(|| format!("there is no template for the step {name:?}"))?;
+            let form = form.ok_or_else(|| {
+                Error::failed(format!("there is no template for the step {name:?}"))
+            })?;
             Placeholders(vec![("key", key), ("value", value)]).json(form)
         };
         let steps = steps.as_list().unwrap_or_default().iter().map(encode_step);
@@ -244,7 +253,7 @@ mod tests {
                 let body = String::from_utf8_lossy(&request.body);
                 format!("{} {} {body}", request.method, request.path)
             }
-            Err(why) => why,
+            Err(why) => why.to_string(),
         };
         assert_eq!(found.trim_end(), expected, "{f}");
     }

@@ -4,6 +4,7 @@
 //! item per step, built from the template with the step's name. In a response, a pointer such as
 //! `/results/*/value` locates each result.
 
+use basics::{Error, Result};
 use histories::Value;
 use serde_json::{Map, Value as Json};
 
@@ -45,21 +46,20 @@ pub(super) fn can_encode(template: &Json, data: Option<Data>) -> bool {
 ///
 /// # Errors
 /// Fails on an unknown step name, or if the template has no placeholder for the steps.
-pub(super) fn samples(template: &Json) -> Result<Value, String> {
+pub(super) fn samples(template: &Json) -> Result<Value> {
     let known = NAMES.map(|(name, _)| name);
     let forms = forms_in(template);
     let mut names = forms.into_iter().flat_map(Map::keys);
     if let Some(odd) = names.find(|name| !known.contains(&name.as_str())) {
-        return Err(format!(
+        return Err(Error::failed(format!(
             "there is no step {odd:?}, expected one of {}",
             known.join(", ")
-        ));
+        )));
     }
     let text = template.to_string();
     if forms.is_none() && !text.contains(STEPS) && !text.contains("{value}") {
-        return Err(format!(
-            "the placeholder for the steps is missing (hint: {STEPS:?})"
-        ));
+        return Err(Error::usage("the placeholder for the steps is missing")
+            .with_hint(format!("{STEPS:?}")));
     }
     let is_there = |name: &&str| forms.is_none_or(|forms| forms.contains_key(*name));
     let step = |name: &str| Value::List(vec![name.into(), "key".into(), 1.into()]);
@@ -97,15 +97,19 @@ pub(super) fn results(
     pointer: &str,
     steps: &[Value],
     data: Data,
-) -> Result<Value, String> {
+) -> Result<Value> {
     let (list, rest) = split(pointer).ok_or_else(|| {
-        format!("{pointer:?} is not a pointer to each result, such as \"/results/*\"")
+        Error::failed(format!(
+            "{pointer:?} is not a pointer to each result, such as \"/results/*\""
+        ))
     })?;
     let items = answer.and_then(|answer| answer.pointer(list)?.as_array());
-    let items = items.ok_or_else(|| format!("there is no list at {list:?}"))?;
+    let items = items.ok_or_else(|| Error::failed(format!("there is no list at {list:?}")))?;
     if items.len() != steps.len() {
         let (found, asked) = (items.len(), steps.len());
-        return Err(format!("{found} results at {list:?} for {asked} steps"));
+        return Err(Error::failed(format!(
+            "{found} results at {list:?} for {asked} steps"
+        )));
     }
     let result = |(number, (step, item)): (usize, (&Value, &Json))| {
         let Some(("r", key, _)) = parts(step) else {
@@ -113,10 +117,12 @@ pub(super) fn results(
         };
         let at = format!("{list}/{number}{rest}");
         let found = item.pointer(rest);
-        let found = found.ok_or_else(|| format!("there is nothing at {at:?}"))?;
-        let value = read(found, data).ok_or_else(|| match data {
-            Data::Lists => format!("{found} at {at:?} is neither a list of numbers nor null"),
-            _ => format!("{found} at {at:?} is neither a number nor null"),
+        let found = found.ok_or_else(|| Error::failed(format!("there is nothing at {at:?}")))?;
+        let value = read(found, data).ok_or_else(|| {
+            Error::failed(match data {
+                Data::Lists => format!("{found} at {at:?} is neither a list of numbers nor null"),
+                _ => format!("{found} at {at:?} is neither a number nor null"),
+            })
         })?;
         Ok(Value::List(vec!["r".into(), key.clone(), value]))
     };
@@ -204,7 +210,7 @@ mod tests {
         ];
         for (pointer, answer, expected) in lists {
             let found = results(Some(&answer), pointer, steps, Data::Lists);
-            let found = found.map_or_else(|why| why, |value| value.to_string());
+            let found = found.map_or_else(|why| why.to_string(), |value| value.to_string());
             assert_eq!(found, expected);
         }
         let steps = value(json!([["r", "a", null]]));
@@ -237,8 +243,10 @@ mod tests {
         );
         assert_eq!(both(&json!(["{steps}"])), [true, true]);
         assert_eq!(
-            samples(&lists).map(|steps| steps.as_list().map(<[_]>::len)),
-            Ok(Some(2))
+            samples(&lists)
+                .map(|steps| steps.as_list().map(<[_]>::len))
+                .ok(),
+            Some(Some(2))
         );
         assert!(samples(&json!({ "{steps}": { "read": "{key}" } })).is_err());
         assert!(samples(&json!({ "do": [] })).is_err());

@@ -2,9 +2,10 @@
 
 use std::net::SocketAddr;
 
+use basics::{Error, Result};
 use histories::Value;
 use mysql_async::prelude::Queryable;
-use mysql_async::{Conn, Error, OptsBuilder, Row};
+use mysql_async::{Conn, OptsBuilder, Row};
 use tokio::time::{Instant, timeout_at};
 
 use super::MysqlOptions;
@@ -46,7 +47,7 @@ impl Session {
             }
             Ok(Err(error)) => {
                 let code = match &error {
-                    Error::Server(error) => Some(error.code),
+                    mysql_async::Error::Server(error) => Some(error.code),
                     _ => None,
                 };
                 let is_definite = code.is_some_and(|code| CONFLICTS.contains(&code));
@@ -72,11 +73,7 @@ impl Session {
 impl sql::Session for Session {
     type Options = MysqlOptions;
 
-    async fn open(
-        address: SocketAddr,
-        options: &MysqlOptions,
-        script: &Script,
-    ) -> Result<Self, String> {
+    async fn open(address: SocketAddr, options: &MysqlOptions, script: &Script) -> Result<Self> {
         let settings = OptsBuilder::default()
             .ip_or_hostname(address.ip().to_string())
             .tcp_port(address.port())
@@ -89,11 +86,11 @@ impl sql::Session for Session {
             .pass(options.password.as_ref())
             .db_name(Some(&options.database));
         let connected = Conn::new(settings).await;
-        let mut connection =
-            connected.map_err(|error| format!("cannot connect: {}", describe(&error)))?;
+        let mut connection = connected
+            .map_err(|error| Error::failed(format!("cannot connect: {}", describe(&error))))?;
         let mut ask = async |sql: &str| {
             let rows = query(&mut connection, sql).await;
-            rows.map_err(|error| format!("{sql}: {}", describe(&error)))
+            rows.map_err(|error| Error::failed(format!("{sql}: {}", describe(&error))))
         };
         for statement in &options.dialect.session {
             ask(statement).await?;
@@ -200,7 +197,7 @@ fn of_register(Invocation { f, key, value }: &Invocation) -> Option<String> {
 }
 
 /// Runs one or more statements, and returns the first column of the first result set.
-async fn query(connection: &mut Conn, sql: &str) -> Result<Vec<String>, Error> {
+async fn query(connection: &mut Conn, sql: &str) -> Result<Vec<String>, mysql_async::Error> {
     let rows: Vec<Row> = connection.query(sql).await?;
     let text = |row: Row| match row.as_ref(0) {
         Some(mysql_async::Value::Bytes(bytes)) => String::from_utf8_lossy(bytes).into_owned(),
@@ -209,10 +206,10 @@ async fn query(connection: &mut Conn, sql: &str) -> Result<Vec<String>, Error> {
     Ok(rows.into_iter().map(text).collect())
 }
 
-fn describe(error: &Error) -> String {
+fn describe(error: &mysql_async::Error) -> String {
     match error {
-        Error::Server(error) => format!("{} ({})", error.message, error.code),
-        Error::Io(error) => error.to_string(),
+        mysql_async::Error::Server(error) => format!("{} ({})", error.message, error.code),
+        mysql_async::Error::Io(error) => error.to_string(),
         error => error.to_string(),
     }
 }

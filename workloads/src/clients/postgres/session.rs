@@ -1,11 +1,12 @@
 //! A session with one node, and the classification of its errors.
 
 use std::collections::HashMap;
-use std::error::Error;
+use std::error::Error as _;
 use std::future::poll_fn;
 use std::net::SocketAddr;
 use std::{io, iter};
 
+use basics::{Context, Error, Result};
 use histories::Value;
 use tokio::net::TcpStream;
 use tokio::task::JoinHandle;
@@ -55,12 +56,10 @@ impl sql::Session for Session {
         address: SocketAddr,
         options: &PostgresOptions,
         script: &Script,
-    ) -> Result<Session, String> {
+    ) -> Result<Session> {
         let stream = TcpStream::connect(address).await;
-        let stream = stream.map_err(|error| format!("cannot connect: {error}"))?;
-        stream
-            .set_nodelay(true)
-            .map_err(|error| format!("cannot connect: {error}"))?;
+        let stream = stream.or_failed("cannot connect")?;
+        stream.set_nodelay(true).or_failed("cannot connect")?;
         let mut config = Config::new();
         config
             .user(&options.user)
@@ -73,10 +72,10 @@ impl sql::Session for Session {
         let connected = config.connect_raw(stream, NoTls).await;
         let (client, mut connection) = connected.map_err(|error| {
             let is_broken = error.source().is_some_and(|cause| cause.is::<io::Error>());
-            match is_broken || error.is_closed() {
+            Error::failed(match is_broken || error.is_closed() {
                 true => never_answered(&refused(error)),
                 false => refused(error),
-            }
+            })
         })?;
         let connection_task = tokio::spawn(async move {
             while let Some(Ok(message)) = poll_fn(|context| connection.poll_message(context)).await
@@ -99,13 +98,15 @@ impl sql::Session for Session {
         };
         for statement in &options.dialect.session {
             let done = session.client.batch_execute(statement).await;
-            done.map_err(|error| format!("{statement}: {}", describe(&error)))?;
+            done.map_err(|error| Error::failed(format!("{statement}: {}", describe(&error))))?;
         }
         let row = session
             .client
             .query_one("SHOW transaction_read_only", &[])
             .await;
-        let read_only: String = row.and_then(|row| row.try_get(0)).map_err(refused)?;
+        let read_only: String = row
+            .and_then(|row| row.try_get(0))
+            .map_err(|error| Error::failed(refused(error)))?;
         session.is_replica = read_only == "on";
         if !session.is_replica {
             session.create_tables(script).await?;
@@ -184,7 +185,7 @@ impl Session {
         Ok(())
     }
 
-    async fn create_tables(&self, script: &Script) -> Result<(), String> {
+    async fn create_tables(&self, script: &Script) -> Result<()> {
         let own = script.tables.iter().map(|table| &*table.create);
         let creation: String = iter::once(TABLES).chain(own).collect();
         loop {
@@ -193,7 +194,7 @@ impl Session {
             };
             let state = error.code().map_or("", |state| state.code());
             if !CONFLICT_STATES.contains(&state) {
-                return Err(format!("no tables: {}", describe(&error)));
+                return Err(Error::failed(format!("no tables: {}", describe(&error))));
             }
         }
     }

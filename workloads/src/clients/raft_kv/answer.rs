@@ -3,6 +3,7 @@
 use std::fmt::Write;
 use std::net::SocketAddr;
 
+use basics::{Error, Result};
 use bytes::Bytes;
 use histories::{Position, Value};
 use hyper::Method;
@@ -40,7 +41,7 @@ enum Expected {
 impl Request {
     /// Builds the request for an invocation, or explains why it is invalid. With `stale`, a read
     /// uses the node's local state.
-    pub fn new(invocation: &Invocation, stale: bool) -> Result<Request, String> {
+    pub fn new(invocation: &Invocation, stale: bool) -> Result<Request> {
         let Invocation { f, key, value } = invocation;
         if &**f == "txn" {
             return Request::transaction(value);
@@ -48,10 +49,10 @@ impl Request {
         let key = key.as_ref().and_then(Value::as_text);
         let path = format!(
             "/kv/{}",
-            path_segment(key.ok_or("the key is not a string")?)
+            path_segment(key.ok_or_else(|| Error::failed("the key is not a string"))?)
         );
         let text = |value| as_json(value).filter(|json| !json.is_null());
-        let no_value = || format!("a {f} of the value {value}");
+        let no_value = || Error::failed(format!("a {f} of the value {value}"));
         let query = if stale { "?stale=true" } else { "" };
         let (method, suffix, body, expected) = match &**f {
             "read" => (Method::GET, query, None, Expected::Number),
@@ -72,7 +73,7 @@ impl Request {
                 (Method::POST, "/cas", Some(body), Expected::Truth("swapped"))
             }
             "delete" => (Method::DELETE, "", None, Expected::Truth("existed")),
-            _ => return Err(format!("raft-kv has no operation {f}")),
+            _ => return Err(Error::failed(format!("raft-kv has no operation {f}"))),
         };
         let body = body.map_or_else(Bytes::new, |body| body.to_string().into());
         Ok(Request {
@@ -83,9 +84,9 @@ impl Request {
         })
     }
 
-    fn transaction(value: &Value) -> Result<Request, String> {
+    fn transaction(value: &Value) -> Result<Request> {
         let steps = value.as_list().unwrap_or_default();
-        let refusal = || format!("a txn of the value {value}");
+        let refusal = || Error::failed(format!("a txn of the value {value}"));
         let body = transactions::body(steps).filter(|_| !steps.is_empty());
         Ok(Request {
             method: Method::POST,

@@ -1,5 +1,6 @@
 //! Builds Redis commands and classifies the responses. Does no I/O.
 
+use basics::{Error, Result};
 use histories::Value;
 
 use super::resp::Resp;
@@ -81,11 +82,13 @@ impl Request {
         invocation: &Invocation,
         mark: &str,
         lock_ttl_ms: u64,
-    ) -> Result<Request, String> {
+    ) -> Result<Request> {
         let Invocation { f, key, value } = invocation;
         let key = key.as_ref().and_then(Value::as_text);
-        let key = key.ok_or("the key is not a string")?.to_owned();
-        let refusal = || format!("a {f} of the value {value}");
+        let key = key
+            .ok_or_else(|| Error::failed("the key is not a string"))?
+            .to_owned();
+        let refusal = || Error::failed(format!("a {f} of the value {value}"));
         let text = |value: &Value| text_of(value).ok_or_else(refusal);
         let element = || element_text(value).ok_or_else(refusal);
         let words = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
@@ -131,9 +134,9 @@ impl Request {
             }
             (data, f) => {
                 let workload = data.workload();
-                return Err(format!(
+                return Err(Error::failed(format!(
                     "the client of Redis has no operation {f} for the workload {workload}"
-                ));
+                )));
             }
         };
         Ok(Request { parts, expected })

@@ -1,5 +1,7 @@
 //! Encodes and parses RESP2, the Redis protocol. Does no I/O.
 
+use basics::{Error, Result};
+
 /// How deep answers may be nested.
 const DEPTH_MAX: u32 = 8;
 
@@ -33,7 +35,7 @@ pub(super) fn command(parts: &[&str]) -> Vec<u8> {
 ///
 /// # Errors
 /// Fails on invalid RESP.
-pub(super) fn parse(bytes: &[u8]) -> Result<Option<(Resp, usize)>, String> {
+pub(super) fn parse(bytes: &[u8]) -> Result<Option<(Resp, usize)>> {
     let mut reader = Reader { bytes, at: 0 };
     let answer = reader.answer(DEPTH_MAX)?;
     Ok(answer.map(|answer| (answer, reader.at)))
@@ -45,11 +47,13 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    fn answer(&mut self, depth: u32) -> Result<Option<Resp>, String> {
+    fn answer(&mut self, depth: u32) -> Result<Option<Resp>> {
         let Some(line) = self.line() else {
             return Ok(None);
         };
-        let (kind, text) = line.split_at_checked(1).ok_or("an empty answer")?;
+        let (kind, text) = line
+            .split_at_checked(1)
+            .ok_or_else(|| Error::failed("an empty answer"))?;
         let text = text.to_owned();
         match kind {
             "+" => Ok(Some(Resp::Simple(text))),
@@ -57,11 +61,11 @@ impl Reader<'_> {
             ":" => number(&text).map(|number| Some(Resp::Int(number))),
             "$" => self.bulk(number(&text)?),
             "*" => self.array(number(&text)?, depth),
-            _ => Err(format!("unexpected answer {line:?}")),
+            _ => Err(Error::failed(format!("unexpected answer {line:?}"))),
         }
     }
 
-    fn bulk(&mut self, length: i64) -> Result<Option<Resp>, String> {
+    fn bulk(&mut self, length: i64) -> Result<Option<Resp>> {
         let Ok(length) = usize::try_from(length) else {
             return Ok(Some(Resp::Nil));
         };
@@ -70,23 +74,25 @@ impl Reader<'_> {
             .checked_add(length)
             .and_then(|end| end.checked_add(2))
         else {
-            return Err("an unterminated answer".to_owned());
+            return Err(Error::failed("an unterminated answer"));
         };
         let Some(bytes) = self.bytes.get(self.at..end) else {
             return Ok(None);
         };
         let Some(bytes) = bytes.strip_suffix(b"\r\n") else {
-            return Err("an answer that is longer than it says".to_owned());
+            return Err(Error::failed("an answer that is longer than it says"));
         };
         self.at = end;
         Ok(Some(Resp::Bulk(bytes.to_vec())))
     }
 
-    fn array(&mut self, length: i64, depth: u32) -> Result<Option<Resp>, String> {
+    fn array(&mut self, length: i64, depth: u32) -> Result<Option<Resp>> {
         let Ok(length) = usize::try_from(length) else {
             return Ok(Some(Resp::Nil));
         };
-        let depth = depth.checked_sub(1).ok_or("an answer nested too deep")?;
+        let depth = depth
+            .checked_sub(1)
+            .ok_or_else(|| Error::failed("an answer nested too deep"))?;
         let mut answers = Vec::new();
         for _ in 0..length {
             match self.answer(depth)? {
@@ -106,9 +112,9 @@ impl Reader<'_> {
     }
 }
 
-fn number(text: &str) -> Result<i64, String> {
+fn number(text: &str) -> Result<i64> {
     text.parse()
-        .map_err(|_| format!("unexpected number {text:?}"))
+        .map_err(|_| Error::failed(format!("unexpected number {text:?}")))
 }
 
 #[cfg(test)]
@@ -135,12 +141,16 @@ mod tests {
         for (text, expected) in rows {
             let more = format!("{text}+more\r\n");
             assert_eq!(
-                parse(more.as_bytes()),
+                parse(more.as_bytes()).map_err(String::from),
                 Ok(Some((expected, text.len()))),
                 "{text:?}"
             );
             for torn in 0..text.len() {
-                assert_eq!(parse(&text.as_bytes()[..torn]), Ok(None), "{text:?}");
+                assert_eq!(
+                    parse(&text.as_bytes()[..torn]).map_err(String::from),
+                    Ok(None),
+                    "{text:?}"
+                );
             }
         }
         let nested = "*1\r\n".repeat(20);

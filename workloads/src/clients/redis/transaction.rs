@@ -70,7 +70,7 @@ async fn ask(
     match exchange(wire, &parts, until).await {
         Ok(Resp::Error(error)) => Err(refused(&error)),
         Ok(answer) => Ok(answer),
-        Err(why) => Err(Effect::Unknown(why)),
+        Err(why) => Err(Effect::unknown(why)),
     }
 }
 
@@ -86,16 +86,16 @@ async fn write(
         bytes.extend(resp::command(&["SET", key, text]));
     }
     bytes.extend(resp::command(&["EXEC"]));
-    wire.send(&bytes, until).await.map_err(Effect::Unknown)?;
+    wire.send(&bytes, until).await.map_err(Effect::unknown)?;
     let begun = wire
         .receive(until, resp::parse)
         .await
-        .map_err(Effect::Unknown)?;
+        .map_err(Effect::unknown)?;
     let mut last = Resp::Nil;
     // The response to `EXEC` also reports earlier errors.
     for _ in 0..=effect.writes.len() {
         let answer = wire.receive(until, resp::parse).await;
-        last = answer.map_err(Effect::Unknown)?;
+        last = answer.map_err(Effect::unknown)?;
     }
     match &last {
         // If `MULTI` was refused, the writes ran on their own.

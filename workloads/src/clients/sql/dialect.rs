@@ -9,6 +9,7 @@ use super::table::Syntax;
 
 /// The isolation level to request.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Isolation {
     /// `SERIALIZABLE`.
@@ -42,6 +43,7 @@ impl Isolation {
 
 /// A consistency model that a database documents for an isolation level.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Promise {
     /// Serializable, in an order that agrees with real time.
@@ -56,6 +58,7 @@ pub enum Promise {
 
 /// Settings that differ between databases with the same protocol.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct Dialect {
     /// Statements at the beginning of every session.

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use basics::Error;
 use histories::Position;
 use tokio::time::{Instant, timeout_at};
 
@@ -92,10 +93,10 @@ impl<S: Session> Pool<S> {
             Some(session) => Ok(session),
             None => timeout_at(until, S::open(address, options, &self.script))
                 .await
-                .unwrap_or_else(|_| Err("no session in time".to_owned())),
+                .unwrap_or_else(|_| Err(Error::failed("no session in time"))),
         };
         let effect = match opened {
-            Err(why) => Effect::NotDone(why),
+            Err(why) => Effect::not_done(why),
             // Drop the session, so that the next one detects a promotion.
             Ok(session) if session.is_replica() && !any_node => {
                 Effect::NotDone("it is a replica".to_owned())

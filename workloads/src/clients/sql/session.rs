@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 
+use basics::Result;
 use histories::Value;
 use tokio::time::Instant;
 
@@ -20,11 +21,7 @@ pub(crate) trait Session: Sized {
     type Options;
 
     /// Connects, and creates missing tables unless the node is a replica.
-    async fn open(
-        address: SocketAddr,
-        options: &Self::Options,
-        script: &Script,
-    ) -> Result<Self, String>;
+    async fn open(address: SocketAddr, options: &Self::Options, script: &Script) -> Result<Self>;
 
     /// Whether the node was a replica when the session began.
     fn is_replica(&self) -> bool;

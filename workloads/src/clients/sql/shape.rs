@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 /// The schema for a transaction's lists and registers, and the statements that access them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct Shape {
     /// How a list is stored.
@@ -38,6 +39,7 @@ impl Default for Shape {
 
 /// How a list is stored.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Lists {
     /// A comma-separated string, extended by concatenation.
@@ -51,6 +53,7 @@ pub enum Lists {
 
 /// The type of the key column.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Ids {
     /// The key itself.
@@ -62,6 +65,7 @@ pub enum Ids {
 
 /// How a read finds a key.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum ReadBy {
     /// By the primary key.
@@ -75,6 +79,7 @@ pub enum ReadBy {
 
 /// How to write a row that may not exist.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Upsert {
     /// By one statement: `INSERT … ON CONFLICT DO UPDATE`, in MySQL `ON DUPLICATE KEY UPDATE`.

@@ -1,6 +1,8 @@
 //! Jute, ZooKeeper's wire format: big-endian integers, and length-prefixed strings and buffers.
 //! Does no I/O.
 
+use basics::{Error, Result};
+
 /// Writes the fields of a message in order.
 #[derive(Debug, Default)]
 pub(super) struct Writer(Vec<u8>);
@@ -77,7 +79,7 @@ const FRAME_BYTES_MAX: usize = 16 << 20;
 ///
 /// # Errors
 /// Fails if the length is negative or above the limit.
-pub(super) fn frame(bytes: &[u8]) -> Result<Option<(Vec<u8>, usize)>, String> {
+pub(super) fn frame(bytes: &[u8]) -> Result<Option<(Vec<u8>, usize)>> {
     let mut reader = Reader(bytes);
     let Some(length) = reader.int() else {
         return Ok(None);
@@ -85,7 +87,7 @@ pub(super) fn frame(bytes: &[u8]) -> Result<Option<(Vec<u8>, usize)>, String> {
     let length = usize::try_from(length)
         .ok()
         .filter(|length| *length <= FRAME_BYTES_MAX)
-        .ok_or_else(|| format!("a message of {length} bytes"))?;
+        .ok_or_else(|| Error::failed(format!("a message of {length} bytes")))?;
     let message = reader.take(length);
     Ok(message.map(|message| (message.to_vec(), length + 4)))
 }
@@ -106,7 +108,7 @@ mod tests {
         let bytes = message.frame();
         assert_eq!(bytes[..5], [0, 0, 0, 27, 1]);
         for torn in 0..bytes.len() {
-            assert_eq!(frame(&bytes[..torn]), Ok(None));
+            assert_eq!(frame(&bytes[..torn]).map_err(String::from), Ok(None));
         }
         let more = [bytes.as_slice(), &[0, 0]].concat();
         let (message, length) = frame(&more)

@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use basics::{Error, Result};
 use tokio::time::Instant;
 
 use super::jute::{self, Reader, Writer};
@@ -163,17 +164,17 @@ impl Session {
             None => self
                 .connect(address, until)
                 .await
-                .map_err(RequestError::NotSent)?,
+                .map_err(|why| RequestError::NotSent(why.into()))?,
         };
         self.xid = self.xid.checked_add(1).unwrap_or(1);
         let own = if kind == Kind::Ping { PING } else { self.xid };
         let head = Writer::default().int(own).int(kind as i32);
         wire.send(&fields(head).frame(), until)
             .await
-            .map_err(RequestError::Lost)?;
+            .map_err(|why| RequestError::Lost(why.into()))?;
         let (zxid, error, body) = loop {
             let message = wire.receive(until, jute::frame).await;
-            let message = message.map_err(RequestError::Lost)?;
+            let message = message.map_err(|why| RequestError::Lost(why.into()))?;
             let mut reader = Reader(&message);
             let head = (reader.int(), reader.long(), reader.int());
             match head {
@@ -197,7 +198,7 @@ impl Session {
     }
 
     /// Connects, and creates or resumes the session. This does not access any data.
-    async fn connect(&mut self, address: SocketAddr, until: Instant) -> Result<Wire, String> {
+    async fn connect(&mut self, address: SocketAddr, until: Instant) -> Result<Wire> {
         let mut wire = Wire::open(address, until).await?;
         let hello = Writer::default()
             .int(0)
@@ -210,16 +211,16 @@ impl Session {
         let message = wire
             .receive(until, jute::frame)
             .await
-            .map_err(|why| format!("no session: {why}"))?;
+            .map_err(|why| why.within("no session"))?;
         let mut reader = Reader(&message);
         let fields = (reader.int(), reader.int(), reader.long(), reader.buffer());
         let (Some(_), Some(timeout_ms), Some(id), Some(password)) = fields else {
-            return Err("no session: an unexpected answer".to_owned());
+            return Err(Error::failed("no session: an unexpected answer"));
         };
         if id == 0 || timeout_ms <= 0 {
             // The next operation creates a new session.
             *self = Session::new(self.timeout_ms);
-            return Err("the session has expired".to_owned());
+            return Err(Error::failed("the session has expired"));
         }
         self.id = id;
         self.ping_every = Duration::from_millis(timeout_ms.unsigned_abs().into()) / 3;

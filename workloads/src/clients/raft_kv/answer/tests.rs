@@ -21,7 +21,7 @@ fn check_request(f: &str, value: Value, expected: &str) {
             let body = String::from_utf8_lossy(&request.body).into_owned();
             format!("{} {} {body}", request.method, request.path)
         }
-        Err(why) => why,
+        Err(why) => why.to_string(),
     };
     assert_eq!(found.trim_end(), expected);
 }
@@ -58,12 +58,14 @@ fn operations_become_requests() {
         ..invocation("get", Value::Nil)
     };
     assert_eq!(
-        Request::new(&odd, false).map(|r| r.path),
+        Request::new(&odd, false)
+            .map(|r| r.path)
+            .map_err(String::from),
         Ok("/kv/a%2Fb%20%3F%C3%A9".to_owned())
     );
     let keyless = Invocation { key: None, ..odd };
     assert_eq!(
-        Request::new(&keyless, false),
+        Request::new(&keyless, false).map_err(String::from),
         Err("the key is not a string".to_owned())
     );
 }
