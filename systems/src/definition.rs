@@ -1,37 +1,47 @@
 //! The definition of a system, as read from its TOML file.
 
+pub(crate) mod members;
+pub(crate) mod probe;
+pub(crate) mod replicas;
+pub(crate) mod roles;
+pub(crate) mod vary;
+pub(crate) mod versions;
+
 use std::collections::BTreeMap;
-use std::path::Path;
 
-use faults::Kind;
+use faults::kinds::Kind;
+pub use members::{MemberRequests, Members, RaftKvMembers};
+use probe::client;
+pub use probe::{HttpProbe, Probe, TcpProbe};
+pub use replicas::Replicas;
+pub use roles::{Extract, Roles, Status, Test};
 use serde::{Deserialize, Serialize};
-use workloads::clients::ClientOptions;
-
-use crate::fill::Layout;
-use crate::parse::{self, Problem, line_of_field};
-use crate::probe::{Probe, client};
-use crate::replicas::Replicas;
-use crate::roles::Roles;
-use crate::vary::{Times, Vary};
-use crate::versions::{ProgramVersion, version_numbers};
+pub use vary::{Setting, Times, Vary};
+pub use versions::{ProgramVersion, is_version_name, version_numbers};
 use workloads::Pattern;
+use workloads::clients::options::ClientOptions;
 
 /// A system under test.
 ///
-/// Some fields are templates. Their placeholders are filled in for each node: see
-/// [`Scope`](crate::Scope).
+/// Some fields are templates. Their placeholders are filled in for each node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct Definition {
     /// Its name: letters, digits and dashes.
     pub name: String,
     /// A one-line description.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub about: String,
-    /// The workloads that its client supports. The first is the default.
+    /// The workloads that it offers. The first is the default. A file that leaves this out offers
+    /// all that its client can run.
+    #[serde(default)]
+    #[cfg_attr(test, schemars(length(min = 1)))]
     pub workloads: Vec<String>,
     /// The default number of nodes.
     #[serde(default = "usual_nodes")]
+    #[cfg_attr(test, schemars(range(min = 1, max = 31)))]
     pub nodes: u64,
     /// Its program.
     pub program: Program,
@@ -40,6 +50,7 @@ pub struct Definition {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub versions: BTreeMap<String, ProgramVersion>,
     /// The ports of a node by name. Clients are served on `client`.
+    #[cfg_attr(test, schemars(extend("required" = ["client"])))]
     pub ports: BTreeMap<String, u16>,
     /// The options that a user can set with `--system-option NAME=VALUE`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -70,13 +81,13 @@ pub struct Definition {
     /// The log lines that count as failures.
     #[serde(default, skip_serializing_if = "Logs::is_empty")]
     pub logs: Logs,
-    /// How to find the leader. `None` for a leaderless system.
+    /// How to find the leader. Unset for a leaderless system.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub roles: Option<Roles>,
-    /// How to compare the nodes' states. `None` if nodes report no digest.
+    /// How to compare the nodes' states. Unset if nodes report no digest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replicas: Option<Replicas>,
-    /// How to add and remove members. `None` if membership is fixed.
+    /// How to add and remove members. Unset if membership is fixed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub members: Option<Members>,
     /// Administrative commands by name. The `command` fault runs one of them against a node.
@@ -101,13 +112,16 @@ fn is_default<T: Default + PartialEq>(table: &T) -> bool {
 
 /// An administrative command that is run as a fault.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct FaultCommand {
     /// The program and its arguments, as templates for the target node. It runs on a host that
     /// reaches every node despite partitions, and must exit with status 0.
+    #[cfg_attr(test, schemars(length(min = 1)))]
     pub command: Vec<String>,
     /// The timeout, in milliseconds.
     #[serde(default = "command_limit_ms")]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub limit_ms: u64,
 }
 
@@ -117,10 +131,13 @@ fn command_limit_ms() -> u64 {
 
 /// Restrictions on the faults for a system.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
 pub struct Faults {
     /// Fault kinds that the system does not tolerate or that do not apply to it, with the reason.
     /// They are never drawn, and requesting one by name is an error.
+    #[cfg_attr(test, schemars(schema_with = "crate::schema::reasons_by_fault"))]
     pub exclude: BTreeMap<Kind, String>,
 }
 
@@ -132,6 +149,7 @@ impl Faults {
 
 /// How to find and install a system's program.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct Program {
     /// A subcommand of the current executable.
@@ -152,6 +170,7 @@ pub struct Program {
 
 /// How to ask a program for its version.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Version {
     /// The arguments that make it print its version.
@@ -166,7 +185,9 @@ pub struct Version {
 
 /// An option that a user can set.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct SystemOption {
     /// The default value.
     pub default: String,
@@ -177,6 +198,7 @@ pub struct SystemOption {
 
 /// A list of nodes formatted as a string, such as `n1=10.77.0.1,n2=10.77.0.2`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct List {
     /// The template for each node's entry.
@@ -191,7 +213,9 @@ pub struct List {
 
 /// The main process of a node.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
 pub struct Node {
     /// The program's arguments (templates).
     pub args: Vec<String>,
@@ -220,6 +244,7 @@ pub struct Node {
 
 /// A file of a node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct File {
     /// The path (a template), such as `{folder}/redis.conf` or `{data}/myid`.
@@ -233,10 +258,13 @@ pub struct File {
 
 /// A command on a node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct Step {
     /// The program and its arguments (templates). The program is looked up as in `[program]`,
     /// including `*` wildcards.
+    #[cfg_attr(test, schemars(length(min = 1)))]
     pub command: Vec<String>,
     /// The nodes that run the command.
     #[serde(default)]
@@ -245,6 +273,7 @@ pub struct Step {
 
 /// A selection of nodes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum On {
     /// Every node.
@@ -269,7 +298,9 @@ impl On {
 
 /// How the cluster is started.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
 pub struct Start {
     /// Whether each node must be ready before the next is prepared and started.
     pub one_by_one: bool,
@@ -281,7 +312,9 @@ pub struct Start {
 
 /// The readiness check: a node must accept connections and answer the probe, if there is one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
 pub struct Ready {
     /// The port, by name, that must accept connections.
     pub port: String,
@@ -289,15 +322,18 @@ pub struct Ready {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ask: Option<Probe>,
     /// How long a node may take to become ready, in milliseconds.
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub limit_ms: u64,
     /// How long the cluster may take to recover after all faults are healed, in milliseconds.
     /// Defaults to three times its start-up time, and at least ten seconds.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub recovery_limit_ms: Option<u64>,
 }
 
 /// The nodes' logs.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct Logs {
     /// Extra log files (templates). Standard output and standard error go to `stdout.log` and
@@ -328,45 +364,6 @@ impl Logs {
     }
 }
 
-/// How members are added and removed.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Members {
-    /// Through the embedded system's API.
-    RaftKv(RaftKvMembers),
-    /// Through requests given in the definition.
-    Requests(Box<MemberRequests>),
-}
-
-/// The requests that change and list the members. Each is sent to one node.
-///
-/// Templates refer to the node being added or removed. `{asked.name}` and `{asked.ip}` refer to the
-/// node that receives the request.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct MemberRequests {
-    /// Adds the node as a voter. Returns once the cluster has agreed.
-    pub add: Probe,
-    /// Removes the node. Returns once the cluster has agreed.
-    pub remove: Probe,
-    /// Makes the node a learner, whether or not it is a member. `None` if the system has none.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub learner: Option<Probe>,
-    /// Lists the members.
-    pub list: Probe,
-    /// A regular expression that matches the response to `list` if the node is a member. It is a
-    /// template for that node, and substituted values match literally.
-    pub is_member: String,
-    /// Like `is_member`, for a learner. Required if `learner` is set.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub is_learner: Option<String>,
-}
-
-/// Membership changes for the embedded system. There are no options.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct RaftKvMembers {}
-
 impl Default for Ready {
     fn default() -> Self {
         Ready {
@@ -379,88 +376,9 @@ impl Default for Ready {
 }
 
 impl Definition {
-    /// Reads and validates a definition file.
-    ///
-    /// # Errors
-    /// Fails if the file is unreadable or invalid. The error names the file, line and field, and
-    /// may suggest a correction.
-    pub fn read(file: &Path) -> Result<Self, Problem> {
-        let text = std::fs::read_to_string(file).map_err(|error| {
-            Problem::new(format!(
-                "failed to read the definition of a system: {error}"
-            ))
-            .in_file(file, None)
-        })?;
-        Definition::parse(&text).map_err(|problem| {
-            let line = problem.line;
-            problem.in_file(file, line)
-        })
-    }
-
-    /// Parses and validates a definition.
-    ///
-    /// # Errors
-    /// Fails if it is invalid. The error names the line and field, and may suggest a correction.
-    pub fn parse(text: &str) -> Result<Self, Problem> {
-        let definition: Definition = parse::toml(text)?;
-        definition.validate().map_err(|invalid| {
-            let mut problem = invalid.problem;
-            problem.line = line_of_field(text, &invalid.field);
-            problem.message = format!("`{}`: {}", invalid.field, problem.message);
-            problem
-        })?;
-        Ok(definition)
-    }
-
-    /// Returns the client options with these overrides. A dotted name refers to a field of a nested
-    /// table. A value is parsed as TOML if possible, and is a string otherwise.
-    ///
-    /// # Errors
-    /// Fails on an unknown option or an invalid value.
-    pub fn client_with(
-        &self,
-        options: &BTreeMap<String, String>,
-    ) -> Result<ClientOptions, Problem> {
-        if options.is_empty() {
-            return Ok(self.client.clone());
-        }
-        let failed = |why: String| Problem::new(format!("`client.{}`: {why}", self.client.name()));
-        let mut table = toml::Table::try_from(&self.client).map_err(|e| failed(e.to_string()))?;
-        for (name, text) in options {
-            let mut place = table
-                .get_mut(self.client.name())
-                .and_then(toml::Value::as_table_mut)
-                .ok_or_else(|| failed("it has no options".to_owned()))?;
-            let mut steps: Vec<&str> = name.split('.').collect();
-            let last = steps.pop().unwrap_or(name);
-            for step in steps {
-                let inner = place.get_mut(step).and_then(toml::Value::as_table_mut);
-                place =
-                    inner.ok_or_else(|| failed(format!("it has no table `{step}` ({name})")))?;
-            }
-            let read = toml::from_str::<toml::Table>(&format!("value = {text}"));
-            let value = read.ok().and_then(|mut read| read.remove("value"));
-            let value = value.unwrap_or_else(|| toml::Value::String(text.clone()));
-            place.insert(last.to_owned(), value);
-        }
-        // Round-trip through text, so that errors are reported as they are for a file.
-        let text = toml::to_string(&table).map_err(|error| failed(error.to_string()))?;
-        let client: ClientOptions = parse::toml(&text).map_err(|mut problem| {
-            problem.line = None;
-            problem.message = format!("`client.{}`: {}", self.client.name(), problem.message);
-            problem
-        })?;
-        let checked = client.validate();
-        checked.map_err(|(field, why)| failed(format!("`{field}`: {why}")))?;
-        Layout::sample(self).client(&client)?;
-        Ok(client)
-    }
-
     /// Returns the version names, oldest first. The order is numeric: 3.10 comes after 3.4.
     pub fn version_names(&self) -> Vec<&str> {
-        let mut names: Vec<&str> = self.versions.keys().map(String::as_str).collect();
-        names.sort_by_key(|name| version_numbers(name));
-        names
+        versions::oldest_first(&self.versions)
     }
 
     /// Returns the client port.
@@ -475,8 +393,12 @@ impl Definition {
 
     /// Returns the default workload.
     pub fn usual_workload(&self) -> &str {
-        self.workloads.first().map_or("register", |name| name)
+        usual_workload(&self.workloads)
     }
+}
+
+pub(crate) fn usual_workload(offered: &[String]) -> &str {
+    offered.first().map_or("register", |name| name)
 }
 
 fn usual_nodes() -> u64 {

@@ -4,6 +4,8 @@ use std::fmt;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+#[doc(hidden)]
+pub use basics::nearest;
 use serde::de::DeserializeOwned;
 use toml::de::{DeTable, DeValue};
 
@@ -83,21 +85,33 @@ impl Problem {
         name: &str,
         known: impl IntoIterator<Item = &'a str> + Clone,
     ) -> Self {
-        const LISTED_MAX: usize = 20;
-        let list: Vec<&str> = known.clone().into_iter().collect();
-        let near = nearest(name, known);
-        // A long list would bury the hint.
-        let problem = Problem::new(match near.is_some() && list.len() > LISTED_MAX {
-            true => format!("unknown {what} `{name}`"),
-            false => format!(
-                "unknown {what} `{name}`, expected one of {}",
-                list.join(", ")
-            ),
-        });
-        match near {
-            Some(candidate) => problem.with_hint(format!("did you mean `{candidate}`?")),
-            None => problem,
+        let error = basics::Error::unknown(what, name, known);
+        Problem {
+            hint: error.hint().map(str::to_owned),
+            ..Problem::new(error.message())
         }
+    }
+}
+
+impl From<Problem> for basics::Error {
+    fn from(mut problem: Problem) -> Self {
+        match problem.hint.take() {
+            Some(hint) => basics::Error::usage(problem).with_hint(hint),
+            None => basics::Error::usage(problem),
+        }
+    }
+}
+
+/// A validation error and its field.
+pub(crate) struct Invalid {
+    pub field: String,
+    pub problem: Problem,
+}
+
+pub(crate) fn invalid(field: impl Into<String>, message: impl Into<String>) -> Invalid {
+    Invalid {
+        field: field.into(),
+        problem: Problem::new(message),
     }
 }
 
@@ -217,18 +231,6 @@ fn nearest_field(message: &str) -> Option<&str> {
     let mut quoted = message.split('`').skip(1).step_by(2);
     let unknown = quoted.next()?;
     nearest(unknown, quoted)
-}
-
-/// Returns the candidate closest to `name`, if any is similar enough.
-pub fn nearest<'a>(name: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    candidates
-        .into_iter()
-        // The distance takes memory for the product of the lengths, and a longer name is too far.
-        .filter(|candidate| name.len() <= 8 * candidate.len())
-        .map(|candidate| (strsim::damerau_levenshtein(name, candidate), candidate))
-        .filter(|(distance, candidate)| *distance <= candidate.len().max(name.len()) / 2)
-        .min_by_key(|(distance, _)| *distance)
-        .map(|(_, candidate)| candidate)
 }
 
 #[cfg(test)]

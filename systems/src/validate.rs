@@ -1,30 +1,21 @@
 //! Validation of a parsed definition.
 
+#[cfg(test)]
+mod tests;
+
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::path::Path;
 
+use crate::definition::probe::Probe;
+use crate::definition::roles::Test;
+use crate::definition::versions::{is_version_name, version_numbers};
 use crate::definition::{Definition, MemberRequests, Members};
-use crate::fill::{Layout, Place, Scope};
-use crate::parse::Problem;
-use crate::probe::Probe;
-use crate::roles::Test;
-use crate::versions::{is_version_name, version_numbers};
-
-/// A validation error and its field.
-pub(crate) struct Invalid {
-    pub field: String,
-    pub problem: Problem,
-}
+use crate::layout::Layout;
+use crate::parse::{Invalid, Problem, invalid};
+use crate::scope::{Place, Scope};
 
 type Check = Result<(), Invalid>;
-
-pub(crate) fn invalid(field: impl Into<String>, message: impl Into<String>) -> Invalid {
-    Invalid {
-        field: field.into(),
-        problem: Problem::new(message),
-    }
-}
 
 impl Definition {
     /// Checks that the definition can be run.
@@ -82,18 +73,12 @@ impl Definition {
         let client = &self.client;
         let table = format!("client.{}", client.name());
         let checked = client.validate();
-        checked.map_err(|(field, why)| invalid(format!("{table}.{field}"), why))?;
+        checked.map_err(|it| invalid(format!("{table}.{}", it.field), it.error))?;
         for (at, name) in self.workloads.iter().enumerate() {
-            let Ok(workload) = workloads::by_name(name) else {
-                continue;
-            };
-            if !client.serves(name) {
-                let mut needed = workload.operations();
-                needed.retain(|f| !workload.optional().contains(f));
-                let why = format!(
-                    "the client has to do {} for the workload {name}",
-                    needed.join(" and ")
-                );
+            let workload = workloads::kinds::find(name);
+            if let Some(workload) = workload.filter(|it| client.support(it).is_none()) {
+                let needed = workload.required().collect::<Vec<_>>().join(" and ");
+                let why = format!("the client has to do {needed} for the workload {name}");
                 return Err(invalid(format!("workloads.{at}"), why));
             }
         }
@@ -109,7 +94,7 @@ impl Definition {
                 format!("found {found:?}, expected 1 to 32 letters, digits or dashes"),
             ));
         }
-        let known = workloads::ALL.map(|workload| workload.name());
+        let known = workloads::kinds::names();
         if self.workloads.is_empty() {
             return Err(invalid(
                 "workloads",
@@ -143,7 +128,7 @@ impl Definition {
         let candidates = |table: &str, candidates: &[String]| -> Check {
             let mut all = candidates.iter().enumerate();
             all.try_for_each(|(at, candidate)| {
-                let filled = scope.fill(candidate).map(drop);
+                let filled = scope.expand(candidate).map(drop);
                 filled.map_err(|why| invalid(format!("{table}.candidates.{at}"), why))
             })
         };
@@ -227,12 +212,12 @@ impl Definition {
         };
         let plain = layout.plain_scope(0);
         for (name, list) in &self.lists {
-            let filled = plain.fill(&list.each);
+            let filled = plain.expand(&list.each);
             filled.map_err(|why| invalid(format!("lists.{name}.each"), why))?;
         }
         let scope = layout.scope(0).map_err(|why| invalid("lists", why))?;
         let fill = |field: &str, template: &str| -> Check {
-            let filled = scope.fill(template);
+            let filled = scope.expand(template);
             filled.map(drop).map_err(|why| invalid(field, why))
         };
         let node = &self.node;
@@ -255,7 +240,7 @@ impl Definition {
         passing.set("option.name".to_owned(), "name".to_owned());
         passing.set("option.value".to_owned(), "value".to_owned());
         for (at, template) in node.pass_option.iter().enumerate() {
-            let filled = passing.fill(template);
+            let filled = passing.expand(template);
             filled.map_err(|why| invalid(format!("node.pass_option.{at}"), why))?;
         }
         // Auxiliary commands may be installed next to the nodes' program.
@@ -263,7 +248,7 @@ impl Definition {
             .beside(Path::new("/bin"))
             .running(Path::new("/bin/program"));
         let fill = |field: &str, template: &str| -> Check {
-            let filled = scope.fill(template);
+            let filled = scope.expand(template);
             filled.map(drop).map_err(|why| invalid(field, why))
         };
         for (name, template) in &node.env {
@@ -272,7 +257,7 @@ impl Definition {
         for (at, file) in self.files.iter().enumerate() {
             fill(&format!("files.{at}.path"), &file.path)?;
             fill(&format!("files.{at}.text"), &file.text)?;
-            let path = scope.fill(&file.path).unwrap_or_default();
+            let path = scope.expand(&file.path).unwrap_or_default();
             if !path.starts_with("/nodes/") || path.contains("/../") {
                 let why = "expected a path that begins with {folder} or {data}";
                 return Err(invalid(format!("files.{at}.path"), why));
@@ -335,7 +320,7 @@ impl Definition {
     fn validate_members(&self, requests: &MemberRequests, scope: Scope) -> Check {
         const TABLE: &str = "members.requests";
         let fill = |field: &str, template: &str| -> Check {
-            let filled = scope.fill(template);
+            let filled = scope.expand(template);
             filled.map(drop).map_err(|why| invalid(field, why))
         };
         let MemberRequests {
@@ -352,7 +337,7 @@ impl Definition {
             ("is_learner", is_learner),
         ];
         for (name, template) in patterns {
-            let sound = template.map(|template| scope.pattern(template)).transpose();
+            let sound = template.map(|template| scope.regex(template)).transpose();
             sound.map_err(|why| invalid(format!("{TABLE}.{name}"), why))?;
         }
         if requests.learner.is_some() != is_learner.is_some() {
@@ -418,159 +403,4 @@ fn validate_test(field: &str, test: &Test) -> Check {
         }
     }
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    const VALID: &str = r#"name = "mine"
-workloads = ["register"]
-[program]
-candidates = ["mine"]
-[ports]
-client = 80
-[node]
-args = ["{data}"]
-[client.raft-kv]
-"#;
-
-    /// Replaces `old` with `new` in the definition, or appends `new` if `old` is empty. Checks the
-    /// resulting error, formatted as `line: text`.
-    #[track_caller]
-    fn check(old: &str, new: &str, expected: &str) {
-        let text = match old {
-            "" => format!("{VALID}{new}\n"),
-            old => VALID.replace(old, new),
-        };
-        let problem = Definition::parse(&text).expect_err(new);
-        let line = problem.line.map_or("?".to_owned(), |line| line.to_string());
-        let reported = format!("{line}: {problem}");
-        for part in expected.split('|') {
-            assert!(reported.contains(part), "{new}: {reported}");
-        }
-    }
-
-    #[test]
-    fn errors_give_the_line_the_field_and_a_suggestion() {
-        assert!(Definition::parse(VALID).is_ok());
-        check("name = \"mine\"", "name = \"a b\"", "1: `name`|\"a b\"");
-        check(
-            "name =",
-            "nam =",
-            "1: |unknown field `nam`|did you mean `name`?",
-        );
-        check(
-            "[\"register\"]",
-            "[\"regster\"]",
-            "2: `workloads.0`|did you mean `register`?",
-        );
-        check("[\"register\"]", "[]", "2: `workloads`|at least one of");
-        check("candidates = [\"mine\"]", "", "3: `program`|candidates");
-        check("client = 80", "clients = 80", "5: `ports`|`client`");
-        check(
-            "client = 80",
-            "client = 80\nother = 80",
-            "7: `ports.other`|the port of client",
-        );
-        check("client = 80", "client = 0", "6: `ports.client`|found 0");
-        check("client = 80", "client = 70000", "6: `client`|70000");
-        check("{data}", "{dat}", "8: `node.args.0`|did you mean {data}?");
-        check("{data}", "{data", "8: `node.args.0`|unmatched brace");
-        check(
-            "[client.raft-kv]",
-            "[client.raftkv]",
-            "9: |did you mean `raft-kv`?",
-        );
-        check("", "attempt = 3", "10: |did you mean `attempts`?");
-        check(
-            "",
-            "[ready]\nport = \"clint\"",
-            "11: `ready.port`|did you mean `client`?",
-        );
-        check("", "[ready]\nlimit_ms = 0", "11: `ready.limit_ms`|found 0");
-        let replicas = "[replicas]\nask = { http = { path = \"/hash\", port = \"per\" } }";
-        check("", replicas, "`replicas.ask.http.port`|unknown port `per`");
-        let replicas = "[replicas]\nsettle_ms = 0\nask = { http = { path = \"/hash\" } }";
-        check("", replicas, "11: `replicas.settle_ms`|found 0");
-        check(
-            "",
-            "[ready]\nask = { command = [] }",
-            "11: `ready.ask.command`|a program",
-        );
-        check(
-            "[client.raft-kv]",
-            "[client.http.operations.read]\npath = \"/{ke}\"",
-            "9: `client.http.operations.read.answers`|no answer is a success",
-        );
-        check(
-            "[client.raft-kv]",
-            "[client.program]\ncommand = [\"python3\", \"{her}/client.py\"]",
-            "10: `client.program.command.1`|did you mean {here}?",
-        );
-        check(
-            "",
-            "[versions.\"3.5.1\"]\nargs = [\"{dat}\"]",
-            "11: `versions.\"3.5.1\".args.0`|did you mean {data}?",
-        );
-        check(
-            "",
-            "[versions.\"a b\"]",
-            "10: `versions.\"a b\"`|not a version name",
-        );
-        check("", "[versions.new]", "10: `versions.\"new\"`|no number");
-        let requests = |last: &str| {
-            let ask = "{ command = [\"ctl\", \"{node.name}\"] }";
-            format!("[members.requests]\nadd = {ask}\nremove = {ask}\nlist = {ask}\n{last}")
-        };
-        let seen = "is_member = '\"{node.name}\"'";
-        assert!(Definition::parse(&format!("{VALID}{}", requests(seen))).is_ok());
-        check(
-            "",
-            &requests("is_member = \"{node.nam}\""),
-            "14: `members.requests.is_member`|did you mean {node.name}?",
-        );
-        check(
-            "",
-            &requests("is_member = \"{node.name}(\""),
-            "14: `members.requests.is_member`|no regular expression",
-        );
-        check(
-            "",
-            &requests(&format!("{seen}\nis_learner = \"a\"")),
-            "`members.requests.learner`|go together",
-        );
-        check("", &requests(""), "missing field `is_member`");
-        let reads = "[client.http.operations.read]\npath = \"/{key}\"\nanswers = [{ status = 200, ok = \"body\" }]";
-        check(
-            "[client.raft-kv]",
-            reads,
-            "2: `workloads.0`|has to do read and write for the workload register",
-        );
-        check(
-            "[client.raft-kv]",
-            &reads.replace("{key}", "{ke}"),
-            "10: `client.http.operations.read.path`|unknown placeholder {ke}",
-        );
-        check(
-            "[client.raft-kv]",
-            &reads.replace("ok =", "okay ="),
-            "11: |did you mean `ok`?",
-        );
-        let roles = "[roles]\nask = { http = { path = \"status\" } }\nleads = { pointer = \"/a\" }";
-        check("", roles, "11: `roles.ask.http.path`|begins with a slash");
-        let roles = "[roles]\nask = { http = { path = \"/\" } }\nleads = { equals = \"a\" }";
-        check("", roles, "12: `roles.leads`|either `pointer`");
-        let roles = "[roles]\nask = { http = { path = \"/\" } }\nleads = { pattern = \"(\" }";
-        check(
-            "",
-            roles,
-            "12: |`(` is no regular expression: unclosed group",
-        );
-        check(
-            "",
-            "[lists.a]\neach = \"{list.a}\"",
-            "11: `lists.a.each`|unknown placeholder",
-        );
-    }
 }

@@ -26,6 +26,9 @@ pub fn assert_fits(document: &Value, schema: &str) {
 }
 
 fn validate(value: &Value, schema: &Value, root: &Value, path: &str) -> Result<(), String> {
+    if *schema == true {
+        return Ok(());
+    }
     for (word, rule) in schema.as_object().ok_or("a schema is no object")? {
         let holds = match word.as_str() {
             "$schema" | "$defs" | "title" | "description" | "default" => true,
@@ -39,6 +42,13 @@ fn validate(value: &Value, schema: &Value, root: &Value, path: &str) -> Result<(
                 one => is_of_type(value, one),
             },
             "enum" => rule.as_array().is_some_and(|known| known.contains(value)),
+            "const" => rule == value,
+            "minProperties" => value
+                .as_object()
+                .is_none_or(|it| Some(it.len() as u64) >= rule.as_u64()),
+            "maxProperties" => value
+                .as_object()
+                .is_none_or(|it| Some(it.len() as u64) <= rule.as_u64()),
             "minimum" => value
                 .as_i64()
                 .zip(rule.as_i64())
@@ -52,6 +62,10 @@ fn validate(value: &Value, schema: &Value, root: &Value, path: &str) -> Result<(
                 count
                     .zip(rule.as_u64())
                     .is_none_or(|(count, min)| count >= min)
+            }
+            "anyOf" => {
+                let mut options = rule.as_array().ok_or("anyOf is no list")?.iter();
+                options.any(|option| validate(value, option, root, path).is_ok())
             }
             "oneOf" => {
                 let options = rule.as_array().ok_or("oneOf is no list")?;

@@ -39,7 +39,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use basics::{Error, Result};
-use checkers::Consistency;
+use checkers::analyses::Consistency;
 use histories::{Position, Value};
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;

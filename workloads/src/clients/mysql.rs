@@ -16,7 +16,7 @@ mod tests;
 use std::pin::Pin;
 use std::sync::Arc;
 
-use checkers::Consistency;
+use checkers::analyses::Consistency;
 use histories::Position;
 use serde::{Deserialize, Serialize};
 

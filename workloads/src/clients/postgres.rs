@@ -32,7 +32,7 @@ mod tests;
 use std::pin::Pin;
 use std::sync::Arc;
 
-use checkers::Consistency;
+use checkers::analyses::Consistency;
 use histories::{Position, Value};
 use serde::{Deserialize, Serialize};
 

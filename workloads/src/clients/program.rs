@@ -34,7 +34,7 @@ use std::path::PathBuf;
 use std::pin::Pin;
 use std::sync::Arc;
 
-use checkers::Consistency;
+use checkers::analyses::Consistency;
 use histories::Position;
 use serde::{Deserialize, Serialize};
 use serde_json::json;

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use basics::Error;
-use checkers::Consistency;
+use checkers::analyses::Consistency;
 
 use super::complaints::Complaints;
 use super::sql::Script;

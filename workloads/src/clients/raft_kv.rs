@@ -33,7 +33,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use checkers::Consistency;
+use checkers::analyses::Consistency;
 use histories::Position;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep_until};

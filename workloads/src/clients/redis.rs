@@ -33,7 +33,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use basics::{Error, Result};
-use checkers::Consistency;
+use checkers::analyses::Consistency;
 use histories::Position;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;

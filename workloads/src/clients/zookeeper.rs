@@ -32,7 +32,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use checkers::Consistency;
+use checkers::analyses::Consistency;
 use histories::{Position, Value};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;

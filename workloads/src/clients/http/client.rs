@@ -4,7 +4,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use checkers::Consistency;
+use checkers::analyses::Consistency;
 use histories::{Position, Value};
 use tokio::time::Instant;
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use checkers::Consistency;
+use checkers::analyses::Consistency;
 use serde::{Deserialize, Serialize};
 
 use super::table::Syntax;

@@ -3,13 +3,15 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use crate::fill::Scope;
-use crate::probe::Probe;
+use super::probe::Probe;
+use crate::scope::Scope;
 use workloads::Pattern;
 
 /// The `[roles]` table: how to query a node's role.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct Roles {
     /// The status request.
     pub ask: Probe,
@@ -36,6 +38,7 @@ pub struct Roles {
 
 /// Selects part of a response.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Extract {
     /// A JSON pointer, such as `/header/raft_term`.
@@ -46,6 +49,7 @@ pub enum Extract {
 
 /// A condition on a response: a value must be present and, optionally, equal to another.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Test {
     /// Selects the value by JSON pointer.
@@ -64,7 +68,7 @@ pub struct Test {
 
 /// The status that a node reports.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Standing {
+pub struct Status {
     /// Whether it leads.
     pub leads: bool,
     /// Its term.
@@ -80,19 +84,19 @@ impl Roles {
     ///
     /// # Errors
     /// Fails on an unknown placeholder.
-    pub fn filled(&self, scope: &Scope) -> Result<Self, String> {
+    pub fn filled(&self, scope: &Scope) -> basics::Result<Self> {
         let mut filled = self.clone();
         let equals = self.leads.equals.as_ref();
-        filled.leads.equals = equals.map(|equals| scope.fill(equals)).transpose()?;
+        filled.leads.equals = equals.map(|equals| scope.expand(equals)).transpose()?;
         Ok(filled)
     }
 
     /// Reads a node's status from its response to [`Roles::ask`].
-    pub fn judge(&self, answer: &str) -> Standing {
+    pub fn judge(&self, answer: &str) -> Status {
         let answer = Answer::new(answer);
         let extract = |extract: &Option<Extract>| extract.as_ref()?.of(&answer);
         let number = |piece| extract(piece).and_then(|number| number.parse().ok());
-        Standing {
+        Status {
             leads: self.leads.holds(&answer),
             term: number(&self.term),
             commit: number(&self.commit),
@@ -161,7 +165,7 @@ mod tests {
         let roles: Roles = parse::toml(&text).expect("valid roles");
         let (leads, term, follows) = expected;
         let follows = follows.map(str::to_owned);
-        let expected = Standing {
+        let expected = Status {
             leads,
             term,
             commit: None,

@@ -1,16 +1,15 @@
 //! The definitions that come with Whitewater.
 
-use std::sync::{Arc, OnceLock};
+use std::collections::btree_map::{BTreeMap, Entry};
+use std::sync::Arc;
 
-use crate::definition::Definition;
+use parking_lot::Mutex;
+
+use crate::definition::{Definition, Extract, HttpProbe, Probe, Replicas, version_numbers};
 use crate::parse::Problem;
-use crate::probe::{HttpProbe, Probe, client};
-use crate::replicas::Replicas;
-use crate::roles::Extract;
-use crate::versions::version_numbers;
 
 /// The name and TOML text of each built-in definition.
-pub const BUILTIN: [(&str, &str); 7] = [
+pub const ALL: &[(&str, &str)] = &[
     ("raft-kv", include_str!("../raft-kv.toml")),
     ("etcd", include_str!("../etcd.toml")),
     ("redis", include_str!("../redis.toml")),
@@ -24,23 +23,19 @@ pub const BUILTIN: [(&str, &str); 7] = [
 ///
 /// # Errors
 /// Fails if the name is unknown, and suggests the closest one.
-pub fn builtin(name: &str) -> Result<Arc<Definition>, Problem> {
-    static READ: OnceLock<Vec<Result<Arc<Definition>, Problem>>> = OnceLock::new();
-    let read = READ.get_or_init(|| {
-        let texts = BUILTIN.iter();
-        let read = texts.map(|(_, text)| Definition::parse(text).map(Arc::new));
-        read.collect()
-    });
-    match BUILTIN.iter().position(|(known, _)| *known == name) {
-        Some(at) => read[at].clone(),
-        None => {
-            let names = BUILTIN.iter().map(|(name, _)| *name);
-            let problem = Problem::unknown("system", name, names);
-            Err(problem.or_hint(
-                "`whitewater systems` lists them; a file's name has a `/` or ends in .toml",
-            ))
-        }
-    }
+pub fn named(name: &str) -> Result<Arc<Definition>, Problem> {
+    /// By name and number of workloads, because a definition may offer one that is registered later.
+    static READ: Mutex<BTreeMap<(&str, usize), Arc<Definition>>> = Mutex::new(BTreeMap::new());
+    let Some((name, text)) = ALL.iter().find(|(known, _)| *known == name) else {
+        let problem = Problem::unknown("system", name, ALL.iter().map(|(name, _)| *name));
+        let hint = "`whitewater systems` lists them; a file's name has a `/` or ends in .toml";
+        return Err(problem.or_hint(hint));
+    };
+    let key = (*name, workloads::kinds::all().len());
+    Ok(match READ.lock().entry(key) {
+        Entry::Occupied(read) => read.get().clone(),
+        Entry::Vacant(place) => place.insert(Definition::parse(text)?.into()).clone(),
+    })
 }
 
 impl Definition {
@@ -54,13 +49,7 @@ impl Definition {
         let is_old = matches!(version_numbers(version)[..], [3, 4, 0..=3]);
         (asks_etcd && is_old).then(|| Definition {
             replicas: Some(Replicas {
-                ask: Probe::Http(HttpProbe {
-                    method: "POST".to_owned(),
-                    path: "/v3/maintenance/hash".to_owned(),
-                    body: "{{}}".to_owned(),
-                    port: client(),
-                    statuses: Vec::new(),
-                }),
+                ask: Probe::Http(HttpProbe::new("POST", "/v3/maintenance/hash", "{{}}")),
                 digest: Some(Extract::Pointer("/hash".to_owned())),
                 ..replicas.clone()
             }),
@@ -75,11 +64,11 @@ mod tests {
 
     #[test]
     fn an_early_etcd_is_asked_for_the_hash_that_it_has() {
-        let etcd = builtin("etcd").expect("it is built in");
+        let etcd = named("etcd").expect("it is built in");
         for version in ["3.4.4", "3.4.23", "3.5.0"] {
             assert_eq!(etcd.adapted_to(version), None, "{version}");
         }
-        let other = builtin("redis").expect("it is built in");
+        let other = named("redis").expect("it is built in");
         assert_eq!(other.adapted_to("3.4.3"), None);
         let adapted = etcd.adapted_to("3.4.3").expect("it lacks the usual hash");
         assert!(adapted.validate().is_ok());
@@ -93,21 +82,24 @@ mod tests {
         let level = [("isolation".to_owned(), "repeatable-read".to_owned())].into();
         let promise = |definition: &Definition| {
             let client = definition.client_with(&level).expect("a known level");
-            client.promise()
+            client.promise().map(|it| it.as_str())
         };
         for name in ["postgresql", "mariadb", "galera"] {
-            let definition = builtin(name).expect("it is built in");
+            let definition = named(name).expect("it is built in");
             assert_eq!(promise(&definition), Some("snapshot-isolation"), "{name}");
         }
-        let mut mysql = (*builtin("mariadb").expect("it is built in")).clone();
+        let mut mysql = (*named("mariadb").expect("it is built in")).clone();
         mysql.client = toml::from_str("[mysql]").expect("a client");
         assert_eq!(promise(&mysql), Some("read-committed"));
-        assert_eq!(mysql.client.promise(), Some("serializable"));
+        assert_eq!(
+            mysql.client.promise().map(|it| it.as_str()),
+            Some("serializable")
+        );
     }
 
     #[test]
     fn every_definition_is_valid_and_matches_its_name() {
-        for (name, text) in BUILTIN {
+        for (name, text) in ALL.iter().copied() {
             match Definition::parse(text) {
                 Ok(definition) => assert_eq!(definition.name, name),
                 Err(problem) => panic!("systems/{name}.toml: {problem}"),
@@ -117,7 +109,7 @@ mod tests {
 
     #[test]
     fn a_definition_round_trips() {
-        for (name, text) in BUILTIN {
+        for (name, text) in ALL.iter().copied() {
             let definition = Definition::parse(text).expect("valid");
             let written = toml::to_string(&definition).expect("plain data");
             assert_eq!(
@@ -130,7 +122,7 @@ mod tests {
 
     #[test]
     fn an_unknown_name_gets_a_suggestion() {
-        let problem = builtin("raftkv").expect_err("an unknown name").to_string();
+        let problem = named("raftkv").expect_err("an unknown name").to_string();
         assert!(problem.contains("did you mean `raft-kv`?"), "{problem}");
     }
 }

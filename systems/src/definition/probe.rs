@@ -4,7 +4,9 @@ use serde::{Deserialize, Serialize};
 
 /// A request to one node, sent from a host that reaches every node despite partitions.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
 pub enum Probe {
     /// An HTTP request. It succeeds if the response has an accepted status.
     Http(HttpProbe),
@@ -16,7 +18,9 @@ pub enum Probe {
 
 /// An HTTP probe.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct HttpProbe {
     /// The method.
     #[serde(default = "get")]
@@ -36,7 +40,9 @@ pub struct HttpProbe {
 
 /// A TCP probe.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct TcpProbe {
     /// The text to send, a template.
     pub send: String,
@@ -46,6 +52,17 @@ pub struct TcpProbe {
 }
 
 impl HttpProbe {
+    /// Creates a request to the client port that accepts any status from 200 to 299.
+    pub fn new(method: &str, path: &str, body: &str) -> Self {
+        HttpProbe {
+            method: method.to_owned(),
+            path: path.to_owned(),
+            body: body.to_owned(),
+            port: client(),
+            statuses: Vec::new(),
+        }
+    }
+
     /// Returns whether this status counts as success.
     pub fn accepts(&self, status: u16) -> bool {
         match &self.statuses[..] {

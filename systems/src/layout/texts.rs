@@ -9,14 +9,15 @@ mod tests;
 use std::path::Path;
 use std::sync::LazyLock;
 
+use basics::{Error, Result};
 use regex::Regex;
 use serde_json::Value as Json;
-use workloads::clients::ClientOptions;
+use workloads::clients::options::ClientOptions;
 
+use super::Layout;
 use crate::definition::Definition;
-use crate::fill::{Layout, Scope};
-use crate::parse::Problem;
-use crate::validate::{Invalid, invalid};
+use crate::parse::{Invalid, Problem, invalid};
+use crate::scope::Scope;
 
 /// A name in braces. Group 1 is the name in doubled braces, and group 2 the name in single ones.
 static BRACED: LazyLock<Regex> = LazyLock::new(|| {
@@ -102,14 +103,14 @@ impl Scope {
     ///
     /// # Errors
     /// Fails on a placeholder that this scope lacks.
-    pub fn fill_text(&self, text: &str) -> Result<String, String> {
+    pub fn fill_text(&self, text: &str) -> Result<String> {
         let (mut filled, mut done) = (String::new(), 0);
         for found in BRACED.captures_iter(text) {
             let name = found.get(1).or(found.get(2)).map_or("", |it| it.as_str());
             let whole = found.get_match();
             if self.is_placeholder(name, &text[..whole.start()]) {
                 filled.push_str(&text[done..whole.start()]);
-                filled.push_str(&self.fill(whole.as_str())?);
+                filled.push_str(&self.expand(whole.as_str())?);
                 done = whole.end();
             }
         }
@@ -123,16 +124,18 @@ impl Scope {
         self.has(name) || (has_the_form && !before.ends_with('$'))
     }
 
-    fn refuse_placeholders(&self, text: &str, kind: Kind) -> Result<(), String> {
+    fn refuse_placeholders(&self, text: &str, kind: Kind) -> Result<()> {
         let is_of_nodes = |name: &str| ROOTS.contains(&name.split('.').next().unwrap_or(name));
         let names = BRACED.captures_iter(text).filter_map(|found| found.get(2));
         let mut names = names.filter(|name| kind != Kind::Value || is_of_nodes(name.as_str()));
         match names.find(|name| self.is_placeholder(name.as_str(), &text[..name.start() - 1])) {
-            Some(name) => Err(format!(
-                "{{{}}} would stay as it is, because no placeholder is filled in here (hint: write \
-                 the value itself)",
-                name.as_str()
-            )),
+            Some(name) => {
+                let name = name.as_str();
+                let why = format!(
+                    "{{{name}}} would stay as it is, because no placeholder is filled in here"
+                );
+                Err(Error::usage(why).with_hint("write the value itself"))
+            }
             None => Ok(()),
         }
     }
@@ -172,7 +175,7 @@ fn expand(json: &mut Json, path: &[&str], scope: &Scope) -> Result<(), Invalid> 
     match json {
         Json::String(text) => {
             let filled = match (Kind::of(path), path) {
-                (Kind::Template, ["client", "program", ..]) => scope.fill(text),
+                (Kind::Template, ["client", "program", ..]) => scope.expand(text),
                 (Kind::Template | Kind::Prose, _) => return Ok(()),
                 (Kind::Setting, _) => scope.fill_text(text),
                 (Kind::Advice, _) => Scope::of_folder(Path::new("")).fill_text(text),

@@ -1,9 +1,12 @@
 //! Versions of a system's program, and their names.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 /// A version of a system's program.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct ProgramVersion {
     /// Names or paths of the program, as in `[program]`. If empty, the default program is used.
@@ -28,4 +31,10 @@ pub fn version_numbers(name: &str) -> Vec<u64> {
     name.split(|c: char| !c.is_ascii_digit())
         .filter_map(|number| number.parse().ok())
         .collect()
+}
+
+pub(crate) fn oldest_first(versions: &BTreeMap<String, ProgramVersion>) -> Vec<&str> {
+    let mut names: Vec<&str> = versions.keys().map(String::as_str).collect();
+    names.sort_by_key(|name| version_numbers(name));
+    names
 }

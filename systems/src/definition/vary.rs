@@ -5,13 +5,15 @@ use std::collections::BTreeMap;
 use faults::Timing;
 use serde::{Deserialize, Serialize};
 
-use crate::{Definition, Problem};
+use super::Definition;
+use crate::parse::Problem;
 
 /// The default start-up time, in election timeouts.
 const START_ELECTIONS: u64 = 3;
 
 /// The `[timing]` table.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct Times {
     /// The shortest time that followers wait for a silent leader, in milliseconds. 0 says that they
@@ -28,6 +30,7 @@ pub struct Times {
 
 /// A number that is fixed, or that an option of the system sets.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(
     untagged,
     deny_unknown_fields,
@@ -49,10 +52,12 @@ pub enum Setting {
 /// The `[vary]` table: settings that a campaign may vary between runs. The system must be correct
 /// with every combination.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct Vary {
     /// Cluster sizes. A size that is listed twice is chosen twice as often.
     #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(test, schemars(inner(range(min = 1, max = 31))))]
     pub nodes: Vec<u64>,
     /// Values for the system's options.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -121,7 +126,7 @@ impl Definition {
 mod tests {
     use super::*;
 
-    const ETCD: &str = include_str!("../etcd.toml");
+    const ETCD: &str = include_str!("../../etcd.toml");
 
     #[test]
     fn the_election_timeout_follows_its_option() {

@@ -1,7 +1,7 @@
 use std::collections::BTreeMap;
 
 use super::*;
-use crate::BUILTIN;
+use crate::built_in::ALL;
 
 /// With one of [`CLIENTS`], it has the strings that the built-in definitions lack.
 const HEAD: &str = r#"name = "mine"
@@ -67,7 +67,7 @@ fn with(json: &Json, pointer: &str, more: &str) -> Option<Definition> {
 #[test]
 fn every_string_expands_its_placeholders_or_refuses_them() {
     let own = CLIENTS.map(|client| format!("{HEAD}{client}"));
-    let texts = (own.iter().map(String::as_str)).chain(BUILTIN.map(|(_, text)| text));
+    let texts = (own.iter().map(String::as_str)).chain(ALL.iter().map(|(_, text)| *text));
     let mut expanded = 0;
     for text in texts {
         let definition = Definition::parse(text).expect(text);
@@ -152,7 +152,7 @@ fn a_refusal_names_the_line_also_for_a_key() {
 
 #[test]
 fn an_options_value_may_have_braces_of_the_systems_own() {
-    let redis = include_str!("../../redis.toml");
+    let redis = include_str!("../../../redis.toml");
     for (value, is_valid) in [("user:{key}", true), ("{a.b}", true), ("{node.ip}", false)] {
         let text = format!("{redis}\n[options.tag]\ndefault = '{value}'");
         assert_eq!(Definition::parse(&text).is_ok(), is_valid, "{value}");

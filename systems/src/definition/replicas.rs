@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::probe::Probe;
-use crate::roles::Extract;
+use super::probe::Probe;
+use super::roles::Extract;
 
 /// The name of the group that selects the position.
 const POSITION: &str = "position";
@@ -11,7 +11,9 @@ const POSITION: &str = "position";
 /// The `[replicas]` table: how to get a digest of a node's whole state. Once the cluster is healed
 /// and idle, all nodes must return the same digest.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct Replicas {
     /// The request for the digest.
     pub ask: Probe,
@@ -21,6 +23,7 @@ pub struct Replicas {
     pub digest: Option<Extract>,
     /// How long nodes may differ while none of them changes, in milliseconds.
     #[serde(default = "settle_ms")]
+    #[cfg_attr(test, schemars(range(min = 1, max = 600_000)))]
     pub settle_ms: u64,
 }
 

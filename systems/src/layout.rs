@@ -1,0 +1,206 @@
+//! Fills in a definition's templates for the nodes of a run.
+
+mod texts;
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use basics::Result;
+
+use crate::definition::Definition;
+use crate::scope::{Place, Scope};
+
+/// A definition and the nodes it is filled in for.
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+pub struct Layout<'a> {
+    /// The definition.
+    pub definition: &'a Definition,
+    /// The nodes, in the plan's order.
+    pub nodes: &'a [Place],
+    /// The folder of the definition file. Empty for a built-in definition.
+    pub here: &'a Path,
+    /// The options that the user set.
+    pub options: &'a BTreeMap<String, String>,
+}
+
+impl<'a> Layout<'a> {
+    /// Creates the layout of a run.
+    pub fn new(
+        definition: &'a Definition,
+        nodes: &'a [Place],
+        here: &'a Path,
+        options: &'a BTreeMap<String, String>,
+    ) -> Self {
+        Layout {
+            definition,
+            nodes,
+            here,
+            options,
+        }
+    }
+
+    /// Returns a layout without nodes and with the default options, to validate against.
+    pub(crate) fn sample(definition: &'a Definition) -> Self {
+        static NO_OPTIONS: BTreeMap<String, String> = BTreeMap::new();
+        Layout::new(definition, &[], Path::new("/definition"), &NO_OPTIONS)
+    }
+
+    /// Returns the placeholder values for the node at index `at`.
+    ///
+    /// # Errors
+    /// Fails if a list's template has an unknown placeholder.
+    pub fn scope(&self, at: usize) -> Result<Scope> {
+        let mut scope = self.plain_scope(at);
+        for (name, list) in &self.definition.lists {
+            let items: Vec<String> = (0..self.nodes.len())
+                .filter(|other| !list.others || *other != at)
+                .map(|other| self.plain_scope(other).expand(&list.each))
+                .collect::<Result<_>>()?;
+            scope.set(format!("list.{name}"), items.join(&list.separator));
+        }
+        Ok(scope)
+    }
+
+    /// Returns the program's arguments for the node at index `at`.
+    ///
+    /// # Errors
+    /// Fails on an unknown placeholder.
+    pub fn args(&self, at: usize) -> Result<Vec<String>> {
+        let scope = self.scope(at)?;
+        let node = &self.definition.node;
+        let extra = match at {
+            0 => &node.args_of_first,
+            _ => &node.args_of_others,
+        };
+        let templates = node.args.iter().chain(extra);
+        let mut args: Vec<String> = templates
+            .map(|template| scope.expand(template))
+            .collect::<Result<_>>()?;
+        let undeclared = self
+            .options
+            .iter()
+            .filter(|(name, _)| !self.definition.options.contains_key(*name));
+        for (name, value) in undeclared {
+            let mut scope = scope.clone();
+            scope.set("option.name".to_owned(), name.clone());
+            scope.set("option.value".to_owned(), value.clone());
+            for template in &node.pass_option {
+                args.push(scope.expand(template)?);
+            }
+        }
+        Ok(args)
+    }
+
+    /// Returns the extra arguments for the first start of the node at index `at`.
+    ///
+    /// # Errors
+    /// Fails on an unknown placeholder.
+    pub fn args_of_new_cluster(&self, at: usize) -> Result<Vec<String>> {
+        let scope = self.scope(at)?;
+        let args = self.definition.node.args_of_new_cluster.iter();
+        let args = args.filter(|_| at == 0);
+        args.map(|template| scope.expand(template)).collect()
+    }
+
+    /// Returns the extra arguments of a program version for the node at index `at`.
+    ///
+    /// # Errors
+    /// Fails on an unknown placeholder.
+    pub fn args_of_version(&self, at: usize, version: &str) -> Result<Vec<String>> {
+        let scope = self.scope(at)?;
+        let version = self.definition.versions.get(version);
+        let args = version.iter().flat_map(|version| &version.args);
+        args.map(|template| scope.expand(template)).collect()
+    }
+
+    /// Returns the scope without lists, which are built from it.
+    pub(crate) fn plain_scope(&self, at: usize) -> Scope {
+        let mut scope = self.common_scope();
+        if let Some(first) = self.nodes.first() {
+            scope.set("first.name".to_owned(), first.name.clone());
+            scope.set("first.ip".to_owned(), first.ip.to_string());
+        }
+        if let Some(node) = self.nodes.get(at) {
+            scope.set("node.name".to_owned(), node.name.clone());
+            scope.set("node.id".to_owned(), (at + 1).to_string());
+            scope.set("node.ip".to_owned(), node.ip.to_string());
+            scope.set("folder".to_owned(), node.folder.display().to_string());
+            scope.set("data".to_owned(), node.data.display().to_string());
+        }
+        scope
+    }
+
+    /// Returns the values that all nodes and clients share: `{here}`, `{port.NAME}` and
+    /// `{option.NAME}`.
+    pub fn common_scope(&self) -> Scope {
+        let mut scope = Scope::of_folder(self.here);
+        for (name, port) in &self.definition.ports {
+            scope.set(format!("port.{name}"), port.to_string());
+        }
+        for (name, option) in &self.definition.options {
+            let value = self.options.get(name).unwrap_or(&option.default);
+            scope.set(format!("option.{name}"), value.clone());
+        }
+        scope
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::Ipv4Addr;
+
+    use super::*;
+
+    fn places() -> Vec<Place> {
+        let place = |n: u8| Place {
+            name: format!("n{n}"),
+            ip: Ipv4Addr::new(10, 77, 0, n),
+            folder: format!("/run/n{n}").into(),
+            data: format!("/run/n{n}/data").into(),
+        };
+        vec![place(1), place(2)]
+    }
+
+    #[test]
+    fn the_embedded_system_gets_its_arguments() {
+        let definition = crate::built_in::named("raft-kv").expect("it is built in");
+        let options = [("reads".to_owned(), "{lease}".to_owned())].into();
+        let layout = Layout {
+            definition: &definition,
+            nodes: &places(),
+            here: Path::new(""),
+            options: &options,
+        };
+        assert_eq!(
+            layout.args(1).expect("valid").join(" "),
+            "--node n2 --cluster n1=10.77.0.1,n2=10.77.0.2 --client-port 8080 --peer-port 8081 \
+             --data /run/n2/data --reads {lease}"
+        );
+    }
+
+    #[test]
+    fn the_first_node_and_the_others_get_their_own_arguments() {
+        let mut definition = (*crate::built_in::named("raft-kv").expect("it is built in")).clone();
+        definition.node.args = vec!["{list.others}".into()];
+        definition.node.args_of_first = vec!["first".into()];
+        definition.node.args_of_others = vec!["after".into(), "{first.ip}".into()];
+        definition.lists = BTreeMap::from([(
+            "others".to_owned(),
+            crate::definition::List {
+                each: "{node.id}@{node.ip}".to_owned(),
+                separator: " ".to_owned(),
+                others: true,
+            },
+        )]);
+        let layout = Layout {
+            definition: &definition,
+            nodes: &places(),
+            here: Path::new(""),
+            options: &BTreeMap::new(),
+        };
+        let args = |at| layout.args(at).expect("valid");
+        assert_eq!(args(0), ["2@10.77.0.2", "first"]);
+        assert_eq!(args(1), ["1@10.77.0.1", "after", "10.77.0.1"]);
+    }
+}

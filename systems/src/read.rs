@@ -1,0 +1,94 @@
+//! Reads a definition, and a user's changes to its client.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use workloads::clients::options::ClientOptions;
+
+use crate::definition::Definition;
+use crate::layout::Layout;
+use crate::parse::{self, Problem, line_of_field};
+
+impl Definition {
+    /// Reads and validates a definition file.
+    ///
+    /// # Errors
+    /// Fails if the file is unreadable or invalid. The error names the file, line and field, and
+    /// may suggest a correction.
+    pub fn read(file: &Path) -> Result<Self, Problem> {
+        let text = std::fs::read_to_string(file).map_err(|error| {
+            Problem::new(format!(
+                "failed to read the definition of a system: {error}"
+            ))
+            .in_file(file, None)
+        })?;
+        Definition::parse(&text).map_err(|problem| {
+            let line = problem.line;
+            problem.in_file(file, line)
+        })
+    }
+
+    /// Parses and validates a definition.
+    ///
+    /// # Errors
+    /// Fails if it is invalid. The error names the line and field, and may suggest a correction.
+    pub fn parse(text: &str) -> Result<Self, Problem> {
+        let mut definition: Definition = parse::toml(text)?;
+        if !parse::has_field(text, "workloads") {
+            let mut all = workloads::kinds::all();
+            all.retain(|workload| definition.client.support(workload).is_some());
+            definition.workloads = all.iter().map(|it| it.name.to_owned()).collect();
+        }
+        definition.validate().map_err(|invalid| {
+            let mut problem = invalid.problem;
+            problem.line = line_of_field(text, &invalid.field);
+            problem.message = format!("`{}`: {}", invalid.field, problem.message);
+            problem
+        })?;
+        Ok(definition)
+    }
+
+    /// Returns the client options with these overrides. A dotted name refers to a field of a nested
+    /// table. A value is parsed as TOML if possible, and is a string otherwise.
+    ///
+    /// # Errors
+    /// Fails on an unknown option or an invalid value.
+    pub fn client_with(
+        &self,
+        options: &BTreeMap<String, String>,
+    ) -> Result<ClientOptions, Problem> {
+        if options.is_empty() {
+            return Ok(self.client.clone());
+        }
+        let failed = |why: String| Problem::new(format!("`client.{}`: {why}", self.client.name()));
+        let mut table = toml::Table::try_from(&self.client).map_err(|e| failed(e.to_string()))?;
+        for (name, text) in options {
+            let mut place = table
+                .get_mut(self.client.name())
+                .and_then(toml::Value::as_table_mut)
+                .ok_or_else(|| failed("it has no options".to_owned()))?;
+            let mut steps: Vec<&str> = name.split('.').collect();
+            let last = steps.pop().unwrap_or(name);
+            for step in steps {
+                let inner = place.get_mut(step).and_then(toml::Value::as_table_mut);
+                place =
+                    inner.ok_or_else(|| failed(format!("it has no table `{step}` ({name})")))?;
+            }
+            let read = toml::from_str::<toml::Table>(&format!("value = {text}"));
+            let value = read.ok().and_then(|mut read| read.remove("value"));
+            let value = value.unwrap_or_else(|| toml::Value::String(text.clone()));
+            place.insert(last.to_owned(), value);
+        }
+        // Round-trip through text, so that errors are reported as they are for a file.
+        let text = toml::to_string(&table).map_err(|error| failed(error.to_string()))?;
+        let client: ClientOptions = parse::toml(&text).map_err(|mut problem| {
+            problem.line = None;
+            problem.message = format!("`client.{}`: {}", self.client.name(), problem.message);
+            problem
+        })?;
+        let checked = client.validate();
+        checked.map_err(|it| failed(format!("`{}`: {}", it.field, it.error)))?;
+        Layout::sample(self).client(&client)?;
+        Ok(client)
+    }
+}

@@ -1,0 +1,146 @@
+//! The values of placeholders.
+
+use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
+use std::path::{Path, PathBuf};
+
+use basics::{Error, Result, nearest};
+use workloads::Pattern;
+use workloads::template::{self, TemplateError};
+
+/// A node's name, address and folders in a run.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Place {
+    /// Its name.
+    pub name: String,
+    /// Its address.
+    pub ip: Ipv4Addr,
+    /// Its folder: logs and configuration files.
+    pub folder: PathBuf,
+    /// Its data folder, inside `folder`.
+    pub data: PathBuf,
+}
+
+/// The placeholder values for one node.
+///
+/// | placeholder | value |
+/// |---|---|
+/// | `{node.name}`, `{node.id}`, `{node.ip}` | the node's name, one-based number and address |
+/// | `{first.name}`, `{first.ip}` | the first node's name and address |
+/// | `{folder}`, `{data}` | the node's folder, and the data folder inside it |
+/// | `{here}` | the folder of the definition file |
+/// | `{program}`, `{program.folder}` | the node's program and its folder, for auxiliary commands |
+/// | `{port.NAME}` | a port of `[ports]` |
+/// | `{list.NAME}` | a list of `[lists]` |
+/// | `{asked.name}`, `{asked.ip}` | the node that receives a request about another node |
+/// | `{option.NAME}` | an option of `[options]`, as the user set it |
+/// | `{{`, `}}` | braces |
+#[derive(Debug, Clone)]
+pub struct Scope {
+    known: BTreeMap<String, String>,
+}
+
+impl Scope {
+    /// Creates a scope with only `{here}`, the folder of the definition file.
+    pub fn of_folder(here: &Path) -> Self {
+        let here = ("here".to_owned(), here.display().to_string());
+        Scope {
+            known: BTreeMap::from([here]),
+        }
+    }
+
+    /// Adds `{program.folder}`, the folder of the nodes' program.
+    pub fn beside(mut self, folder: &Path) -> Self {
+        let folder = folder.display().to_string();
+        self.set("program.folder".to_owned(), folder);
+        self
+    }
+
+    /// Adds `{program}`, the nodes' program.
+    pub fn running(mut self, program: &Path) -> Self {
+        self.set("program".to_owned(), program.display().to_string());
+        self
+    }
+
+    /// Adds `{asked.name}` and `{asked.ip}`, for a request to one node about another.
+    pub fn asking(mut self, asked: &Place) -> Self {
+        self.set("asked.name".to_owned(), asked.name.clone());
+        self.set("asked.ip".to_owned(), asked.ip.to_string());
+        self
+    }
+
+    /// Builds a regular expression from a template. Substituted values match literally.
+    ///
+    /// # Errors
+    /// Fails on an unknown placeholder or an invalid regular expression.
+    pub fn regex(&self, template: &str) -> Result<Pattern> {
+        let escaped = |(name, value): (&String, &String)| (name.clone(), regex::escape(value));
+        let escaped = Scope {
+            known: self.known.iter().map(escaped).collect(),
+        };
+        Pattern::try_from(escaped.expand(template)?).map_err(Error::usage)
+    }
+
+    pub(crate) fn has(&self, name: &str) -> bool {
+        self.known.contains_key(name)
+    }
+
+    pub(crate) fn set(&mut self, name: String, value: String) {
+        self.known.insert(name, value);
+    }
+
+    /// Replaces the placeholders in `template` with their values.
+    ///
+    /// # Errors
+    /// Fails on an unknown placeholder or an unmatched brace.
+    pub fn expand(&self, template: &str) -> Result<String> {
+        template::fill(template, |name| self.known.get(name).cloned()).map_err(
+            |error| match error {
+                TemplateError::Unknown(name) => self.unknown(&name),
+                error => Error::usage(error),
+            },
+        )
+    }
+
+    fn unknown(&self, name: &str) -> Error {
+        let known: Vec<String> = self
+            .known
+            .keys()
+            .map(|name| format!("{{{name}}}"))
+            .collect();
+        let known = known.join(", ");
+        let error = Error::usage(format!(
+            "unknown placeholder {{{name}}}, expected one of {known}"
+        ));
+        match nearest(name, self.known.keys().map(String::as_str)) {
+            Some(nearest) => error.with_hint(format!("did you mean {{{nearest}}}?")),
+            None => error,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unknown_placeholder_gets_a_suggestion() {
+        let known = [("node.name".to_owned(), "n1".to_owned())].into();
+        let problem = Scope { known }.expand("{nod.name}").expect_err("unknown");
+        let problem = problem.to_string();
+        assert!(problem.contains("did you mean {node.name}?"), "{problem}");
+    }
+
+    #[test]
+    fn values_in_a_pattern_match_literally() {
+        let known = [("node.ip".to_owned(), "10.0.0.1".to_owned())].into();
+        let scope = Scope { known };
+        let pattern = scope.regex(r"^\w+={node.ip}\b").expect("valid");
+        assert!(pattern.regex().is_match("n1=10.0.0.1"));
+        assert!(!pattern.regex().is_match("n1=10x0.0.1"));
+        assert!(!pattern.regex().is_match("n1=10.0.0.11"));
+        let problem = scope.regex("({node.ip}").expect_err("unclosed");
+        let problem = problem.to_string();
+        assert!(problem.contains("no regular expression"), "{problem}");
+    }
+}
