@@ -8,6 +8,7 @@ use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Incoming;
 use hyper::client::conn::http1::{self, SendRequest};
 use hyper::header::{HOST, HeaderMap, LOCATION};
+use hyper::http::response::Parts;
 use hyper::{Method, Response};
 use hyper_util::rt::TokioIo;
 use tokio::net::TcpStream;
@@ -113,16 +114,13 @@ impl Line {
 
 impl Reply {
     /// Reads the body of a response.
-    pub(super) async fn of(response: Response<Incoming>) -> Self {
-        let status = response.status().as_u16();
-        let location = response.headers().get(LOCATION);
+    pub(super) async fn of(head: &Parts, body: Incoming) -> Self {
+        let status = head.status.as_u16();
+        let location = head.headers.get(LOCATION);
         let location = location
             .and_then(|location| location.to_str().ok())
             .map(str::to_owned);
-        match Limited::new(response.into_body(), BODY_BYTES_MAX)
-            .collect()
-            .await
-        {
+        match Limited::new(body, BODY_BYTES_MAX).collect().await {
             Ok(body) => Reply::Answer {
                 status,
                 location,
@@ -179,8 +177,10 @@ impl Connection {
     async fn answer(&mut self, request: &Request) -> Reply {
         match self.begin(request).await {
             Ok(response) => {
-                self.headers = Some(response.headers().clone());
-                Reply::of(response).await
+                let (head, body) = response.into_parts();
+                let reply = Reply::of(&head, body).await;
+                self.headers = Some(head.headers);
+                reply
             }
             Err(reply) => reply,
         }

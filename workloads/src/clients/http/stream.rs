@@ -44,7 +44,8 @@ impl Stream {
         let beginning = timeout_at(until, connection.begin(request)).await;
         let response = beginning.unwrap_or_else(|_| Err(Reply::late()))?;
         if response.status() != hyper::StatusCode::OK {
-            let answer = timeout_at(until, Reply::of(response)).await;
+            let (head, body) = response.into_parts();
+            let answer = timeout_at(until, Reply::of(&head, body)).await;
             return Err(answer.unwrap_or_else(|_| Reply::late()));
         }
         Ok(Stream {
