@@ -9,7 +9,7 @@ pub(crate) const NAME: &str = "positions";
 
 pub(super) const CHECK: Checker = Checker {
     name: NAME,
-    applies: applies,
+    applies,
     concern: None,
     scope: Scope::Part,
     method: Method::Search(positions),
