@@ -20,13 +20,8 @@ use super::system::System;
 use crate::plan::Plan;
 use crate::store::RunFolder;
 
-/// The first that the plan asks for is chosen.
-const ALL: &[Starter] = &[
-    pipes::STARTER,
-    containers::STARTER,
-    hosts::STARTER,
-    local::STARTER,
-];
+/// The first that the plan asks for is chosen. Nodes are local if it asks for none.
+const ALL: &[Starter] = &[pipes::STARTER, containers::STARTER, hosts::STARTER];
 
 /// Returns how the plan's nodes start.
 pub fn of(plan: &Plan) -> &'static Starter {

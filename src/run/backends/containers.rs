@@ -1,6 +1,6 @@
 //! A node in each of several containers.
 
-use basics::{Error, Result};
+use basics::Result;
 use cluster::remote::Remote;
 
 use super::{Setup, Started, Starter, remote};
@@ -16,6 +16,6 @@ pub const STARTER: Starter = Starter {
 fn start(setup: &Setup<'_>) -> Result<Started> {
     let system = &setup.plan.system;
     let image = system.docker.as_deref().unwrap_or_default();
-    let (agents, places) = Remote::contain(image, &system.nodes).map_err(Error::failed)?;
+    let (agents, places) = Remote::contain(image, &system.nodes)?;
     remote::start(setup, agents, &places)
 }

@@ -1,6 +1,6 @@
 //! A node on each of several hosts, reached by SSH.
 
-use basics::{Error, Result};
+use basics::Result;
 use cluster::remote::Remote;
 
 use super::{Setup, Started, Starter, remote};
@@ -15,6 +15,6 @@ pub const STARTER: Starter = Starter {
 
 fn start(setup: &Setup<'_>) -> Result<Started> {
     let system = &setup.plan.system;
-    let (agents, places) = Remote::connect(&system.hosts, &system.nodes).map_err(Error::failed)?;
+    let (agents, places) = Remote::connect(&system.hosts, &system.nodes)?;
     remote::start(setup, agents, &places)
 }

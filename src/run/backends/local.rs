@@ -9,7 +9,9 @@ use std::time::Instant;
 
 use basics::{Context, Error, Result};
 use cluster::network::Network;
-use cluster::{Addresses, CaptureSpec, Cluster, ClusterSpec, Entrance, Mode, NetworkSpec};
+use cluster::{
+    Addresses, CaptureSpec, Cluster, ClusterOptions, ClusterSpec, Entrance, Mode, NetworkSpec,
+};
 use faults::Target;
 use histories::Recorder;
 use systems::Place;
@@ -23,7 +25,7 @@ use crate::run::system::{System, members};
 
 pub const STARTER: Starter = Starter {
     name: "local",
-    is_asked_for: |_| true,
+    is_asked_for: |plan| plan.system.is_here(),
     wants_sandbox: true,
     has_definition: true,
     start,
@@ -46,8 +48,7 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
     let addresses = match &subnet {
         Some(subnet) => Addresses::plan_in(mode, subnet.first_bytes, &plan.system.nodes),
         None => Addresses::plan(mode, &plan.system.nodes),
-    };
-    let addresses = addresses.map_err(Error::failed)?;
+    }?;
     let system = System::local(plan, folder, &addresses)?;
     let nodes = system.nodes()?;
     write_files(&system)?;
@@ -75,20 +76,17 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
         ready_limit_ms: system.definition.ready.limit_ms,
         on_exit: Arc::new(move |exit| exit_reporter.report(&exit)),
     };
-    let cluster = Cluster::start_with_teardown(spec, system.teardown()?);
-    let mut cluster = cluster.or_failed("failed to start the cluster")?;
-    let restarts = cluster.restart_with(system.restarts()?);
-    restarts.map_err(Error::failed)?;
-    if plan.disk == DiskKind::Ordered {
-        cluster.order_disks();
-    }
-    let bootstrapped = cluster.control_entrance().run(|| system.bootstrap());
-    bootstrapped.map_err(Error::failed)??;
+    let mut options = ClusterOptions::default();
+    options.teardown = system.teardown()?;
+    options.restarts = system.restarts()?;
+    options.ordered_disks = plan.disk == DiskKind::Ordered;
+    let mut cluster =
+        Cluster::start_with(spec, options).or_failed("failed to start the cluster")?;
+    cluster.control_entrance().run(|| system.bootstrap())??;
     let versions = system.versions()?;
     if !versions.is_empty() {
         let on_start = exits.versions().begin(&versions);
-        let set = cluster.set_versions(&versions, &on_start);
-        set.map_err(Error::failed)?;
+        cluster.set_versions(&versions, &on_start)?;
     }
     let commands = SystemCommands::of(&system, cluster.control_entrance())?;
     if let Some(commands) = commands {
@@ -140,7 +138,7 @@ impl Backend for Local {
     }
 
     fn stop(self: Box<Self>) -> Result<()> {
-        self.cluster.stop().map_err(Error::failed)
+        Ok(self.cluster.stop()?)
     }
 }
 

@@ -42,12 +42,11 @@ fn start(&Setup { plan, folder, .. }: &Setup<'_>) -> Result<Started> {
         .ok_or_else(|| Error::usage(format!("there is no workload {name}")))?;
     let nodes = plan.system.nodes.clone();
     allow_descriptors(nodes.len() as u64 * DESCRIPTORS_PER_NODE);
-    let cluster = Cluster::open(cluster_spec(plan, options, folder), Instant::now())
-        .map_err(Error::failed)?;
-    cluster.nodes().start_all().map_err(Error::failed)?;
+    let cluster = Cluster::open(cluster_spec(plan, options, folder), Instant::now())?;
+    cluster.nodes().launch_all()?;
     let net = cluster.net().clone();
-    let introduced = challenge.introduce(&nodes, options.topology, &mut Client::new(&net));
-    introduced.map_err(|why| cluster.lost().unwrap_or_else(|| Error::failed(why)))?;
+    let introduced = challenge.set_up(&nodes, options.topology, &mut Client::new(&net));
+    introduced.map_err(|why| cluster.lost().unwrap_or(why))?;
     // Clients may send requests before the controller sets the exact start time.
     net.begin(Instant::now());
     let timeout_ms = plan.workload.timeout_ms;
@@ -91,7 +90,7 @@ impl Backend for Cluster {
     }
 
     fn await_restarts(&self) -> Result<()> {
-        self.nodes().await_inits().map_err(Error::failed)
+        self.nodes().await_ready()
     }
 
     fn must_recover(&self) -> bool {
@@ -108,7 +107,7 @@ impl Backend for Cluster {
     }
 
     fn stop(self: Box<Self>) -> Result<()> {
-        Cluster::stop(&self).map_err(Error::failed)
+        Ok(Cluster::stop(&self)?)
     }
 }
 

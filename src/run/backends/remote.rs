@@ -102,6 +102,6 @@ impl Backend for Remote {
     }
 
     fn stop(self: Box<Self>) -> Result<()> {
-        Remote::stop(*self).map_err(Error::failed)
+        Ok(Remote::stop(*self)?)
     }
 }

@@ -47,7 +47,6 @@ impl System {
                 Readiness::Answer(port, Arc::new(move |_| Ok(probe.ask_blocking().map(drop)?)))
             }
         };
-        tracing::debug!(node = place.name, ip = %place.ip, "to be started");
         Ok(NodeSpec {
             name: place.name.as_str().into(),
             commands,
