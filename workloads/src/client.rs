@@ -9,10 +9,9 @@ use crate::operation::{Completion, Invocation};
 /// A client with one connection, one operation in flight and no hidden retries.
 ///
 /// # Contract
-/// - Return [`Fail`](crate::Outcome::Fail) only if the operation did not take effect and never will. Any
-///   uncertain case, such as a timeout, a connection reset or an unrecognized response, is
-///   [`Info`](crate::Outcome::Info).
-/// - A negative response (different value, missing key) is an observation: [`Ok`](crate::Outcome::Ok).
+/// - Return `Outcome::Fail` only if the operation did not take effect and never will. Any uncertain
+///   case, such as a timeout, a connection reset or an unrecognized response, is `Outcome::Info`.
+/// - A negative response (different value, missing key) is an observation: `Outcome::Ok`.
 /// - List every node tried in the completion's path.
 /// - Enforce a timeout on every operation.
 pub trait Client: Send {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use basics::Error;
 use histories::Value;
 
-use crate::{Completion, Outcome};
+use crate::operation::{Completion, Outcome};
 
 /// The outcome of a request, with the reason if it did not succeed.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -45,13 +45,14 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use tokio::time::Instant;
 
+use crate::client::Client;
 use crate::clients::http::Line;
 use crate::clients::protocol::{Protocol, Setting};
 use crate::clients::route::{FAIL_PAUSE_MS, Route};
 use crate::clients::text::{element_text, elements_in, number_in, text_of};
 use crate::clients::{Data, Effect, Node};
 use crate::kinds::WorkloadKind;
-use crate::{Client, Completion, Invocation};
+use crate::operation::{Completion, Invocation};
 use keeper::LeaseRenewer;
 use request::Condition;
 use watch::Watches;

@@ -23,9 +23,10 @@ use serde::{Deserialize, Serialize};
 use super::route::{FAIL_PAUSE_MS, Route};
 use super::sql::{Dialect, Isolation, Pool, Routing, Script, Shape, Syntax};
 use super::{Data, Node};
+use crate::client::Client;
 use crate::clients::protocol::{Protocol, Setting};
 use crate::kinds::WorkloadKind;
-use crate::{Client, Completion, Invocation};
+use crate::operation::{Completion, Invocation};
 use session::Session;
 
 /// Options for the MySQL client.

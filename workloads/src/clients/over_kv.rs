@@ -22,12 +22,13 @@ use std::sync::Arc;
 
 use histories::{Position, Value};
 
+use crate::client::Client;
 use crate::clients::Factory;
 #[doc(hidden, no_inline)]
 pub use crate::compat::over_kv::*;
 use crate::kinds::WorkloadKind;
 use crate::kinds::over_kv::{Change, Plan, Step};
-use crate::{Client, Completion, Invocation, Outcome};
+use crate::operation::{Completion, Invocation, Outcome};
 
 /// The maximum number of read-and-swap attempts per operation.
 pub const ATTEMPTS_MAX: u32 = 20;

@@ -36,13 +36,14 @@ use checkers::analyses::Consistency;
 use histories::{Position, Value};
 use serde::{Deserialize, Serialize};
 
+use crate::client::Client;
 use crate::clients::protocol::{Invalid, Protocol, Setting};
 use crate::clients::route::{FAIL_PAUSE_MS, Route};
 pub use crate::clients::sql::Isolation;
 use crate::clients::sql::{Dialect, Pool, Routing, Script, Shape, Syntax};
 use crate::clients::{Data, Node};
 use crate::kinds::WorkloadKind;
-use crate::{Client, Completion, Invocation};
+use crate::operation::{Completion, Invocation};
 use session::Session;
 
 /// Options for the PostgreSQL client.

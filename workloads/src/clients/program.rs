@@ -39,11 +39,12 @@ use histories::Position;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use crate::client::Client;
 use crate::clients::protocol::{Invalid, Protocol, Setting};
 use crate::clients::route::{FAIL_PAUSE_MS, pause_if_failed};
 use crate::clients::{Complaints, Node, log_position, transaction};
 use crate::kinds::{self, WorkloadKind};
-use crate::{Client, Completion, Invocation, Outcome};
+use crate::operation::{Completion, Invocation, Outcome};
 use answer::{Ability, Answer, Kind};
 use running::{RequestError, Running};
 

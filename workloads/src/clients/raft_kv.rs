@@ -38,12 +38,13 @@ use histories::Position;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep_until};
 
+use crate::client::Client;
 use crate::clients::http::Line;
 use crate::clients::protocol::{Protocol, Setting};
 use crate::clients::route::{FAIL_PAUSE_MS, Route, pause_if_failed};
 use crate::clients::{Data, Effect, Node};
 use crate::kinds::WorkloadKind;
-use crate::{Client, Completion, Invocation, Outcome};
+use crate::operation::{Completion, Invocation, Outcome};
 use answer::{Request, Session, Verdict};
 
 pub use members::{ChangeAnswer, Members, MembersError, change_members, members};

@@ -38,13 +38,14 @@ use histories::Position;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
+use crate::client::Client;
 use crate::clients::protocol::{Protocol, Setting};
 use crate::clients::route::{FAIL_PAUSE_MS, Route};
 use crate::clients::tcp::Wire;
 use crate::clients::transaction::{Transaction, conflict_error};
 use crate::clients::{Data, Effect, Node};
 use crate::kinds::WorkloadKind;
-use crate::{Client, Completion, Invocation};
+use crate::operation::{Completion, Invocation};
 use answer::Request;
 use resp::Resp;
 

@@ -7,7 +7,7 @@ use seeds::{Purpose, Stream};
 use tokio::time::sleep;
 
 use crate::clients::{Effect, Node};
-use crate::{Completion, Outcome};
+use crate::operation::{Completion, Outcome};
 
 /// One in this many operations goes to the home node instead of the one that last responded.
 const HOME_ONE_IN: u64 = 5;

@@ -13,8 +13,9 @@ use std::sync::Arc;
 use histories::Value;
 use tokio::net::TcpListener;
 
+use crate::client::Client;
 use crate::clients::Node;
-use crate::{Client, Completion, Invocation, Outcome};
+use crate::operation::{Completion, Invocation, Outcome};
 
 /// A timeout that no test reaches.
 pub const NEVER_MS: u64 = 60_000;

@@ -12,8 +12,9 @@ use super::protocol::Setting;
 use super::testing::wire::{Server, Step, reply};
 use super::testing::{NEVER_MS, invocation, nodes, refusing, short};
 use super::{Complaints, Effect, log_position, over_kv};
+use crate::client::Client;
 use crate::kinds::counter::COUNTER;
-use crate::{Client, Completion, Invocation, Outcome};
+use crate::operation::{Completion, Invocation, Outcome};
 
 /// Long enough for a request to reach a server on a busy machine, short enough to wait for.
 const SOON_MS: u64 = 300;

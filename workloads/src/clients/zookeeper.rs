@@ -37,12 +37,13 @@ use histories::{Position, Value};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
+use crate::client::Client;
 use crate::clients::protocol::{Protocol, Setting};
 use crate::clients::route::{FAIL_PAUSE_MS, Route};
 use crate::clients::text::{element_text, elements_in, number_in, text_of};
 use crate::clients::{Data, Effect, Node, log_position};
 use crate::kinds::WorkloadKind;
-use crate::{Client, Completion, Invocation};
+use crate::operation::{Completion, Invocation};
 use jute::{Reader, Writer};
 use session::{BAD_VERSION, Kind, NO_NODE, NODE_EXISTS, Reply, RequestError, Session};
 

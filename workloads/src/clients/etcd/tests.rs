@@ -8,10 +8,10 @@ use histories::Value;
 use std::net::SocketAddr;
 
 use super::*;
-use crate::Outcome;
 use crate::clients::http::Reply;
 use crate::clients::scripted::{Act, Scripted, answer, http};
 use crate::clients::testing::{NEVER_MS, invocation, nodes, pair, refusing, short};
+use crate::operation::Outcome;
 
 const HEADER: &str = r#""header":{"revision":"5"}"#;
 

@@ -14,11 +14,12 @@ use super::options::{HttpOptions, NodeChoice, Operation, ResultKind};
 use super::position::{is_read, position};
 use super::request::request;
 use super::steps;
+use crate::client::Client;
 use crate::clients::protocol::{Invalid, Protocol, Setting};
 use crate::clients::route::{Route, pause_if_failed};
 use crate::clients::{Complaints, Data, Node};
 use crate::kinds::WorkloadKind;
-use crate::{Client, Completion, Invocation, Outcome};
+use crate::operation::{Completion, Invocation, Outcome};
 
 impl Protocol for HttpOptions {
     fn name() -> &'static str {

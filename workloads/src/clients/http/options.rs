@@ -6,9 +6,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::position::PositionSource;
-use crate::Pattern;
 use crate::clients::Data;
 use crate::clients::route::FAIL_PAUSE_MS;
+use crate::pattern::Pattern;
 
 /// Options for the generic HTTP client. Each operation maps to a request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

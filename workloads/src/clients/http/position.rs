@@ -7,7 +7,8 @@ use super::answer::Response;
 use super::options::{HttpOptions, Operation};
 use super::steps;
 use crate::clients::log_position;
-use crate::{Invocation, Pattern};
+use crate::operation::Invocation;
+use crate::pattern::Pattern;
 
 /// Where a response gives a log position, which is an integer.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

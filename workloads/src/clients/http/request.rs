@@ -10,8 +10,8 @@ use serde_json::{Map, Value as Json};
 use super::line::Request;
 use super::options::Operation;
 use super::steps;
-use crate::Invocation;
 use crate::clients::protocol::Invalid;
+use crate::operation::Invocation;
 use crate::template::fill;
 
 /// The placeholder values of an invocation.

@@ -8,9 +8,10 @@ use serde_json::json;
 use tokio::net::TcpListener;
 
 use super::{Http, HttpOptions};
+use crate::client::Client;
 use crate::clients::scripted::{Act, Scripted, answer, http, redirect};
 use crate::clients::{Node, Setting};
-use crate::{Client, Completion, Invocation, Outcome};
+use crate::operation::{Completion, Invocation, Outcome};
 
 /// A timeout that no test reaches.
 const NEVER_MS: u64 = 60_000;

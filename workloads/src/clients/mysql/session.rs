@@ -9,11 +9,11 @@ use mysql_async::{Conn, OptsBuilder, Row};
 use tokio::time::{Instant, timeout_at};
 
 use super::MysqlOptions;
-use crate::Invocation;
 use crate::clients::sql::{self, Id, Ids, Script, Step};
 use crate::clients::tcp::ANSWER_BYTES_MAX;
 use crate::clients::text::number_in;
 use crate::clients::{Data, Effect};
+use crate::operation::Invocation;
 
 /// The table of the workload `register`, and the statement that creates it.
 const REGISTERS: (&str, &str) = (

@@ -11,7 +11,10 @@ use histories::{History, Operation, Outcome as Recorded, Point};
 use seeds::{Purpose, Stream};
 
 use super::*;
-use crate::{Context, KeyRing, Options, Workload, kinds};
+use crate::keys::KeyRing;
+use crate::kinds;
+use crate::options::Options;
+use crate::workload::{Context, Workload};
 
 /// A bug injected into the store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -16,10 +16,10 @@ use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{AsyncMessage, Client, Config, NoTls, Row, Statement};
 
 use super::{PostgresOptions, statements};
-use crate::Invocation;
 use crate::clients::sql::{self, Id, Script, Step};
 use crate::clients::tcp::never_answered;
 use crate::clients::{Data, Effect};
+use crate::operation::Invocation;
 
 /// Creates any missing tables for operations other than `txn`.
 const TABLES: &str = "

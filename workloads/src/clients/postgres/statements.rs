@@ -7,10 +7,10 @@ use tokio_postgres::types::FromSql;
 
 use super::session::{Parameters, Session};
 use super::{ACCOUNTS, BALANCE, balances};
-use crate::Invocation;
 use crate::clients::sql::{Script, Session as _, Step, finish};
 use crate::clients::text::{element_in, element_text, text_of};
 use crate::clients::{Data, Effect};
+use crate::operation::Invocation;
 
 /// Performs an operation other than `txn`.
 pub(super) async fn perform(

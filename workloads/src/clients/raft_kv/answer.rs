@@ -10,9 +10,9 @@ use hyper::Method;
 use serde_json::{Value as Json, json};
 
 use super::transactions;
-use crate::Invocation;
 use crate::clients::http::{self, Reply};
 use crate::clients::{Effect, log_position};
+use crate::operation::Invocation;
 
 /// The HTTP request for an operation.
 #[derive(Debug, Clone, PartialEq, Eq)]

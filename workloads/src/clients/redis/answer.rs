@@ -4,9 +4,9 @@ use basics::{Error, Result};
 use histories::Value;
 
 use super::resp::Resp;
-use crate::Invocation;
 use crate::clients::text::{element_in, element_text, number_in, text_of};
 use crate::clients::{Data, Effect};
+use crate::operation::Invocation;
 
 /// The errors that Redis returns before a command has any effect.
 const DEFINITE_ERRORS: [&str; 19] = [

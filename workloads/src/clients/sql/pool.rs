@@ -10,7 +10,7 @@ use super::script::Script;
 use super::session::{Session, transact};
 use crate::clients::route::Route;
 use crate::clients::{Data, Effect};
-use crate::{Completion, Invocation};
+use crate::operation::{Completion, Invocation};
 
 /// Which nodes get which operations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

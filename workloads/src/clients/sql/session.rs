@@ -8,9 +8,9 @@ use tokio::time::Instant;
 
 use super::script::{Access, Script};
 use super::table::Id;
-use crate::Invocation;
 use crate::clients::text::number_in;
 use crate::clients::{Data, Effect};
+use crate::operation::Invocation;
 
 /// The result of one step. An error is the outcome of the whole operation.
 pub(crate) type Step<T> = Result<T, Effect>;

@@ -5,8 +5,8 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::shape::{Ids, Lists, ReadBy, Shape, Upsert};
-use crate::SLOTS_MAX;
 use crate::clients::Data;
+use crate::keys::SLOTS_MAX;
 
 /// The SQL syntax of a database.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

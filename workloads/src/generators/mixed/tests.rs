@@ -5,9 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
 
+use crate::keys::KeyRing;
 use crate::kinds::kv::KV;
 use crate::kinds::register::REGISTER;
-use crate::{Context, Generator, Invocation, KeyRing, Options, Outcome, Values, Workload};
+use crate::operation::{Invocation, Outcome};
+use crate::options::{Options, Values};
+use crate::workload::{Context, Generator, Workload};
 use histories::Value;
 
 /// The workloads that draw by a recipe.

@@ -134,8 +134,9 @@ async fn a_watch_survives_quorum_loss_but_not_a_silent_node() {
 
 #[tokio::test]
 async fn a_watch_resumes_at_the_revision_of_a_compaction() {
+    use crate::keys::KeyRing;
     use crate::kinds::watch::WATCH;
-    use crate::{Context, KeyRing, Workload};
+    use crate::workload::{Context, Workload};
 
     let compacted = stream(&[r#"{"result":{"canceled":true,"compact_revision":"7"}}"#]);
     let (found, _) = watch(
