@@ -2,44 +2,43 @@
 
 pub use crate::compat::cli::*;
 
-pub mod args;
-
-mod bisect;
+pub(crate) mod bisect;
 mod bounds;
 mod campaign;
 pub(crate) mod check;
 pub(crate) mod command;
-mod convert;
+pub(crate) mod convert;
 pub(crate) mod demo;
 #[cfg(target_os = "linux")]
 mod doctor;
 #[cfg(target_os = "linux")]
 mod heal;
-mod init;
-mod known;
+pub(crate) mod init;
+pub(crate) mod known;
 pub(crate) mod manual;
-mod merge;
-mod replay;
+pub(crate) mod merge;
+pub(crate) mod replay;
 pub(crate) mod run;
-mod runs;
+pub(crate) mod runs;
 pub(crate) mod serve;
-mod shrink;
+pub(crate) mod shrink;
 mod summary;
-mod systems;
-mod zoo;
+pub(crate) mod systems;
+pub(crate) mod zoo;
 
 use std::cell::RefCell;
 use std::ffi::OsString;
 use std::process::ExitCode;
 
+use basics::{Context, Error, Result};
 use clap::{ArgMatches, CommandFactory, FromArgMatches};
 
 use crate::exit::Exit;
+use crate::interrupt::Interrupt;
 use crate::report::progress::{self, say};
 use crate::report::{colour, json};
 use crate::run::controller;
 use crate::terminal::{inert, one_message};
-use args::ProgramArgs;
 use command::{Cli, Command};
 
 /// The exit status to return from `main`.
@@ -68,7 +67,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
         return End::Stage(code);
     }
     if let Some(problem) = pasted_dash(&args) {
-        return End::Command(fail(Exit::Usage, problem));
+        return End::Command(complain(problem));
     }
     // Accept `maelstrom serve` and `maelstrom demo`, which Maelstrom users expect.
     if matches!(&args[..], [_, first, second, ..] if first == "maelstrom" && (second == "serve" || second == "demo"))
@@ -104,38 +103,38 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
     if !matches!(cli.command, Command::RaftKv(_)) {
         cluster::trace::init(cli.global.verbose);
     }
-    let programs = || ProgramArgs::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     ENDING.set(Ending::Silent);
-    let exit = match cli.command {
+    let ended = match cli.command {
         _ if !cfg!(target_os = "linux") && starts_nodes(&cli.command) => {
-            not_run(crate::run::NEEDS_LINUX)
+            Err(Error::failed(crate::run::NEEDS_LINUX))
         }
-        Command::Run(args) => run::run(&args).ended(),
-        Command::Check(args) => check::check(&args).ended(),
-        Command::Convert(args) => convert::convert(&args).ended(),
-        Command::Replay(args) => replay::replay(&args, &programs()).ended(),
-        Command::Merge(args) => merge::merge(&args).ended(),
-        Command::Shrink(args) => shrink::shrink(&args, &programs()).ended(),
-        Command::Bisect(args) => bisect::bisect(&args).ended(),
-        Command::Runs(args) => runs::runs(&args).ended(),
-        Command::Campaign(args) => campaign::campaign(&args, &options).ended(),
-        Command::Maelstrom(args) => run::maelstrom(&args).ended(),
-        Command::Demo(args) => demo::demo(&args).ended(),
-        Command::Serve(args) => serve::serve(&args).ended(),
-        Command::Zoo(args) => zoo::zoo(&args).ended(),
-        Command::Known(args) => known::known(&args).ended(),
-        Command::Systems(args) => systems::systems(&args).ended(),
-        Command::Init(args) => init::init(&args).ended(),
+        Command::Run(args) => run::run(&args),
+        Command::Check(args) => check::check(&args),
+        Command::Convert(args) => convert::convert(&args),
+        Command::Replay(args) => replay::replay(&args),
+        Command::Merge(args) => merge::merge(&args),
+        Command::Shrink(args) => shrink::shrink(&args),
+        Command::Bisect(args) => bisect::bisect(&args),
+        Command::Runs(args) => runs::runs(&args),
+        Command::Campaign(args) => campaign::campaign(&args, &options),
+        Command::Maelstrom(args) => run::maelstrom(&args),
+        Command::Demo(args) => demo::demo(&args),
+        Command::Serve(args) => serve::serve(&args),
+        Command::Zoo(args) => zoo::zoo(&args),
+        Command::Known(args) => known::known(&args),
+        Command::Systems(args) => systems::systems(&args),
+        Command::Init(args) => init::init(&args),
         #[cfg(target_os = "linux")]
-        Command::Doctor(args) => doctor::doctor(&args).ended(),
+        Command::Doctor(args) => doctor::doctor(&args),
         #[cfg(target_os = "linux")]
-        Command::Heal(args) => heal::heal(&args).ended(),
+        Command::Heal(args) => heal::heal(&args),
         #[cfg(not(target_os = "linux"))]
-        Command::Doctor(_) | Command::Heal(_) => not_run(crate::run::NEEDS_LINUX),
-        Command::Completions(args) => manual::completions(&args).ended(),
-        Command::Man(args) => manual::man(&args).ended(),
+        Command::Doctor(_) | Command::Heal(_) => Err(Error::failed(crate::run::NEEDS_LINUX)),
+        Command::Completions(args) => manual::completions(&args),
+        Command::Man(args) => manual::man(&args),
         Command::RaftKv(args) => return End::Stage(raft_kv::cli::run(args)),
     };
+    let exit = ended.unwrap_or_else(complain);
     if let Ending::Failed(error) = ENDING.replace(Ending::Silent)
         && exit != Exit::Usage
         && matches!(matches.try_get_one("json"), Ok(Some(&true)))
@@ -145,40 +144,20 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
     End::Command(exit)
 }
 
-trait Ended {
-    fn ended(self) -> Exit;
-}
-
-impl Ended for Exit {
-    fn ended(self) -> Exit {
-        self
-    }
-}
-
-impl Ended for Result<Exit, Exit> {
-    fn ended(self) -> Exit {
-        self.unwrap_or_else(|exit| exit)
-    }
-}
-
-impl Ended for basics::Result<Exit> {
-    fn ended(self) -> Exit {
-        self.unwrap_or_else(complain)
-    }
-}
-
 /// Prints an error, and returns its exit code. For a command that goes on after the error.
-pub(crate) fn complain(error: impl Into<basics::Error>) -> Exit {
+pub(crate) fn complain(error: impl Into<Error>) -> Exit {
     let error = error.into();
     fail(error.kind().into(), error)
 }
 
+/// Prints why a command ends without a decision.
+fn undecided(why: impl std::fmt::Display) -> Exit {
+    fail(Exit::Undecided, why)
+}
+
 /// Starts listening for Ctrl-C.
-fn interrupt() -> basics::Result<crate::interrupt::Interrupt> {
-    basics::Context::or_failed(
-        crate::interrupt::Interrupt::listen(),
-        "failed to listen for signals",
-    )
+fn interrupt() -> Result<Interrupt> {
+    Interrupt::listen().or_failed("failed to listen for signals")
 }
 
 /// Returns the command line, and the options of its command by name.
@@ -217,7 +196,7 @@ fn starts_nodes(command: &Command) -> bool {
 }
 
 /// Names an option in which a web page or a word processor has replaced hyphens by a dash.
-fn pasted_dash(args: &[OsString]) -> Option<String> {
+fn pasted_dash(args: &[OsString]) -> Option<Error> {
     const DASHES: [(char, &str); 3] = [
         ('–', "an en dash"),
         ('—', "an em dash"),
@@ -230,7 +209,8 @@ fn pasted_dash(args: &[OsString]) -> Option<String> {
         let name = option.strip_prefix(['-', *dash])?.trim_start_matches(['-', *dash]).replace(*dash, "-");
         let hyphens = if name.len() == 1 { "-" } else { "--" };
         let is_file = std::path::Path::new(&*word).exists();
-        (!is_file).then(|| format!("`{option}` has {called}, as text pasted from a web page may (hint: type {hyphens}{name})"))
+        let error = Error::usage(format!("`{option}` has {called}, as text pasted from a web page may"));
+        (!is_file).then(|| error.with_hint(format!("type {hyphens}{name}")))
     })
 }
 
@@ -244,14 +224,6 @@ fn fail(exit: Exit, problem: impl std::fmt::Display) -> Exit {
         }
     });
     exit
-}
-
-fn usage(problem: impl std::fmt::Display) -> Exit {
-    fail(Exit::Usage, problem)
-}
-
-fn not_run(problem: impl std::fmt::Display) -> Exit {
-    fail(Exit::NotRun, problem)
 }
 
 /// Writes JUnit XML if requested. A write failure worsens `exit`, so that a CI job does not pass

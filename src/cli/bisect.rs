@@ -1,10 +1,14 @@
 //! `whitewater bisect`: the first commit or binary at which a plan fails.
 
-use basics::{Error, Result};
+use std::path::PathBuf;
 
-use super::args::BisectArgs;
+use basics::{Error, Result};
+use clap::Args;
+
+use crate::options::{OutputArgs, StoreArgs};
+use crate::search::campaign::options::{JobsArgs};
 use super::replay::tell_moved;
-use super::{fail, interrupt, print};
+use super::{undecided, interrupt, print};
 use crate::exit::Exit;
 use crate::report::json;
 use crate::report::progress::{inform, say};
@@ -13,6 +17,47 @@ use crate::search::load;
 use crate::search::replay::stored_plan;
 use crate::search::runner::Runner;
 use crate::store;
+
+/// The options of `bisect`.
+#[derive(Debug, Clone, Args)]
+#[non_exhaustive]
+pub struct BisectArgs {
+    /// A plan file, such as shrunk.toml, or a run folder
+    #[arg(value_name = "PLAN")]
+    pub plan: PathBuf,
+    /// A commit of this repository at which the plan passes
+    #[arg(
+        long,
+        value_name = "COMMIT",
+        required_unless_present = "binaries",
+        requires = "build"
+    )]
+    pub good: Option<String>,
+    /// A later commit at which it fails
+    #[arg(long, value_name = "COMMIT", default_value = "HEAD")]
+    pub bad: String,
+    /// The shell command that builds the system; it runs at the top of a temporary clone
+    #[arg(long, value_name = "COMMAND")]
+    pub build: Option<String>,
+    /// The node program that the build makes, from the top of the repository [default: the plan's]
+    #[arg(long, value_name = "FILE")]
+    pub binary: Option<PathBuf>,
+    /// Bisect these node programs instead of commits, oldest first
+    #[arg(long, value_name = "FILE", num_args = 2.., conflicts_with_all = ["good", "bad", "build", "binary"])]
+    pub binaries: Vec<PathBuf>,
+    /// Number of runs that measure a failure rate
+    #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..))]
+    pub times: u64,
+    /// How many runs go side by side.
+    #[command(flatten)]
+    pub jobs: JobsArgs,
+    /// Where build logs and failing runs are kept.
+    #[command(flatten)]
+    pub store: StoreArgs,
+    /// How the result is printed.
+    #[command(flatten)]
+    pub output: OutputArgs,
+}
 
 /// Bisects the versions, reports each run and prints the first bad version.
 pub fn bisect(args: &BisectArgs) -> Result<Exit> {
@@ -38,7 +83,7 @@ pub fn bisect(args: &BisectArgs) -> Result<Exit> {
     ));
     match bench.bisect(&mut runner, &folder, args.times, &tell)? {
         Some(found) => print_result(&found, &bench.names, args),
-        None => Ok(fail(Exit::Undecided, "the bisection was stopped")),
+        None => Ok(undecided("the bisection was stopped")),
     }
 }
 
@@ -59,7 +104,7 @@ fn print_result(found: &Found, names: &[String], args: &BisectArgs) -> Result<Ex
                 _ => ("does not fail", "more --times, or `whitewater shrink`"),
             };
             let why = Error::failed(format!("{} {what}: {rate}", names[at]));
-            return Ok(fail(Exit::Undecided, why.with_hint(hint)));
+            return Ok(undecided(why.with_hint(hint)));
         }
         Found::UntestableEnd(at) => {
             return Err(Error::failed(format!(

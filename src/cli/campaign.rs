@@ -4,7 +4,7 @@ use std::io::IsTerminal;
 
 use basics::Result;
 
-use super::args::CampaignArgs;
+use crate::search::campaign::options::CampaignArgs;
 use super::run::fresh_seed;
 use super::{interrupt, print, summary};
 use crate::exit::Exit;

@@ -11,7 +11,7 @@ use histories::History;
 use serde::Serialize;
 
 use super::bounds::Bounds;
-use super::{complain, print, print_json, print_verdict, remark};
+use super::{complain, print, print_json, print_verdict, remark, undecided};
 use crate::exit::Exit;
 use crate::import::Checked;
 use crate::import::input::{Source, history_file};
@@ -164,20 +164,19 @@ fn certify(
         remark(format!("{NONE}: only a valid verdict has one"));
         return Ok(exit);
     }
-    let undecided = |error: Error, hint| {
-        complain(error.within(NONE).with_hint(hint));
-        Ok(Exit::Undecided)
+    let none = |error: Error, hint| {
+        Ok(undecided(error.within(NONE).with_hint(hint)))
     };
     let (operations, limits) = (history.operations(), args.options.limits.limits());
     let certificate = match certificate::certify(&operations, model, &limits, &Cancel::new()) {
         Ok(certificate) => certificate,
         Err(error @ CertifyError::Limit { .. }) => {
-            return undecided(
+            return none(
                 Error::failed(error),
                 "a higher --check-time or --check-memory",
             );
         }
-        Err(error) => return undecided(Error::failed(error), DEFECT),
+        Err(error) => return none(Error::failed(error), DEFECT),
     };
     match certificates::write(file, &certificate, &operations, model) {
         Ok(accepted) => {
@@ -190,7 +189,7 @@ fn certify(
             Ok(exit)
         }
         Err(WriteError::File(error)) => Err(error).or_usage(NONE),
-        Err(error @ WriteError::Refused(_)) => undecided(Error::failed(error), DEFECT),
+        Err(error @ WriteError::Refused(_)) => none(Error::failed(error), DEFECT),
     }
 }
 

@@ -1,11 +1,10 @@
 //! The commands, and which options each takes.
 
-use clap::{Parser, Subcommand};
+use clap::{Args, Parser, Subcommand};
 
-use super::args::{
-    BisectArgs, CampaignArgs, ConvertArgs, DoctorArgs, HealArgs, InitArgs, KnownArgs, MergeArgs,
-    ProgramArgs, ReplayArgs, RunsArgs, ShrinkArgs, SystemsArgs, ZooArgs,
-};
+use super::{bisect, check, convert, demo, init, known, manual, merge, replay, runs, serve, shrink, systems, zoo};
+use crate::search::campaign::options::CampaignArgs;
+use crate::plan::of_maelstrom::options::MaelstromArgs;
 use crate::options::GlobalArgs;
 use crate::plan::options::RunArgs;
 
@@ -33,47 +32,88 @@ pub enum Command {
     /// Start a cluster, run a workload under faults, and check the history
     Run(RunArgs),
     /// Check a history recorded by Whitewater or another tool
-    Check(super::check::CheckArgs),
+    Check(check::CheckArgs),
     /// Convert a history between Whitewater's and other tools' formats
-    Convert(ConvertArgs),
+    Convert(convert::ConvertArgs),
     /// Run the stored plan of an earlier run again
-    #[command(args = ProgramArgs::options())]
-    Replay(ReplayArgs),
+    Replay(replay::ReplayArgs),
     /// List the stored runs with their verdicts
-    Runs(RunsArgs),
+    Runs(runs::RunsArgs),
     /// Search for bugs within a time budget, varying faults and settings, e.g. in a nightly job
     Campaign(CampaignArgs),
     /// Join the shards of a campaign, and group their failures into new and known ones
-    Merge(MergeArgs),
+    Merge(merge::MergeArgs),
     /// Find a smaller plan that fails as an invalid run did
-    #[command(args = ProgramArgs::options())]
-    Shrink(ShrinkArgs),
+    Shrink(shrink::ShrinkArgs),
     /// Find the first commit or binary at which a plan fails
-    Bisect(BisectArgs),
+    Bisect(bisect::BisectArgs),
     /// Run Maelstrom node programs, which exchange JSON messages on standard input and output
-    Maelstrom(Box<crate::plan::of_maelstrom::options::MaelstromArgs>),
+    Maelstrom(Box<MaelstromArgs>),
     /// Run the example nodes for Maelstrom's workloads; needs python3
-    Demo(super::demo::DemoArgs),
+    Demo(demo::DemoArgs),
     /// Show the stored runs in a browser
-    Serve(super::serve::ServeArgs),
+    Serve(serve::ServeArgs),
     /// Search for every raft-kv bug, and report which were found and how quickly
-    Zoo(ZooArgs),
+    Zoo(zoo::ZooArgs),
     /// List or reproduce known behaviours of real systems (docs/known.md)
-    Known(KnownArgs),
+    Known(known::KnownArgs),
     /// List the defined systems and whether they can run here
-    Systems(SystemsArgs),
+    Systems(systems::SystemsArgs),
     /// Create a commented definition for a new system
-    Init(InitArgs),
+    Init(init::InitArgs),
     /// Check this machine's capabilities and explain how to enable missing ones
     Doctor(DoctorArgs),
     /// Clean up after killed runs on this machine, on hosts, or in a Docker engine
     Heal(HealArgs),
     /// Print a completion script for a shell
-    Completions(super::manual::CompletionsArgs),
+    Completions(manual::CompletionsArgs),
     /// Write the man pages into a folder
-    Man(super::manual::ManArgs),
+    Man(manual::ManArgs),
     /// Serve as one node of the embedded system under test, a small Raft key-value store
     RaftKv(raft_kv::cli::Args),
+}
+
+// These two commands exist only on Linux, but their options are parsed everywhere.
+
+/// The options of `doctor`.
+#[derive(Debug, Clone, Args)]
+pub struct DoctorArgs {
+    /// Print the findings as JSON
+    #[arg(long)]
+    pub json: bool,
+    /// Check these hosts over ssh instead: HOST or HOST=ADDRESS, separated by commas
+    #[arg(long, value_name = "HOSTS", value_delimiter = ',')]
+    pub hosts: Vec<cluster::remote::Host>,
+    /// Check the Docker engine instead, using Whitewater's own container
+    #[arg(long, conflicts_with = "hosts")]
+    pub docker: bool,
+    /// Check only these fault kinds, separated by commas, on a temporary cluster; exit with code 4
+    /// if one is unavailable
+    #[arg(long, value_name = "KINDS", conflicts_with_all = ["json", "hosts", "docker"])]
+    pub require: Option<String>,
+}
+
+/// The options of `heal`.
+#[derive(Debug, Clone, Args)]
+pub struct HealArgs {
+    /// Where to clean up.
+    #[command(flatten)]
+    pub place: HealPlace,
+    /// Print the cleanup actions as JSON
+    #[arg(long)]
+    pub json: bool,
+}
+
+/// Where to clean up.
+#[derive(Debug, Clone, Args)]
+#[group(multiple = false)]
+pub struct HealPlace {
+    /// Clean up these ssh hosts, separated by commas
+    #[arg(long, value_name = "HOSTS", value_delimiter = ',')]
+    pub hosts: Vec<cluster::remote::Host>,
+    /// Clean up the Docker engine
+    #[arg(long)]
+    pub docker: bool,
 }
 
 #[cfg(test)]

@@ -7,16 +7,43 @@ use std::thread;
 use std::time::Duration;
 
 use basics::{Context, Error, Result};
+use clap::Args;
 use histories::{Format, History};
 
-use super::args::ConvertArgs;
 use super::remark;
 use crate::exit::Exit;
 use crate::import::arguments::require_invocations;
 use crate::import::input::{Source, format_named};
-use crate::import::options::CheckOptions;
+use crate::import::options::{CheckOptions, FailedCasArg, KeysArg};
 use crate::interrupt::{ENDED_BY_SIGNAL, Interrupt};
 use crate::plan::criteria::Criteria;
+
+/// The options of `convert`.
+#[derive(Debug, Clone, Args)]
+pub struct ConvertArgs {
+    /// A history file, a run folder, or - for standard input
+    #[arg(value_name = "IN")]
+    pub input: PathBuf,
+    /// The output file; an existing file is overwritten only with --force
+    #[arg(value_name = "OUT")]
+    pub output: PathBuf,
+    /// The format of IN, as `check --format` takes it
+    #[arg(long, value_name = "FORMAT", default_value = "auto")]
+    pub from: String,
+    /// The format of OUT: jsonl, binary, jepsen-log, edn, elle-json or porcupine-kv; auto uses the
+    /// extension: .jsonl, .bin, .log, .edn or .json
+    #[arg(long, value_name = "FORMAT", default_value = "auto")]
+    pub to: String,
+    /// Where keys are in IN, as `check --keys` takes it
+    #[arg(long, value_name = "PLACE", default_value = "auto")]
+    pub keys: KeysArg,
+    /// Meaning of a failed compare-and-set in IN, as for `check --failed-cas`
+    #[arg(long, value_name = "MEANING")]
+    pub failed_cas: Option<FailedCasArg>,
+    /// Overwrite OUT if it exists
+    #[arg(long)]
+    pub force: bool,
+}
 
 /// The file extension of each format.
 const EXTENSIONS: [(&str, Format); 5] = [

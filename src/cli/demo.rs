@@ -77,7 +77,7 @@ pub fn demo(args: &DemoArgs) -> Result<Exit> {
             0,
         )
     });
-    let exit = run::make_each(plans, store, &Default::default());
+    let exit = run::make_each(plans, store, &Default::default())?;
     if exit == Exit::Valid {
         let (programs, store) = (programs.display(), store.display());
         print(&format!(

@@ -4,7 +4,7 @@ use basics::{Context, Error, Result};
 use cluster::remote::HostFacts;
 use faults::Unavailable;
 
-use super::args::DoctorArgs;
+use super::command::DoctorArgs;
 use super::{complain, interrupt, print, print_json};
 use crate::exit::Exit;
 use crate::plan;

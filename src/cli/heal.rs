@@ -3,7 +3,7 @@
 use basics::{Error, Result};
 use cluster::remote::{self, Healed, RemoteError};
 
-use super::args::{HealArgs, HealPlace};
+use super::command::{HealArgs, HealPlace};
 use super::{complain, print, print_json};
 use crate::exit::Exit;
 

@@ -5,12 +5,68 @@ use std::io::{BufRead, ErrorKind, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
 use basics::{Context, Error, Result};
+use clap::Args;
 use systems::Definition;
 
-use super::args::{InitArgs, InitClient};
 use super::print;
 use crate::exit::Exit;
 use crate::report::progress::say;
+
+/// The options of `init`. On a terminal, it prompts for missing options.
+#[derive(Debug, Clone, Args)]
+pub struct InitArgs {
+    /// The system's name [default: mine]
+    #[arg(value_name = "NAME")]
+    pub name: Option<String>,
+    /// The command that starts a node, e.g. "python3 server.py --listen {node.ip}:{port.client}"
+    #[arg(long, value_name = "COMMAND")]
+    pub command: Option<String>,
+    /// The port where clients are served [default: 8080]
+    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..))]
+    pub port: Option<u16>,
+    /// The system's usual number of nodes [default: 3]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=31))]
+    pub nodes: Option<u64>,
+    /// The workload
+    #[arg(long, value_name = "NAME", default_value = "register")]
+    pub workload: String,
+    /// The client: HTTP requests described in the definition, or your own program in any language,
+    /// starting from a generated Python skeleton [default: http]
+    #[arg(long, value_name = "CLIENT")]
+    pub client: Option<InitClient>,
+    /// The folder to write into
+    #[arg(long, value_name = "DIR", default_value = ".")]
+    pub dir: PathBuf,
+    /// Overwrite existing files
+    #[arg(long)]
+    pub force: bool,
+}
+
+/// The clients that `init` can generate.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub enum InitClient {
+    /// HTTP requests described in the definition
+    Http,
+    /// A program in any language that exchanges JSON lines
+    Program,
+}
+
+impl std::fmt::Display for InitClient {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(match self {
+            InitClient::Http => "http",
+            InitClient::Program => "program",
+        })
+    }
+}
+
+impl std::str::FromStr for InitClient {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        clap::ValueEnum::from_str(text, false)
+    }
+}
 
 const HEAD: &str = include_str!("init/head.toml");
 const SINGLE_NODE: &str = "\

@@ -5,7 +5,8 @@ use std::path::PathBuf;
 use basics::{Error, Result};
 use clap::Args;
 
-use super::args::{OutputArgs, StoreArgs};
+use crate::options::OutputArgs;
+use crate::options::StoreArgs;
 use super::{complain, interrupt, print, print_json, write_junit};
 use crate::exit::Exit;
 use crate::report::progress::{inform, say};

@@ -1,13 +1,38 @@
 //! `whitewater merge`: one summary of many shards.
 
-use basics::Result;
+use std::path::PathBuf;
 
-use super::args::MergeArgs;
+use basics::Result;
+use clap::Args;
+
+use crate::options::{OutputArgs};
+use crate::search::campaign::options::{SummaryArgs};
 use super::summary::publish;
 use crate::exit::Exit;
 use crate::search::campaign::report::withdraw;
 use crate::search::merge;
 use crate::search::nightly::results;
+
+/// The options of `merge`.
+#[derive(Debug, Clone, Args)]
+#[non_exhaustive]
+pub struct MergeArgs {
+    /// Folders, archives (.tar, .tar.gz, .zip) or URLs that hold campaigns
+    #[arg(value_name = "SOURCE", required = true)]
+    pub sources: Vec<String>,
+    /// The folder for the summary and an example of each failure; a number is added if it is in use
+    #[arg(long, value_name = "DIR", default_value = "merged")]
+    pub out: PathBuf,
+    /// Where to write the JUnit XML [default: junit.xml in that folder]
+    #[arg(long, value_name = "FILE")]
+    pub junit: Option<PathBuf>,
+    /// How the summary is judged and published.
+    #[command(flatten)]
+    pub results: SummaryArgs,
+    /// How the summary is printed.
+    #[command(flatten)]
+    pub output: OutputArgs,
+}
 
 /// Joins the campaigns, copies their evidence and writes the summary.
 pub fn merge(args: &MergeArgs) -> Result<Exit> {

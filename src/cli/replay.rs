@@ -7,7 +7,8 @@ use basics::{Error, Result};
 use clap::Args;
 use serde_json::json;
 
-use super::args::ReplayArgs;
+use crate::options::{OutputArgs, StoreArgs};
+use crate::search::campaign::options::{JobsArgs};
 use super::{complain, interrupt, print_json, print_verdict, remark, run};
 use crate::exit::Exit;
 use crate::plan::Plan;
@@ -19,26 +20,44 @@ use crate::search::run_summary::RunSummary;
 use crate::search::runner::Runner;
 use crate::terminal::one_line;
 
-// Apart from `ReplayArgs`, which programs may build field by field.
-#[derive(Debug, Args)]
+/// The options of `replay`.
+#[derive(Debug, Clone, Args)]
+pub struct ReplayArgs {
+    /// The folder of the run to replay, or a plan file
+    #[arg(value_name = "RUN-FOLDER")]
+    pub run: PathBuf,
+    /// Replay this many times and say how often it fails; keeps the runs that are not valid
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    pub times: Option<u64>,
+    /// Where the programs are on this machine.
+    #[command(flatten)]
+    pub programs: ProgramArgs,
+    /// How many runs go side by side.
+    #[command(flatten)]
+    pub jobs: JobsArgs,
+    /// Where the new run is kept.
+    #[command(flatten)]
+    pub store: StoreArgs,
+    /// How the verdict is printed.
+    #[command(flatten)]
+    pub output: OutputArgs,
+}
+
+/// Where a stored plan's programs are on this machine.
+#[derive(Debug, Clone, Default, Args)]
 pub struct ProgramArgs {
     /// The node program on this machine; VERSION=FILE for each version to replace [default: the
     /// plan's, or else found as docs/failures.md says]
     #[arg(long, value_name = "[VERSION=]FILE")]
     binary: Vec<PathBuf>,
     /// The folder of the system's definition on this machine, which {here} stands for
-    #[arg(long, value_name = "DIR", display_order = 0)]
+    #[arg(long, value_name = "DIR")]
     here: Option<PathBuf>,
 }
 
 impl ProgramArgs {
-    pub fn options() -> Vec<clap::Arg> {
-        let command = Self::augment_args(clap::Command::new("programs"));
-        command.get_arguments().cloned().collect()
-    }
-
     /// Points the plan that was read from `source` at the programs of this machine.
-    pub fn apply(&self, plan: &mut Plan, source: &Path) -> Result<()> {
+    pub(super) fn apply(&self, plan: &mut Plan, source: &Path) -> Result<()> {
         relocate::choose(&mut plan.system, &self.binary).map_err(Error::usage)?;
         let places = Places {
             here: self.here.as_deref(),
@@ -56,11 +75,11 @@ pub fn tell_moved(moved: &Moved) {
 }
 
 /// Replays the run in a new folder, once or `--times` times.
-pub fn replay(args: &ReplayArgs, programs: &ProgramArgs) -> Result<Exit> {
+pub fn replay(args: &ReplayArgs) -> Result<Exit> {
     let mut plan = stored_plan(&args.run)?;
-    programs.apply(&mut plan, &args.run)?;
+    args.programs.apply(&mut plan, &args.run)?;
     let Some(times) = args.times else {
-        return Ok(run::make_each([Ok(plan)], &args.store.store, &args.output));
+        return run::make_each([Ok(plan)], &args.store.store, &args.output);
     };
     let jobs = load::jobs(args.jobs.jobs, [&plan])?;
     let mut runner = Runner::new(&args.store.store, jobs, &interrupt()?);

@@ -2,7 +2,7 @@
 
 use basics::{Error, Result};
 
-use super::{fail, print_json, print_verdict, remark};
+use super::{interrupt, print_json, print_verdict, remark};
 use crate::exit::Exit;
 use crate::interrupt::Interrupt;
 use crate::judge::outcome::Outcome;
@@ -12,18 +12,18 @@ use crate::plan::of_maelstrom::options::MaelstromArgs;
 use crate::plan::options::RunArgs;
 use crate::plan::{self, Plan};
 use crate::report::json::Document;
-use crate::report::progress::{Display, inform, say};
+use crate::report::progress::{Display, inform};
 use crate::store::StoreError;
 use crate::units::amount;
 
 /// Executes the requested runs.
 pub fn run(args: &RunArgs) -> Result<Exit> {
-    let first = plan::make(&args.plan, args.time, fresh_seed()).map_err(Error::usage)?;
+    let first = plan::make(&args.plan, args.time, fresh_seed())?;
     let plans = (0..args.test_count).map(|number| match number {
         0 => Ok(first.clone()),
         _ => plan::reseed(&first, first.seed.wrapping_add(number)),
     });
-    Ok(make_each(plans, &args.store.store, &args.output))
+    make_each(plans, &args.store.store, &args.output)
 }
 
 /// Executes the requested runs of a program that was written for Maelstrom.
@@ -31,7 +31,7 @@ pub fn maelstrom(args: &MaelstromArgs) -> Result<Exit> {
     remarks(args).into_iter().for_each(remark);
     let fresh_seed = fresh_seed();
     let plans = (0..args.test_count).map(|number| plan_of(args, fresh_seed, number));
-    Ok(make_each(plans, &args.store.store, &args.output))
+    make_each(plans, &args.store.store, &args.output)
 }
 
 /// Runs each plan, stopping at the first run that is not valid.
@@ -39,18 +39,11 @@ pub fn make_each(
     plans: impl IntoIterator<Item = Result<Plan, plan::PlanError>>,
     store: &std::path::Path,
     output: &OutputArgs,
-) -> Exit {
-    let interrupt = match listen() {
-        Ok(interrupt) => interrupt,
-        Err(exit) => return exit,
-    };
+) -> Result<Exit> {
+    let interrupt = interrupt()?;
     let (mut plans, mut earlier_runs) = (plans.into_iter().peekable(), Vec::new());
     while let Some(plan) = plans.next() {
-        let outcome = match plan.map(|plan| make(&plan, store, &interrupt)) {
-            Ok(Ok(outcome)) => outcome,
-            Ok(Err(error)) => return fail(Exit::NotRun, error),
-            Err(error) => return fail(Exit::Usage, error),
-        };
+        let outcome = make(&plan?, store, &interrupt)?;
         let is_last = outcome.exit() != Exit::Valid || interrupt.asked() || plans.peek().is_none();
         if output.json {
             let last = Document::of_run(&outcome);
@@ -65,12 +58,12 @@ pub fn make_each(
         tell(&outcome, output);
         if is_last {
             if outcome.exit() == Exit::Valid && plans.peek().is_some() {
-                return fail(Exit::NotRun, "stopped before all runs were made");
+                return Err(Error::failed("stopped before all runs were made"));
             }
-            return outcome.exit();
+            return Ok(outcome.exit());
         }
     }
-    Exit::Valid
+    Ok(Exit::Valid)
 }
 
 /// The one document of several runs. The last run decides the exit code, so its verdict is on top.
@@ -93,16 +86,6 @@ fn make(
     let outcome = crate::run::run(plan, store, interrupt, &mut |notice| display.show(notice));
     display.finish();
     outcome
-}
-
-/// Starts listening for Ctrl-C. On failure, prints the error and returns the exit code.
-pub fn listen() -> Result<Interrupt, Exit> {
-    Interrupt::listen().map_err(|error| {
-        fail(
-            Exit::NotRun,
-            format!("failed to listen for signals: {error}"),
-        )
-    })
 }
 
 /// Returns a new seed that is short enough to type. Any value works, since it is printed and
@@ -146,7 +129,7 @@ fn tell(outcome: &Outcome, output: &OutputArgs) {
         print_verdict(&text);
     }
     for complaint in &outcome.complaints {
-        say(format_args!("whitewater: {complaint}"));
+        remark(format!("{complaint}"));
     }
     // The text's headline has the failure, unless a violation takes its place.
     let is_stated = !output.json && outcome.judged.is_some() && outcome.exit() != Exit::Violation;
@@ -156,9 +139,9 @@ fn tell(outcome: &Outcome, output: &OutputArgs) {
         } else {
             "could not be made"
         };
-        say(format_args!("whitewater: the run {what}: {failure}"));
-        say(format_args!(
-            "whitewater: its folder is {}",
+        remark(format!("the run {what}: {failure}"));
+        remark(format!(
+            "its folder is {}",
             outcome.shown_path()
         ));
     }

@@ -5,12 +5,23 @@ use std::io::IsTerminal;
 use basics::{Error, Result};
 use clap::Args;
 
-use super::args::RunsArgs;
+use crate::options::{StoreArgs};
 use super::print;
 use crate::exit::Exit;
 use crate::store::RunFolder;
 use crate::store::catalog::{self, Entry, FIELDS};
 use crate::terminal::{one_line, shortened, width};
+
+/// The options of `runs`.
+#[derive(Debug, Clone, Args)]
+pub struct RunsArgs {
+    /// Which of them are listed.
+    #[command(flatten)]
+    pub filter: RunFilter,
+    /// Where the runs are.
+    #[command(flatten)]
+    pub store: StoreArgs,
+}
 
 /// A longer cell shifts its own row, not all.
 const COLUMN_MAX: usize = 30;

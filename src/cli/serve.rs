@@ -5,7 +5,7 @@ use std::net::{IpAddr, TcpListener};
 use basics::{Error, Result};
 use clap::Args;
 
-use super::args::StoreArgs;
+use crate::options::StoreArgs;
 use crate::exit::Exit;
 use crate::report::progress::say;
 

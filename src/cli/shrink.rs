@@ -1,12 +1,17 @@
 //! `whitewater shrink`: a smaller plan for the same failure.
 
+use std::path::PathBuf;
 use std::time::Instant;
 
 use basics::Result;
+use clap::Args;
 
-use super::args::ShrinkArgs;
+use crate::options::{OutputArgs, StoreArgs};
+use crate::search::campaign::options::{JobsArgs};
+use crate::units::time_ms;
 use super::replay::ProgramArgs;
-use super::{fail, interrupt, print};
+use super::replay::ProgramArgs;
+use super::{undecided, interrupt, print};
 use crate::exit::Exit;
 use crate::plan::Plan;
 use crate::report::json;
@@ -16,11 +21,44 @@ use crate::search::runner::Runner;
 use crate::search::shrink::{self, Bench};
 use crate::units::{amount, ms};
 
+/// The options of `shrink`.
+#[derive(Debug, Clone, Args)]
+#[non_exhaustive]
+pub struct ShrinkArgs {
+    /// The folder of an invalid run
+    #[arg(value_name = "RUN-FOLDER")]
+    pub run: PathBuf,
+    /// Time budget; the last quarter is reserved for measuring the result
+    #[arg(long, value_name = "TIME", value_parser = time_ms, default_value = "10m")]
+    pub time: u64,
+    /// Number of runs that measure the result, as far as the time allows
+    #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..))]
+    pub times: u64,
+    /// Count every invalid run as the failure, whatever its pattern and cause
+    #[arg(long)]
+    pub any: bool,
+    /// Where to write the smaller plan [default: shrunk.toml in the run folder]
+    #[arg(long, value_name = "FILE")]
+    pub out: Option<PathBuf>,
+    /// Where the programs are on this machine.
+    #[command(flatten)]
+    pub programs: ProgramArgs,
+    /// How many runs go side by side.
+    #[command(flatten)]
+    pub jobs: JobsArgs,
+    /// Where the runs are made.
+    #[command(flatten)]
+    pub store: StoreArgs,
+    /// How the result is printed.
+    #[command(flatten)]
+    pub output: OutputArgs,
+}
+
 /// Shrinks the run's plan, reports each step and prints the result.
-pub fn shrink(args: &ShrinkArgs, programs: &ProgramArgs) -> Result<Exit> {
+pub fn shrink(args: &ShrinkArgs) -> Result<Exit> {
     let start = Instant::now();
     let (mut original, goal) = shrink::read(&args.run, args.any)?;
-    programs.apply(&mut original.plan, &args.run)?;
+    args.programs.apply(&mut original.plan, &args.run)?;
     let out = (args.out.clone()).unwrap_or_else(|| args.run.join("shrunk.toml"));
     let jobs = load::jobs(args.jobs.jobs, [&original.plan])?;
     let runner = Runner::new(&args.store.store, jobs, &interrupt()?);
@@ -33,7 +71,7 @@ pub fn shrink(args: &ShrinkArgs, programs: &ProgramArgs) -> Result<Exit> {
         ));
     })?;
     let Some(shrunk) = shrunk else {
-        return Ok(fail(Exit::Undecided, bench.goal.why_not_reached()));
+        return Ok(undecided(bench.goal.why_not_reached()));
     };
     if !shrunk.is_complete {
         inform("not every step was tried (hint: a longer --time)");
@@ -60,9 +98,7 @@ pub fn shrink(args: &ShrinkArgs, programs: &ProgramArgs) -> Result<Exit> {
     });
     match (bench.error, rate.failed) {
         (Some(error), _) => Err(error),
-        (None, 0) => Ok(fail(
-            Exit::Undecided,
-            "the smaller plan failed during the search, but in no run after it",
+        (None, 0) => Ok(undecided("the smaller plan failed during the search, but in no run after it",
         )),
         (None, _) => Ok(Exit::Valid),
     }

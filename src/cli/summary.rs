@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use super::args::{OutputArgs, SummaryArgs};
+use crate::options::OutputArgs;
+use crate::search::campaign::options::SummaryArgs;
 use super::{print, remark};
 use crate::exit::Exit;
 use crate::report::json;

@@ -4,14 +4,25 @@ use std::path::Path;
 use std::sync::Arc;
 
 use basics::{Error, Result};
+use clap::Args;
 use serde::Serialize;
 use systems::{BUILTIN, Definition};
 
-use super::args::SystemsArgs;
 use super::{print, print_json};
 use crate::exit::Exit;
 use crate::plan::programs;
 use crate::plan::{PlanError, SystemPlan};
+
+/// The options of `systems`.
+#[derive(Debug, Clone, Args)]
+pub struct SystemsArgs {
+    /// System names or definition files [default: all built-in systems]
+    #[arg(value_name = "NAME|FILE")]
+    pub systems: Vec<String>,
+    /// Print the findings as JSON
+    #[arg(long)]
+    pub json: bool,
+}
 
 /// One entry of the listing.
 #[derive(Debug, Serialize)]

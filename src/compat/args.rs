@@ -7,11 +7,26 @@ use basics::{Released, TooNew, released};
 use clap::error::ErrorKind;
 use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Subcommand};
 
-use crate::cli::args::*;
-use crate::cli::{check, command, demo, manual, serve};
+pub use crate::cli::bisect::BisectArgs;
+pub use crate::cli::command::{DoctorArgs, HealArgs, HealPlace};
+pub use crate::cli::convert::ConvertArgs;
+pub use crate::cli::init::{InitArgs, InitClient};
+pub use crate::cli::known::KnownArgs;
+pub use crate::cli::merge::MergeArgs;
+pub use crate::cli::runs::{RunFilter, RunsArgs};
+pub use crate::cli::shrink::ShrinkArgs;
+pub use crate::cli::systems::SystemsArgs;
+pub use crate::cli::zoo::ZooArgs;
+use crate::cli::{check, command, demo, manual, replay, serve};
 use crate::import::options::CheckOptions;
+pub use crate::import::options::{FailedCasArg, KeysArg, NilReadsArg};
 use crate::options::GlobalArgs;
+pub use crate::options::{LimitArgs, OutputArgs, StoreArgs};
 use crate::plan::of_maelstrom::options::MaelstromArgs;
+pub use crate::plan::options::{MixArgs, ScenarioArgs, TransactionArgs};
+use crate::plan::{self, options as planned};
+use crate::search::campaign::options as campaign;
+pub use crate::search::campaign::options::{Engine, JobsArgs, RetentionArgs, SpreadArgs, SummaryArgs};
 
 fn from_successor<T: Released<Error: ToString>>(new: T::Successor) -> Result<T, clap::Error> {
     T::from_successor(new).map_err(|it| clap::Error::raw(ErrorKind::InvalidValue, it.to_string()))
@@ -49,7 +64,7 @@ macro_rules! options {
     )+};
 }
 
-options!(Cli, CheckArgs);
+options!(Cli, CampaignArgs, CheckArgs, PlanArgs, ReplayArgs, RunArgs);
 parsed!(Command);
 
 #[derive(Debug, Clone)]
@@ -93,8 +108,8 @@ released! {
     #[derive(Debug, Clone)]
     #[allow(clippy::large_enum_variant, reason = "there is one value per process")]
     pub enum Command => command::Command {
-        Run(it: RunArgs), Check(it: CheckArgs as _), Convert(it: ConvertArgs),
-        Replay(it: ReplayArgs), Runs(it: RunsArgs), Campaign(it: CampaignArgs),
+        Run(it: RunArgs as _), Check(it: CheckArgs as _), Convert(it: ConvertArgs),
+        Replay(it: ReplayArgs as _), Runs(it: RunsArgs), Campaign(it: CampaignArgs as _),
         Merge(it: MergeArgs), Shrink(it: ShrinkArgs), Bisect(it: BisectArgs),
         Maelstrom(it: Box<MaelstromArgs>), Demo(it: demo::DemoArgs), Serve(it: serve::ServeArgs),
         Zoo(it: ZooArgs), Known(it: KnownArgs), Systems(it: SystemsArgs), Init(it: InitArgs),
@@ -148,3 +163,52 @@ check_args! {
     initial: Option<String>, nil_reads: NilReadsArg, failed_cas: Option<FailedCasArg>,
     numbers_by_value: bool, limits: LimitArgs
 }
+
+released! {
+    #[derive(Debug, Clone, Default)]
+    pub struct PlanArgs => planned::PlanArgs {
+        plan: Option<PathBuf>, system: Option<String>, nodes: Option<u64>,
+        hosts: Vec<cluster::remote::Host>, data_dir: Option<PathBuf>, keep_data: bool,
+        log_limit: Option<u64>, docker: Option<String>, workload: Option<String>,
+        clients: Option<u64>, rate: Option<u64>, seed: Option<u64>, profile: Option<String>,
+        faults: Option<String>, require: Option<String>, scenarios: ScenarioArgs,
+        schedule: Option<PathBuf>, fault_interval: Option<u64>, fault_duration: Option<u64>,
+        fault_overlap: Option<u32>, bugs: Vec<String>, binaries: Vec<PathBuf>,
+        binary: Option<PathBuf>, versions: Vec<String>, system_options: Vec<String>,
+        client_options: Vec<String>, keys: Option<u64>, ops_per_key: Option<u64>,
+        values: Option<String>, mix: MixArgs, transactions: TransactionArgs, timeout: Option<u64>,
+        recovery_limit: Option<u64>, availability: Option<maelstrom::Availability>,
+        settle: Option<u64>, keep_going: bool, consistency_models: Vec<String>, disk_faults: bool,
+        disk: Option<plan::DiskKind>, plain: bool, history_format: Option<plan::HistoryFormat>,
+        network: Option<plan::NetworkBackend>, pcap: bool, limits: LimitArgs,
+    }
+    and { ..Default::default() }
+}
+
+released! {
+    #[derive(Debug, Clone)]
+    pub struct RunArgs => planned::RunArgs {
+        time: Option<u64>, test_count: u64, plan: PlanArgs as _, store: StoreArgs,
+        output: OutputArgs,
+    }
+}
+
+released! {
+    #[derive(Debug, Clone)]
+    pub struct CampaignArgs => campaign::CampaignArgs {
+        file: Option<PathBuf>, runs: u64, total_time: u64, run_time: Option<u64>, fixed: bool,
+        fail_fast: bool, keep_all: bool, junit: Option<PathBuf>, replays: u64,
+        label: Option<String>, fresh: bool, jobs: JobsArgs, spread: SpreadArgs,
+        retention: RetentionArgs, results: SummaryArgs, plan: PlanArgs as _, store: StoreArgs,
+        output: OutputArgs,
+    }
+}
+
+released! {
+    #[derive(Debug, Clone)]
+    pub struct ReplayArgs => replay::ReplayArgs {
+        run: PathBuf, times: Option<u64>, jobs: JobsArgs, store: StoreArgs, output: OutputArgs,
+    }
+    and { programs: Default::default() }
+}
+

@@ -1,5 +1,9 @@
 //! Released names of the command line.
 
+pub mod args {
+    pub use crate::compat::args::*;
+}
+
 pub mod maelstrom {
     pub use crate::plan::of_maelstrom::options::MaelstromArgs;
 
