@@ -206,10 +206,15 @@ fn pasted_dash(args: &[OsString]) -> Option<Error> {
     words.take_while(|word| word != "--").find_map(|word| {
         let option = word.split('=').next()?;
         let (dash, called) = DASHES.iter().find(|(dash, _)| option.contains(*dash))?;
-        let name = option.strip_prefix(['-', *dash])?.trim_start_matches(['-', *dash]).replace(*dash, "-");
+        let name = option
+            .strip_prefix(['-', *dash])?
+            .trim_start_matches(['-', *dash])
+            .replace(*dash, "-");
         let hyphens = if name.len() == 1 { "-" } else { "--" };
         let is_file = std::path::Path::new(&*word).exists();
-        let error = Error::usage(format!("`{option}` has {called}, as text pasted from a web page may"));
+        let error = Error::usage(format!(
+            "`{option}` has {called}, as text pasted from a web page may"
+        ));
         (!is_file).then(|| error.with_hint(format!("type {hyphens}{name}")))
     })
 }

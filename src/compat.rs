@@ -6,12 +6,14 @@
 pub(crate) mod args;
 pub(crate) mod cli;
 pub(crate) mod judge;
+mod outcome;
 pub(crate) mod plan;
 pub mod reports;
 mod run;
 mod search;
 
-pub use judge::{Outcome, certificates, coverage, diagnosis, online, violations};
+pub use judge::{certificates, coverage, diagnosis, online, violations};
+pub use outcome::{Outcome, run};
 pub use plan::{criteria, programs};
-pub use run::{controller, roles, run, versions};
+pub use run::{controller, roles, versions};
 pub use search::{campaign, known, rate, signature, zoo};

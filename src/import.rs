@@ -11,11 +11,14 @@ mod misreadings;
 pub(crate) mod options;
 
 use basics::{Error, Result};
-use checkers::{Cancel, Check, Limits, Report, Verdict};
+use checkers::results::{Check, Report};
+use checkers::{Cancel, Limits, Verdict};
 use histories::{Format, History, Parts, Tuples};
 
-use crate::judge::{Judged, judge, parts};
+use crate::judge::judgement::{Judged, judge};
+use crate::judge::parts;
 use crate::plan::criteria::Criteria;
+use crate::report::text;
 use input::{Form, Source, history_file};
 use options::{CheckOptions, KeysArg, NilReadsArg};
 
@@ -32,6 +35,18 @@ pub struct Checked {
     pub criteria: Criteria,
     /// The results of the checks.
     pub judged: Judged,
+}
+
+impl Checked {
+    /// Returns the worst verdict of the checks.
+    pub fn verdict(&self) -> Verdict {
+        self.judged.report.verdict
+    }
+
+    /// Returns the report that `whitewater check` prints.
+    pub fn text(&self) -> String {
+        text::render(&self.judged, &self.history, &text::Context::default())
+    }
 }
 
 /// A history that is adapted to its criteria.

@@ -7,6 +7,7 @@ pub(crate) mod certificates;
 pub(crate) mod checks;
 pub(crate) mod coverage;
 pub(crate) mod diagnosis;
+pub(crate) mod judgement;
 pub(crate) mod live;
 mod losses;
 pub(crate) mod outcome;
@@ -21,116 +22,5 @@ mod tests;
 pub(crate) mod violations;
 pub(crate) mod words;
 
-use std::path::Path;
-use std::time::Instant;
-
-use basics::{Error, Result};
-use checkers::{Cancel, JudgeError, Limits, Report, Verdict};
-use histories::{Encoding, History, Value};
-
-#[doc(hidden)]
+#[doc(hidden, no_inline)]
 pub use crate::compat::judge::at_root::*;
-use crate::notes::messages::Messages;
-use crate::plan::Plan;
-use crate::plan::criteria::Criteria;
-use crate::units::ms;
-use checks::{Search, assumptions};
-use coverage::KindCoverage;
-use record::Record;
-
-/// A report, and how long it took to make.
-#[derive(Debug)]
-pub struct Judged {
-    /// The results of the checks.
-    pub report: Report,
-    /// The coverage of each fault kind. Empty for a foreign history or one without faults.
-    pub coverage: Vec<KindCoverage>,
-    /// The message counts of a Maelstrom run.
-    pub messages: Option<Value>,
-    /// How long the checks took, in milliseconds.
-    pub elapsed_ms: u64,
-}
-
-/// Judges a history.
-///
-/// If the header marks the history as a Whitewater run, this also checks that the cluster recovered
-/// and that no node exited unexpectedly.
-///
-/// # Errors
-/// Fails if the model does not support an operation or the initial value.
-pub fn judge(
-    history: &History,
-    criteria: &Criteria,
-    limits: &Limits,
-    cancel: &Cancel,
-) -> Result<Judged, JudgeError> {
-    let start = Instant::now();
-    let record = Record::new(history, criteria);
-    let mut search = Search::new(start, limits, cancel);
-    let mut results = Vec::new();
-    for check in checks::ALL.iter().filter(|it| (it.applies)(&record)) {
-        let found = check.run(&record, &mut search)?.into_iter();
-        results.extend(found.map(|result| rules::amend(&record, result)));
-    }
-    let (keys, counterexample) = (record.keys(search.parts), search.counterexample);
-    let operations = record.operations.len() as u64;
-    let mut report = Report::new(operations, keys, results, counterexample);
-    rules::conclude(&record, &mut report);
-    Ok(Judged {
-        report,
-        elapsed_ms: ms(start.elapsed()),
-        coverage: coverage::among(&record.operations, &record.faults, &record.roles),
-        messages: record.note().map(|Messages(counts)| counts),
-    })
-}
-
-/// Judges a run's history by the limits and the criteria of its plan.
-pub(crate) fn judge_as_planned(history: &History, plan: &Plan) -> Result<Judged> {
-    let criteria = Criteria::of_plan(plan).map_err(Error::usage)?;
-    Ok(judge(history, &criteria, &limits(plan), &Cancel::new())?)
-}
-
-/// Reads and judges a run's history file, except for the parts that were decided `early`. Returns
-/// only one part of a long history.
-pub(crate) fn judge_file(
-    path: &Path,
-    plan: &Plan,
-    early: parts::Early,
-) -> Result<(History, Judged)> {
-    let criteria = Criteria::of_plan(plan).map_err(Error::usage)?;
-    let limits = limits(plan);
-    if criteria.is_by_key()
-        && let Some((parts, decided)) = early.finish(path, &limits)?
-    {
-        return parts::judge_parts(parts, &decided, &criteria, &limits, &Cancel::new());
-    }
-    let format = Encoding::from(plan.history_format).format();
-    let history = histories::read_file(path, Some(format)).map_err(Error::usage)?;
-    let judged = judge_as_planned(&history, plan)?;
-    Ok((history, judged))
-}
-
-/// Returns the limits of the checks of a run.
-pub(crate) fn limits(plan: &Plan) -> Limits {
-    Limits {
-        time_ms: plan.check.time_limit_ms,
-        memory_bytes: plan.check.memory_limit_mib.saturating_mul(1 << 20),
-        ..Limits::default()
-    }
-}
-
-/// Returns the unexercised fault kinds if they are the only obstacle to a valid verdict. A kind is
-/// exercised if it took effect while an operation was in flight.
-pub fn lacking_kinds(history: &History, judged: &Judged) -> Vec<String> {
-    let checks = judged.report.checks.iter();
-    let undecided = Vec::from_iter(checks.filter(|check| check.verdict != Verdict::Valid));
-    let (Some(run), [only]) = (&history.header.run, &undecided[..]) else {
-        return Vec::new();
-    };
-    if only.name != assumptions::NAME || !assumptions::hold_but_for_faults(history, run) {
-        return Vec::new();
-    }
-    let exercised = judged.coverage.iter().filter(|it| it.is_exercised());
-    let is_lacking = |kind: &&String| exercised.clone().all(|it| it.kind != **kind);
-    run.faults.iter().filter(is_lacking).cloned().collect()
-}

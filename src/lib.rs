@@ -1,35 +1,42 @@
-//! Whitewater starts a real cluster, injects faults, and checks the history of its clients.
-//!
-//! A [`plan`] describes a run. The [`controller`] executes it with the binaries that [`programs`]
-//! finds, and [`store`] keeps the results. [`online`] checks the history during the run, [`judge`]
-//! checks it against its [`criteria`] afterwards, and [`reports`] present the verdict. [`run`] does
-//! all of these steps.
-
+#![doc = include_str!("../docs/library.md")]
 // Portable modules have parts that only a run uses.
 #![cfg_attr(not(target_os = "linux"), allow(dead_code))]
 
-#[doc(hidden)]
-pub mod cli;
-#[doc(hidden)]
-pub mod judge;
+// The flow. Each folder imports only those above it. The public ones have released paths.
 #[doc(hidden)]
 pub mod plan;
+
 #[doc(hidden)]
 pub mod store;
-mod terminal;
 
-mod compat;
-mod exit;
+mod notes;
+
+#[doc(hidden)]
+pub mod judge;
+
+mod report;
+
 mod import;
+
+mod run;
+
+mod search;
+
+#[doc(hidden)]
+pub mod cli;
+
+// What the folders share.
+mod exit;
 #[doc(hidden)]
 pub mod interrupt;
-mod notes;
 mod notice;
 mod options;
-mod report;
-mod run;
-mod search;
+mod terminal;
 mod units;
 
-#[doc(hidden)]
+mod compat;
+mod library;
+
+#[doc(hidden, no_inline)]
 pub use compat::*;
+pub use library::*;

@@ -8,5 +8,5 @@ use hugepages::HugePages;
 static ALLOCATOR: HugePages = HugePages;
 
 fn main() -> ExitCode {
-    whitewater::cli::run(std::env::args_os()).into()
+    whitewater::main()
 }

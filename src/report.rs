@@ -33,7 +33,7 @@ pub fn write(outcome: &Outcome) -> Vec<String> {
     };
     let report = outcome.judged.as_ref().map(|(_, judged)| &judged.report);
     let log = File::open(outcome.folder.messages_path()).ok();
-    let diagram = log.and_then(|log| lamport::Diagram::read(BufReader::new(log), report));
+    let diagram = log.and_then(|log| lamport::Diagram::of_log(BufReader::new(log), report));
     if let Some(diagram) = &diagram {
         write("messages.svg", diagram.svg().into_string());
     }
@@ -94,7 +94,7 @@ impl Outcome {
             run: Some(run),
             again: Some(self.replay_command()),
             stopped: self.stopped,
-            at_violation: self.online.stopped,
+            at_violation: self.live.stopped,
             failure: self.why_not_made(),
             unavailable: &self.unavailable,
         };

@@ -29,12 +29,14 @@ use checkers::Verdict;
 use histories::{Encoding, History};
 
 use crate::interrupt::Interrupt;
+use crate::judge::judgement::Judged;
 use crate::judge::outcome::Outcome;
 use crate::judge::violations::Violations;
-use crate::judge::{self, Judged, live};
+use crate::judge::{self, live};
 use crate::notice::Notice;
 use crate::plan::criteria;
-use crate::plan::{Plan, relocate};
+use crate::plan::format::Plan;
+use crate::plan::relocate;
 use crate::report;
 use crate::store::{RunFolder, StoreError, catalog};
 
@@ -59,11 +61,11 @@ pub fn run(
     interrupt: &Interrupt,
     watch: &mut dyn FnMut(&Notice),
 ) -> Result<Outcome, StoreError> {
-    let folder = RunFolder::create(store, plan)?;
+    let folder = RunFolder::for_plan(store, plan)?;
     let _claim = catalog::claim(folder.path());
     let _trace = cluster::trace::into_file(&folder.path().join(TRACE_FILE));
     tracing::info!(folder = %folder.path().display(), seed = plan.seed, "run begins");
-    let mut live_check = live::LiveCheck::start(plan, &folder);
+    let mut live_check = live::LiveCheck::begin(plan, &folder);
     let parts_check = live::PartsCheck::start(plan, &folder);
     let execution = controller::execute(plan, &folder, interrupt, &mut |notice| {
         live_check.pass_on(notice, &mut |notice| {
@@ -84,7 +86,7 @@ pub fn run(
         failure: Some(UNJUDGED.to_owned().into()),
         unavailable: execution.unavailable,
         stopped: execution.stopped,
-        online: live_check.finish(),
+        live: live_check.finish(),
         complaints: Vec::new(),
         violations: Violations::default(),
     };
@@ -106,7 +108,7 @@ pub fn run(
             outcome.failure.get_or_insert(why.into());
             outcome
                 .complaints
-                .extend(outcome.online.violation.iter().map(|violation| {
+                .extend(outcome.live.violation.iter().map(|violation| {
                     format!(
                         "the live check found a violation ({violation}), but the history cannot be judged"
                     )
@@ -134,6 +136,7 @@ fn judge_run(run: &Outcome, early: judge::parts::Early) -> Result<(History, Judg
     if !path.exists() {
         return Err(Error::failed("nothing was recorded"));
     }
-    let (history, judged) = judge::judge_file(&path, &run.plan, early).map_err(Error::failed)?;
-    Ok((history, live::confirm(judged, &run.online)))
+    let (history, judged) =
+        judge::judgement::judge_file(&path, &run.plan, early).map_err(Error::failed)?;
+    Ok((history, live::confirm(judged, &run.live)))
 }

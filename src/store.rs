@@ -20,7 +20,8 @@ use std::time::SystemTime;
 use histories::Encoding;
 
 pub use crate::options::DEFAULT_STORE;
-use crate::plan::{Plan, PlanError};
+use crate::plan::PlanError;
+use crate::plan::format::Plan;
 
 /// The folder of one run.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -76,7 +77,7 @@ fn hint(error: &io::Error) -> &'static str {
 
 impl RunFolder {
     /// Makes a new folder in `store` and writes the plan into it.
-    pub fn create(store: &Path, plan: &Plan) -> Result<Self, StoreError> {
+    pub(crate) fn for_plan(store: &Path, plan: &Plan) -> Result<Self, StoreError> {
         let name = format!("{}-{}-{}", timestamp(), plan.workload.name, plan.seed);
         let path = create_unique(store, &name)?;
         let folder = RunFolder {
@@ -165,7 +166,7 @@ impl RunFolder {
     }
 
     /// Reads the plan.
-    pub fn plan(&self) -> Result<Plan, StoreError> {
+    pub fn read_plan(&self) -> Result<Plan, StoreError> {
         Ok(Plan::read(&self.plan_path())?)
     }
 
@@ -276,17 +277,17 @@ mod tests {
     fn folders_made_in_one_second_have_distinct_names() {
         let store = tempfile::tempdir().expect("a temporary folder");
         let plan = Plan::default();
-        let first = RunFolder::create(store.path(), &plan).expect("writable");
-        let second = RunFolder::create(store.path(), &plan).expect("writable");
+        let first = RunFolder::for_plan(store.path(), &plan).expect("writable");
+        let second = RunFolder::for_plan(store.path(), &plan).expect("writable");
         assert_ne!(first, second);
         assert_eq!(RunFolder::list(store.path()).expect("readable").len(), 2);
-        assert_eq!(first.plan().expect("just written"), plan);
+        assert_eq!(first.read_plan().expect("just written"), plan);
     }
 
     #[test]
     fn a_store_that_is_a_file_is_an_error_with_its_name() {
         let store = tempfile::NamedTempFile::new().expect("a temporary file");
-        let error = RunFolder::create(store.path(), &Plan::default()).expect_err("not a folder");
+        let error = RunFolder::for_plan(store.path(), &Plan::default()).expect_err("not a folder");
         assert!(
             error.to_string().starts_with("failed to create "),
             "{error}"

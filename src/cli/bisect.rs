@@ -5,14 +5,14 @@ use std::path::PathBuf;
 use basics::{Error, Result};
 use clap::Args;
 
-use crate::options::{OutputArgs, StoreArgs};
-use crate::search::campaign::options::{JobsArgs};
 use super::replay::tell_moved;
-use super::{undecided, interrupt, print};
+use super::{interrupt, print, undecided};
 use crate::exit::Exit;
+use crate::options::{OutputArgs, StoreArgs};
 use crate::report::json;
 use crate::report::progress::{inform, say};
 use crate::search::bisect::{Bench, Commits, Event, Found, Source};
+use crate::search::campaign::options::JobsArgs;
 use crate::search::load;
 use crate::search::replay::stored_plan;
 use crate::search::runner::Runner;

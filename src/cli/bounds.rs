@@ -9,12 +9,13 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use checkers::{Cancel, Check, Limits, Report};
+use checkers::results::{Check, Report};
+use checkers::{Cancel, Limits};
 use parking_lot::Mutex;
 
 use super::print;
 use crate::exit::Exit;
-use crate::judge::Judged;
+use crate::judge::judgement::Judged;
 use crate::options::LimitArgs;
 use crate::report::json::{self, Document};
 use crate::report::text;
@@ -190,12 +191,7 @@ fn stopped(why: &str, has_violation: bool, json: bool) -> (String, u8) {
         ),
         false => Check::unknown("limits", why),
     };
-    let judged = Judged {
-        report: Report::new(0, 0, vec![check], None),
-        coverage: Vec::new(),
-        messages: None,
-        elapsed_ms: 0,
-    };
+    let judged = Judged::of(Report::new(0, 0, vec![check], None));
     let text = match json {
         true => format!("{}\n", json::to_text(&Document::of_check(&judged))),
         false => text::headline(&judged.report, None),

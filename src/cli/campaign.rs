@@ -4,13 +4,13 @@ use std::io::IsTerminal;
 
 use basics::Result;
 
-use crate::search::campaign::options::CampaignArgs;
 use super::run::fresh_seed;
 use super::{interrupt, print, summary};
 use crate::exit::Exit;
 use crate::notice::Notice;
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use crate::report::progress::{Display, inform, say};
+use crate::search::campaign::options::CampaignArgs;
 use crate::search::campaign::{RUNS_UNLIMITED, Summary};
 use crate::search::nightly::{Ended, Event, Nightly};
 use crate::units::amount;

@@ -4,8 +4,9 @@ use std::mem::ManuallyDrop;
 use std::path::{Path, PathBuf};
 
 use basics::{Context, Error, Result};
-use checkers::certificate::{self, CertifyError, VerifyError};
-use checkers::{Cancel, ModelOptions};
+use checkers::Cancel;
+use checkers::certificates::{CertifyError, VerifyError};
+use checkers::models::ModelOptions;
 use clap::Args;
 use histories::History;
 use serde::Serialize;
@@ -19,10 +20,10 @@ use crate::import::options::CheckOptions;
 use crate::judge::certificates::{self, WriteError};
 use crate::judge::violations::Violations;
 use crate::options::OutputArgs;
-use crate::plan::Plan;
 use crate::plan::criteria::Criteria;
+use crate::plan::format::Plan;
+use crate::report::html;
 use crate::report::json::Document;
-use crate::report::{html, text};
 use crate::units::amount;
 
 /// `check`.
@@ -97,7 +98,7 @@ fn show(args: &CheckArgs, checked: &Checked) -> Exit {
     if args.output.json {
         print_json(&Document::of_check(judged).with_history(history));
     } else {
-        print_verdict(&text::render(judged, history, &text::Context::default()));
+        print_verdict(&checked.text());
     }
     let exit = Exit::from(judged.report.verdict);
     let Some(file) = &args.report else {
@@ -164,20 +165,19 @@ fn certify(
         remark(format!("{NONE}: only a valid verdict has one"));
         return Ok(exit);
     }
-    let none = |error: Error, hint| {
-        Ok(undecided(error.within(NONE).with_hint(hint)))
-    };
+    let none = |error: Error, hint| Ok(undecided(error.within(NONE).with_hint(hint)));
     let (operations, limits) = (history.operations(), args.options.limits.limits());
-    let certificate = match certificate::certify(&operations, model, &limits, &Cancel::new()) {
-        Ok(certificate) => certificate,
-        Err(error @ CertifyError::Limit { .. }) => {
-            return none(
-                Error::failed(error),
-                "a higher --check-time or --check-memory",
-            );
-        }
-        Err(error) => return none(Error::failed(error), DEFECT),
-    };
+    let certificate =
+        match checkers::certificates::certify(&operations, model, &limits, &Cancel::new()) {
+            Ok(certificate) => certificate,
+            Err(error @ CertifyError::Limit { .. }) => {
+                return none(
+                    Error::failed(error),
+                    "a higher --check-time or --check-memory",
+                );
+            }
+            Err(error) => return none(Error::failed(error), DEFECT),
+        };
     match certificates::write(file, &certificate, &operations, model) {
         Ok(accepted) => {
             remark(format!(

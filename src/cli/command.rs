@@ -2,11 +2,14 @@
 
 use clap::{Args, Parser, Subcommand};
 
-use super::{bisect, check, convert, demo, init, known, manual, merge, replay, runs, serve, shrink, systems, zoo};
-use crate::search::campaign::options::CampaignArgs;
-use crate::plan::of_maelstrom::options::MaelstromArgs;
+use super::{
+    bisect, check, convert, demo, init, known, manual, merge, replay, runs, serve, shrink, systems,
+    zoo,
+};
 use crate::options::GlobalArgs;
+use crate::plan::for_maelstrom::options::MaelstromArgs;
 use crate::plan::options::RunArgs;
+use crate::search::campaign::options::CampaignArgs;
 
 /// Starts a real cluster, injects faults, and checks whether a correct system could have produced
 /// the results that its clients saw.

@@ -9,7 +9,7 @@ use clap::Args;
 use super::{print, run};
 use crate::exit::Exit;
 use crate::options::{self, StoreArgs};
-use crate::plan::of_maelstrom::make::plan_of;
+use crate::plan::for_maelstrom::make::plan_of;
 
 macro_rules! examples {
     ($($name:literal),+) => { [$(($name, include_str!(concat!("../../examples/maelstrom/", $name)))),+] };

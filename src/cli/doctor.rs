@@ -7,7 +7,7 @@ use faults::Unavailable;
 use super::command::DoctorArgs;
 use super::{complain, interrupt, print, print_json};
 use crate::exit::Exit;
-use crate::plan;
+use crate::plan::format::Plan;
 use crate::plan::options::PlanArgs;
 
 /// Tests each capability and prints the results. A missing capability is not an error unless it was
@@ -64,7 +64,7 @@ fn require(kinds: &str) -> Result<Exit> {
         faults: Some(kinds.to_owned()),
         ..PlanArgs::default()
     };
-    let plan = plan::make(&args, Some(1), 0).map_err(Error::usage)?;
+    let plan = Plan::make(&args, Some(1), 0)?;
     let store = tempfile::tempdir().or_failed("failed to make a folder")?;
     let outcome = crate::run::run(&plan, store.path(), &interrupt()?, &mut |_| {})?;
     if let Some(why) = outcome.why_not_made() {

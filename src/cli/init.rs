@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use basics::{Context, Error, Result};
 use clap::Args;
-use systems::Definition;
+use systems::definition::Definition;
 
 use super::print;
 use crate::exit::Exit;

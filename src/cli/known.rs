@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use basics::{Error, Result};
 use clap::Args;
 
-use crate::options::OutputArgs;
-use crate::options::StoreArgs;
 use super::{complain, interrupt, print, print_json, write_junit};
 use crate::exit::Exit;
+use crate::options::OutputArgs;
+use crate::options::StoreArgs;
 use crate::report::progress::{inform, say};
 use crate::search::campaign::report::withdraw;
 use crate::search::known::{self, Behaviour, Listed, Row, Search, Table};

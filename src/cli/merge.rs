@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use basics::Result;
 use clap::Args;
 
-use crate::options::{OutputArgs};
-use crate::search::campaign::options::{SummaryArgs};
 use super::summary::publish;
 use crate::exit::Exit;
+use crate::options::OutputArgs;
+use crate::search::campaign::options::SummaryArgs;
 use crate::search::campaign::report::withdraw;
 use crate::search::merge;
 use crate::search::nightly::results;

@@ -7,13 +7,13 @@ use basics::{Error, Result};
 use clap::Args;
 use serde_json::json;
 
-use crate::options::{OutputArgs, StoreArgs};
-use crate::search::campaign::options::{JobsArgs};
 use super::{complain, interrupt, print_json, print_verdict, remark, run};
 use crate::exit::Exit;
-use crate::plan::Plan;
+use crate::options::{OutputArgs, StoreArgs};
+use crate::plan::format::Plan;
 use crate::plan::relocate::{self, Moved, Places};
 use crate::report::progress::inform;
+use crate::search::campaign::options::JobsArgs;
 use crate::search::load;
 use crate::search::replay::{Replays, stored_plan};
 use crate::search::run_summary::RunSummary;

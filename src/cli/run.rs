@@ -7,10 +7,11 @@ use crate::exit::Exit;
 use crate::interrupt::Interrupt;
 use crate::judge::outcome::Outcome;
 use crate::options::OutputArgs;
-use crate::plan::of_maelstrom::make::{plan_of, remarks};
-use crate::plan::of_maelstrom::options::MaelstromArgs;
+use crate::plan;
+use crate::plan::for_maelstrom::make::{plan_of, remarks};
+use crate::plan::for_maelstrom::options::MaelstromArgs;
+use crate::plan::format::Plan;
 use crate::plan::options::RunArgs;
-use crate::plan::{self, Plan};
 use crate::report::json::Document;
 use crate::report::progress::{Display, inform};
 use crate::store::StoreError;
@@ -18,10 +19,10 @@ use crate::units::amount;
 
 /// Executes the requested runs.
 pub fn run(args: &RunArgs) -> Result<Exit> {
-    let first = plan::make(&args.plan, args.time, fresh_seed())?;
+    let first = Plan::make(&args.plan, args.time, fresh_seed())?;
     let plans = (0..args.test_count).map(|number| match number {
         0 => Ok(first.clone()),
-        _ => plan::reseed(&first, first.seed.wrapping_add(number)),
+        _ => first.reseed(first.seed.wrapping_add(number)),
     });
     make_each(plans, &args.store.store, &args.output)
 }
@@ -140,9 +141,6 @@ fn tell(outcome: &Outcome, output: &OutputArgs) {
             "could not be made"
         };
         remark(format!("the run {what}: {failure}"));
-        remark(format!(
-            "its folder is {}",
-            outcome.shown_path()
-        ));
+        remark(format!("its folder is {}", outcome.shown_path()));
     }
 }

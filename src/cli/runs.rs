@@ -5,9 +5,9 @@ use std::io::IsTerminal;
 use basics::{Error, Result};
 use clap::Args;
 
-use crate::options::{StoreArgs};
 use super::print;
 use crate::exit::Exit;
+use crate::options::StoreArgs;
 use crate::store::RunFolder;
 use crate::store::catalog::{self, Entry, FIELDS};
 use crate::terminal::{one_line, shortened, width};

@@ -5,8 +5,8 @@ use std::net::{IpAddr, TcpListener};
 use basics::{Error, Result};
 use clap::Args;
 
-use crate::options::StoreArgs;
 use crate::exit::Exit;
+use crate::options::StoreArgs;
 use crate::report::progress::say;
 
 /// `serve`.

@@ -6,19 +6,18 @@ use std::time::Instant;
 use basics::Result;
 use clap::Args;
 
-use crate::options::{OutputArgs, StoreArgs};
-use crate::search::campaign::options::{JobsArgs};
-use crate::units::time_ms;
 use super::replay::ProgramArgs;
-use super::replay::ProgramArgs;
-use super::{undecided, interrupt, print};
+use super::{interrupt, print, undecided};
 use crate::exit::Exit;
-use crate::plan::Plan;
+use crate::options::{OutputArgs, StoreArgs};
+use crate::plan::format::Plan;
 use crate::report::json;
 use crate::report::progress::inform;
+use crate::search::campaign::options::JobsArgs;
 use crate::search::load;
 use crate::search::runner::Runner;
 use crate::search::shrink::{self, Bench};
+use crate::units::time_ms;
 use crate::units::{amount, ms};
 
 /// The options of `shrink`.
@@ -98,7 +97,8 @@ pub fn shrink(args: &ShrinkArgs) -> Result<Exit> {
     });
     match (bench.error, rate.failed) {
         (Some(error), _) => Err(error),
-        (None, 0) => Ok(undecided("the smaller plan failed during the search, but in no run after it",
+        (None, 0) => Ok(undecided(
+            "the smaller plan failed during the search, but in no run after it",
         )),
         (None, _) => Ok(Exit::Valid),
     }

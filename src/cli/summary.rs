@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
-use crate::options::OutputArgs;
-use crate::search::campaign::options::SummaryArgs;
 use super::{print, remark};
 use crate::exit::Exit;
+use crate::options::OutputArgs;
 use crate::report::json;
 use crate::report::progress::annotate;
 use crate::search::campaign::Summary;
+use crate::search::campaign::options::SummaryArgs;
 use crate::search::campaign::report;
 use crate::search::nightly::results;
 

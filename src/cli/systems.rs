@@ -6,12 +6,14 @@ use std::sync::Arc;
 use basics::{Error, Result};
 use clap::Args;
 use serde::Serialize;
-use systems::{BUILTIN, Definition};
+use systems::built_in::ALL;
+use systems::definition::Definition;
 
 use super::{print, print_json};
 use crate::exit::Exit;
+use crate::plan::PlanError;
+use crate::plan::format::SystemPlan;
 use crate::plan::programs;
-use crate::plan::{PlanError, SystemPlan};
 
 /// The options of `systems`.
 #[derive(Debug, Clone, Args)]
@@ -46,7 +48,7 @@ struct Listed {
 /// Locates each system's program. A missing program is reported but is not an error.
 pub fn systems(args: &SystemsArgs) -> Result<Exit> {
     let names: Vec<String> = match &args.systems[..] {
-        [] => BUILTIN.iter().map(|(name, _)| (*name).to_owned()).collect(),
+        [] => ALL.iter().map(|(name, _)| (*name).to_owned()).collect(),
         names => names.to_vec(),
     };
     let found: Result<Vec<Listed>, PlanError> = names.iter().map(|name| inspect(name)).collect();

@@ -7,14 +7,14 @@ use basics::{Error, Result};
 use clap::Args;
 use raft_kv::Bug;
 
-use crate::options::{OutputArgs, StoreArgs};
-use crate::units::time_ms;
 use super::{interrupt, print, print_json, write_junit};
 use crate::exit::Exit;
+use crate::options::{OutputArgs, StoreArgs};
 use crate::report::progress::inform;
 use crate::search::campaign::report::withdraw;
 use crate::search::zoo::{self, Method, Row, Zoo};
 use crate::units::amount;
+use crate::units::time_ms;
 
 /// The options of `zoo`.
 #[derive(Debug, Clone, Args)]

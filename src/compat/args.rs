@@ -22,11 +22,13 @@ use crate::import::options::CheckOptions;
 pub use crate::import::options::{FailedCasArg, KeysArg, NilReadsArg};
 use crate::options::GlobalArgs;
 pub use crate::options::{LimitArgs, OutputArgs, StoreArgs};
-use crate::plan::of_maelstrom::options::MaelstromArgs;
+use crate::plan::for_maelstrom::options::MaelstromArgs;
 pub use crate::plan::options::{MixArgs, ScenarioArgs, TransactionArgs};
 use crate::plan::{self, options as planned};
 use crate::search::campaign::options as campaign;
-pub use crate::search::campaign::options::{Engine, JobsArgs, RetentionArgs, SpreadArgs, SummaryArgs};
+pub use crate::search::campaign::options::{
+    Engine, JobsArgs, RetentionArgs, SpreadArgs, SummaryArgs,
+};
 
 fn from_successor<T: Released<Error: ToString>>(new: T::Successor) -> Result<T, clap::Error> {
     T::from_successor(new).map_err(|it| clap::Error::raw(ErrorKind::InvalidValue, it.to_string()))
@@ -211,4 +213,3 @@ released! {
     }
     and { programs: Default::default() }
 }
-

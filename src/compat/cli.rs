@@ -5,7 +5,7 @@ pub mod args {
 }
 
 pub mod maelstrom {
-    pub use crate::plan::of_maelstrom::options::MaelstromArgs;
+    pub use crate::plan::for_maelstrom::options::MaelstromArgs;
 
     pub fn maelstrom(args: &MaelstromArgs) -> crate::exit::Exit {
         crate::cli::run::maelstrom(args).unwrap_or_else(crate::cli::complain)

@@ -1,7 +1,31 @@
 //! Released names of judging.
 
 pub mod certificates {
-    pub use crate::judge::certificates::{FileError, WriteError, verify, write};
+    use std::path::Path;
+
+    use checkers::ModelOptions;
+    use checkers::certificate::{Accepted, Certificate, VerifyError};
+    use histories::Operations;
+
+    use crate::judge::certificates as new;
+    pub use crate::judge::certificates::{FileError, WriteError};
+
+    pub fn verify(
+        path: &Path,
+        operations: &Operations<'_>,
+        model: &ModelOptions,
+    ) -> Result<Accepted, VerifyError<FileError>> {
+        new::verify(path, operations, &model.clone().into())
+    }
+
+    pub fn write(
+        path: &Path,
+        certificate: &Certificate,
+        operations: &Operations<'_>,
+        model: &ModelOptions,
+    ) -> Result<Accepted, WriteError> {
+        new::write(path, certificate, operations, &model.clone().into())
+    }
 }
 
 pub mod coverage {
@@ -9,7 +33,11 @@ pub mod coverage {
 }
 
 pub mod diagnosis {
-    pub use crate::judge::diagnosis::{Cause, diagnose};
+    pub use crate::judge::diagnosis::Cause;
+
+    pub fn diagnose(history: &histories::History, report: &checkers::Report) -> Vec<Cause> {
+        crate::judge::diagnosis::diagnose(history, &report.clone().into())
+    }
 }
 
 pub mod violations {
@@ -17,19 +45,31 @@ pub mod violations {
 }
 
 pub mod online {
-    pub use crate::judge::live::{Findings, LiveCheck, confirm};
+    use super::at_root::Judged;
+    pub use crate::judge::live::{Findings, LiveCheck};
+
+    impl LiveCheck {
+        pub fn start(plan: &crate::plan::Plan, folder: &crate::store::RunFolder) -> Self {
+            LiveCheck::begin(&plan.successor(), folder)
+        }
+    }
+
+    pub fn confirm(judged: Judged, findings: &Findings) -> Judged {
+        crate::judge::live::confirm(judged.into(), findings).into()
+    }
 
     #[deprecated = "renamed to LiveCheck"]
     pub type Beside = LiveCheck;
 }
 
-pub use crate::judge::outcome::Outcome;
-
 /// The names in `whitewater::judge`, which re-exports them.
 pub mod at_root {
-    use histories::History;
+    use checkers::{Cancel, JudgeError, Limits, Report};
+    use histories::{History, Value};
 
-    use crate::judge::{Judged, judge_as_planned};
+    use crate::compat::criteria::Criteria;
+    use crate::judge::coverage::KindCoverage;
+    use crate::judge::judgement as new;
     use crate::notes::{Note, ending, incidents, setup};
     use crate::plan::Plan;
     pub use crate::roles::LEADER;
@@ -45,15 +85,34 @@ pub mod at_root {
     pub const REPLICAS: &str = ending::Replicas::NAME;
     pub const SQL: &str = setup::Sql::NAME;
 
+    basics::released! {
+        #[derive(Debug, Clone)]
+        pub struct Judged => new::Judged {
+            report: Report as _, coverage: Vec<KindCoverage>, messages: Option<Value>, elapsed_ms: u64,
+        }
+    }
+
+    pub fn judge(
+        history: &History,
+        criteria: &Criteria,
+        limits: &Limits,
+        cancel: &Cancel,
+    ) -> Result<Judged, JudgeError> {
+        Ok(new::judge(history, &criteria.clone().into(), limits, cancel)?.into())
+    }
+
     pub fn judge_by_plan(history: &History, plan: &Plan) -> Result<Judged, String> {
-        Ok(judge_as_planned(history, plan)?)
+        Ok(new::judge_as_planned(history, &plan.successor())?.into())
+    }
+
+    pub fn lacking_kinds(history: &History, judged: &Judged) -> Vec<String> {
+        new::lacking_kinds(history, &judged.clone().into())
     }
 
     pub mod of_maelstrom {
         use checkers::Consistency;
-        use histories::{Event, Value};
+        use histories::{Event, Operations, Value};
 
-        pub use crate::judge::checks::availability::availability;
         use crate::judge::promise::Promise;
         pub use crate::judge::record::settled_index;
         use crate::notes::messages::Messages;
@@ -63,6 +122,13 @@ pub mod at_root {
         pub const CONSISTENCY: &str = setup::Consistency::NAME;
         pub const MESSAGES: &str = Messages::NAME;
         pub const SETTLED: &str = ending::Settled::NAME;
+
+        pub fn availability(
+            nemesis: &[Event],
+            operations: &Operations<'_>,
+        ) -> Option<checkers::Check> {
+            crate::judge::checks::availability::availability(nemesis, operations).map(Into::into)
+        }
 
         pub fn consistency(nemesis: &[Event]) -> Vec<Consistency> {
             Promise::recorded(nemesis).models

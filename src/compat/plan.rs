@@ -1,9 +1,324 @@
 //! Released names of plans.
 
+use basics::{Released, TooNew};
+
+use crate::plan::PlanError;
+
+/// Converts a plan or a part of one that was just read or made. Refuses to drop a newer setting.
+pub(super) fn whole<T>(new: T::Successor) -> Result<T, PlanError>
+where
+    T: Released<Successor: Clone + PartialEq> + Clone,
+{
+    let old = T::from_successor(new.clone()).ok();
+    old.filter(|old| old.clone().into_successor() == new)
+        .ok_or_else(|| PlanError::new(TooNew("plan::Plan").to_string()))
+}
+
+/// The names in `whitewater::plan`, which re-exports them.
+pub mod at_root {
+    use std::collections::{BTreeMap, BTreeSet};
+    use std::path::{Path, PathBuf};
+    use std::sync::Arc;
+
+    use basics::released;
+    use cluster::remote::Host;
+    use faults::{Kind, Name, Profile, Scenario, Scene, Schedule, Timing};
+    use maelstrom::{Availability, MaelstromOptions};
+    use serde::{Deserialize, Serialize};
+    use systems::Definition;
+    use workloads::clients::ClientOptions;
+    use workloads::{Mix, TransactionOptions};
+
+    use super::whole;
+    use crate::compat::args::PlanArgs;
+    use crate::plan::{
+        DiskKind, HistoryFormat, NetworkPlan, PlanError, SandboxMode, VersionPlan, format,
+        scenarios,
+    };
+    use crate::store::{RunFolder, StoreError};
+
+    released! {
+        #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+        #[serde(try_from = "format::Plan", into = "format::Plan")]
+        pub try struct Plan => format::Plan {
+            version: u32, seed: u64, duration_ms: u64, sandbox: SandboxMode, disk_faults: bool,
+            disk: DiskKind, history_format: HistoryFormat, network: NetworkPlan,
+            system: SystemPlan as _, workload: WorkloadPlan as _, faults: FaultPlan as _,
+            check: CheckPlan as _, maelstrom: Option<MaelstromOptions>, schedule: Schedule as _,
+        }
+        and { ..Default::default() }
+    }
+
+    released! {
+        #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+        #[serde(try_from = "format::SystemPlan", into = "format::SystemPlan")]
+        pub try struct SystemPlan => format::SystemPlan {
+            name: String, nodes: Vec<Name>, hosts: Vec<Host>, docker: Option<String>,
+            data_dir: Option<PathBuf>, keep_data: bool, log_limit_mib: Option<u64>, bugs: Vec<String>,
+            binary: Option<PathBuf>, versions: Vec<VersionPlan>, options: BTreeMap<String, String>,
+            client_options: BTreeMap<String, String>, here: Option<PathBuf>,
+            definition: Option<Arc<Definition>> as _,
+        }
+        and { ..Default::default() }
+    }
+
+    released! {
+        #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+        #[serde(from = "format::WorkloadPlan", into = "format::WorkloadPlan")]
+        pub struct WorkloadPlan => format::WorkloadPlan {
+            name: String, clients: u64, rate_per_s: u64, rate_thousandths: u64, settle_ms: u64,
+            keys: u64, ops_per_key: u64, values: String, timeout_ms: u64,
+            transactions: TransactionOptions, mix: Mix,
+        }
+        and { ..Default::default() }
+    }
+
+    released! {
+        #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+        #[serde(try_from = "format::FaultPlan", into = "format::FaultPlan")]
+        pub try struct FaultPlan => format::FaultPlan {
+            profile: Profile, required: bool, must_have: BTreeSet<Kind> as _, explicit: bool,
+            interval_ms: u64, duration_ms: u64, overlap_max: u32, quiet_start_ms: u64,
+            quiet_end_ms: u64, recovery_limit_ms: u64, kinds: BTreeMap<Kind, u32> as _,
+            scenarios: Option<ScenarioPlan> as _,
+        }
+        and { ..Default::default() }
+    }
+
+    released! {
+        #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+        #[serde(from = "format::CheckPlan", into = "format::CheckPlan")]
+        pub struct CheckPlan => format::CheckPlan {
+            model: String, consistency: Vec<String>, availability: Option<Availability>,
+            time_limit_ms: u64, memory_limit_mib: u64, keep_going: bool,
+        }
+        and { ..Default::default() }
+    }
+
+    released! {
+        #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+        #[serde(try_from = "scenarios::ScenarioPlan", into = "scenarios::ScenarioPlan")]
+        pub try struct ScenarioPlan => scenarios::ScenarioPlan {
+            among: BTreeSet<Scenario> as _, timing: Timing, scenes: Vec<Scene> as _,
+        }
+    }
+
+    macro_rules! defaults {
+        ($($name:ident),+) => {$(
+            impl Default for $name {
+                fn default() -> Self {
+                    whole(Default::default()).expect("a test keeps the defaults within the release")
+                }
+            }
+        )+};
+    }
+
+    defaults!(Plan, SystemPlan, WorkloadPlan, FaultPlan, CheckPlan);
+
+    impl Plan {
+        pub(crate) fn successor(&self) -> format::Plan {
+            self.clone().into()
+        }
+
+        pub fn read(file: &Path) -> Result<Self, PlanError> {
+            whole(format::Plan::read(file)?)
+        }
+
+        pub fn from_options(options: &[&str], seed: u64) -> Result<Self, PlanError> {
+            whole(format::Plan::from_options(options, seed)?)
+        }
+
+        pub fn validate(&self) -> Result<(), PlanError> {
+            self.successor().validate()
+        }
+
+        pub fn to_toml(&self) -> String {
+            self.successor().to_toml()
+        }
+
+        pub fn scenes(&self) -> &[Scene] {
+            self.faults.scenarios.as_ref().map_or(&[], |it| &it.scenes)
+        }
+    }
+
+    impl SystemPlan {
+        pub fn is_here(&self) -> bool {
+            format::SystemPlan::from(self.clone()).is_here()
+        }
+
+        pub fn definition(&self) -> Result<Arc<Definition>, PlanError> {
+            whole(format::SystemPlan::from(self.clone()).definition()?)
+        }
+
+        pub fn client(&self) -> Result<ClientOptions, PlanError> {
+            whole(format::SystemPlan::from(self.clone()).client()?)
+        }
+
+        pub fn here(&self) -> &Path {
+            self.here.as_deref().unwrap_or(Path::new(""))
+        }
+    }
+
+    impl FaultPlan {
+        pub fn are_asked_for(&self) -> bool {
+            format::FaultPlan::from(self.clone()).are_asked_for()
+        }
+    }
+
+    pub fn make(args: &PlanArgs, time_ms: Option<u64>, fresh_seed: u64) -> Result<Plan, PlanError> {
+        whole(format::Plan::make(
+            &args.clone().into(),
+            time_ms,
+            fresh_seed,
+        )?)
+    }
+
+    pub fn reseed(plan: &Plan, seed: u64) -> Result<Plan, PlanError> {
+        whole(plan.successor().reseed(seed)?)
+    }
+
+    pub fn set_schedule(plan: &mut Plan, text: &str) -> Result<(), PlanError> {
+        let mut new = plan.successor();
+        new.set_schedule(text)?;
+        whole(new).map(|old| *plan = old)
+    }
+
+    #[doc(hidden)]
+    impl RunFolder {
+        pub fn create(store: &Path, plan: &Plan) -> Result<Self, StoreError> {
+            RunFolder::for_plan(store, &plan.successor())
+        }
+
+        pub fn plan(&self) -> Result<Plan, StoreError> {
+            Ok(whole(self.read_plan()?)?)
+        }
+    }
+
+    pub mod of_maelstrom {
+        use faults::Kind::{self, *};
+
+        pub use crate::plan::for_maelstrom::SYSTEM;
+
+        pub const KINDS: [Kind; 10] = [
+            Partition,
+            Kill,
+            Pause,
+            Loss,
+            Duplicate,
+            Reorder,
+            Delay,
+            Restart,
+            CrashLoop,
+            KillAtStart,
+        ];
+    }
+}
+
 pub mod criteria {
-    pub use crate::plan::criteria::Criteria;
+    use checkers::{Analysis, Consistency, ModelOptions};
+    use histories::Value;
+
+    use super::at_root::Plan;
+    use crate::plan::criteria as new;
+
+    basics::released! {
+        #[derive(Debug, Clone, Default, PartialEq, Eq)]
+        pub try struct Criteria => new::Criteria {
+            model: Option<ModelOptions> as _, analyses: Vec<Analysis> as _, initial: Option<Value>,
+            consistency: Vec<Consistency>,
+        }
+        and { ..Default::default() }
+    }
+
+    fn released(new: basics::Result<new::Criteria>) -> Result<Criteria, String> {
+        Ok(Criteria::try_from(new?).map_err(basics::Error::from)?)
+    }
+
+    impl Criteria {
+        pub fn of_model(model: ModelOptions) -> Self {
+            Criteria {
+                initial: model.initial.clone(),
+                model: Some(model),
+                ..Criteria::default()
+            }
+        }
+
+        pub fn has_transactions(&self) -> bool {
+            new::Criteria::from(self.clone()).has_transactions()
+        }
+
+        pub fn is_of_bank(&self) -> bool {
+            new::Criteria::from(self.clone()).is_of_bank()
+        }
+
+        pub fn needs_numbers(&self) -> bool {
+            new::Criteria::from(self.clone()).needs_numbers()
+        }
+
+        pub fn of_workload(workload: &str, model: &str) -> Result<Self, String> {
+            released(new::Criteria::of_workload(workload, model))
+        }
+
+        pub fn of_run(system: &str, workload: &str, model: &str) -> Result<Self, String> {
+            released(new::Criteria::of_run(system, workload, model))
+        }
+
+        pub fn of_plan(plan: &Plan) -> Result<Self, String> {
+            released(new::Criteria::of_plan(&plan.successor()))
+        }
+    }
 }
 
 pub mod programs {
-    pub use crate::plan::programs::{Found, Missing, find, find_version, first_of, on_hosts};
+    use std::path::Path;
+
+    use systems::Definition;
+
+    pub use crate::plan::programs::{Found, Missing, first_of};
+    use crate::plan::{VersionPlan, programs as new};
+
+    pub fn find(
+        definition: &Definition,
+        given: Option<&Path>,
+        here: &Path,
+    ) -> Result<Found, Missing> {
+        new::find(&definition.clone().into(), given, here)
+    }
+
+    pub fn find_version(
+        definition: &Definition,
+        version: &VersionPlan,
+        here: &Path,
+    ) -> Result<Found, Missing> {
+        new::find_version(&definition.clone().into(), version, here)
+    }
+
+    pub fn on_hosts(
+        definition: &Definition,
+        given: Option<&Path>,
+    ) -> Result<(Found, Vec<String>), Missing> {
+        new::on_hosts(&definition.clone().into(), given)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::at_root::*;
+    use crate::plan::format;
+
+    /// A kind or a scenario that joins a profile must be left out of the released plans.
+    #[test]
+    fn every_profile_and_built_in_system_gives_a_released_plan() {
+        assert_eq!(Plan::default().successor(), format::Plan::default());
+        let profiles = faults::Profile::ALL
+            .iter()
+            .map(|it| ["--profile", it.name()]);
+        for options in profiles.chain(systems::BUILTIN.map(|(name, _)| ["--system", name])) {
+            let old = Plan::from_options(&options, 7).unwrap();
+            let new = format::Plan::from_options(&options, 7).unwrap();
+            assert_eq!(old.to_toml(), new.to_toml());
+            assert_eq!(toml::from_str::<Plan>(&new.to_toml()).unwrap(), old);
+            old.system.definition().unwrap();
+        }
+    }
 }

@@ -1,13 +1,21 @@
 //! Released names of runs and their notes.
 
 pub mod controller {
-    pub use crate::run::controller::execute as conduct;
     #[cfg(target_os = "linux")]
     pub use crate::run::controller::{
         delegate::set_program,
         sandbox::{SUBCOMMAND as CONDUCTOR, serve as conduct_inside},
     };
     pub use crate::run::execution::Execution as Conducted;
+
+    pub fn conduct(
+        plan: &crate::plan::Plan,
+        folder: &crate::store::RunFolder,
+        interrupt: &crate::interrupt::Interrupt,
+        watch: &mut dyn FnMut(&notice::Notice),
+    ) -> Conducted {
+        crate::run::controller::execute(&plan.successor(), folder, interrupt, watch)
+    }
 
     pub mod notice {
         pub use crate::notice::{Failure, Notice, OnlineProgress, Progress, UnavailableFault};
@@ -30,8 +38,6 @@ pub mod versions {
 
     pub const VERSION: &str = Version::NAME;
 }
-
-pub use crate::run::run;
 
 // The lock of its runs is never held while code of the caller runs.
 impl std::panic::UnwindSafe for crate::interrupt::Interrupt {}

@@ -19,8 +19,8 @@ pub mod campaign {
 
     basics::released! {
         #[derive(Debug, Clone, Serialize, Deserialize)]
-        #[serde(from = "engine::Summary", into = "engine::Summary")]
-        pub struct Summary => engine::Summary {
+        #[serde(try_from = "engine::Summary", into = "engine::Summary")]
+        pub try struct Summary => engine::Summary {
             version: u32,
             whitewater: String,
             began: String,
@@ -49,15 +49,15 @@ pub mod campaign {
 
     basics::released! {
         #[derive(Debug, Clone, Serialize, Deserialize)]
-        #[serde(from = "run_summary::RunSummary", into = "run_summary::RunSummary")]
-        pub struct RunSummary => run_summary::RunSummary {
+        #[serde(try_from = "run_summary::RunSummary", into = "run_summary::RunSummary")]
+        pub try struct RunSummary => run_summary::RunSummary {
             number: u64,
             cell: String,
             seed: u64,
             system: String,
             workload: String,
             settings: String,
-            scenarios: Vec<Scenario>,
+            scenarios: Vec<Scenario> as _,
             verdict: Verdict,
             signature: Option<Signature>,
             load_percent: Option<u64>,
@@ -114,18 +114,23 @@ pub mod campaign {
             ..Rules::default()
         };
         let on_progress = &mut |progress: Progress<'_>| match progress {
-            Progress::Notice(plan, notice) => watch(plan, notice),
+            Progress::Notice(plan, notice) => {
+                if let Ok(plan) = plan.clone().try_into() {
+                    watch(&plan, notice);
+                }
+            }
             Progress::Ran(summary) => {
-                if let Some(run) = summary.runs.last() {
-                    on_run(&run.clone().into());
+                if let Some(Ok(run)) = summary.runs.last().cloned().map(TryInto::try_into) {
+                    on_run(&run);
                 }
             }
             Progress::Replayed(_) => {}
         };
-        let cell = Cell::new(campaign.plan.clone(), None);
+        let cell = Cell::new(campaign.plan.successor(), None);
         let begun = engine::Campaign::of_cell(cell, campaign.runs_max, rules);
         let (summary, error) = begun.run(campaign.folder, interrupt, on_progress);
-        error.map_or(Ok(summary.into()), Err)
+        let too_new = |it: basics::TooNew| crate::plan::PlanError::new(it.to_string()).into();
+        error.map_or_else(|| summary.try_into().map_err(too_new), Err)
     }
 
     pub fn render(summary: &Summary) -> String {

@@ -4,7 +4,7 @@
 use std::collections::HashSet;
 
 use basics::{Error, Result};
-use checkers::ModelKind;
+use checkers::models::ModelKind;
 use histories::{EventType, History, Operation, Outcome, Process, Value};
 
 use crate::plan::criteria::Criteria;

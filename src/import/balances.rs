@@ -1,6 +1,7 @@
 //! Finds a start for a bank whose initial balances were not given.
 
-use checkers::{Cancel, Limits, ModelKind, ModelOptions, Verdict};
+use checkers::models::{ModelKind, ModelOptions};
+use checkers::{Cancel, Limits, Verdict};
 use histories::{History, Operation, Outcome, Value};
 
 use super::dialects::doubt;
@@ -59,10 +60,7 @@ fn rest_to_judge(history: &History, criteria: &mut Criteria) -> Option<(Value, H
         return None;
     }
     let rest = starting_at(first, &all, false);
-    let model = ModelOptions {
-        initial: Some(first.output.clone()),
-        ..ModelOptions::new(ModelKind::Bank)
-    };
+    let model = ModelOptions::new(ModelKind::Bank).with_initial(Some(first.output.clone()));
     // Stale reads make the search much wider, and most histories have none.
     if criteria.model.is_none() && !is_linearizable(&rest, &model) {
         return Some((first.output.clone(), starting_at(first, &all, true)));
@@ -76,7 +74,8 @@ fn is_linearizable(history: &History, model: &ModelOptions) -> bool {
         time_ms: TRIAL_MS_MAX,
         ..Limits::default()
     };
-    let judged = checkers::linearizability(&history.operations(), model, &limits, &Cancel::new());
+    let judged =
+        checkers::judge::linearizability(&history.operations(), model, &limits, &Cancel::new());
     judged.is_ok_and(|judged| judged.check.verdict == Verdict::Valid)
 }
 

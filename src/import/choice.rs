@@ -2,8 +2,10 @@
 
 use std::str::FromStr;
 
-use basics::{Error, Result};
-use checkers::{Analysis, Consistency, ModelKind, ModelOptions, NilReads};
+use basics::{Error, Named, Result};
+use checkers::analyses::Analysis;
+use checkers::models::{ModelKind, ModelOptions};
+use checkers::{Consistency, NilReads};
 use histories::{Format, History, Outcome, Tuples, Value};
 use workloads::Workload;
 
@@ -13,15 +15,6 @@ use crate::import::arguments;
 use crate::import::input::{Form, Source, history_file, suggest};
 use crate::plan::criteria::Criteria;
 use crate::plan::named_models::bounds;
-
-/// Jepsen's names for workloads and checkers that have another name here.
-const JEPSENS: [(&str, Analysis); 5] = [
-    ("set-full", Analysis::Set),
-    ("total-queue", Analysis::UnorderedQueue),
-    ("append", Analysis::ListAppend),
-    ("wr", Analysis::RwRegister),
-    (LONG_FORK, Analysis::RwRegister),
-];
 
 const LONG_FORK: &str = "long-fork";
 
@@ -139,8 +132,7 @@ pub fn criteria(source: &Source<'_>, history: &History) -> Result<(Criteria, Opt
     }
     let checks = options.checks.iter().map(|name| match jepsens(name) {
         Some(check) => Ok(check),
-        None => Analysis::from_str(name)
-            .map_err(|error| suggest(&error, name, Analysis::ALL.map(Analysis::as_str))),
+        None => Analysis::from_str(name).map_err(|error| suggest(&error, name, Analysis::names())),
     });
     let model = options.model.as_deref().map(model).transpose()?;
     let asked = Criteria {
@@ -152,7 +144,7 @@ pub fn criteria(source: &Source<'_>, history: &History) -> Result<(Criteria, Opt
     match &history.header.run {
         _ if asked != Criteria::default() => Ok((asked, None)),
         Some(run) => Ok((
-            Criteria::of_run(&run.system, &run.workload, &run.model).map_err(Error::usage)?,
+            Criteria::of_run(&run.system, &run.workload, &run.model)?,
             None,
         )),
         None if source.file.is_dir() => {
@@ -167,13 +159,13 @@ pub fn criteria(source: &Source<'_>, history: &History) -> Result<(Criteria, Opt
         ))
         .with_hint(format!(
             "--model with one of {}; or --workload, or --check",
-            ModelKind::ALL.map(ModelKind::as_str).join(", ")
+            Vec::from_iter(ModelKind::names()).join(", ")
         ))),
     }
 }
 
 fn of_workload(name: &str, history: &History) -> Result<Criteria> {
-    let own = workloads::by_name(name);
+    let own = workloads::kinds::named(name);
     // Our `append` has one list and the operations `append` and `read`. Jepsen's has transactions.
     let is_own = own.is_ok() && history.events.symbol("txn").is_none();
     if let Some(check) = jepsens(name).filter(|_| !is_own) {
@@ -182,20 +174,23 @@ fn of_workload(name: &str, history: &History) -> Result<Criteria> {
             ..Criteria::default()
         });
     }
-    let own = own.map_err(|error| suggest(&error, name, workloads::ALL.map(Workload::name)))?;
-    Criteria::of_workload(own.name(), own.model().unwrap_or_default()).map_err(Error::usage)
+    let own = own?;
+    Criteria::of_workload(own.name(), own.model().unwrap_or_default())
 }
 
+/// Finds a check by Jepsen's name for it or for its workload.
 fn jepsens(name: &str) -> Option<Analysis> {
-    let known = JEPSENS.into_iter().find(|(known, _)| *known == name);
-    known.map(|(_, check)| check)
+    Analysis::ALL
+        .iter()
+        .copied()
+        .find(|it| it.aliases().contains(&name))
 }
 
 fn model(name: &str) -> Result<ModelKind> {
     ModelKind::from_str(name).map_err(|error| {
         match Analysis::from_str(name).is_ok() || jepsens(name).is_some() {
             true => Error::usage(error).with_hint(format!("--check {name}")),
-            false => suggest(&error, name, ModelKind::ALL.map(ModelKind::as_str)),
+            false => suggest(&error, name, ModelKind::names()),
         }
     })
 }

@@ -4,7 +4,9 @@ use std::collections::{HashMap, HashSet};
 use std::mem::take;
 
 use basics::{Error, Result};
-use checkers::{Analysis, ModelKind};
+use checkers::analyses::Analysis;
+use checkers::models::ModelKind;
+use checkers::models::Object;
 use histories::{History, Operation, Outcome, Process, Value};
 
 use crate::plan::criteria::Criteria;
@@ -29,13 +31,8 @@ pub struct Origin {
 
 /// Returns true if a file outside a store may need changes for these criteria.
 pub fn may_apply(criteria: &Criteria) -> bool {
-    use Analysis::{Echo, EventualSet, Queue, Set, UnorderedQueue};
-    let model = criteria.model.as_ref().map(|model| model.kind);
-    let has_dialect =
-        |it: &Analysis| matches!(it, Echo | EventualSet | Queue | Set | UnorderedQueue);
-    criteria.is_of_bank()
-        || matches!(model, Some(ModelKind::FifoQueue | ModelKind::Set))
-        || criteria.analyses.iter().any(has_dialect)
+    let objects = [Object::Bank, Object::Echo, Object::Queue, Object::Set];
+    objects.into_iter().any(|it| criteria.is_of(it))
 }
 
 /// Adapts a foreign history to its criteria, and returns a note for each change.
@@ -52,10 +49,10 @@ pub fn adapt(history: &mut History, criteria: &Criteria, origin: Origin) -> Resu
         return Ok(Vec::new());
     }
     let mut operations = history.operations().to_vec();
-    if has(Analysis::Set) || has(Analysis::EventualSet) {
+    if criteria.has_check_of(Object::Set) {
         require_updates(&operations, &["add", "broadcast"], "read")?;
     }
-    if has(Analysis::Queue) || has(Analysis::UnorderedQueue) {
+    if criteria.has_check_of(Object::Queue) {
         require_updates(&operations, &["enqueue"], "dequeue")?;
     }
     if criteria.is_of_bank() {
@@ -101,13 +98,12 @@ fn changes(history: &History, criteria: &Criteria, origin: Origin) -> Vec<(Chang
             "a list of balances has the accounts 0, 1, 2 …",
         ),
         (
-            has(Analysis::Echo),
+            criteria.has_check_of(Object::Echo),
             unwrap_echoes,
             "the field echo of a reply is its result",
         ),
         (
-            has(Analysis::Queue)
-                || has(Analysis::UnorderedQueue)
+            criteria.has_check_of(Object::Queue)
                 || (model == Some(ModelKind::FifoQueue) && has_empties()),
             read_empties,
             "a dequeue of :empty or :exhausted found the queue empty",
@@ -119,10 +115,7 @@ fn changes(history: &History, criteria: &Criteria, origin: Origin) -> Vec<(Chang
             "only a process's last read of a key is final, and earlier reads are not judged",
         ),
         (
-            origin.may_have_tuples
-                && (has(Analysis::Set)
-                    || has(Analysis::EventualSet)
-                    || model == Some(ModelKind::Set)),
+            origin.may_have_tuples && criteria.is_of(Object::Set),
             take_keys_of_sets,
             "adds and results are tuples [key value]: the keys are taken from them",
         ),
@@ -167,9 +160,7 @@ fn require_values(history: &History) -> Result<()> {
 
 /// Refuses sets where the order of a read is judged. They are read as sorted lists.
 fn require_lists(history: &History, criteria: &Criteria) -> Result<()> {
-    let is_list = (criteria.model.as_ref()).is_some_and(|it| it.kind == ModelKind::AppendList);
-    let is_ordered = |check: &Analysis| matches!(check, Analysis::ListAppend | Analysis::Log);
-    match history.has_sets() && (is_list || criteria.analyses.iter().any(is_ordered)) {
+    match history.has_sets() && criteria.is_of(Object::List) {
         true => Err(Error::usage(
             "a value is a set, #{…}, which does not show the order of the appends",
         )
@@ -388,7 +379,7 @@ pub fn doubt(operation: &mut Operation) {
 
 #[cfg(test)]
 mod tests {
-    use checkers::ModelOptions;
+    use checkers::models::ModelOptions;
 
     use super::*;
 
@@ -402,15 +393,15 @@ mod tests {
             had_tuples: false,
             may_have_tuples: true,
         };
-        let checks = Analysis::ALL.map(|check| Criteria {
+        let checks = Analysis::ALL.iter().map(|&check| Criteria {
             analyses: vec![check],
             ..Criteria::default()
         });
-        let models = ModelKind::ALL.map(|kind| Criteria {
+        let models = ModelKind::ALL.iter().map(|&kind| Criteria {
             model: Some(ModelOptions::new(kind)),
             ..Criteria::default()
         });
-        for criteria in checks.iter().chain(&models) {
+        for criteria in &Vec::from_iter(checks.chain(models)) {
             let has_changes = !changes(&history, criteria, origin).is_empty();
             assert_eq!(may_apply(criteria), has_changes, "{criteria:?}");
         }

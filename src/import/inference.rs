@@ -5,7 +5,9 @@ use std::fmt;
 use std::path::Path;
 
 use basics::{Error, Result};
-use checkers::{Analysis, Consistency, ModelKind, ModelOptions};
+use checkers::Consistency;
+use checkers::analyses::Analysis;
+use checkers::models::{ModelKind, ModelOptions};
 use histories::{EventType, History, Outcome, Process, Value};
 
 use super::options::CheckOptions;

@@ -6,7 +6,9 @@
 
 use std::collections::{HashMap, HashSet};
 
-use checkers::{Analysis, ModelKind, Verdict};
+use checkers::Verdict;
+use checkers::models::ModelKind;
+use checkers::models::Object;
 use histories::{History, Operation, Outcome, Value};
 
 use super::dialects::EMPTY;
@@ -59,7 +61,7 @@ fn unknown_steps(history: &History) -> Option<String> {
 
 /// The check takes a number in the result of an acquire for a token, and ignores a text there.
 fn owners_in_results(history: &History, criteria: &Criteria) -> Option<String> {
-    if !criteria.analyses.contains(&Analysis::Lock) || criteria.has_model(ModelKind::FencedLock) {
+    if !criteria.has_check_of(Object::Lock) || criteria.has_model(ModelKind::FencedLock) {
         return None;
     }
     let granted = named(history, &["acquire"]).filter(|one| !is_acknowledgement(&one.output));

@@ -5,10 +5,10 @@ use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
 
-use checkers::ModelOptions;
-use checkers::certificate::{
+use checkers::certificates::{
     self, Accepted, Certificate, FORMAT, Header, PartOrder, VERSION, VerifyError,
 };
+use checkers::models::ModelOptions;
 use histories::Operations;
 use serde::de::DeserializeOwned;
 
@@ -108,7 +108,7 @@ pub fn verify(
         return Err(VerifyError::Read(lines.problem(problem)));
     }
     let orders = std::iter::from_fn(|| lines.next_line::<PartOrder>().transpose());
-    certificate::verify(operations, model, &header, orders)
+    certificates::verify(operations, model, &header, orders)
 }
 
 fn write_lines(path: &Path, certificate: &Certificate) -> io::Result<()> {

@@ -2,10 +2,10 @@
 
 use std::time::Instant;
 
+use checkers::models::ModelKind;
 use checkers::results::Concern;
-use checkers::{
-    AnalysisContext, Cancel, Check, Consistency, Counterexample, JudgeError, Limits, Verdict,
-};
+use checkers::results::{Check, Counterexample};
+use checkers::{AnalysisContext, Cancel, Consistency, JudgeError, Limits, Verdict};
 
 use super::record::{Record, settled_index};
 use crate::units::ms;
@@ -90,11 +90,18 @@ impl Checker {
         tracing::debug!(
             check = self.name,
             verdict = ?results.iter().map(|it| it.verdict).max(),
-            concern = ?self.concern,
             took_ms = ms(start.elapsed()),
             "checked"
         );
         Ok(results)
+    }
+
+    /// Gives a final result the concern that this check states for its verdict.
+    pub fn rank(&self, result: Check) -> Check {
+        match self.concern {
+            Some((verdict, concern)) if verdict == result.verdict => result.with_concern(concern),
+            _ => result,
+        }
     }
 }
 
@@ -108,8 +115,8 @@ pub(super) struct Search<'a> {
     start: Instant,
     limits: &'a Limits,
     cancel: &'a Cancel,
-    /// The model's verdict, if it implies that of the analyses.
-    implied: Option<Verdict>,
+    /// The model, and its verdict.
+    modelled: Option<(ModelKind, Verdict)>,
     /// How many parts the model judged independently.
     pub parts: Option<u64>,
     pub counterexample: Option<Counterexample>,
@@ -121,7 +128,7 @@ impl<'a> Search<'a> {
             start,
             limits,
             cancel,
-            implied: None,
+            modelled: None,
             parts: None,
             counterexample: None,
         }
@@ -143,7 +150,7 @@ impl<'a> Search<'a> {
     ) -> AnalysisContext<'a> {
         AnalysisContext {
             initial: record.criteria.initial.as_ref(),
-            linearizable: self.implied,
+            linearizable: None,
             settled_index: settled_index(&record.nemesis),
             consistency,
             limits,

@@ -10,7 +10,8 @@ mod scene;
 #[cfg(test)]
 mod tests;
 
-use checkers::{Report, Verdict};
+use checkers::Verdict;
+use checkers::results::Report;
 use histories::History;
 use serde::Serialize;
 

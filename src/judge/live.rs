@@ -18,14 +18,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-use checkers::{Check, Report, Verdict};
+use checkers::Verdict;
+use checkers::results::Concern;
+use checkers::results::{Check, Report};
 use histories::Point;
 use parking_lot::Mutex;
 
-use super::Judged;
 use super::checks::linearizability;
+use super::judgement::Judged;
 use crate::notice::{Notice, OnlineProgress};
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use crate::store::RunFolder;
 use follower::Follower;
 pub(crate) use parts::PartsCheck;
@@ -73,7 +75,7 @@ pub struct LiveCheck {
 impl LiveCheck {
     /// Starts checking the history that will be recorded in this folder. Errors go into the
     /// findings and do not affect the run.
-    pub fn start(plan: &Plan, folder: &RunFolder) -> Self {
+    pub(crate) fn begin(plan: &Plan, folder: &RunFolder) -> Self {
         let findings = Arc::new(Mutex::new(Findings::default()));
         let is_over = Arc::new(AtomicBool::new(false));
         let follower = Follower::new(plan, folder, findings.clone(), is_over.clone());
@@ -179,7 +181,7 @@ pub fn confirm(judged: Judged, findings: &Findings) -> Judged {
     };
     let report = judged.report;
     let mut checks = report.checks;
-    checks.push(check);
+    checks.push(check.with_concern(Concern::ClientData));
     Judged {
         report: Report::new(
             report.operations,

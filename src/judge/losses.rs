@@ -1,7 +1,7 @@
 //! Describes data lost in crashes and power failures, which often explains a violation.
 
-use faults::Kind;
 use faults::evidence::{Losses, NameChange};
+use faults::kinds::Kind;
 use histories::FaultSpan;
 
 use super::record::Record;
@@ -33,11 +33,7 @@ pub(super) fn losses(record: &Record<'_>) -> Vec<String> {
         losses.push(format!("and {} more losses", count - LOSSES_MAX));
     }
     let ended = |node: &str| {
-        let ends = |fault: &&FaultSpan| {
-            use Kind::{CrashLoop, Kill, PowerLoss, Reboot, Restart};
-            let kind = fault.kind.parse();
-            matches!(kind, Ok(Kill | PowerLoss | CrashLoop | Restart | Reboot))
-        };
+        let ends = |fault: &&FaultSpan| fault.kind.parse().is_ok_and(Kind::ends_nodes);
         let mut ending = faults.iter().filter(ends);
         ending.any(|fault| fault.targets.iter().any(|target| **target == *node))
     };

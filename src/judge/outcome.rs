@@ -3,15 +3,17 @@
 use checkers::Verdict;
 use histories::History;
 
+use super::judgement::Judged;
+use super::live;
 use super::violations::Violations;
-use super::{Judged, live};
 use crate::exit::Exit;
 use crate::notice::{Failure, UnavailableFault};
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use crate::store::RunFolder;
 
 /// The result of a run.
 #[derive(Debug)]
+#[non_exhaustive]
 pub struct Outcome {
     /// The run folder.
     pub folder: RunFolder,
@@ -27,7 +29,7 @@ pub struct Outcome {
     /// Whether the run stopped early, on request or at the first violation.
     pub stopped: bool,
     /// The results of the live check.
-    pub online: live::Findings,
+    pub live: live::Findings,
     /// Errors from writing the reports, e.g. on a full disk, or from checking the history.
     pub complaints: Vec<String>,
     /// Every key in violation.
@@ -44,7 +46,7 @@ impl Outcome {
         match (judged, &self.failure) {
             (Some(verdict), None) => verdict,
             (Some(verdict), Some(_)) => verdict.max(Verdict::Unknown),
-            (None, _) if self.online.violation.is_some() => Verdict::Invalid,
+            (None, _) if self.live.violation.is_some() => Verdict::Invalid,
             (None, _) => Verdict::Unknown,
         }
     }

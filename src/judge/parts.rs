@@ -10,11 +10,12 @@ use std::collections::HashMap;
 use std::time::Instant;
 
 use basics::{Error, Result};
-use checkers::{Cancel, Check, Limits, Report, Verdict};
+use checkers::results::{Check, Report};
+use checkers::{Cancel, Limits, Verdict};
 use histories::{History, Parts};
 
 use super::checks::{assumptions, availability, positions, replicas};
-use super::{Judged, judge};
+use super::judgement::{Judged, judge};
 use crate::judge::coverage::KindCoverage;
 use crate::plan::criteria::Criteria;
 use crate::units::{amount, ms};
@@ -179,9 +180,7 @@ impl Total {
                 // The final reads are those of the newest keys.
                 replicas::NAME if !is_last && lacks_final_reads(&check) => continue,
                 // A gap in one part's operations does not mean that the system stalled.
-                assumptions::NAME => check
-                    .details
-                    .retain(|line| !line.starts_with("nothing was acknowledged")),
+                assumptions::NAME => check.forget_silence(),
                 _ => {}
             }
             let known = earlier.iter().position(|known| known.name == check.name);

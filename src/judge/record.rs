@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use checkers::{Contention, ModelKind};
+use checkers::Contention;
 use histories::{Event, FaultSpan, History, Operations, RunInfo};
 use maelstrom::Challenge;
 
@@ -11,7 +11,7 @@ use crate::notes::messages::{MessageCounts, Messages};
 use crate::notes::roles::Roles;
 use crate::notes::{Note, Noted};
 use crate::plan::criteria::Criteria;
-use crate::plan::of_maelstrom::SYSTEM;
+use crate::plan::for_maelstrom::SYSTEM;
 
 /// A history, read once, and what it must satisfy.
 pub(crate) struct Record<'a> {
@@ -108,7 +108,15 @@ impl<'a> Record<'a> {
     pub fn keys(&self, parts: Option<u64>) -> u64 {
         match parts {
             // The model of sets judges elements, or all sets as one.
-            Some(parts) if !self.criteria.has_model(ModelKind::Set) => parts,
+            Some(parts)
+                if self
+                    .criteria
+                    .model
+                    .iter()
+                    .all(|it| it.kind.are_parts_keys()) =>
+            {
+                parts
+            }
             None if self.criteria.has_transactions() => keys_of_transactions(&self.operations),
             _ => distinct_keys(&self.operations),
         }

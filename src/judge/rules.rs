@@ -1,6 +1,7 @@
 //! Rules that amend the results of checks, mostly where they would blame the system unfairly.
 
-use checkers::{Check, Report, Verdict};
+use checkers::Verdict;
+use checkers::results::{Check, Report};
 use histories::Outcome;
 
 use super::checks::{assumptions, availability, nodes, protocol, recovery, replicas};

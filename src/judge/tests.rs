@@ -1,10 +1,14 @@
 //! Tests of the list of checks, and helpers for the tests of each.
 
-use checkers::{Analysis, Check, ModelKind, ModelOptions};
-use histories::Event;
+use checkers::analyses::Analysis;
+use checkers::models::{ModelKind, ModelOptions};
+use checkers::results::{Check, Report};
+use checkers::{Cancel, Limits, Verdict};
+use histories::{Event, History};
 
+use super::judgement::judge;
 use super::story::Story;
-use super::*;
+use crate::plan::criteria::Criteria;
 
 fn report(history: &History, criteria: &Criteria) -> Report {
     let judged = judge(history, criteria, &Limits::default(), &Cancel::new());
@@ -65,12 +69,20 @@ fn a_malformed_note_never_favours_the_system() {
 
 #[test]
 fn a_check_is_ranked_by_the_concern_that_it_states() {
-    for check in checks::ALL {
-        if let Some((verdict, concern)) = check.concern {
-            let mut result = Check::unknown(check.name, "why");
-            result.verdict = verdict;
-            let ranked = checkers::results::Check::from(result).concern();
-            assert_eq!(ranked, concern, "{}", check.name);
-        }
-    }
+    let steps = "
+        n1 write 1
+        role {:node :n1 :leads true :term 1 :term_is_kept true}
+        role {:node :n2 :leads true :term 1 :term_is_kept true}
+        recovery {:limit_ms 9 :took_ms 1}
+        nodes {:problems {:n1 :refused}}";
+    let report = report(&run(steps), &Criteria::default());
+    let violated = report
+        .checks
+        .iter()
+        .filter(|it| it.verdict == Verdict::Invalid);
+    assert_eq!(
+        Vec::from_iter(violated.map(|it| it.name)),
+        ["nodes", "terms"]
+    );
+    assert_eq!(report.leading().map(|it| it.name), Some("terms"));
 }

@@ -3,7 +3,10 @@
 use std::collections::HashMap;
 use std::time::Instant;
 
-use checkers::{Cancel, Counterexample, Limits, ModelOptions, Report, Verdict};
+use checkers::models::ModelOptions;
+use checkers::results::Pattern;
+use checkers::results::{Counterexample, Report};
+use checkers::{Cancel, Limits, Verdict};
 use histories::{History, Operation, Value};
 
 use crate::judge::diagnosis::witnesses;
@@ -16,7 +19,7 @@ const KEY_TIME_MS: u64 = 100;
 const NAMED_MAX: usize = 8;
 
 /// The violations of a history: the verdict's own first, then one for each further key.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Violations {
     pub(crate) found: Vec<Violation>,
     /// The keys that were not decided in time.
@@ -24,9 +27,11 @@ pub struct Violations {
 }
 
 /// Operations that contradict each other.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Violation {
     pub key: Option<Value>,
+    /// The pattern of a counterexample.
+    pub pattern: Option<Pattern>,
     pub text: String,
     pub operations: Vec<Operation>,
     /// The position of the operation that cannot be placed.
@@ -57,6 +62,7 @@ impl Violations {
                 let culprit = operations.len().saturating_sub(1);
                 all.found.push(Violation {
                     key: anomaly.key.clone(),
+                    pattern: None,
                     text: anomaly.text.clone(),
                     operations,
                     culprit,
@@ -89,7 +95,7 @@ impl Violations {
                     .iter()
                     .map(|number| operations.get(*number))
                     .collect();
-                checkers::linearizability(
+                checkers::judge::linearizability(
                     &History::from_operations(&own).operations(),
                     model,
                     &limits,
@@ -144,6 +150,7 @@ impl Violation {
         Violation {
             // A model may split a key further, as a set into its elements.
             key: found.core.first().and_then(|it| it.operation.key.clone()),
+            pattern: found.pattern,
             text: found.explanation.first().cloned().unwrap_or_default(),
             operations: found.core.iter().map(|it| it.operation.clone()).collect(),
             culprit: found.culprit,

@@ -1,14 +1,19 @@
 //! The criteria for checking a history: a consistency model, specialised checks, or both.
 
-use checkers::{Analysis, Consistency, ModelKind, ModelOptions};
+use basics::Result;
+use checkers::Consistency;
+use checkers::analyses::Analysis;
+use checkers::models::Object;
+use checkers::models::{ModelKind, ModelOptions};
 use histories::Value;
 use workloads::Workload;
 
-use crate::plan::Plan;
-use crate::plan::of_maelstrom::SYSTEM;
+use crate::plan::for_maelstrom::SYSTEM;
+use crate::plan::format::Plan;
 
 /// The model and checks that a history must satisfy.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Criteria {
     /// The model against which the history must be linearizable, if any.
     pub model: Option<ModelOptions>,
@@ -22,6 +27,7 @@ pub struct Criteria {
 
 impl Criteria {
     /// Creates criteria with only this model.
+    #[cfg(test)]
     pub fn of_model(model: ModelOptions) -> Self {
         Criteria {
             initial: model.initial.clone(),
@@ -37,29 +43,18 @@ impl Criteria {
 
     /// Returns whether keys can be checked independently.
     pub(crate) fn is_by_key(&self) -> bool {
-        use Analysis::{
-            Bank, Counter, FinalCounter, LeaderElection, Lock, Log, Queue, Set, UnorderedQueue,
-            Watch,
-        };
-        let is_local = |it: &Analysis| {
-            matches!(
-                it,
-                Bank | Counter
-                    | FinalCounter
-                    | LeaderElection
-                    | Lock
-                    | Log
-                    | Queue
-                    | Set
-                    | UnorderedQueue
-                    | Watch
-            )
-        };
-        self.analyses.iter().all(is_local)
-            && self
-                .model
-                .as_ref()
-                .is_none_or(|it| it.kind != ModelKind::MultiRegister)
+        self.analyses.iter().all(|it| it.is_by_key())
+            && self.model.iter().all(|it| it.kind.is_by_key())
+    }
+
+    /// Returns whether a check judges this kind of object.
+    pub(crate) fn has_check_of(&self, object: Object) -> bool {
+        self.analyses.iter().any(|it| it.object() == object)
+    }
+
+    /// Returns whether the model or a check judges this kind of object.
+    pub(crate) fn is_of(&self, object: Object) -> bool {
+        self.has_check_of(object) || self.model.iter().any(|it| it.kind.object() == object)
     }
 
     /// Returns whether this model is used.
@@ -69,14 +64,12 @@ impl Criteria {
 
     /// Returns whether the bank model or the bank check is used.
     pub fn is_of_bank(&self) -> bool {
-        self.has_model(ModelKind::Bank) || self.analyses.contains(&Analysis::Bank)
+        self.is_of(Object::Bank)
     }
 
     /// Returns whether the model or a check sums values.
     pub fn needs_numbers(&self) -> bool {
-        let sums = [Analysis::Counter, Analysis::FinalCounter];
-        let is_counter = self.has_model(ModelKind::Counter);
-        self.is_of_bank() || is_counter || self.analyses.iter().any(|one| sums.contains(one))
+        self.is_of(Object::Bank) || self.is_of(Object::Counter)
     }
 
     /// Returns the criteria for a workload and a model. An empty `model` means no model. An unknown
@@ -84,27 +77,17 @@ impl Criteria {
     ///
     /// # Errors
     /// Fails if the model is unknown.
-    pub fn of_workload(workload: &str, model: &str) -> Result<Self, String> {
-        let workload = workloads::by_name(workload).ok();
-        let initial = workload.and_then(|workload| workload.initial());
-        let model = match model {
-            "" => None,
-            name => {
-                let kind: ModelKind = name.parse().map_err(|error| format!("{error}"))?;
-                // A workload's initial value only fits the workload's own model.
-                let is_own = workload.is_some_and(|workload| workload.model() == Some(name));
-                Some(ModelOptions {
-                    initial: initial.clone().filter(|_| is_own),
-                    ..ModelOptions::new(kind)
-                })
-            }
+    pub fn of_workload(workload: &str, model: &str) -> Result<Self> {
+        let workload = workloads::kinds::find(workload);
+        let initial = workload.and_then(|it| (it.initial)());
+        let options = |kind| {
+            // A workload's initial value only fits the workload's own model.
+            let is_own = workload.is_some_and(|it| it.model == Some(kind));
+            ModelOptions::new(kind).with_initial(initial.clone().filter(|_| is_own))
         };
-        let names = workload.map_or(&[][..], |workload| workload.checks());
-        let analyses = names.iter().map(|name| name.parse());
-        let analyses: Result<Vec<Analysis>, _> = analyses.collect();
         Ok(Criteria {
-            model,
-            analyses: analyses.map_err(|error| error.to_string())?,
+            model: model_named(model)?.map(options),
+            analyses: workload.map_or(&[][..], |it| it.checks).to_vec(),
             initial,
             ..Criteria::default()
         })
@@ -115,20 +98,16 @@ impl Criteria {
     ///
     /// # Errors
     /// As [`Criteria::of_workload`].
-    pub fn of_run(system: &str, workload: &str, model: &str) -> Result<Self, String> {
+    pub fn of_run(system: &str, workload: &str, model: &str) -> Result<Self> {
         if system != SYSTEM {
             return Criteria::of_workload(workload, model);
         }
         let workload = maelstrom::Challenge::by_name(workload);
         let names = workload.map_or(&[][..], |workload| workload.checks());
         let analyses: Result<Vec<Analysis>, _> = names.iter().map(|name| name.parse()).collect();
-        let kind: Option<ModelKind> = match model {
-            "" => None,
-            name => Some(name.parse().map_err(|error| format!("{error}"))?),
-        };
         Ok(Criteria {
-            model: kind.map(ModelOptions::new),
-            analyses: analyses.map_err(|error| error.to_string())?,
+            model: model_named(model)?.map(ModelOptions::new),
+            analyses: analyses?,
             ..Criteria::default()
         })
     }
@@ -137,9 +116,13 @@ impl Criteria {
     ///
     /// # Errors
     /// Fails if the plan's model is unknown.
-    pub fn of_plan(plan: &Plan) -> Result<Self, String> {
+    pub fn of_plan(plan: &Plan) -> Result<Self> {
         Criteria::of_run(&plan.system.name, &plan.workload.name, &plan.check.model)
     }
+}
+
+fn model_named(name: &str) -> Result<Option<ModelKind>> {
+    Ok((!name.is_empty()).then(|| name.parse()).transpose()?)
 }
 
 #[cfg(test)]
@@ -148,7 +131,7 @@ mod tests {
 
     #[test]
     fn every_workload_has_a_model_or_a_check() {
-        for workload in workloads::ALL {
+        for workload in workloads::kinds::all() {
             let model = workload.model().unwrap_or_default();
             let criteria = Criteria::of_workload(workload.name(), model).expect("names are known");
             assert_eq!(criteria.model.is_some(), workload.model().is_some());
@@ -156,9 +139,11 @@ mod tests {
             let any = criteria.model.is_some() || !criteria.analyses.is_empty();
             assert!(any, "{}", workload.name());
         }
-        let unknown = Criteria::of_workload("register", "regster").expect_err("no model");
+        let unknown = Criteria::of_workload("register", "regster")
+            .expect_err("no model")
+            .to_string();
         assert!(unknown.contains("no model is named"), "{unknown}");
-        for workload in &maelstrom::CHALLENGES {
+        for workload in maelstrom::challenges::ALL {
             let model = workload.model().unwrap_or_default();
             let criteria = Criteria::of_run(SYSTEM, workload.name(), model).expect("known");
             assert!(criteria.model.is_some() || !criteria.analyses.is_empty());

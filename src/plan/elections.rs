@@ -1,9 +1,10 @@
 //! Fits a plan to the system's election timeout. Faults that are shorter force no failover, and a
 //! run without one says little about a system with a leader.
 
-use faults::{Condition, Kind};
+use faults::kinds::Kind;
+use faults::schedule::Condition;
 
-use super::Plan;
+use super::format::Plan;
 use super::scenarios::TIME_MS_MAX;
 
 /// The profiles' times suit election timeouts up to this one.
@@ -102,7 +103,8 @@ impl Plan {
 
 #[cfg(test)]
 mod tests {
-    use faults::{Action, Role};
+    use faults::Role;
+    use faults::kinds::Action;
 
     use super::*;
 

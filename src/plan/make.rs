@@ -4,94 +4,126 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
-use faults::{Draw, DrawError, Kind, Profile, Schedule};
+use faults::Profile;
+use faults::kinds::Kind;
+use faults::schedule::{Draw, DrawError, Schedule};
 use serde::Deserialize;
 use systems::parse;
-use workloads::by_name;
+use workloads::{Workload, kinds};
 
+use super::format::{FaultPlan, Plan};
 use super::options::{PlanArgs, RunArgs};
-use super::{
-    DiskKind, FaultPlan, Plan, PlanError, SandboxMode, node_names, of_maelstrom, scenarios,
-    versions,
-};
+use super::{DiskKind, PlanError, SandboxMode, for_maelstrom, node_names, scenarios, versions};
 
-/// Builds a plan from the options, filling in defaults and generating the schedule.
-///
-/// `fresh_seed` is used when no seed is given. A schedule from `--plan FILE` is kept unless an
-/// option changes its inputs.
-pub fn make(args: &PlanArgs, time_ms: Option<u64>, fresh_seed: u64) -> Result<Plan, PlanError> {
-    let mut plan = match &args.plan {
-        Some(file) => Plan::read(file)?,
-        None => Plan {
-            seed: fresh_seed,
-            ..Plan::default()
-        },
-    };
-    let from_file = args.plan.is_some();
-    plan.disk_faults |= args.disk_faults;
-    set(&mut plan.disk, args.disk);
-    let schedule_inputs = schedule_inputs(&plan);
-    overlay_system(&mut plan, args)?;
-    overlay_workload(&mut plan, args)?;
-    overlay_faults(&mut plan, args)?;
-    if args.plain {
-        plan.sandbox = SandboxMode::Plain;
-    }
-    scenarios::narrow_explored(&mut plan);
-    exclude_kinds(&mut plan)?;
-    set(&mut plan.seed, args.seed);
-    let is_drawn_anew = args.schedule.is_none() && (!from_file || args.profile.is_some());
-    if is_drawn_anew {
-        follow_typed_election(&mut plan, args)?;
-    }
-    set(&mut plan.duration_ms, time_ms);
-    set(&mut plan.check.time_limit_ms, args.limits.check_time);
-    set(&mut plan.check.memory_limit_mib, args.limits.check_memory);
-    plan.check.availability = args.availability.or(plan.check.availability);
-    plan.check.keep_going |= args.keep_going;
-    if !args.consistency_models.is_empty() {
-        plan.check.consistency.clone_from(&args.consistency_models);
-    }
-    set(&mut plan.history_format, args.history_format);
-    set(&mut plan.network.backend, args.network);
-    plan.network.pcap |= args.pcap;
-    if plan.maelstrom.is_none()
-        && let Ok(workload) = by_name(&plan.workload.name)
-    {
-        plan.check.model = workload.model().unwrap_or_default().to_owned();
-    }
-    if let Some(file) = &args.schedule {
-        plan.schedule = read_schedule(file)?;
-        plan.faults.scenarios = None;
-        plan.faults.explicit = true;
-        complete(&mut plan);
-    }
-    versions::settle(&mut plan)?;
-    let is_explicit = plan.faults.explicit && !plan.schedule.faults.is_empty();
-    if is_explicit {
-        refuse_rhythm(args)?;
-    } else {
-        scenarios::overlay(&mut plan, args)?;
-    }
-    if !is_explicit && (!from_file || schedule_inputs != self::schedule_inputs(&plan)) {
-        // Discard the stale schedule and validate the rest before generating a new one.
-        plan.schedule = Schedule::default();
-        plan.validate()?;
-        draw(&mut plan)?;
-    }
-    if !plan.disk_faults && plan.faults.kinds.keys().any(|kind| kind.needs_disk()) {
-        plan.disk_faults = true;
-        if plan.faults.profile == Profile::Explore && !plan.faults.required {
-            // Implicitly enabled disks are no stricter than a common file system.
-            plan.disk = args.disk.unwrap_or(DiskKind::Ordered);
+impl Plan {
+    /// Builds a plan from the options, filling in defaults and generating the schedule.
+    ///
+    /// `fresh_seed` is used when no seed is given. A schedule from `--plan FILE` is kept unless an
+    /// option changes its inputs.
+    pub(crate) fn make(
+        args: &PlanArgs,
+        time_ms: Option<u64>,
+        fresh_seed: u64,
+    ) -> Result<Plan, PlanError> {
+        let mut plan = match &args.plan {
+            Some(file) => Plan::read(file)?,
+            None => Plan {
+                seed: fresh_seed,
+                ..Plan::default()
+            },
+        };
+        let from_file = args.plan.is_some();
+        plan.disk_faults |= args.disk_faults;
+        set(&mut plan.disk, args.disk);
+        let schedule_inputs = schedule_inputs(&plan);
+        overlay_system(&mut plan, args)?;
+        overlay_workload(&mut plan, args)?;
+        overlay_faults(&mut plan, args)?;
+        if args.plain {
+            plan.sandbox = SandboxMode::Plain;
         }
+        scenarios::narrow_explored(&mut plan);
+        exclude_kinds(&mut plan)?;
+        set(&mut plan.seed, args.seed);
+        let is_drawn_anew = args.schedule.is_none() && (!from_file || args.profile.is_some());
+        if is_drawn_anew {
+            follow_typed_election(&mut plan, args)?;
+        }
+        set(&mut plan.duration_ms, time_ms);
+        set(&mut plan.check.time_limit_ms, args.limits.check_time);
+        set(&mut plan.check.memory_limit_mib, args.limits.check_memory);
+        plan.check.availability = args.availability.or(plan.check.availability);
+        plan.check.keep_going |= args.keep_going;
+        if !args.consistency_models.is_empty() {
+            plan.check.consistency.clone_from(&args.consistency_models);
+        }
+        set(&mut plan.history_format, args.history_format);
+        set(&mut plan.network.backend, args.network);
+        plan.network.pcap |= args.pcap;
+        if plan.maelstrom.is_none()
+            && let Some(workload) = kinds::find(&plan.workload.name)
+        {
+            plan.check.model = workload.model().unwrap_or_default().to_owned();
+        }
+        if let Some(file) = &args.schedule {
+            plan.schedule = read_schedule(file)?;
+            plan.faults.scenarios = None;
+            plan.faults.explicit = true;
+            complete(&mut plan);
+        }
+        versions::settle(&mut plan)?;
+        let is_explicit = plan.faults.explicit && !plan.schedule.faults.is_empty();
+        if is_explicit {
+            refuse_rhythm(args)?;
+        } else {
+            scenarios::overlay(&mut plan, args)?;
+        }
+        if !is_explicit && (!from_file || schedule_inputs != self::schedule_inputs(&plan)) {
+            // Discard the stale schedule and validate the rest before generating a new one.
+            plan.schedule = Schedule::default();
+            plan.validate()?;
+            draw(&mut plan)?;
+        }
+        if !plan.disk_faults && plan.faults.kinds.keys().any(|kind| kind.needs_disk()) {
+            plan.disk_faults = true;
+            if plan.faults.profile == Profile::Explore && !plan.faults.required {
+                // Implicitly enabled disks are no stricter than a common file system.
+                plan.disk = args.disk.unwrap_or(DiskKind::Ordered);
+            }
+        }
+        if args.disk.is_some() && !plan.disk_faults {
+            let error = PlanError::new("--disk: the nodes have no disks of their own in this run");
+            return Err(error.with_hint("add --disk-faults, or --faults with a fault of disks"));
+        }
+        plan.validate()?;
+        Ok(plan)
     }
-    if args.disk.is_some() && !plan.disk_faults {
-        let error = PlanError::new("--disk: the nodes have no disks of their own in this run");
-        return Err(error.with_hint("add --disk-faults, or --faults with a fault of disks"));
+
+    /// Replaces the plan's schedule with an explicit one, given as TOML.
+    ///
+    /// # Errors
+    /// Fails if the schedule is malformed or the resulting plan is invalid.
+    pub fn set_schedule(&mut self, text: &str) -> Result<(), PlanError> {
+        let read: ScheduleFile = parse::toml(text)?;
+        self.schedule = read.schedule;
+        self.faults.scenarios = None;
+        self.faults.explicit = true;
+        complete(self);
+        versions::settle(self)?;
+        self.validate()
     }
-    plan.validate()?;
-    Ok(plan)
+
+    /// Copies the plan with a new seed. Regenerates the schedule unless it is explicit.
+    pub fn reseed(&self, seed: u64) -> Result<Plan, PlanError> {
+        let mut plan = Plan {
+            seed,
+            ..self.clone()
+        };
+        if !plan.faults.explicit || plan.schedule.faults.is_empty() {
+            draw(&mut plan)?;
+        }
+        Ok(plan)
+    }
 }
 
 /// Resolves the system that a plan file names and applies its defaults.
@@ -124,7 +156,7 @@ pub(super) fn follow_system(plan: &mut Plan, text: &str, file: &Path) -> Result<
 /// Draws the schedule of a plan file that has none. Its faults would otherwise be skipped silently.
 pub(super) fn draw_for_file(plan: &mut Plan, text: &str) -> Result<(), PlanError> {
     if !parse::has_field(text, "faults.kinds") {
-        plan.faults.kinds = plan.faults.profile.kinds();
+        plan.faults.kinds = Kind::of_profile(plan.faults.profile);
     }
     scenarios::narrow_explored(plan);
     exclude_kinds(plan)?;
@@ -170,20 +202,6 @@ struct ScheduleFile {
     schedule: Schedule,
 }
 
-/// Replaces the plan's schedule with an explicit one, given as TOML.
-///
-/// # Errors
-/// Fails if the schedule is malformed or the resulting plan is invalid.
-pub fn set_schedule(plan: &mut Plan, text: &str) -> Result<(), PlanError> {
-    let read: ScheduleFile = parse::toml(text)?;
-    plan.schedule = read.schedule;
-    plan.faults.scenarios = None;
-    plan.faults.explicit = true;
-    complete(plan);
-    versions::settle(plan)?;
-    plan.validate()
-}
-
 /// Builds a recipe's plan from options of `run`. A non-empty `schedule` replaces the generated one,
 /// and `time_ms` overrides the duration.
 ///
@@ -194,12 +212,11 @@ pub(crate) fn of_options(
     schedule: &str,
     time_ms: Option<u64>,
     seed: u64,
-) -> Result<Plan, String> {
+) -> basics::Result<Plan> {
     let args = parse_options(options)?;
-    let made = make(&args.plan, time_ms.or(args.time), seed);
-    let mut plan = made.map_err(|error| error.to_string())?;
+    let mut plan = Plan::make(&args.plan, time_ms.or(args.time), seed)?;
     if !schedule.is_empty() {
-        set_schedule(&mut plan, schedule).map_err(|error| error.to_string())?;
+        plan.set_schedule(schedule)?;
     }
     Ok(plan)
 }
@@ -247,18 +264,6 @@ fn refuse_rhythm(args: &PlanArgs) -> Result<(), PlanError> {
     }
 }
 
-/// Copies the plan with a new seed. Regenerates the schedule unless it is explicit.
-pub fn reseed(plan: &Plan, seed: u64) -> Result<Plan, PlanError> {
-    let mut plan = Plan {
-        seed,
-        ..plan.clone()
-    };
-    if !plan.faults.explicit || plan.schedule.faults.is_empty() {
-        draw(&mut plan)?;
-    }
-    Ok(plan)
-}
-
 /// Returns the inputs of schedule generation.
 fn schedule_inputs(plan: &Plan) -> impl PartialEq + use<> {
     (
@@ -277,13 +282,8 @@ pub(crate) fn draw(plan: &mut Plan) -> Result<(), PlanError> {
     plan.schedule = loop {
         let mut kinds = plan.faults.kinds.clone();
         let is_upgraded = kinds.remove(&Kind::Upgrade).is_some();
-        let draw = Draw {
-            seed: plan.seed,
-            kinds: &kinds,
-            nodes: &plan.system.nodes,
-            duration_ms: plan.duration_ms,
-            rhythm: plan.faults.rhythm(),
-        };
+        let (nodes, rhythm) = (&plan.system.nodes, plan.faults.rhythm());
+        let draw = Draw::new(plan.seed, &kinds, nodes, plan.duration_ms, rhythm);
         let mut drawn = match &mut plan.faults.scenarios {
             Some(scenarios) => scenarios.draw(&draw, plan.faults.required),
             None => Schedule::draw_with_failover(&draw, ways),
@@ -303,7 +303,7 @@ pub(crate) fn draw(plan: &mut Plan) -> Result<(), PlanError> {
         }
     };
     if let Some(options) = &plan.maelstrom {
-        of_maelstrom::shape_partitions(&mut plan.schedule, options.partitions);
+        for_maelstrom::shape_partitions(&mut plan.schedule, options.partitions);
     }
     plan.faults.explicit = false;
     Ok(())
@@ -422,8 +422,8 @@ fn overlay_faults(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
         faults.kinds = kinds_of(kinds)?;
         faults.required = true;
     } else if args.disk_faults {
-        let usual = Kind::OF_SOUND_DISKS.map(|kind| (kind, 1));
-        faults.kinds.extend(usual);
+        let usual = Kind::ALL.iter().filter(|kind| kind.is_sound_on_disks());
+        faults.kinds.extend(usual.map(|kind| (*kind, 1)));
     }
     if let Some(kinds) = &args.require {
         faults.must_have = kinds_of(kinds)?.into_keys().collect();
@@ -466,7 +466,7 @@ fn exclude_kinds(plan: &mut Plan) -> Result<(), PlanError> {
 /// Parses weighted fault kinds such as `kill,partition:2`, or `none`. A missing weight comes from
 /// the default profile.
 fn kinds_of(text: &str) -> Result<BTreeMap<Kind, u32>, PlanError> {
-    let usual = Profile::default().kinds();
+    let usual = Kind::of_profile(Profile::default());
     let mut kinds = BTreeMap::new();
     let words = text.split(',').map(str::trim);
     for word in words.filter(|word| !word.is_empty() && *word != "none") {

@@ -1,7 +1,8 @@
 //! Maps Maelstrom's consistency model names to the models that the checker decides.
 
 use checkers::Consistency::{self, *};
-use checkers::{Check, Verdict};
+use checkers::Verdict;
+use checkers::results::Check;
 
 /// Each row has model names, a weaker bound and a stronger bound. If the bounds are equal, the
 /// names are aliases for that model.

@@ -2,27 +2,31 @@
 
 use std::str::FromStr;
 
-use checkers::{Consistency, ModelKind};
+use checkers::Consistency;
+use checkers::models::ModelKind;
 use faults::Name;
 use raft_kv::Bug;
-use systems::Definition;
-use workloads::{TransactionOptions, Values, by_name};
+use systems::definition::Definition;
+use workloads::kinds::{self, WorkloadKind};
+use workloads::{TransactionOptions, Values, Workload};
 
-use super::{Plan, PlanError, of_maelstrom, scenarios, versions};
+use super::format::Plan;
+use super::{PlanError, for_maelstrom, scenarios, versions};
 use crate::plan::criteria::Criteria;
 
 /// Rejects mix options that the workload does not support.
 fn validate_mix(plan: &Plan) -> Result<(), PlanError> {
     let (mix, name) = (plan.workload.mix, &plan.workload.name);
-    let (option, workloads) = match by_name(name) {
-        Ok(workload) if mix.read_percent.is_some() && !workload.has_mix() => {
-            ("--reads", "register and kv")
-        }
-        Ok(workload) if mix.value_bytes > 0 && !workload.has_text_values() => {
-            ("--value-bytes", "kv")
+    type Suits = fn(&&WorkloadKind) -> bool;
+    let (option, suits): (_, Suits) = match kinds::find(name) {
+        Some(it) if mix.read_percent.is_some() && !it.has_mix() => ("--reads", |it| it.has_mix()),
+        Some(it) if mix.value_bytes > 0 && !it.has_text_values() => {
+            ("--value-bytes", |it| it.has_text_values())
         }
         _ => return Ok(()),
     };
+    let workloads =
+        Vec::from_iter(kinds::all().into_iter().filter(suits).map(|it| it.name)).join(" and ");
     Err(PlanError::new(format!(
         "{option} is for {workloads}, and the workload is {name}"
     )))
@@ -56,7 +60,7 @@ fn validate_transactions(plan: &Plan) -> Result<(), PlanError> {
 /// Rejects unknown names and suggests the closest match.
 pub(super) fn validate_names(plan: &Plan) -> Result<(), PlanError> {
     match &plan.maelstrom {
-        Some(options) => of_maelstrom::validate(plan, options)?,
+        Some(options) => for_maelstrom::validate(plan, options)?,
         None => validate_system_and_workload(plan)?,
     }
     if !plan.check.model.is_empty() {
@@ -79,7 +83,7 @@ pub(super) fn validate_names(plan: &Plan) -> Result<(), PlanError> {
 fn validate_system_and_workload(plan: &Plan) -> Result<(), PlanError> {
     let definition = plan.system.definition()?;
     validate_system(plan, &definition)?;
-    let workloads = workloads::ALL.map(|workload| workload.name());
+    let workloads = kinds::names();
     if !workloads.contains(&plan.workload.name.as_str()) {
         return Err(PlanError::unknown(
             "workload",

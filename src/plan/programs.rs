@@ -6,7 +6,8 @@ use std::process::{Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use systems::{Definition, Scope, Version, version_numbers};
+use systems::definition::Definition;
+use systems::{Scope, Version, version_numbers};
 
 use crate::plan::VersionPlan;
 
@@ -145,7 +146,11 @@ pub fn first_of(candidates: &[String], here: &Path) -> Option<PathBuf> {
 pub(crate) fn filled(candidates: &[String], here: &Path) -> Vec<String> {
     let scope = Scope::of_folder(here);
     // Templates were validated when the definition was read.
-    let fill = |candidate: &String| scope.fill(candidate).unwrap_or_else(|_| candidate.clone());
+    let fill = |candidate: &String| {
+        scope
+            .expand(candidate)
+            .unwrap_or_else(|_| candidate.clone())
+    };
     candidates.iter().map(fill).collect()
 }
 

@@ -11,7 +11,8 @@ use std::path::{Component, Path, PathBuf};
 
 use serde_json::Value;
 
-use crate::plan::{PlanError, SystemPlan};
+use crate::plan::PlanError;
+use crate::plan::format::SystemPlan;
 
 /// The part of a run folder that has the copies, each under its whole original path.
 const COPIES: &str = "programs";

@@ -2,10 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use faults::{Draw, Kind, Profile, Scenario, Scene, Schedule, Staging, Timing};
+use faults::scenario::{Scenario, Scene, Staging};
+use faults::schedule::{Draw, Schedule};
+use faults::{Profile, Timing};
 use serde::{Deserialize, Serialize};
 
-use super::{Plan, PlanError, SandboxMode};
+use super::format::Plan;
+use super::{PlanError, SandboxMode};
 use crate::plan::options::PlanArgs;
 
 /// The longest election timeout or start-up time.
@@ -14,6 +17,7 @@ pub(super) const TIME_MS_MAX: u64 = 600_000;
 /// The scenarios of a run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct ScenarioPlan {
     /// The scenarios to choose from.
     pub among: BTreeSet<Scenario>,
@@ -37,12 +41,8 @@ impl ScenarioPlan {
         &mut self,
         draw: &Draw<'_>,
         every_kind: bool,
-    ) -> Result<Schedule, faults::DrawError> {
-        let staging = Staging {
-            scenarios: &self.among,
-            timing: self.timing,
-            every_kind,
-        };
+    ) -> Result<Schedule, faults::schedule::DrawError> {
+        let staging = Staging::new(&self.among, self.timing, every_kind);
         let (schedule, scenes) = Schedule::draw_scenarios(draw, &staging)?;
         self.scenes = scenes;
         Ok(schedule)
@@ -167,10 +167,10 @@ pub(super) fn narrow_explored(plan: &mut Plan) {
         return;
     };
     let has_disks = plan.disk_faults || plan.system.is_here() && plan.sandbox != SandboxMode::Plain;
-    plan.faults.kinds.retain(|kind, _| match kind {
-        Kind::MemberChange => definition.members.is_some(),
-        Kind::Command => !definition.commands.is_empty(),
-        kind => has_disks || !kind.needs_disk(),
+    plan.faults.kinds.retain(|kind, _| {
+        (definition.members.is_some() || !kind.needs_membership())
+            && (!definition.commands.is_empty() || !kind.needs_commands())
+            && (has_disks || !kind.needs_disk())
     });
 }
 

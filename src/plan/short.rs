@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use toml::{Table, Value};
 
-use super::Plan;
+use super::format::Plan;
 
 /// The fields whose defaults depend on the system or may change.
 const ALWAYS: [&str; 3] = ["version", "name", "nodes"];

@@ -1,11 +1,15 @@
 //! Tests of building, parsing and validating plans.
 
-use super::*;
+use std::path::PathBuf;
+
+use faults::kinds::Kind;
+
+use super::format::*;
 use crate::plan::options::{PlanArgs, TransactionArgs};
 
 #[test]
 fn a_plan_round_trips_through_toml() {
-    let plan = make(&PlanArgs::default(), None, 42).expect("the defaults are a plan");
+    let plan = Plan::make(&PlanArgs::default(), None, 42).expect("the defaults are a plan");
     assert!(!plan.schedule.faults.is_empty());
     assert_eq!(Plan::parse(&plan.to_toml()).expect("own output"), plan);
 }
@@ -16,10 +20,10 @@ fn the_same_seed_makes_the_same_plan() {
         seed: Some(7),
         ..PlanArgs::default()
     };
-    let plan = make(&args, Some(60_000), 1).expect("a plan");
-    assert_eq!(plan, make(&args, Some(60_000), 2).expect("a plan"));
-    assert_ne!(plan.schedule, reseed(&plan, 8).expect("a plan").schedule);
-    assert_eq!(plan, reseed(&plan, 7).expect("a plan"));
+    let plan = Plan::make(&args, Some(60_000), 1).expect("a plan");
+    assert_eq!(plan, Plan::make(&args, Some(60_000), 2).expect("a plan"));
+    assert_ne!(plan.schedule, plan.reseed(8).expect("a plan").schedule);
+    assert_eq!(plan, plan.reseed(7).expect("a plan"));
 }
 
 /// Each row has a plan's text and the expected line, message and hint.
@@ -139,7 +143,7 @@ fn invalid_options_are_refused_by_name() {
             "unique",
         ),
     ] {
-        let error = make(&args, None, 1).expect_err(expected).to_string();
+        let error = Plan::make(&args, None, 1).expect_err(expected).to_string();
         assert!(error.contains(expected), "{error}");
     }
 }
@@ -150,7 +154,7 @@ fn no_faults_is_a_plan_with_an_empty_schedule() {
         faults: Some("none".into()),
         ..PlanArgs::default()
     };
-    let plan = make(&args, None, 1).expect("a plan");
+    let plan = Plan::make(&args, None, 1).expect("a plan");
     assert_eq!(
         (plan.schedule.faults.len(), plan.faults.kinds.len()),
         (0, 0)
@@ -181,7 +185,7 @@ fn a_schedule_written_by_hand_is_kept_whatever_the_seed() {
         ..PlanArgs::default()
     };
     for args in [as_schedule, as_plan] {
-        let plan = make(&args, None, 1).expect("a plan");
+        let plan = Plan::make(&args, None, 1).expect("a plan");
         let kinds: Vec<&str> = plan.faults.kinds.keys().map(|kind| kind.name()).collect();
         assert_eq!(kinds, ["kill", "partition"]);
         assert!(plan.faults.explicit && plan.faults.required);
@@ -191,18 +195,18 @@ fn a_schedule_written_by_hand_is_kept_whatever_the_seed() {
             seed: Some(9),
             ..args.clone()
         };
-        let other = make(&other, None, 1).expect("a plan");
+        let other = Plan::make(&other, None, 1).expect("a plan");
         let times = |plan: &Plan| -> Vec<(u64, u64)> {
             let faults = plan.schedule.faults.iter();
             faults.map(|fault| (fault.at_ms, fault.for_ms)).collect()
         };
         assert_eq!(times(&other), times(&plan));
-        assert_eq!(reseed(&plan, 9).expect("a plan").schedule, plan.schedule);
+        assert_eq!(plan.reseed(9).expect("a plan").schedule, plan.schedule);
         let drawn = PlanArgs {
             faults: Some("kill".to_owned()),
             ..args
         };
-        let error = make(&drawn, None, 1).expect_err("contradictory");
+        let error = Plan::make(&drawn, None, 1).expect_err("contradictory");
         assert!(error.to_string().contains("--faults says how"), "{error}");
     }
 }
@@ -229,7 +233,7 @@ fn a_mistyped_schedule_names_file_line_and_field() {
             schedule: Some(path),
             ..PlanArgs::default()
         };
-        let error = make(&args, None, 1).expect_err(&text).to_string();
+        let error = Plan::make(&args, None, 1).expect_err(&text).to_string();
         assert!(error.contains(expected), "{error}");
     }
 }
@@ -242,7 +246,7 @@ fn profiles_and_weights_reach_the_plan() {
             faults: faults.map(str::to_owned),
             ..PlanArgs::default()
         };
-        make(&args, Some(60_000), 1)
+        Plan::make(&args, Some(60_000), 1)
     };
     let gentle = plan("gentle", None).expect("a profile");
     assert_eq!(gentle.faults.overlap_max, 1);
@@ -275,7 +279,7 @@ fn a_single_node_is_not_partitioned_unless_requested() {
             faults: faults.map(str::to_owned),
             ..PlanArgs::default()
         };
-        make(&args, Some(60_000), 1)
+        Plan::make(&args, Some(60_000), 1)
     };
     let usual = plan(None, None).expect("a plan without partitions");
     let kinds: Vec<String> = usual.faults.kinds.keys().map(Kind::to_string).collect();

@@ -1,6 +1,7 @@
 //! Plan validation.
 
-use super::{NetworkBackend, PLAN_VERSION, Plan, PlanError, SandboxMode, names};
+use super::format::Plan;
+use super::{NetworkBackend, PLAN_VERSION, PlanError, SandboxMode, names};
 
 impl Plan {
     /// Checks that the plan can run. The error names the invalid field.

@@ -2,11 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use faults::Kind;
+use faults::kinds::Kind;
 use serde::{Deserialize, Serialize};
-use systems::{Definition, is_version_name};
+use systems::definition::Definition;
+use systems::is_version_name;
 
-use super::{Plan, PlanError, SystemPlan};
+use super::PlanError;
+use super::format::{Plan, SystemPlan};
 
 /// A version of the system's program.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -14,7 +14,8 @@ mod tables;
 
 use std::path::Path;
 
-use checkers::{Counterexample, Report, Verdict};
+use checkers::Verdict;
+use checkers::results::{Counterexample, Report};
 use histories::{History, Outcome};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
@@ -26,50 +27,13 @@ use crate::judge::parts;
 use crate::judge::violations::Violations;
 use crate::notes::versions::versions;
 use crate::notice::UnavailableFault;
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use crate::report::transactions::Violation;
 pub(crate) use explorer::POLICY;
 use facts::{Facts, plain};
 use scale::duration;
 
 pub(crate) const STYLE: &str = include_str!("html/style.css");
-
-/// The inputs of an HTML report.
-#[derive(Debug, Clone, Copy)]
-pub struct Input<'a> {
-    /// The plan of the run.
-    pub plan: &'a Plan,
-    /// The recorded history.
-    pub history: &'a History,
-    /// The results of the checks.
-    pub report: &'a Report,
-    /// The name of the run's folder, as shown.
-    pub folder: &'a str,
-    /// The command that runs the same plan again.
-    pub replay_command: &'a str,
-    /// How long the checks took, in milliseconds, where that is known.
-    pub checked_in_ms: Option<u64>,
-    /// The kinds of faults that could not be injected on this machine.
-    pub unavailable: &'a [UnavailableFault],
-}
-
-/// Renders the page. The output is deterministic.
-pub fn render(run: &Input<'_>) -> String {
-    let page = Page {
-        title: run.folder,
-        history: run.history,
-        report: run.report,
-        violations: &Violations::find(run.history, run.report, None),
-        command: run.replay_command,
-        checked_in_ms: run.checked_in_ms,
-        plan: Some(run.plan),
-        folder: None,
-        failure: None,
-        unavailable: run.unavailable,
-        messages: None,
-    };
-    page.render()
-}
 
 /// Everything that a page can show. A history that was only checked has no plan or folder.
 pub(crate) struct Page<'a> {
@@ -259,7 +223,7 @@ fn counterexample(facts: &Facts, found: &Counterexample) -> Markup {
         p {
             "These " (found.core.len()) " operations"
             @if let Some(key) = &found.key { " on key " code { (plain(key)) } }
-            @if found.is_abridged() { " contradict a sum of others" } @else { " contradict each other" }
+            @if found.is_abridged { " contradict a sum of others" } @else { " contradict each other" }
             ": no order that respects their times explains what they "
             "returned. It takes the first " (found.prefix_events) " events of the key to see it. "
             (confirmed) " " (minimal)

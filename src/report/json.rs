@@ -1,12 +1,13 @@
 //! The verdict for programs: one JSON document, described in `docs/json.md`.
 
-use checkers::{Check, Counterexample, Report, Verdict};
+use checkers::Verdict;
+use checkers::results::{Check, Counterexample, Report};
 use histories::History;
 use serde::Serialize;
 
-use crate::judge::Judged;
 use crate::judge::coverage::KindCoverage;
 use crate::judge::diagnosis::{Cause, diagnose};
+use crate::judge::judgement::Judged;
 use crate::judge::outcome::Outcome;
 use crate::notes::versions::{VersionSpan, versions};
 use crate::notice::UnavailableFault;
@@ -72,6 +73,16 @@ pub struct RunDocument<'a> {
     pub unavailable: &'a [UnavailableFault],
 }
 
+impl<'a> RunDocument<'a> {
+    /// Returns the reason for the verdict of the run, given that of its checks.
+    pub(crate) fn reason(&self, verdict: Verdict, checked: Option<&'a str>) -> Option<&'a str> {
+        match verdict {
+            Verdict::Unknown => self.failure.or(checked),
+            _ => checked.or(self.online_violation),
+        }
+    }
+}
+
 impl<'a> Document<'a> {
     /// The document of a history that was only checked.
     pub fn of_check(judged: &'a Judged) -> Self {
@@ -120,7 +131,7 @@ impl<'a> Document<'a> {
             replay: outcome.replay_command(),
             failure: outcome.why_not_made(),
             stopped: outcome.stopped,
-            online_violation: outcome.online.violation.as_deref(),
+            online_violation: outcome.live.violation.as_deref(),
             unavailable: &outcome.unavailable,
         };
         let judged = match &outcome.judged {
@@ -142,13 +153,9 @@ impl<'a> Document<'a> {
                 run: None,
             },
         };
-        let reason = match outcome.verdict() {
-            Verdict::Unknown => outcome.why_not_made().or(judged.reason),
-            _ => judged.reason.or(run.online_violation),
-        };
         Document {
             verdict: outcome.verdict(),
-            reason,
+            reason: run.reason(outcome.verdict(), judged.reason),
             run: Some(run),
             ..judged
         }

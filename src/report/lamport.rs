@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::BufRead;
 
-use checkers::Report;
+use checkers::results::Report;
 use maud::{Markup, PreEscaped, html};
 use serde::Deserialize;
 use serde_json::value::RawValue;
@@ -71,7 +71,7 @@ pub struct Diagram {
 
 impl Diagram {
     /// Reads the part of the message log to draw. Returns `None` if it has no messages.
-    pub fn read(log: impl BufRead, report: Option<&Report>) -> Option<Self> {
+    pub(crate) fn of_log(log: impl BufRead, report: Option<&Report>) -> Option<Self> {
         Diagram::around(log, report.and_then(violation_ns).map(u64::cast_signed))
     }
 

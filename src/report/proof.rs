@@ -4,7 +4,7 @@
 use std::fmt::Write;
 use std::ops::Range;
 
-use checkers::{Counterexample, Report};
+use checkers::results::{Counterexample, Report};
 use histories::{History, Operation, Outcome, Point, RunInfo};
 
 use super::context::{describe_fault, faults_between};
@@ -52,10 +52,8 @@ fn explain(counterexample: &Counterexample, history: &History) -> String {
         .map(|core| &core.operation)
         .collect();
     let what = match operations.len() {
-        1 if counterexample.is_abridged() => {
-            "this operation contradicts a sum of others".to_owned()
-        }
-        count if counterexample.is_abridged() => {
+        1 if counterexample.is_abridged => "this operation contradicts a sum of others".to_owned(),
+        count if counterexample.is_abridged => {
             format!("these {count} operations contradict a sum of others")
         }
         1 => "this operation cannot have happened".to_owned(),
@@ -87,9 +85,9 @@ fn explain(counterexample: &Counterexample, history: &History) -> String {
         };
         row(operations[place], times, run, mark)
     }));
-    let wide = checkers::lanes(counterexample, LANE_COLUMNS_MAX);
+    let wide = checkers::results::lanes(counterexample, LANE_COLUMNS_MAX);
     let wanted = wide.iter().map(|lane| width(lane)).max().unwrap_or(0);
-    let lanes = checkers::lanes(counterexample, fit(&mut rows, wanted));
+    let lanes = checkers::results::lanes(counterexample, fit(&mut rows, wanted));
     let lanes = lanes.into_iter().enumerate().map(|(place, lane)| {
         let remark = match operations[place].outcome {
             _ if place == counterexample.culprit => "impossible",
@@ -134,7 +132,7 @@ fn explain_transactions(violation: &Violation<'_>, history: &History) -> String 
         }
     }
     text.push_str("\nWhy:\n");
-    text.extend(violation.anomaly.text.split("; ").map(bullet));
+    text.extend(violation.anomaly.reasons().into_iter().map(bullet));
     let operations = violation.transactions.iter().map(|it| &it.operation);
     let mut operations: Vec<&Operation> = operations.collect();
     operations.sort_by_key(|it| it.ended.unwrap_or(it.invoked).index);

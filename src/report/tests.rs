@@ -2,19 +2,20 @@
 //!
 //! After an intended change, run these tests with `INSTA_UPDATE=always` and read the diff.
 
-use checkers::{Cancel, Limits, ModelKind, ModelOptions};
+use checkers::models::{ModelKind, ModelOptions};
+use checkers::{Cancel, Limits};
 use histories::History;
 
 use super::json::{self, Document};
 use super::{html, text};
 use crate::campaign::RunSummary;
+use crate::judge::judgement::{Judged, judge, lacking_kinds};
 use crate::judge::outcome::Outcome;
 use crate::judge::story::Story;
 use crate::judge::violations::Violations;
-use crate::judge::{Judged, judge, lacking_kinds};
 use crate::notice::UnavailableFault;
-use crate::plan::Plan;
 use crate::plan::criteria::Criteria;
+use crate::plan::format::Plan;
 use crate::store::RunFolder;
 
 fn judged(history: &History, criteria: &Criteria) -> Judged {
@@ -53,7 +54,7 @@ fn assert_changed_run(name: &str, history: History, change: fn(&mut Outcome)) {
         failure: None,
         unavailable: Vec::new(),
         stopped: false,
-        online: Default::default(),
+        live: Default::default(),
         complaints: Vec::new(),
     };
     change(&mut outcome);
@@ -188,8 +189,8 @@ fn a_stale_read_that_stopped_the_run() {
         ",
     );
     assert_changed_run("stale_read", history, |outcome| {
-        (outcome.stopped, outcome.online.stopped) = (true, true);
-        outcome.online.violation = Some("key \"k\": read → 1 fits into no order".into());
+        (outcome.stopped, outcome.live.stopped) = (true, true);
+        outcome.live.violation = Some("key \"k\": read → 1 fits into no order".into());
     });
 }
 

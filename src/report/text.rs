@@ -3,13 +3,14 @@
 use std::borrow::Cow;
 use std::fmt::Write;
 
-use checkers::{Check, Report, Verdict};
+use checkers::Verdict;
+use checkers::results::{Check, Report};
 use histories::History;
 
 use super::{messages, operations, proof};
-use crate::judge::Judged;
 use crate::judge::coverage::KindCoverage;
 use crate::judge::diagnosis::diagnose;
+use crate::judge::judgement::Judged;
 use crate::notes::Note;
 use crate::notes::setup::Disk;
 use crate::notes::versions::{VersionSpan, told, versions};

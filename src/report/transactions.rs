@@ -1,7 +1,8 @@
 //! Lists the statements of an anomaly's transactions: as SQL if it was recorded, otherwise as
 //! steps.
 
-use checkers::{Analysis, Anomaly, Check};
+use checkers::analyses::Analysis;
+use checkers::results::{Anomaly, Check};
 use histories::{History, Operation, Outcome, Value};
 use serde::Serialize;
 use workloads::clients::sql::{Script, Statement};
@@ -65,7 +66,7 @@ impl<'a> Violation<'a> {
             "G-single" => "read skew",
             "G2-item" => "write skew",
             "lost" => "a committed write is gone",
-            _ => match self.anomaly.pattern() {
+            _ => match self.anomaly.pattern {
                 Some(pattern) if kind != "lost-update" => pattern.as_str(),
                 _ => return kind.to_owned(),
             },

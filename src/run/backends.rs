@@ -17,7 +17,7 @@ use systems::Place;
 use super::clients::load::Load;
 use super::monitors::exits::Exits;
 use super::system::System;
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use crate::store::RunFolder;
 
 /// The first that the plan asks for is chosen. Nodes are local if it asks for none.

@@ -19,7 +19,7 @@ use workloads::{Client, Context, Generator};
 
 use super::clock::Clock;
 use super::phase::{Phase, Signal};
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use arrivals::Arrivals;
 use final_reads::{ATTEMPTS_MAX, Doubt, Doubts, FinalReads};
 use load::Load;

@@ -20,7 +20,8 @@ use super::backends;
 use super::execution::Execution;
 use crate::interrupt::Interrupt;
 use crate::notice::Notice;
-use crate::plan::{Plan, SandboxMode};
+use crate::plan::SandboxMode;
+use crate::plan::format::Plan;
 use crate::store::RunFolder;
 
 /// Runs the stage of a run that `args` name, if any. Call this before any thread starts.
@@ -107,7 +108,7 @@ fn serve_library(version: &OsStr, folder: &Path) -> Result<()> {
     cluster::trace::init(false);
     delegate::check_version(version)?;
     let folder = RunFolder::open(folder)?;
-    let plan = folder.plan()?;
+    let plan = folder.read_plan()?;
     let _trace = cluster::trace::into_file(&folder.path().join(super::TRACE_FILE));
     let interrupt = Interrupt::listen().map_err(Error::failed)?;
     let execution = execute(&plan, &folder, &interrupt, &mut |notice| {

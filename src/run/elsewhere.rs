@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use super::execution::Execution;
 use crate::interrupt::Interrupt;
 use crate::notice::Notice;
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use crate::store::RunFolder;
 
 pub(crate) fn run_stage(_: &[OsString]) -> Option<ExitCode> {

@@ -2,8 +2,11 @@
 
 use std::time::{Duration, Instant};
 
+use faults::Target;
 use faults::evidence::Parameters;
-use faults::{Agenda, Injector, Kind, Next, Observed, Planned, Schedule, Target};
+use faults::injector::Injector;
+use faults::kinds::Kind;
+use faults::schedule::{Agenda, Next, Observed, Planned, Schedule};
 use histories::{Fault, FaultPhase, Value};
 
 use super::phase::{Phase, Signal};
@@ -40,30 +43,29 @@ pub struct Nemesis<'a> {
 /// [`heal`]. Returns an error event for each fault whose conditions were never met.
 pub fn follow(nemesis: &Nemesis<'_>, injector: &mut Injector) -> Vec<Fault> {
     let mut agenda = Agenda::new(nemesis.schedule, nemesis.available);
+    let faults = &nemesis.schedule.faults;
     let mut faults_seen = Observed::default();
     loop {
-        let observed = Observed {
-            injected: faults_seen.injected.clone(),
-            healed: faults_seen.healed.clone(),
-            ..(nemesis.observed)()
-        };
+        let mut observed = (nemesis.observed)();
+        observed.injected.clone_from(&faults_seen.injected);
+        observed.healed.clone_from(&faults_seen.healed);
         agenda.set_all_follow((nemesis.all_follow)());
         match agenda.next(ms(nemesis.start.elapsed()), &observed) {
-            Next::Inject(planned) => {
-                if inject(nemesis, injector, &agenda.cast(planned)) {
-                    faults_seen.injected.insert(planned.id);
+            Next::Inject(at) => {
+                if inject(nemesis, injector, &agenda.resolve_aliases(&faults[at])) {
+                    faults_seen.injected.insert(faults[at].id);
                 }
             }
-            Next::Heal(planned) => {
-                if let Some(fault) = injector.heal(planned.id, nemesis.target) {
+            Next::Heal(at) => {
+                if let Some(fault) = injector.heal(faults[at].id, nemesis.target) {
                     if fault.phase == FaultPhase::Heal {
-                        faults_seen.healed.insert(planned.id);
+                        faults_seen.healed.insert(faults[at].id);
                     }
                     (nemesis.record)(fault);
                 }
             }
-            Next::Beat(planned) => {
-                if let Some(fault) = injector.beat(planned.id, nemesis.target) {
+            Next::Beat(at) => {
+                if let Some(fault) = injector.beat(faults[at].id, nemesis.target) {
                     (nemesis.record)(fault);
                 }
             }
@@ -89,7 +91,7 @@ pub fn follow(nemesis: &Nemesis<'_>, injector: &mut Injector) -> Vec<Fault> {
     }
     let never = agenda.never_begun();
     never
-        .map(|(planned, condition)| never_begun(planned, &condition.to_string()))
+        .map(|(at, met)| never_begun(&faults[at], &faults[at].after[met].to_string()))
         .collect()
 }
 

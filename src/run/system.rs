@@ -14,11 +14,14 @@ use std::sync::Arc;
 use basics::{Error, Result};
 use cluster::Addresses;
 use cluster::remote::{NodePlace, Shell};
-use systems::{Definition, Layout, Place, Scope};
-use workloads::clients::{ClientOptions, Node};
+use systems::definition::Definition;
+use systems::layout::Layout;
+use systems::{Place, Scope};
+use workloads::clients::Node;
+use workloads::clients::options::ClientOptions;
 
+use crate::plan::format::{Plan, SystemPlan};
 use crate::plan::programs::{self, Found};
-use crate::plan::{Plan, SystemPlan};
 use crate::store::RunFolder;
 
 /// The system under test.
@@ -262,12 +265,8 @@ impl System {
     }
 
     fn layout(&self) -> Layout<'_> {
-        Layout {
-            definition: &self.definition,
-            nodes: &self.places,
-            here: self.plan.here(),
-            options: &self.plan.options,
-        }
+        let plan = &self.plan;
+        Layout::new(&self.definition, &self.places, plan.here(), &plan.options)
     }
 
     fn problem(&self, error: Error) -> Error {
@@ -280,7 +279,7 @@ impl System {
 
 /// Fills in the placeholders of a text from the definition.
 fn fill(scope: &Scope, template: &str) -> Result<String> {
-    scope.fill(template).map_err(Error::usage)
+    scope.expand(template)
 }
 
 fn fill_all(scope: &Scope, words: &[String]) -> Result<Vec<String>> {

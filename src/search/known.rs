@@ -10,12 +10,14 @@ mod table;
 use std::path::Path;
 
 use basics::{Error, Result};
-use checkers::{Check, Verdict};
+use checkers::Verdict;
+use checkers::results::Check;
 
 use super::recipe::{self, Finding, Recipe, Status};
 use crate::interrupt::Interrupt;
 use crate::judge::outcome::Outcome;
-use crate::plan::{PlanError, SystemPlan, programs};
+use crate::plan::format::SystemPlan;
+use crate::plan::{PlanError, programs};
 use crate::store::StoreError;
 use package::{Package, expand_home};
 pub use rows::{Listed, Row, render, render_junit, render_list};

@@ -2,7 +2,7 @@
 
 use basics::{Error, Result};
 
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 
 /// A cluster and its clients at full speed keep about this many processors busy.
 const PROCESSORS_PER_RUN: u64 = 4;

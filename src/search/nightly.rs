@@ -16,7 +16,7 @@ use super::campaign::{Campaign, Cell, Progress, Rules, Shard, Summary};
 use super::load;
 use crate::interrupt::Interrupt;
 use crate::notice::Notice;
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 
 /// What a nightly campaign reports as it goes.
 pub(crate) enum Event<'a> {

@@ -14,7 +14,8 @@ use super::runner::{Finished, Runner};
 use crate::exit::Exit;
 use crate::interrupt::Interrupt;
 use crate::judge::outcome::Outcome;
-use crate::plan::{self, Plan};
+use crate::plan;
+use crate::plan::format::Plan;
 use crate::store::StoreError;
 use crate::units::ms;
 

@@ -9,7 +9,7 @@ use super::rate::Rate;
 use super::run_summary::RunSummary;
 use super::runner::{Keep, Runner};
 use crate::exit::Exit;
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use crate::store::RunFolder;
 
 /// Reads a plan file, or the plan of a run folder.
@@ -17,7 +17,7 @@ pub(crate) fn stored_plan(path: &Path) -> Result<Plan> {
     match path.is_file() {
         true => Plan::read(path).map_err(Error::usage),
         false => RunFolder::open(path)
-            .and_then(|it| it.plan())
+            .and_then(|it| it.read_plan())
             .map_err(Error::usage),
     }
 }

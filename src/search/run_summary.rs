@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use checkers::Verdict;
-use faults::Scenario;
+use faults::scenario::Scenario;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::exit::Exit;
-use crate::judge::lacking_kinds;
+use crate::judge::judgement::lacking_kinds;
 use crate::judge::outcome::Outcome;
 use crate::notice::UnavailableFault;
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use crate::report::text::not_tried;
 use crate::search::signature::{Signature, misses_update};
 
@@ -196,10 +196,10 @@ impl RunSummary {
         let is_valid = outcome.verdict() == Verdict::Valid;
         let text = if is_valid { None } else { outcome.text() };
         RunSummary {
-            signature: Signature::of_run(outcome),
+            signature: Signature::of(outcome),
             misses_update: judged.is_some_and(|(_, judged)| misses_update(&judged.report)),
             interrupted: outcome.stopped
-                && !outcome.online.stopped
+                && !outcome.live.stopped
                 && outcome.verdict() != Verdict::Invalid,
             exercised: judged
                 .iter()

@@ -13,7 +13,7 @@ use super::run_summary::RunSummary;
 use crate::interrupt::Interrupt;
 use crate::judge::outcome::Outcome;
 use crate::notice::Notice;
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use crate::store::StoreError;
 use crate::units::ms;
 

@@ -16,7 +16,7 @@ use basics::{Error, Result};
 use checkers::Verdict;
 
 use crate::judge::parts::Early;
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use crate::search::rate::Rate;
 use crate::search::signature::{Signature, misses_update};
 use crate::store::{self, RunFolder};
@@ -37,10 +37,10 @@ const ELECTIONS_PER_FAULT: u64 = 3;
 /// Reads the folder of an invalid run. With `accepts_any`, every violation counts as its failure.
 pub(crate) fn read(run: &Path, accepts_any: bool) -> Result<(Original, Goal)> {
     let plan = RunFolder::open(run)
-        .and_then(|it| it.plan())
+        .and_then(|it| it.read_plan())
         .map_err(Error::usage)?;
     let (history, judged) =
-        crate::judge::judge_file(&store::history_in(run), &plan, Early::default())
+        crate::judge::judgement::judge_file(&store::history_in(run), &plan, Early::default())
             .map_err(Error::usage)?;
     let report = &judged.report;
     if report.verdict != Verdict::Invalid {

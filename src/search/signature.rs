@@ -2,13 +2,15 @@
 
 use std::fmt;
 
-use checkers::{Analysis, Pattern, Report, Verdict};
+use checkers::analyses::Analysis;
+use checkers::results::Report;
+use checkers::{Pattern, Verdict};
 use histories::History;
 use serde::{Deserialize, Serialize};
 
 use crate::judge::diagnosis::diagnose;
 use crate::judge::outcome::Outcome;
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 
 const UNKNOWN: &str = "unknown";
 
@@ -28,7 +30,7 @@ pub struct Signature {
 
 impl Signature {
     /// Returns the signature of an invalid run.
-    pub fn of_run(outcome: &Outcome) -> Option<Self> {
+    pub(crate) fn of(outcome: &Outcome) -> Option<Self> {
         let plan = &outcome.plan;
         (outcome.verdict() == Verdict::Invalid).then(|| match &outcome.judged {
             Some((history, judged)) => Signature::new(plan, history, &judged.report),
@@ -62,7 +64,7 @@ fn pattern(report: &Report) -> Option<String> {
     if let Some(found) = &report.counterexample {
         return Some(
             found
-                .pattern()
+                .pattern
                 .map_or("not linearizable", |it| it.as_str())
                 .to_owned(),
         );
@@ -86,10 +88,7 @@ fn pattern(report: &Report) -> Option<String> {
 /// is chance.
 pub(crate) fn misses_update(report: &Report) -> bool {
     match &report.counterexample {
-        Some(found) => matches!(
-            found.pattern(),
-            Some(Pattern::StaleRead | Pattern::LostWrite)
-        ),
+        Some(found) => matches!(found.pattern, Some(Pattern::StaleRead | Pattern::LostWrite)),
         None => report.leading().is_some_and(|check| {
             let mut anomalies = check.findings.iter().flat_map(|it| &it.anomalies);
             check.name == Analysis::Positions.as_str() && anomalies.any(|it| it.is_violation)

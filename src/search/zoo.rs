@@ -9,7 +9,8 @@ mod rows;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use checkers::{Check, Verdict};
+use checkers::Verdict;
+use checkers::results::Check;
 use raft_kv::Bug;
 
 use super::recipe::{self, Finding, Recipe};

@@ -144,7 +144,7 @@ fn words(value: &Json) -> String {
         Json::Object(kinds) if kinds.is_empty() => "none".to_owned(),
         Json::Object(kinds) => {
             let mut names: Vec<&str> = kinds.keys().map(String::as_str).collect();
-            names.sort_by_key(|name| name.parse::<faults::Kind>().ok());
+            names.sort_by_key(|name| name.parse::<faults::kinds::Kind>().ok());
             names.join(",")
         }
         _ => "-".to_owned(),

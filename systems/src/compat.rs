@@ -276,30 +276,3 @@ impl Layout<'_> {
         Ok(self.with(|it| it.args_of_version(at, version))?)
     }
 }
-
-/// These were never released. They go when the root crate uses the successors.
-mod unreleased {
-    use super::*;
-
-    impl Definition {
-        pub fn has_elections(&self) -> bool {
-            successor(self).has_elections()
-        }
-
-        pub fn adapted_to(&self, version: &str) -> Option<Self> {
-            released(successor(self).adapted_to(version)?).ok()
-        }
-    }
-
-    impl Replicas {
-        pub fn position_in(&self, answer: &str) -> Option<u64> {
-            successor(self).position_in(answer)
-        }
-    }
-
-    impl Layout<'_> {
-        pub fn client(&self, client: &ClientOptions) -> Result<ClientOptions, Problem> {
-            released(self.with(|it| it.client(&successor(client)))?)
-        }
-    }
-}

@@ -4,7 +4,25 @@ use whitewater::{cli::exit::Exit, interrupt::Interrupt, plan::Plan};
 
 use crate::support::{BINARY, assert_nothing_left, cluster_lock, store, whitewater};
 
-/// The example of docs/install.md.
+/// The first example of docs/library.md.
+#[test]
+fn the_front_door_runs_a_cluster() -> whitewater::Result<()> {
+    use whitewater::Plan;
+    let (_lock, store) = (cluster_lock(), store());
+    whitewater::set_program(BINARY);
+
+    let options = ["--nodes", "3", "--faults", "none", "--time", "2s"];
+    let outcome = Plan::from_options(&options, 7)?.run(&store)?;
+    assert_eq!(outcome.why_not_made(), None);
+    assert_eq!(outcome.exit(), Exit::Valid, "{:?}", outcome.text());
+
+    let again = whitewater::check(outcome.folder.path(), &Default::default())?;
+    assert_eq!(again.verdict(), outcome.verdict());
+    assert_nothing_left(store.path());
+    Ok(())
+}
+
+/// A program written against 0.1.1.
 #[test]
 fn a_plain_test_runs_a_cluster() {
     let (_lock, folder) = (cluster_lock(), store());
@@ -17,14 +35,11 @@ fn a_plain_test_runs_a_cluster() {
     assert_eq!(outcome.why_not_made(), None);
     assert_eq!(outcome.exit(), Exit::Valid, "{}", outcome.text().unwrap());
 
+    let verdict = std::fs::read_to_string(outcome.folder.verdict_path()).unwrap();
+    let document = whitewater::reports::json::Document::of_run(&outcome);
+    assert_eq!(whitewater::reports::json::to_text(&document), verdict);
+    assert_eq!(outcome.folder.plan().unwrap(), plan);
     assert_nothing_left(store);
-}
-
-#[test]
-fn the_documented_example_is_the_one_above() {
-    let page = include_str!("../../docs/install.md");
-    let example = &page[page.find("    let options").unwrap()..page.find("\n}\n").unwrap()];
-    assert!(include_str!("library.rs").contains(example), "{example}");
 }
 
 #[test]

@@ -92,7 +92,7 @@ impl Check {
     }
 
     /// Returns whether this comparison of replicas found nodes that are only behind.
-    pub fn has_laggards(&self) -> bool {
+    fn has_laggards(&self) -> bool {
         let mut counts = self.findings.iter().flat_map(|it| &it.counts);
         counts.any(|&(name, count)| name == BEHIND && count > 0)
     }
@@ -135,13 +135,6 @@ impl Report {
     ) -> Self {
         let checks = checks.into_iter().map(Into::into).collect();
         results::Report::new(operations, keys, checks, counterexample.map(Into::into)).into()
-    }
-
-    /// See [`results::Report::leading`].
-    pub fn leading(&self) -> Option<&Check> {
-        let report = results::Report::from(self.clone());
-        let leading = Check::from(report.leading()?.clone());
-        self.checks.iter().find(|check| **check == leading)
     }
 }
 

@@ -61,10 +61,6 @@ impl Kind {
         newer(&self).available(target)
     }
 
-    pub fn ends_nodes(self) -> bool {
-        newer(&self).ends_nodes()
-    }
-
     pub fn may_end_nodes(self) -> bool {
         newer(&self).may_end_nodes()
     }

@@ -43,12 +43,6 @@ impl Schedule {
         draw.with(schedule::Schedule::draw).map(older)
     }
 
-    pub fn draw_with_failover(draw: &Draw<'_>, ways: &[Kind]) -> Result<Schedule, DrawError> {
-        let ways = ways.to_vec().into_successor();
-        draw.with(|draw| schedule::Schedule::draw_with_failover(draw, &ways))
-            .map(older)
-    }
-
     pub fn add_upgrades(&mut self, draw: &Draw<'_>, upgrades: u64) -> Result<(), DrawError> {
         let mut schedule = newer(self);
         draw.with(|draw| schedule.add_upgrades(draw, upgrades))?;

@@ -1,5 +1,6 @@
-use checkers::certificate::{Refused, certify};
-use checkers::{Cancel, Limits, ModelKind};
+use checkers::certificates::{Refused, certify};
+use checkers::models::ModelKind;
+use checkers::{Cancel, Limits};
 use histories::{History, Operation, Outcome, Point, Value};
 
 use super::*;

@@ -1,6 +1,8 @@
 //! Runs the specialised checks that the criteria ask for. Each result has its analysis' name.
 
-use checkers::{Analysis, AnalysisContext, Check, JudgeError, Verdict};
+use checkers::analyses::Analysis;
+use checkers::results::Check;
+use checkers::{AnalysisContext, JudgeError, Verdict};
 
 use super::{Checker, Method, Scope, Search};
 use crate::judge::promise::Promise;
@@ -19,6 +21,11 @@ fn analyses(record: &Record<'_>, search: &mut Search<'_>) -> Result<Vec<Check>, 
     let (promise, limits) = (Promise::of(record.criteria, &record.nemesis), search.left());
     let context = search.context(record, &promise.models, &limits);
     let analyse = |analysis: &Analysis| {
+        let implied = (search.modelled).filter(|(model, _)| analysis.implied_by() == Some(*model));
+        let context = AnalysisContext {
+            linearizable: implied.map(|(_, verdict)| verdict),
+            ..context
+        };
         let mut check = analysis.check(&record.operations, &context);
         if check.verdict == Verdict::Invalid {
             check.details.extend(promise.condition.clone());

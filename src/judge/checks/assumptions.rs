@@ -1,6 +1,7 @@
 //! Checks that the history could have shown a violation.
 
-use checkers::{Check, Contention, Verdict};
+use checkers::results::Check;
+use checkers::{Contention, Verdict};
 use histories::{History, RunInfo};
 
 use super::{Checker, Method, Scope, protocol};
@@ -28,7 +29,7 @@ pub(crate) fn demanding(record: &Record<'_>, is_demanded: impl Fn(&str) -> bool)
         run.faults.retain(|kind| is_demanded(kind));
     }
     let contention = record.conventions.contention;
-    checkers::assumptions(&record.operations, &record.faults, run.as_ref(), contention)
+    checkers::analyses::assumptions(&record.operations, &record.faults, run.as_ref(), contention)
 }
 
 /// Returns whether the check would pass if no kind of fault had been scheduled.
@@ -38,6 +39,7 @@ pub(crate) fn hold_but_for_faults(history: &History, run: &RunInfo) -> bool {
         ..run.clone()
     };
     let (operations, faults) = (history.operations(), history.faults());
-    let check = checkers::assumptions(&operations, &faults, Some(&run), Contention::Together);
+    let check =
+        checkers::analyses::assumptions(&operations, &faults, Some(&run), Contention::Together);
     check.verdict == Verdict::Valid
 }

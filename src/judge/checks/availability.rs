@@ -1,7 +1,8 @@
 //! Checks that enough operations were acknowledged, if the run asks for a share of them.
 
+use checkers::Verdict;
+use checkers::results::Check;
 use checkers::results::Concern;
-use checkers::{Check, Verdict};
 use histories::{Event, Operations, Outcome};
 
 use super::{Checker, Method, Scope};

@@ -1,6 +1,6 @@
 //! Keeps a history from being valid because nothing was asked of it.
 
-use checkers::Check;
+use checkers::results::Check;
 
 use super::{Checker, Method, Scope};
 

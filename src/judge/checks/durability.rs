@@ -11,5 +11,10 @@ pub(super) const CHECK: Checker = Checker {
     },
     concern: None,
     scope: Scope::Part,
-    method: Method::Read(|record| Some(checkers::durability(&record.operations, &record.nemesis))),
+    method: Method::Read(|record| {
+        Some(checkers::analyses::durability(
+            &record.operations,
+            &record.nemesis,
+        ))
+    }),
 };

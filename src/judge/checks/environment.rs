@@ -2,7 +2,7 @@
 //!
 //! A correct system survives all of these, so they explain a verdict and do not change it.
 
-use checkers::Check;
+use checkers::results::Check;
 
 use super::{Checker, Method, Scope};
 use crate::judge::record::Record;

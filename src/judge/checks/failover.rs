@@ -1,8 +1,8 @@
 //! Checks that faults which were meant to force a failover did so.
 
-use checkers::Check;
-use faults::Kind;
+use checkers::results::Check;
 use faults::evidence::Parameters;
+use faults::kinds::Kind;
 use histories::FaultSpan;
 
 use super::{Checker, Method, Scope};
@@ -76,13 +76,13 @@ fn removes(fault: &FaultSpan, leader: &str, nodes: &[String]) -> bool {
     } = Parameters::of(&fault.parameters);
     let is_cut = |from: &str, to: &str| cut.iter().any(|it| (&*it.0, &*it.1) == (from, to));
     let is_target = |node: &str| fault.targets.iter().any(|it| **it == *node);
-    let others = nodes.iter().filter(|node| match fault.kind.parse() {
-        Ok(Kind::Kill | Kind::Pause | Kind::Reboot | Kind::PowerLoss) => {
-            is_target(leader) && !is_target(node)
-        }
-        Ok(Kind::Partition) => flap_period_ms == 0 && is_cut(leader, node),
-        _ => false,
-    });
+    let others = nodes
+        .iter()
+        .filter(|node| match fault.kind.parse::<Kind>() {
+            Ok(kind) if kind.silences_nodes() => is_target(leader) && !is_target(node),
+            Ok(Kind::Partition) => flap_period_ms == 0 && is_cut(leader, node),
+            _ => false,
+        });
     let others: Vec<&String> = others.collect();
     let are_connected = (others.iter()).all(|from| others.iter().all(|to| !is_cut(from, to)));
     fault.effective == Some(true) && others.len() > nodes.len() / 2 && are_connected

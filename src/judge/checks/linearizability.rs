@@ -1,6 +1,7 @@
 //! Checks that some order of the operations fits both their times and the model.
 
-use checkers::{Check, JudgeError, ModelKind};
+use checkers::JudgeError;
+use checkers::results::Check;
 
 use super::{Checker, Method, Scope, Search};
 use crate::judge::record::Record;
@@ -20,9 +21,8 @@ fn linearizability(record: &Record<'_>, search: &mut Search<'_>) -> Result<Vec<C
         return Ok(Vec::new());
     };
     let found =
-        checkers::linearizability(&record.operations, model, &search.left(), search.cancel)?;
-    // Linearizability under the bank model implies the invariants of the bank check.
-    search.implied = (model.kind == ModelKind::Bank).then_some(found.check.verdict);
+        checkers::judge::linearizability(&record.operations, model, &search.left(), search.cancel)?;
+    search.modelled = Some((model.kind, found.check.verdict));
     search.parts = Some(found.keys);
     search.counterexample = found.counterexample;
     Ok(vec![found.check])

@@ -2,8 +2,9 @@
 //!
 //! A failure during a fault that may crash the node is listed but is not a violation.
 
+use checkers::Verdict;
+use checkers::results::Check;
 use checkers::results::Concern;
-use checkers::{Check, Verdict};
 
 use super::{Checker, Method, Scope};
 use crate::judge::record::Record;

@@ -3,9 +3,10 @@
 //! Any other exit gives `unknown`: the user must find out whether it was a bug or a lack of memory
 //! or disk space.
 
+use checkers::Verdict;
+use checkers::results::Check;
 use checkers::results::Concern;
-use checkers::{Check, Verdict};
-use faults::Kind;
+use faults::kinds::Kind;
 use histories::FaultSpan;
 
 use super::{Checker, Method, Scope};
@@ -57,7 +58,7 @@ fn is_excused_by(exit: &Noted<NodeExit>, fault: &FaultSpan) -> bool {
     let may_end = kind.is_some_and(Kind::may_end_nodes);
     let began = fault.begin.is_some_and(|begin| begin.index < exit.index);
     // Corruption outlasts its fault. For other faults, allow for the detection delay.
-    let is_over = kind != Some(Kind::BitFlip)
+    let is_over = !kind.is_some_and(Kind::damage_lasts)
         && fault
             .heal
             .is_some_and(|heal| heal.time_ns + NOTICED_LIMIT_NS < exit.time_ns);

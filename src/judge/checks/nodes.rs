@@ -3,9 +3,10 @@
 
 use std::collections::BTreeMap;
 
+use checkers::Verdict;
+use checkers::results::Check;
 use checkers::results::Concern;
-use checkers::{Check, Verdict};
-use faults::Kind;
+use faults::kinds::Kind;
 use histories::{FaultSpan, Operations, Outcome};
 
 use super::{Checker, Method, Scope};
@@ -46,7 +47,7 @@ fn nodes(record: &Record<'_>) -> Option<Check> {
             details.push(format!("{node} serves{but}"));
             continue;
         };
-        let damages = |fault: &&FaultSpan| fault.kind.parse() == Ok(Kind::BitFlip);
+        let damages = |fault: &&FaultSpan| fault.kind.parse().is_ok_and(Kind::damage_lasts);
         let mut damages = record.faults.iter().filter(damages);
         let is_damaged = damages.any(|fault| fault.targets.iter().any(|it| **it == *node));
         let damaged = if is_damaged {

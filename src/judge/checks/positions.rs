@@ -1,6 +1,8 @@
 //! Checks the positions in the system's log, if its answers name any.
 
-use checkers::{Analysis, Check, JudgeError};
+use checkers::JudgeError;
+use checkers::analyses::Analysis;
+use checkers::results::Check;
 
 use super::{Checker, Method, Scope, Search};
 use crate::judge::record::Record;

@@ -1,11 +1,11 @@
 //! Remarks on the messages of nodes whose network the run provides. They never change a verdict.
 
-use checkers::Check;
+use checkers::results::Check;
 
 use super::{Checker, Method, Scope};
 use crate::judge::record::Record;
 use crate::notes::messages::{Messages, Remark};
-use crate::plan::of_maelstrom::LINK_KINDS;
+use crate::plan::for_maelstrom::is_of_links;
 use crate::units::amount;
 
 pub(crate) const NAME: &str = "protocol";
@@ -43,8 +43,10 @@ pub(super) fn moot_kinds<'a>(record: &Record<'a>) -> Vec<&'a str> {
         .run
         .filter(|_| record.messages().between_nodes == Some(0));
     let kinds = silent.iter().flat_map(|run| &run.faults);
-    let is_of_links = |kind: &&str| LINK_KINDS.iter().any(|it| it.name() == *kind);
-    kinds.map(String::as_str).filter(is_of_links).collect()
+    kinds
+        .map(String::as_str)
+        .filter(|it| is_of_links(it))
+        .collect()
 }
 
 fn describe(Remark { first, count }: Remark) -> String {

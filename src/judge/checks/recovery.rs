@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use checkers::{Check, Verdict};
+use checkers::Verdict;
+use checkers::results::Check;
 use histories::Outcome;
 
 use super::{Checker, Method, Scope};
@@ -21,7 +22,7 @@ pub(super) const CHECK: Checker = Checker {
 
 fn recovery(record: &Record<'_>) -> Option<Check> {
     let unchecked = || Check::unknown(NAME, "the run ended before recovery could be checked");
-    let mut check = checkers::recovery(&record.nemesis).unwrap_or_else(unchecked);
+    let mut check = checkers::analyses::recovery(&record.nemesis).unwrap_or_else(unchecked);
     if check.verdict == Verdict::Invalid {
         check.details.extend(last_errors(record));
     }
@@ -30,7 +31,7 @@ fn recovery(record: &Record<'_>) -> Option<Check> {
 
 /// Returns whether the cluster served again in time.
 pub(super) fn has_recovered(record: &Record<'_>) -> bool {
-    checkers::recovery(&record.nemesis).is_some_and(|it| it.verdict == Verdict::Valid)
+    checkers::analyses::recovery(&record.nemesis).is_some_and(|it| it.verdict == Verdict::Valid)
 }
 
 /// Returns each node's last error and log tail, to help explain a failed recovery.

@@ -11,6 +11,6 @@ pub(super) const CHECK: Checker = Checker {
     concern: None,
     scope: Scope::Part,
     method: Method::Read(|record| {
-        checkers::replicas(&record.operations, &record.nemesis, &record.faults)
+        checkers::analyses::replicas(&record.operations, &record.nemesis, &record.faults)
     }),
 };

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use checkers::Verdict;
+use checkers::results::Check;
 use checkers::results::Concern;
-use checkers::{Check, Verdict};
-use faults::Kind;
+use faults::kinds::Kind;
 use histories::FaultSpan;
 
 use super::{Checker, Method, Scope, recovery};
@@ -80,7 +81,7 @@ fn explains(fault: &FaultSpan, breach: &Breach) -> bool {
     let kind: Option<Kind> = fault.kind.parse().ok();
     let began = fault.inject.map(|inject| fault.begin.unwrap_or(inject));
     let hits = |node: &String| fault.targets.iter().any(|it| **it == **node);
-    matches!(kind, Some(Kind::BitFlip | Kind::LyingFsync))
+    kind.is_some_and(Kind::loses_synced_data)
         && began.is_some_and(|it| it.time_ns <= breach.at_ns)
         && breach.node.as_ref().is_none_or(hits)
 }

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use checkers::Pattern;
-use faults::Kind;
+use checkers::results::Concern;
+use faults::kinds::{Family, Kind};
 use histories::{FaultSpan, Operation, Outcome};
 
 use super::fsync::failed_fsync;
@@ -80,14 +81,8 @@ fn two_leaders(scene: &Scene<'_>) -> Option<Finding> {
 /// The answering node's clock was wrong, and it was either deposed or the only node involved.
 fn clock_fault(scene: &Scene<'_>) -> Option<Finding> {
     let (missed, culprit) = scene.pair()?;
-    let kinds = [
-        Kind::ClockJump,
-        Kind::ClockDrift,
-        Kind::ClockFreeze,
-        Kind::ClockStrobe,
-    ];
     let faults = scene.faults_within(
-        &kinds,
+        |kind| kind.family() == Family::Clock,
         missed.invoked.time_ns.saturating_sub(AFTERMATH_NS),
         end_ns(culprit),
     );
@@ -113,7 +108,7 @@ fn member_change(scene: &Scene<'_>) -> Option<Finding> {
         .zip(scene.role(culprit))
         .filter(|(one, other)| one.leads && other.leads)?;
     let faults = scene.faults_within(
-        &[Kind::MemberChange],
+        Kind::needs_membership,
         missed.invoked.time_ns.saturating_sub(AFTERMATH_NS),
         end_ns(culprit),
     );
@@ -159,7 +154,7 @@ fn damaged_data(scene: &Scene<'_>) -> Option<Finding> {
         .missed
         .as_ref()
         .map_or(0, |missed| missed.invoked.time_ns);
-    let faults = scene.faults_within(&[Kind::BitFlip, Kind::TornWrite], from_ns, end_ns(culprit));
+    let faults = scene.faults_within(Kind::damages_files, from_ns, end_ns(culprit));
     let fault = faults.into_iter().find(|fault| hits(fault, culprit))?;
     Some((
         "A node answered after its files were damaged".to_owned(),
@@ -169,11 +164,7 @@ fn damaged_data(scene: &Scene<'_>) -> Option<Finding> {
 
 fn power_loss(scene: &Scene<'_>) -> Option<Finding> {
     let (missed, culprit) = lost(scene)?;
-    let faults = scene.faults_within(
-        &[Kind::PowerLoss, Kind::CrashPoint, Kind::TornWrite],
-        missed.invoked.time_ns,
-        end_ns(culprit),
-    );
+    let faults = scene.faults_within(Kind::cuts_power, missed.invoked.time_ns, end_ns(culprit));
     let loss = losses::of_fault(decisive(scene, &faults, culprit)?)
         .into_iter()
         .next()?;
@@ -186,7 +177,7 @@ fn power_loss(scene: &Scene<'_>) -> Option<Finding> {
 fn diverged_replicas(scene: &Scene<'_>) -> Option<Finding> {
     scene
         .violated(replicas::NAME)
-        .filter(|it| !it.has_laggards())?;
+        .filter(|it| it.concern() != Concern::Liveness)?;
     let fact = "The nodes' states still differed when every fault was healed and no client wrote"
         .to_owned();
     Some((
@@ -198,7 +189,7 @@ fn diverged_replicas(scene: &Scene<'_>) -> Option<Finding> {
 fn stuck_replica(scene: &Scene<'_>) -> Option<Finding> {
     scene
         .violated(replicas::NAME)
-        .filter(|it| it.has_laggards())?;
+        .filter(|it| it.concern() == Concern::Liveness)?;
     Some(("A replica stopped catching up".to_owned(), Vec::new()))
 }
 
@@ -223,30 +214,15 @@ pub(super) fn follower_read(scene: &Scene<'_>) -> Option<Finding> {
 
 /// The answering node or a majority was restarted in between.
 fn restart(scene: &Scene<'_>) -> Option<Finding> {
-    use Kind::{
-        CrashLoop, CrashPoint, Kill, KillAtStart, PowerLoss, Reboot, Restart, Rollback, SlowStart,
-        Upgrade,
-    };
     let (missed, culprit) = lost(scene)?;
-    let kinds = [
-        CrashLoop,
-        CrashPoint,
-        Kill,
-        KillAtStart,
-        PowerLoss,
-        Reboot,
-        Restart,
-        Rollback,
-        SlowStart,
-        Upgrade,
-    ];
-    let mut faults = scene.faults_within(&kinds, end_ns(missed), end_ns(culprit));
+    let restarts = |kind: Kind| kind.ends_nodes() && !kind.damages_files();
+    let mut faults = scene.faults_within(restarts, end_ns(missed), end_ns(culprit));
     // A node that was down all along never had the update.
     faults.retain(|fault| {
         fault
             .inject
             .is_some_and(|it| it.time_ns >= missed.invoked.time_ns)
-            || &*fault.kind == CrashPoint.name()
+            || &*fault.kind == Kind::CrashPoint.name()
     });
     // The restart of other nodes also brings an election, and the evidence cannot tell the two apart.
     let fault = faults.iter().find(|fault| hits(fault, culprit))?;
@@ -289,7 +265,7 @@ fn race(scene: &Scene<'_>) -> Option<Finding> {
         span(pair[1].invoked.time_ns - pair[0].invoked.time_ns)
     );
     let is_calm = scene
-        .faults_within(Kind::ALL, pair[0].invoked.time_ns, end_ns(culprit))
+        .faults_within(|_| true, pair[0].invoked.time_ns, end_ns(culprit))
         .is_empty();
     is_calm.then(|| {
         (

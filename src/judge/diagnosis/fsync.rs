@@ -1,8 +1,9 @@
 //! The cause `failed-fsync`: a node relied on writes that a failed fsync had left in the page cache,
 //! and a power loss took them.
 
+use faults::DiskOperation;
 use faults::evidence::Parameters;
-use faults::{DiskOperation, Kind};
+use faults::kinds::Kind;
 use histories::{FaultSpan, Outcome};
 
 use super::causes::{Finding, deposed, follower_read};
@@ -25,7 +26,7 @@ struct Loss<'a> {
 
 /// Names the latest such loss that the violation can be traced to.
 pub(super) fn failed_fsync(scene: &Scene<'_>) -> Option<Finding> {
-    let faults = scene.faults_within(Kind::ALL, 0, scene.time_ns());
+    let faults = scene.faults_within(|_| true, 0, scene.time_ns());
     faults.into_iter().find_map(|fault| {
         let nodes = losses::stranded(fault);
         let loss = (!nodes.is_empty()).then_some(Loss {
@@ -70,7 +71,7 @@ impl Loss<'_> {
     fn facts(&self) -> Vec<String> {
         let errors = self
             .scene
-            .faults_within(&[Kind::IoError], 0, self.healed_ns());
+            .faults_within(|kind| kind == Kind::IoError, 0, self.healed_ns());
         let last = errors.into_iter().find(|it| {
             Parameters::of(&it.parameters).operation == Some(DiskOperation::Fsync)
                 && it.targets.iter().any(|node| self.hit(node))

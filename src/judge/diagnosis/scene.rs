@@ -1,6 +1,7 @@
 //! The facts around a violation: its operations, the roles of their nodes, and the faults.
 
-use checkers::{Anomaly, Check, Counterexample, Pattern, Report, Verdict};
+use checkers::results::{Anomaly, Check, Report};
+use checkers::{Pattern, Verdict};
 use histories::{FaultSpan, History, Operation, Outcome};
 
 use crate::judge::checks::terms;
@@ -61,7 +62,7 @@ impl<'a> Scene<'a> {
             .get(culprit)
             .filter(|it| it.outcome == Outcome::Ok)
             .cloned();
-        let pattern = counterexample.and_then(Counterexample::pattern);
+        let pattern = counterexample.and_then(|it| it.pattern);
         let missed = culprit.as_ref().and_then(|culprit| {
             let rival = operations
                 .iter()
@@ -150,7 +151,7 @@ impl<'a> Scene<'a> {
     /// Returns the faults of these kinds that were in force at some time in this range, the latest first.
     pub fn faults_within(
         &self,
-        kinds: &[faults::Kind],
+        is_wanted: fn(faults::kinds::Kind) -> bool,
         from_ns: u64,
         to_ns: u64,
     ) -> Vec<&FaultSpan> {
@@ -161,7 +162,7 @@ impl<'a> Scene<'a> {
             .iter()
             .rev()
             .filter(overlaps)
-            .filter(|fault| kinds.iter().any(|kind| kind.name() == &*fault.kind))
+            .filter(|fault| fault.kind.parse().is_ok_and(is_wanted))
             .collect()
     }
 

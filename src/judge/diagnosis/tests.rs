@@ -1,6 +1,7 @@
 //! Each cause needs its evidence, and is not named without it.
 
-use checkers::{Cancel, Limits, ModelKind, ModelOptions};
+use checkers::models::{ModelKind, ModelOptions};
+use checkers::{Cancel, Limits};
 use histories::{Event, EventType, History, Process, RunInfo, Value, edn};
 
 use super::{Cause, diagnose};
@@ -86,7 +87,7 @@ fn causes(story: &str) -> Vec<Cause> {
     let criteria = Criteria::of_model(ModelOptions::new(ModelKind::Kv));
     diagnose(
         &history,
-        &crate::judge::judge(&history, &criteria, &Limits::default(), &Cancel::new())
+        &crate::judge::judgement::judge(&history, &criteria, &Limits::default(), &Cancel::new())
             .unwrap()
             .report,
     )

@@ -9,7 +9,8 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use basics::{Context, Error, Result};
-use checkers::{Analysis, Online, OnlineLimits, OnlinePositions, OnlineViolation};
+use checkers::analyses::{Analysis, LivePositions};
+use checkers::live::{Live, LiveLimits, LiveViolation};
 use histories::Tail;
 use parking_lot::Mutex;
 
@@ -17,8 +18,8 @@ use super::transactions::Transactions;
 use super::{Findings, PAUSE_PER_CHECK, POLL_INTERVAL};
 use crate::interrupt::STOP_FILE;
 use crate::judge::words::describe_operation;
-use crate::plan::Plan;
 use crate::plan::criteria::Criteria;
+use crate::plan::format::Plan;
 use crate::store::RunFolder;
 use crate::units::ms;
 
@@ -28,21 +29,21 @@ const READ_BYTES: usize = 256 * 1024;
 const DRAIN_LIMIT: Duration = Duration::from_millis(1_000);
 
 /// Creates the live checker for the plan's model.
-fn by_model(plan: &Plan, criteria: &Criteria) -> Result<Online> {
+fn by_model(plan: &Plan, criteria: &Criteria) -> Result<Live> {
     let options = criteria.model.as_ref().ok_or_else(|| {
         let workload = &plan.workload.name;
         Error::usage(format!(
             "the workload {workload} has no model: it is judged after the run"
         ))
     })?;
-    Online::new(options, limits(plan)).map_err(Error::usage)
+    Live::built_in(options, limits(plan)).map_err(Error::usage)
 }
 
 /// Returns the default limits, capped by the plan's memory limit.
-fn limits(plan: &Plan) -> OnlineLimits {
-    let limits = OnlineLimits::default();
+fn limits(plan: &Plan) -> LiveLimits {
+    let limits = LiveLimits::default();
     let memory_bytes = plan.check.memory_limit_mib.saturating_mul(1 << 20);
-    OnlineLimits {
+    LiveLimits {
         memory_bytes: limits.memory_bytes.min(memory_bytes),
         ..limits
     }
@@ -51,13 +52,13 @@ fn limits(plan: &Plan) -> OnlineLimits {
 /// Follows a history as it grows.
 pub(super) struct Follower {
     /// None where the workload has no model.
-    model: Option<Online>,
+    model: Option<Live>,
     /// None where the workload has no transactions.
     transactions: Option<Transactions>,
     /// The earliest time of the next check.
     next_check: Instant,
     /// Dropped when it exceeds the memory limit, which leaves positions to the final check.
-    positions: Option<OnlinePositions>,
+    positions: Option<LivePositions>,
     memory_bytes: u64,
     tail: Tail,
     path: PathBuf,
@@ -75,7 +76,7 @@ impl Follower {
         is_over: Arc<AtomicBool>,
     ) -> Self {
         let criteria = Criteria::of_plan(plan).unwrap_or_default();
-        let positions = OnlinePositions::new(criteria.initial.as_ref());
+        let positions = LivePositions::new(criteria.initial.as_ref());
         let model = by_model(plan, &criteria);
         let transactions = Transactions::of(criteria);
         if let (Err(why), None) = (&model, &transactions) {
@@ -223,7 +224,7 @@ impl Follower {
 
     /// Returns a violation from any of the checks, as [`Findings`] holds it.
     fn violation(&self) -> Option<(Option<&'static str>, String)> {
-        let by_model = self.model.as_ref().and_then(Online::violation);
+        let by_model = self.model.as_ref().and_then(Live::violation);
         if let Some(violation) = by_model {
             return Some((None, describe(violation)));
         }
@@ -238,7 +239,7 @@ impl Follower {
 }
 
 /// Describes a violation in one line: key, operation, process and completion time.
-fn describe(violation: &OnlineViolation) -> String {
+fn describe(violation: &LiveViolation) -> String {
     let operation = &violation.operation;
     let key = match &violation.part {
         Some(key) if !key.is_nil() => format!("key {key}: "),

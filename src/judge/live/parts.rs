@@ -7,8 +7,8 @@ use checkers::Cancel;
 
 use super::{PAUSE_PER_CHECK, POLL_INTERVAL};
 use crate::judge::{self, parts::Early};
-use crate::plan::Plan;
 use crate::plan::criteria::Criteria;
+use crate::plan::format::Plan;
 use crate::store::RunFolder;
 
 /// A handle to that thread. If it fails, the final check starts from the beginning and reports what
@@ -24,7 +24,7 @@ impl PartsCheck {
     /// Starts following the history that will be recorded in this folder.
     pub fn start(plan: &Plan, folder: &RunFolder) -> Self {
         let path = folder.history_path(plan.history_format.into());
-        let (limits, cancel) = (judge::limits(plan), Cancel::new());
+        let (limits, cancel) = (judge::judgement::limits(plan), Cancel::new());
         let criteria = Criteria::of_plan(plan).ok().filter(Criteria::is_by_key);
         let thread = criteria.and_then(|criteria| {
             let cancel = cancel.clone();

@@ -30,8 +30,8 @@ fn plan(keep_going: bool) -> Plan {
 /// Checks a history that is written after the check began.
 fn follow(plan: &Plan, text: &str) -> (Findings, bool, Vec<Notice>) {
     let store = tempfile::tempdir().expect("a temporary folder");
-    let folder = RunFolder::create(store.path(), plan).expect("writable");
-    let mut live_check = LiveCheck::start(plan, &folder);
+    let folder = RunFolder::for_plan(store.path(), plan).expect("writable");
+    let mut live_check = LiveCheck::begin(plan, &folder);
     let mut file = File::create(folder.history_path(plan.history_format.into())).expect("writable");
     file.write_all(text.as_bytes()).expect("writable");
     let mut notices = Vec::new();

@@ -1,6 +1,7 @@
 //! The live check for transactions. Each pass rechecks all transactions recorded so far.
 
-use checkers::{Analysis, AnalysisContext, Cancel, Limits, Verdict};
+use checkers::analyses::Analysis;
+use checkers::{AnalysisContext, Cancel, Limits, Verdict};
 use histories::{Event, History, Point};
 
 use crate::judge::promise::Promise;

@@ -9,11 +9,13 @@ use std::ops::RangeInclusive;
 use std::path::Path;
 
 use basics::{Error, Result};
-use checkers::{Cancel, Limits, OnlineLimits, Verdict};
+use checkers::live::LiveLimits;
+use checkers::{Cancel, Limits, Verdict};
 use histories::{FaultSpan, History, PartId, Parts, Splitter};
 
 use super::{Counts, memory_bytes};
-use crate::judge::{checks, judge, record};
+use crate::judge::judgement::judge;
+use crate::judge::{checks, record};
 use crate::plan::criteria::Criteria;
 
 /// The work that the final check can continue. The default is none.
@@ -73,7 +75,7 @@ impl Early {
         // The nodes need the machine. A part that takes more is left to the final check.
         let limits = Limits {
             threads: 1,
-            memory_bytes: (limits.memory_bytes).min(OnlineLimits::default().memory_bytes),
+            memory_bytes: (limits.memory_bytes).min(LiveLimits::default().memory_bytes),
             ..*limits
         };
         let judged = judge(&part, criteria, &limits, cancel)?;

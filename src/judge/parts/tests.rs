@@ -2,7 +2,7 @@
 
 use std::io::{Seek, Write};
 
-use checkers::{ModelKind, ModelOptions};
+use checkers::models::{ModelKind, ModelOptions};
 use histories::{Event, EventType, Fault, FaultPhase, Position, Process, RunInfo, Value};
 use tempfile::NamedTempFile;
 

@@ -2,7 +2,7 @@
 
 use std::f64::consts::TAU;
 
-use checkers::Anomaly;
+use checkers::results::Anomaly;
 use maud::{Markup, html};
 
 use super::scale::Px;
@@ -34,25 +34,18 @@ pub(super) fn transactions(violation: &Violation<'_>) -> Markup {
 /// Draws the first few forbidden cycles with their explanations.
 pub(super) fn pictures(found: &[Anomaly]) -> Markup {
     let violations = found.iter().filter(|anomaly| anomaly.is_violation);
-    let cycles = violations.filter_map(|anomaly| Some((anomaly, steps(anomaly)?)));
+    let cycles = violations.filter_map(|anomaly| Some((anomaly, anomaly.whole_cycle()?)));
     html! {
         @for (anomaly, steps) in cycles.take(CYCLES_MAX) {
             figure.cycle {
                 (picture(anomaly))
                 figcaption {
                     strong { (anomaly.kind) ": each is before the next" }
-                    ol { @for step in steps { li { (step) } } }
+                    ol { @for step in steps { li { (step.text) } } }
                 }
             }
         }
     }
-}
-
-/// One reason for each arrow, from an operation to the next; `None` if the anomaly is not a cycle.
-fn steps(anomaly: &Anomaly) -> Option<Vec<&str>> {
-    let steps: Vec<&str> = anomaly.text.split("; ").collect();
-    let count = anomaly.operations.len();
-    (count > 1 && steps.len() == count).then_some(steps)
 }
 
 /// Returns the point at fraction `turn` of the circle, moved outwards by `outside`.

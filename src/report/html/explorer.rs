@@ -9,6 +9,7 @@ use std::sync::LazyLock;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use checkers::Verdict;
+use checkers::results::Pattern;
 use histories::{Operation, Outcome, Value};
 use maud::{Markup, PreEscaped, html};
 use serde_json::{Value as Json, json};
@@ -154,7 +155,7 @@ fn notes<'a>(violation: &'a Violation, facts: &'a Facts) -> Vec<(&'a Operation, 
             .rfind(|it| it.key == reader.key && written(it) == Some(value))
     };
     if let Some(missed) = predecessor(&violation.operations, culprit)
-        .filter(|_| violation.text.starts_with("stale read"))
+        .filter(|_| violation.pattern == Some(Pattern::StaleRead))
     {
         let seen = if &*culprit.f == "cas" {
             culprit.input.as_list().and_then(<[Value]>::first)

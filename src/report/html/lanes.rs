@@ -2,7 +2,8 @@
 
 use std::ops::Range;
 
-use checkers::{CoreOperation, Counterexample};
+use checkers::CoreOperation;
+use checkers::results::Counterexample;
 use histories::Outcome;
 use maud::{Markup, html};
 

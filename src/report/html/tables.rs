@@ -1,6 +1,6 @@
 //! The page's tables: checks, the counterexample's operations, faults, leaders.
 
-use checkers::{Anomaly, Check, Counterexample, Report};
+use checkers::results::{Anomaly, Check, Counterexample, Report};
 use histories::{FaultSpan, Point, Value};
 use maud::{Markup, html};
 

@@ -3,11 +3,14 @@
 use std::ops::Range;
 
 use checkers::{
-    Check, CoreOperation, Finding, Guarantee, Guarantees, StaleRead, Staleness, Standing,
+    Check, CoreOperation, Counterexample, Finding, Guarantee, Guarantees, Report, StaleRead,
+    Staleness, Standing,
 };
 use histories::{Event, EventType, Fault, FaultPhase, Header, Process, RunInfo, Value};
 
 use super::*;
+use crate::plan::Plan;
+use crate::reports::html::{Input, render};
 
 const MS: u64 = 1_000_000;
 
@@ -456,8 +459,8 @@ fn a_cycle_of_transactions_is_drawn_with_its_reasons() {
         limits: &limits,
         cancel: &cancel,
     };
-    let check = checkers::Analysis::ListAppend.check(&history.operations(), &context);
-    let report = Report::new(2, 2, vec![check], None);
+    let check = checkers::analyses::Analysis::ListAppend.check(&history.operations(), &context);
+    let report = super::Report::new(2, 2, vec![check], None);
     let page = tables::checks(&report).into_string();
     assert_eq!(page.matches("class=\"arrow\"").count(), 2, "{page}");
     for text in [
@@ -470,7 +473,7 @@ fn a_cycle_of_transactions_is_drawn_with_its_reasons() {
     // A read of a value that was never appended forms no cycle.
     let lost = CIRCLE.replace("[:r x [1]]", "[:r x [7]]");
     let history = histories::read("lost", lost.as_bytes(), Some(histories::Format::Edn)).unwrap();
-    let check = checkers::Analysis::ListAppend.check(&history.operations(), &context);
-    let page = tables::checks(&Report::new(2, 2, vec![check], None)).into_string();
+    let check = checkers::analyses::Analysis::ListAppend.check(&history.operations(), &context);
+    let page = tables::checks(&super::Report::new(2, 2, vec![check], None)).into_string();
     assert!(!page.contains("arrow"), "{page}");
 }

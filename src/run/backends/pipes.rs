@@ -17,7 +17,7 @@ use super::{Backend, Setup, Started, Starter};
 use crate::notes::Note;
 use crate::notes::messages::Messages;
 use crate::notes::setup::Consistency;
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use crate::report::progress::say;
 use crate::run::clients::load::{self, Load};
 use crate::store::RunFolder;

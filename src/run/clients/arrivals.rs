@@ -6,7 +6,7 @@ use seeds::{Purpose, Stream};
 use tokio::time::{Instant, sleep_until};
 use workloads::Client;
 
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use crate::run::phase::{Phase, Signal};
 
 /// How often a waiting client checks the phase.

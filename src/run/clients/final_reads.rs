@@ -170,7 +170,7 @@ mod tests {
 
     #[test]
     fn a_read_is_tried_again_until_it_is_answered_or_given_up() {
-        let workload = workloads::by_name("register").expect("there is one");
+        let workload = &workloads::kinds::REGISTER;
         for (through, attempts) in [(false, ATTEMPTS_MAX), (true, ATTEMPTS_THROUGH_MAX)] {
             let reads = FinalReads::default();
             reads.add([match through {

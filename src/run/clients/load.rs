@@ -8,7 +8,7 @@ use workloads::clients::{Complaints, Factory};
 use workloads::{KeyRing, Options, TransactionOptions, Workload};
 
 use crate::notes::setup::Consistency;
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 
 /// A workload with its settings and its clients.
 pub struct Load {

@@ -15,7 +15,7 @@ use super::steps;
 use super::watchdog::{HEARTBEAT_INTERVAL, Watchdog};
 use crate::interrupt::Interrupt;
 use crate::notice::Notice;
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use crate::store::RunFolder;
 
 /// The first argument that makes this program run as the controller inside a sandbox.
@@ -114,7 +114,12 @@ fn try_serve(folder: &Path) -> Result<()> {
         }
     });
     let folder = RunFolder::open(folder)?;
-    steps::execute(&folder.plan()?, &folder, Mode::Sandbox, &mut Notice::print);
+    steps::execute(
+        &folder.read_plan()?,
+        &folder,
+        Mode::Sandbox,
+        &mut Notice::print,
+    );
     Ok(())
 }
 

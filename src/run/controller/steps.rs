@@ -14,7 +14,8 @@ use std::time::Instant;
 
 use basics::{Context, Error, Result};
 use cluster::Mode;
-use faults::{Injector, Kind, Ledger};
+use faults::injector::{Injector, Ledger};
+use faults::kinds::Kind;
 use histories::Recorder;
 use parking_lot::Mutex;
 use workloads::clients::Node;
@@ -23,7 +24,7 @@ use crate::interrupt::STOP_FILE;
 use crate::notes::Note;
 use crate::notes::incidents::Disturbance;
 use crate::notice::{Failure, Notice, Notifier};
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use crate::run::backends::{self, Backend, Setup, Started};
 use crate::run::clients::{Clients, Milestones};
 use crate::run::clock::Clock;
@@ -282,7 +283,7 @@ impl Run<'_> {
         self.signal.phase() > Phase::Main || self.is_broken() || self.is_asked_to_stop()
     }
 
-    fn roles(&self) -> Option<&systems::Roles> {
+    fn roles(&self) -> Option<&systems::definition::Roles> {
         self.system?.definition.roles.as_ref()
     }
 

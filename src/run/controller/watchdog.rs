@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 
 /// The interval of the controller's heartbeats and the watchdog's checks.
 pub(super) const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use basics::{Error, Result};
 use parking_lot::Mutex;
-use systems::Standing;
+use systems::definition::Status;
 use workloads::clients::Node;
 
 use crate::run::phase::{Phase, Signal};
@@ -26,7 +26,7 @@ const CLAIM_POLLS_MIN: u64 = 5;
 const COMMIT_REPORT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The role that a node reports, or why it does not answer.
-pub type Answer = Result<Standing>;
+pub type Answer = Result<Status>;
 
 /// Polls the nodes' roles, and knows the leader. Without probes it knows none.
 #[derive(Debug)]
@@ -203,7 +203,7 @@ impl Reported {
         let should_report = match (&*last, answer) {
             (Some((Err(_), _)), Err(_)) => false,
             (Some((Ok(before), since)), Ok(standing)) => {
-                let without_commit = |standing: &Standing| Standing {
+                let without_commit = |standing: &Status| Status {
                     commit: None,
                     ..standing.clone()
                 };
@@ -351,10 +351,10 @@ mod tests {
     fn answer(text: &str) -> Answer {
         match text {
             "-" => Err(Error::failed("no answer")),
-            text => Ok(Standing {
+            text => Ok(Status {
                 leads: text.ends_with('*'),
                 term: text.trim_end_matches('*').parse().ok(),
-                ..Standing::default()
+                ..Status::default()
             }),
         }
     }

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use basics::{Error, Result};
 use cluster::Entrance;
 use futures_util::future::join_all;
-use systems::Replicas;
+use systems::definition::Replicas;
 
 use crate::notes::ending::States;
 use crate::run::system::System;

@@ -6,7 +6,7 @@ use basics::{Error, Result};
 use cluster::Entrance;
 use faults::{Commands, TargetError};
 use histories::Value;
-use systems::Probe;
+use systems::definition::Probe;
 
 use super::System;
 use super::probe::NodeProbe;

@@ -9,12 +9,12 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use basics::{Error, Result};
+use basics::Result;
 use cluster::programs::{find, is_program};
 use serde::Serialize;
-use systems::{Members, Probe, version_numbers};
+use systems::definition::{Members, Probe};
+use systems::version_numbers;
 use workloads::Pattern;
-use workloads::clients::ClientOptions;
 
 use super::{System, fill_all};
 use crate::plan::programs::{self, Found};
@@ -104,7 +104,9 @@ impl System {
             ("prepare", &definition.prepare),
             ("teardown", &definition.teardown),
         ] {
-            let runs = |step: &&systems::Step| (0..self.places.len()).any(|at| step.on.has(at));
+            let runs = |step: &&systems::definition::Step| {
+                (0..self.places.len()).any(|at| step.on.has(at))
+            };
             templates.extend(steps.iter().filter(runs).map(|step| (table, &step.command)));
         }
         templates.extend(definition.start.bootstrap.iter().map(|it| ("start", it)));
@@ -133,10 +135,10 @@ impl System {
             }
         }
         let node = self.path_of(&self.program).display().to_string();
-        let args = self.layout().args(0).map_err(Error::usage)?;
+        let args = self.layout().args(0)?;
         lines.push(("node", [vec![node], args].concat()));
-        if let ClientOptions::Program(options) = self.client()? {
-            lines.push(("client", options.command));
+        if let Some(command) = self.client()?.command() {
+            lines.push(("client", command.to_vec()));
         }
         Ok(lines)
     }

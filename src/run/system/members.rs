@@ -11,7 +11,7 @@ use cluster::Entrance;
 use faults::{Membership, Part, TargetError};
 use histories::Value;
 use serde::Serialize;
-use systems::Members;
+use systems::definition::Members;
 
 use super::System;
 use super::probe::runtime;
@@ -46,6 +46,7 @@ pub fn of(
                 entrance,
             })
         }
+        Some(other) => return Err(Error::failed(format!("cannot change members by {other:?}"))),
     }))
 }
 

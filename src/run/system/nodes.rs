@@ -6,7 +6,8 @@ use std::sync::Arc;
 use basics::{Context, Error, Result};
 use cluster::{NodeCommand, NodeSpec, Readiness, Teardown, User, VersionSpec};
 use faults::Name;
-use systems::{Place, Step};
+use systems::Place;
+use systems::definition::Step;
 
 use super::probe::NodeProbe;
 use super::{System, fill, fill_all};

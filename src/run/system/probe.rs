@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use basics::{Context, Error, Result};
 use cluster::remote::Shell;
-use systems::{HttpProbe, Probe, Roles, Scope, Standing};
+use systems::Scope;
+use systems::definition::{HttpProbe, Probe, Roles, Status};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::process::Command;
@@ -53,7 +54,7 @@ pub struct RoleProbe {
 }
 
 impl RoleProbe {
-    pub async fn ask(&self) -> Result<Standing> {
+    pub async fn ask(&self) -> Result<Status> {
         Ok(self.roles.judge(&self.probe.ask().await?))
     }
 }
@@ -67,7 +68,7 @@ impl System {
         let of_node = |at| {
             Ok(RoleProbe {
                 probe: NodeProbe::new(&roles.ask, self, at)?,
-                roles: roles.filled(&self.scope(at)?).map_err(Error::usage)?,
+                roles: roles.filled(&self.scope(at)?)?,
             })
         };
         let probes: Result<_> = (0..self.nodes_count()).map(of_node).collect();
@@ -123,6 +124,7 @@ impl NodeProbe {
                     Query::Command(words)
                 }
             }
+            other => return Err(Error::failed(format!("cannot ask by {other:?}"))),
         };
         let limit_ms = match query {
             Query::Command(_) | Query::Remote(..) => COMMAND_LIMIT_MS,

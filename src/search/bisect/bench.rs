@@ -7,7 +7,7 @@ use checkers::Verdict;
 
 use super::commits::Commits;
 use super::{Found, Tried, bisect};
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use crate::plan::relocate::{self, Moved, Places};
 use crate::search::run_summary::RunSummary;
 use crate::search::runner::{Keep, Runner};

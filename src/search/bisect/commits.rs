@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 use basics::{Context, Error, Result};
 use tempfile::TempDir;
 
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 
 /// The commits from a good one to a bad one, along first parents.
 #[derive(Debug)]

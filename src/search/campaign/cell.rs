@@ -4,8 +4,9 @@ use std::io::Read;
 
 use super::sequence::{OVERHEAD_MS, needed_ms};
 use super::{CellSummary, Experiments};
+use crate::plan::PlanError;
+use crate::plan::format::Plan;
 use crate::plan::programs;
-use crate::plan::{Plan, PlanError, reseed};
 
 /// The source of a cell's plans.
 #[derive(Debug)]
@@ -48,7 +49,7 @@ impl Cell {
     pub fn next(&mut self, seed: u64, left_ms: u64) -> Result<Plan, PlanError> {
         match &mut self.experiments {
             Some(experiments) => experiments.next(seed, left_ms),
-            None => reseed(&self.plan, seed),
+            None => self.plan.reseed(seed),
         }
     }
 }

@@ -2,14 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use faults::{Kind, Profile, Scenario, Schedule, Timing};
+use faults::kinds::Kind;
+use faults::scenario::Scenario;
+use faults::schedule::Schedule;
+use faults::{Profile, Timing};
 
 use super::decks::Decks;
 use super::untried::THIN_PERCENT;
 use super::{Untried, measure, settings};
 use crate::judge::outcome::Outcome;
+use crate::plan::format::Plan;
 use crate::plan::options::PlanArgs;
-use crate::plan::{self, DiskKind, Plan, PlanError, ScenarioPlan, scenarios};
+use crate::plan::scenarios::{self, ScenarioPlan};
+use crate::plan::{self, DiskKind, PlanError};
 use crate::search::run_summary::RunSummary;
 
 /// The length of a short run in election timeouts, clamped to `SHORT_MS`.
@@ -63,7 +68,7 @@ impl Experiments {
         is_fixed: bool,
     ) -> Result<(Plan, Option<Self>), PlanError> {
         if is_fixed || typed.plan.is_some() || typed.schedule.is_some() {
-            return Ok((plan::make(typed, run_time_ms, fresh_seed)?, None));
+            return Ok((Plan::make(typed, run_time_ms, fresh_seed)?, None));
         }
         let experiments = Experiments::new(typed, run_time_ms, fresh_seed)?;
         Ok((experiments.base.clone(), Some(experiments)))
@@ -76,7 +81,7 @@ impl Experiments {
                 .get_or_insert_with(|| Profile::Explore.to_string());
         }
         let asked = args.scenarios.scenarios.replace("none".to_owned());
-        let mut base = plan::make(&args, run_time_ms, fresh_seed)?;
+        let mut base = Plan::make(&args, run_time_ms, fresh_seed)?;
         base.schedule = Schedule::default();
         let mut sizes = settings::sizes(&base, &*base.system.definition()?, typed);
         let named = asked.as_deref().map_or(Ok(None), scenarios::named)?;
@@ -311,7 +316,7 @@ impl Experiments {
         let mut cards = all.clone();
         // Unconstrained bit flips corrupt a majority, which no system survives.
         if self.drawn.contains_key(&Scenario::DamagedLog) && cards.len() > 1 {
-            cards.retain(|kind| *kind != Kind::BitFlip);
+            cards.retain(|kind| !kind.damage_lasts());
         }
         let most = cards.len().min(TIMED_KINDS_MAX);
         let count = self
@@ -357,7 +362,7 @@ impl Experiments {
 
 /// How often a scenario is played, relative to the others.
 fn weight(scenario: Scenario, plan: &Plan) -> u64 {
-    let is_common = scenario.fits(&Profile::Default.kinds(), plan.system.nodes.len());
+    let is_common = scenario.fits(&Kind::of_profile(Profile::Default), plan.system.nodes.len());
     match scenario {
         // A run has room for damage only once, at its end, so every run gets it.
         Scenario::DamagedLog => u64::MAX,

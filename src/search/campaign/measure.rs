@@ -2,11 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use faults::{Kind, Scenario, Timing};
+use faults::Timing;
+use faults::kinds::Kind;
+use faults::scenario::Scenario;
 use histories::History;
 
 use crate::notes::roles::Roles;
-use crate::plan::{Plan, ScenarioPlan};
+use crate::plan::format::Plan;
+use crate::plan::scenarios::ScenarioPlan;
 
 /// Sets the limits of the measuring run, which waits up to 20 s for each election.
 const MEASURING_TIMING: Timing = Timing {

@@ -11,7 +11,7 @@ use super::sequence::{Sequence, needed_ms};
 use super::{CampaignError, Cell, Summary, Untried};
 use crate::interrupt::Interrupt;
 use crate::notice::Notice;
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use crate::search::run_summary::RunSummary;
 use crate::search::runner::{Finished, Runner};
 use crate::search::signature::Signature;

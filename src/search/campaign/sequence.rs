@@ -6,7 +6,8 @@ use std::collections::BTreeSet;
 use seeds::{Purpose, Stream};
 
 use super::Cell;
-use crate::plan::{Plan, PlanError};
+use crate::plan::PlanError;
+use crate::plan::format::Plan;
 
 /// The time allowed for start-up, healing, recovery, final reads and the check.
 pub(super) const OVERHEAD_MS: u64 = 10_000;

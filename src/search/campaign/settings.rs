@@ -1,10 +1,13 @@
 //! Varies the cluster and the load between runs. Options set by the user are never changed.
 
-use systems::Definition;
+use systems::definition::Definition;
+
+use workloads::Workload;
 
 use super::decks::Decks;
+use crate::plan::format::{Plan, WorkloadPlan};
+use crate::plan::node_names;
 use crate::plan::options::PlanArgs;
-use crate::plan::{Plan, WorkloadPlan, node_names};
 
 /// Operations per election timeout; 0 is unlimited. Some bugs need a busy cluster. Others need an
 /// idle one, where no later write repairs or hides the damage.
@@ -50,7 +53,7 @@ pub(super) fn vary_load(
     typed: &PlanArgs,
     decks: &mut Decks,
 ) {
-    let Ok(workload) = workloads::by_name(&load.name) else {
+    let Some(workload) = workloads::kinds::find(&load.name) else {
         return;
     };
     let rates = RATES.map(|rate| (rate * 1_000).div_ceil(election_ms.clamp(100, 500)));

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use crate::search::run_summary::RunSummary;
 use crate::units::amount;
 
@@ -65,7 +65,7 @@ impl Untried {
             None => return None,
         };
         let mut names: Vec<&str> = self.faults.iter().map(String::as_str).collect();
-        names.sort_by_key(|name| name.parse::<faults::Kind>().ok());
+        names.sort_by_key(|name| name.parse::<faults::kinds::Kind>().ok());
         names.splice(idle.min(NAMED_MAX).., (idle > NAMED_MAX).then_some("…"));
         let text = format!(
             "little was shown: in {}, {idle} of {all} kinds of faults never took effect ({}){policy}",

@@ -134,7 +134,7 @@ impl Behaviour {
         if !steps.is_empty() {
             return steps.join(", and ");
         }
-        let definition = systems::builtin(&self.system);
+        let definition = systems::built_in::named(&self.system);
         let install = definition.ok().and_then(|one| one.program.install.clone());
         install.unwrap_or_default()
     }

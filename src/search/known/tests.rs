@@ -1,6 +1,8 @@
 use std::collections::BTreeSet;
 
-use checkers::{Analysis, AnalysisContext, Cancel, Findings, Limits};
+use checkers::analyses::Analysis;
+use checkers::results::Findings;
+use checkers::{AnalysisContext, Cancel, Limits};
 use histories::History;
 
 use super::*;
@@ -72,15 +74,9 @@ fn counts_of(check: &str) -> Vec<String> {
 #[test]
 fn a_behaviour_is_judged_by_its_counters() {
     let check = |counts: &[(&'static str, u64)], check: Check| {
-        let counts = counts.to_vec();
-        let findings = Findings {
-            counts,
-            ..Findings::default()
-        };
-        Check {
-            findings: Some(findings),
-            ..check
-        }
+        let mut findings = Findings::default();
+        findings.counts = counts.to_vec();
+        check.with_findings(findings)
     };
     let lost = check(&[("lost", 2), ("read", 5)], Check::invalid("set", "2 lost"));
     let vanished = check(

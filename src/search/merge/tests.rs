@@ -2,7 +2,7 @@ use checkers::Verdict;
 
 use super::*;
 use crate::exit::Exit;
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use crate::search::campaign::CellSummary;
 use crate::search::campaign::junit;
 use crate::search::campaign::report;

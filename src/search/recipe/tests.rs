@@ -47,13 +47,13 @@ fn follow(
         let (seed, status) = statuses.next().expect("the search goes on too long");
         assert_eq!(plan.seed, seed);
         let outcome = Outcome {
-            folder: RunFolder::create(store.path(), &plan).unwrap(),
+            folder: RunFolder::for_plan(store.path(), &plan).unwrap(),
             plan,
             judged: None,
             failure: (*status == Status::Unavailable).then(|| Failure::unavailable(String::new())),
             unavailable: Vec::new(),
             stopped: false,
-            online: Default::default(),
+            live: Default::default(),
             complaints: Vec::new(),
             violations: Default::default(),
         };

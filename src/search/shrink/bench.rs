@@ -7,7 +7,7 @@ use basics::{Context, Error, Result};
 
 use super::{Goal, Original, length_ms, shrink};
 use crate::exit::Exit;
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use crate::search::rate::Rate;
 use crate::search::runner::{Keep, Runner};
 use crate::terminal::one_line;

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use checkers::Report;
+use checkers::results::Report;
 use histories::History;
 
 use crate::judge::diagnosis::Scene;
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 
 /// The failing run.
 #[derive(Debug)]

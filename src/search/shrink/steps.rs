@@ -1,9 +1,10 @@
 //! The smaller plans that are worth trying. Each of the steps is strictly smaller, so the search ends.
 
-use faults::{Name, Planned};
+use faults::Name;
+use faults::schedule::Planned;
 
 use super::Original;
-use crate::plan::{FaultPlan, Plan};
+use crate::plan::format::{FaultPlan, Plan};
 
 /// The time for clients to write before the first fault, and to notice the effects of the last.
 const MARGIN_MS: u64 = 1_500;

@@ -4,7 +4,8 @@ use checkers::Verdict;
 use raft_kv::Bug;
 
 use super::Zoo;
-use crate::plan::{self, Plan};
+use crate::plan;
+use crate::plan::format::Plan;
 use crate::search::campaign::{Campaign, CampaignError, Cell, Experiments, Job, Rules};
 use crate::search::recipe::{Begun, Finding, Search, Searched, Status};
 use crate::search::runner::Finished;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use faults::kinds::{Kind, Processes};
 use histories::History;
 use serde_json::{Value as Json, json};
 
@@ -66,6 +67,7 @@ pub(super) fn faults(facts: &Facts) -> Json {
         json!({
             "kind": text(&band.kind, 40),
             "label": text(&band.label, 120),
+            "state": band.kind.parse().ok().and_then(node_state),
             "style": band.style,
             "nodes": text(&band.targets, 2_000),
             "from": us(band.from_ns),
@@ -73,6 +75,16 @@ pub(super) fn faults(facts: &Facts) -> Json {
         })
     });
     faults.collect()
+}
+
+/// Returns what a fault makes of its targets, for their lanes.
+fn node_state(kind: Kind) -> Option<&'static str> {
+    match kind.processes() {
+        Processes::Killed | Processes::ShutDown => Some("down"),
+        Processes::Interrupted => Some("restarted"),
+        Processes::Paused => Some("paused"),
+        _ => (kind == Kind::Partition).then_some("cut off"),
+    }
 }
 
 /// Returns the log lines around these moments, as `[time, file, number, text]`.

@@ -2,10 +2,6 @@
 
 const LEFT = 84;
 const LANES_MAX = 64;
-const NODE_STATES = {
-  kill: 'down', restart: 'down', reboot: 'down', 'power-loss': 'down', 'crash-loop': 'down',
-  pause: 'paused', partition: 'cut off',
-};
 const clients = distinct('client');
 const kinds = [...new Set(data.faults.map((fault) => fault.kind))];
 const plots = [
@@ -151,8 +147,8 @@ function nodeTrack({ name, roles, exits }, faults) {
         const colour = { leader: 'good', follower: 'grid', silent: 'page' }[role[1]];
         pen.bar(colour, span, y + 2, 18, roleName(role), colour === 'good' ? 'on-bar' : 'text');
       });
-      for (const fault of hits.filter((it) => Object.hasOwn(NODE_STATES, it.kind))) {
-        pen.bar(`f${fault.style}`, fault, y + 20, 14, NODE_STATES[fault.kind]);
+      for (const fault of hits.filter((it) => it.state)) {
+        pen.bar(`f${fault.style}`, fault, y + 20, 14, fault.state);
       }
       for (const time of exits.filter((it) => isVisible({ from: it, to: it }))) {
         pen.text('bad', '× exited', pen.x(time) - 4, y + 28);

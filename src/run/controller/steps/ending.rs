@@ -5,7 +5,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use basics::{Context, Error, Result};
-use faults::Injector;
+use faults::injector::Injector;
 
 use super::{ClientsThread, POLL_MS, RECOVERY_LIMIT_MIN_MS, Run};
 use crate::notes::ending::{Nodes, Recovery, Replicas, Settled};

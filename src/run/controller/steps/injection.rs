@@ -3,7 +3,8 @@
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-use faults::{Injector, Observed};
+use faults::injector::Injector;
+use faults::schedule::Observed;
 use histories::{Fault, FaultPhase};
 
 use super::Run;
@@ -22,13 +23,14 @@ impl Run<'_> {
             start,
             signal: &self.signal,
             leader: &|| self.leaders.leader().map(|leader| leader.node.to_string()),
-            observed: &|| Observed {
-                leaders: self.leaders.changes(),
-                leader: self.leaders.leader().map(|leader| leader.node),
-                leading: self.leaders.leading(),
-                ok_writes: self.clients.tally.ok_writes.load(Ordering::Relaxed),
-                ok_reads: self.clients.tally.ok_reads.load(Ordering::Relaxed),
-                ..Observed::default()
+            observed: &|| {
+                let (mut observed, tally) = (Observed::default(), &self.clients.tally);
+                observed.leaders = self.leaders.changes();
+                observed.leader = self.leaders.leader().map(|leader| leader.node);
+                observed.leading = self.leaders.leading();
+                observed.ok_writes = tally.ok_writes.load(Ordering::Relaxed);
+                observed.ok_reads = tally.ok_reads.load(Ordering::Relaxed);
+                observed
             },
             all_follow: &|| self.leaders.all_follow(),
             record: &|fault| self.record(&fault),

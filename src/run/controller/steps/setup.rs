@@ -3,11 +3,12 @@
 use std::fs::File;
 
 use basics::{Context, Error, Result};
-use faults::{Kind, Target};
+use faults::Target;
+use faults::kinds::Kind;
 use histories::{Header, Recorder, RunInfo};
 
 use crate::notice::{Failure, UnavailableFault};
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use crate::run::backends::Backend;
 use crate::run::clock::Clock;
 use crate::run::monitors::leader::LeaderMonitor;

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use faults::Kind;
 use faults::evidence::DiskHits;
+use faults::kinds::Kind;
 use histories::{Fault, FaultPhase};
 use parking_lot::Mutex;
 
@@ -90,8 +90,7 @@ impl Excuses {
         let is_effective = fault.effective == Some(true);
         for excuse in excuses.iter_mut() {
             // The damage of a flipped bit is never healed.
-            if excuse.fault == fault.id && fault.phase == FaultPhase::Heal && kind != Kind::BitFlip
-            {
+            if excuse.fault == fault.id && fault.phase == FaultPhase::Heal && !kind.damage_lasts() {
                 let disk = DiskHits::on(&excuse.node, &fault.evidence);
                 excuse.heal(is_effective && disk.is_none_or(|it| it.hits > 0), now);
             } else if fault.targets.contains(&excuse.node) {

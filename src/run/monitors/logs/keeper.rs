@@ -15,12 +15,12 @@ use std::time::{Duration, Instant};
 use basics::{Context, Result};
 use nix::fcntl::{FallocateFlags, fallocate};
 use parking_lot::Mutex;
-use systems::Definition;
+use systems::definition::Definition;
 
 use super::search::Search;
 use super::{Excuses, files, shown};
 use crate::notes::incidents::LogFailures;
-use crate::plan::Plan;
+use crate::plan::format::Plan;
 use crate::run::system::System;
 use crate::store::RunFolder;
 use crate::store::log_times;

@@ -6,7 +6,7 @@ use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom};
 use std::path::Path;
 use std::sync::Arc;
 
-use systems::Definition;
+use systems::definition::Definition;
 
 use super::excuses::Cover;
 use super::{Excuses, LINE_CHARS_MAX};

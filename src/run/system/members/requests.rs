@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use basics::{Error, Result};
 use faults::Part;
-use systems::MemberRequests;
+use systems::definition::MemberRequests;
 use workloads::Pattern;
 
 use super::{Attempt, Change, Evidence, Failed, Interface};
@@ -46,7 +46,7 @@ impl Member {
             })
         };
         let own = scope.clone().asking(system.place(at));
-        let pattern = |text: &String| own.pattern(text).map_err(Error::usage);
+        let pattern = |text: &String| own.regex(text);
         let is_learner = requests.is_learner.as_ref();
         Ok(Member {
             name: system.place(at).name.clone(),

@@ -4,16 +4,18 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use basics::nearest;
-use faults::{Kind, Name};
+use faults::Name;
+use faults::kinds::Kind;
 use maelstrom::{
-    Availability, CHALLENGES, Challenge, Latency, LatencyDist, MaelstromOptions, Partitions,
-    Topology, fraction_ppm,
+    Availability, Challenge, Latency, LatencyDist, MaelstromOptions, Partitions, Topology,
+    fraction_ppm,
 };
 use workloads::Workload;
 
 use super::options::MaelstromArgs;
-use super::{KINDS, LINK_KINDS, SYSTEM};
-use crate::plan::{self, Plan, PlanError};
+use super::{SYSTEM, is_of_links, kinds};
+use crate::plan::format::Plan;
+use crate::plan::{self, PlanError};
 
 /// The default response timeout, in milliseconds.
 const TIMEOUT_MS: u64 = 5_000;
@@ -64,7 +66,7 @@ pub(crate) fn plan_of(
 
 fn workload(name: &str) -> Result<&'static Challenge, PlanError> {
     Challenge::by_name(name).ok_or_else(|| {
-        let known = CHALLENGES.each_ref().map(Challenge::name);
+        let known = Vec::from_iter(maelstrom::challenges::ALL.iter().map(|it| it.name()));
         let error = PlanError::new(format!(
             "unknown workload {name:?} (known: {})",
             known.join(", ")
@@ -138,7 +140,7 @@ pub(crate) fn remarks(args: &MaelstromArgs) -> Vec<String> {
 }
 
 fn is_link_fault(fault: &str) -> bool {
-    fault == "one-way" || LINK_KINDS.map(Kind::name).contains(&fault)
+    fault == "one-way" || is_of_links(fault)
 }
 
 fn nodes(args: &MaelstromArgs) -> Result<Vec<Name>, PlanError> {
@@ -229,9 +231,9 @@ fn faults(args: &MaelstromArgs, plan: &mut Plan) -> Result<Partitions, PlanError
 }
 
 fn fault(name: &str) -> Result<Kind, PlanError> {
-    let known = KINDS.iter().find(|kind| kind.name() == name);
-    known.copied().ok_or_else(|| {
-        let known = KINDS.iter().map(|kind| kind.name()).chain(["one-way"]);
+    let known = kinds().find(|kind| kind.name() == name);
+    known.ok_or_else(|| {
+        let known = kinds().map(|kind| kind.name()).chain(["one-way"]);
         let list: Vec<&str> = known.clone().collect();
         let error = PlanError::new(format!(
             "--nemesis has {name:?}, expected some of {}",
@@ -336,7 +338,9 @@ mod tests {
             let faults = plan.schedule.faults.iter();
             let mut directions: Vec<String> = faults
                 .filter_map(|planned| match &planned.action {
-                    faults::Action::Partition(partition) => Some(partition.direction.to_string()),
+                    faults::kinds::Action::Partition(partition) => {
+                        Some(partition.direction.to_string())
+                    }
                     _ => None,
                 })
                 .collect();

@@ -4,38 +4,31 @@ pub(crate) mod make;
 pub(crate) mod options;
 
 use checkers::Consistency;
-use faults::{Action, Direction, Kind, Peers, Schedule};
-use maelstrom::{CHALLENGES, Challenge, MaelstromOptions, Partitions};
+use faults::kinds::{Action, Family, Kind};
+use faults::schedule::Schedule;
+use faults::{Direction, Peers};
+use maelstrom::{Challenge, MaelstromOptions, Partitions};
 use workloads::Workload;
 
-use super::{Plan, PlanError};
+use super::PlanError;
+use super::format::Plan;
 use crate::plan::named_models;
 
 /// The system's name in plans and histories.
 pub const SYSTEM: &str = "maelstrom";
 
-/// The fault kinds available in Maelstrom runs.
-pub const KINDS: [Kind; 10] = [
-    Kind::Partition,
-    Kind::Kill,
-    Kind::Pause,
-    Kind::Loss,
-    Kind::Duplicate,
-    Kind::Reorder,
-    Kind::Delay,
-    Kind::Restart,
-    Kind::CrashLoop,
-    Kind::KillAtStart,
-];
+/// Returns the fault kinds of Maelstrom runs.
+fn kinds() -> impl Iterator<Item = Kind> + Clone {
+    Kind::ALL
+        .iter()
+        .copied()
+        .filter(|it| it.needs_only_messages())
+}
 
-/// The fault kinds that act on messages between nodes.
-pub(crate) const LINK_KINDS: [Kind; 5] = [
-    Kind::Partition,
-    Kind::Loss,
-    Kind::Duplicate,
-    Kind::Reorder,
-    Kind::Delay,
-];
+/// Returns whether the fault of this name acts on the messages between nodes.
+pub(crate) fn is_of_links(fault: &str) -> bool {
+    kinds().any(|it| it.family() == Family::Network && it.name() == fault)
+}
 
 /// Rejects settings that a Maelstrom run does not support.
 pub(super) fn validate(plan: &Plan, options: &MaelstromOptions) -> Result<(), PlanError> {
@@ -50,12 +43,16 @@ pub(super) fn validate(plan: &Plan, options: &MaelstromOptions) -> Result<(), Pl
             .with_hint("the program that is to run as each node"));
     }
     if Challenge::by_name(&plan.workload.name).is_none() {
-        let known = CHALLENGES.iter().map(Challenge::name);
+        let known = maelstrom::challenges::ALL.iter().map(|it| it.name());
         return Err(PlanError::unknown("workload", &plan.workload.name, known));
     }
-    let unsupported = plan.faults.kinds.keys().find(|kind| !KINDS.contains(kind));
+    let unsupported = plan
+        .faults
+        .kinds
+        .keys()
+        .find(|kind| !kind.needs_only_messages());
     if let Some(kind) = unsupported {
-        let known = KINDS.map(Kind::name).join(", ");
+        let known = Vec::from_iter(kinds().map(Kind::name)).join(", ");
         return Err(PlanError::new(format!(
             "the fault {kind} needs more than messages (these do not: {known})"
         )));

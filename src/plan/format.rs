@@ -1,0 +1,557 @@
+//! The parts of a plan, as `plan.toml` has them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use cluster::remote::Host;
+use faults::kinds::Kind;
+use faults::schedule::Schedule;
+use faults::{Name, Profile, Rhythm};
+use maelstrom::{Availability, Challenge, MaelstromOptions};
+use serde::{Deserialize, Serialize};
+use systems::definition::Definition;
+use systems::parse;
+use workloads::clients::options::ClientOptions;
+use workloads::{Mix, TransactionOptions};
+
+use super::make::{self, parse_options};
+use super::scenarios::ScenarioPlan;
+use super::versions::{self, VersionPlan};
+
+/// The version of the plan's format, raised when its meaning changes.
+pub const PLAN_VERSION: u32 = 1;
+
+/// The complete description of a run.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
+pub struct Plan {
+    /// The format's version.
+    pub version: u32,
+    /// The seed for all random choices.
+    pub seed: u64,
+    /// How long the clients drive the cluster, in milliseconds.
+    pub duration_ms: u64,
+    /// Where the nodes run.
+    pub sandbox: SandboxMode,
+    /// Whether each node has a fault-injecting disk. Any disk fault in the plan implies this.
+    pub disk_faults: bool,
+    /// The durability mode of those disks.
+    #[serde(skip_serializing_if = "DiskKind::is_strict")]
+    pub disk: DiskKind,
+    /// How the history is recorded.
+    pub history_format: HistoryFormat,
+    /// The network between the nodes.
+    pub network: NetworkPlan,
+    /// The system under test.
+    pub system: SystemPlan,
+    /// The client workload.
+    pub workload: WorkloadPlan,
+    /// The parameters for generating faults.
+    pub faults: FaultPlan,
+    /// How the history is judged.
+    pub check: CheckPlan,
+    /// The options of a Maelstrom run, or `None` for other runs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub maelstrom: Option<MaelstromOptions>,
+    /// The time, kind, targets and duration of each fault.
+    pub schedule: Schedule,
+}
+
+/// Where the nodes run.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum SandboxMode {
+    /// In namespaces where this machine allows them, else plain.
+    #[default]
+    Auto,
+    /// As ordinary processes on loopback addresses: process faults only.
+    Plain,
+}
+
+/// The fsync semantics of a fault-injecting disk.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub enum DiskKind {
+    /// Persists only the file, as POSIX guarantees. Its name needs an fsync of its folder.
+    #[default]
+    Strict,
+    /// Also persists all earlier directory entries, as ext4 does.
+    Ordered,
+}
+
+impl DiskKind {
+    fn is_strict(&self) -> bool {
+        *self == DiskKind::Strict
+    }
+}
+
+/// How the history is recorded.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub enum HistoryFormat {
+    /// Human-readable JSON lines.
+    #[default]
+    Jsonl,
+    /// Binary chunks, a tenth of the size.
+    Binary,
+}
+
+impl From<HistoryFormat> for histories::Encoding {
+    fn from(format: HistoryFormat) -> Self {
+        match format {
+            HistoryFormat::Jsonl => histories::Encoding::Jsonl,
+            HistoryFormat::Binary => histories::Encoding::Binary,
+        }
+    }
+}
+
+/// The network configuration of a sandbox.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct NetworkPlan {
+    /// The packet forwarding backend.
+    pub backend: NetworkBackend,
+    /// Whether every frame is captured, into the run folder.
+    pub pcap: bool,
+    /// How many bytes of each frame a capture keeps.
+    pub pcap_frame_bytes_max: u32,
+}
+
+impl Default for NetworkPlan {
+    fn default() -> Self {
+        NetworkPlan {
+            backend: NetworkBackend::Switch,
+            pcap: false,
+            pcap_frame_bytes_max: 65_535,
+        }
+    }
+}
+
+impl NetworkPlan {
+    pub(super) fn validate(&self, sandbox: SandboxMode) -> Result<(), PlanError> {
+        if !(64..=65_535).contains(&self.pcap_frame_bytes_max) {
+            let found = self.pcap_frame_bytes_max;
+            return Err(PlanError::new(format!(
+                "`network.pcap_frame_bytes_max` is {found}, expected 64 to 65535"
+            )));
+        }
+        if self.pcap && self.backend == NetworkBackend::Bridge {
+            let error = PlanError::new("the kernel's bridge captures no packets");
+            return Err(error.with_hint("leave out `--network bridge` or `--pcap`"));
+        }
+        if sandbox == SandboxMode::Plain && *self != NetworkPlan::default() {
+            let error =
+                PlanError::new("in plain mode there is no virtual network to capture or to choose");
+            return Err(error.with_hint("leave out `--plain`, or `--pcap` and `--network`"));
+        }
+        Ok(())
+    }
+}
+
+/// The packet forwarding backend.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub enum NetworkBackend {
+    /// Whitewater's switch. Supports every packet fault wherever the sandbox works.
+    #[default]
+    Switch,
+    /// The kernel's bridge with nf_tables. Needs nft and supports only partitions and resets, at
+    /// close to native speed.
+    Bridge,
+}
+
+#[cfg(target_os = "linux")]
+impl From<NetworkBackend> for cluster::Backend {
+    fn from(backend: NetworkBackend) -> Self {
+        match backend {
+            NetworkBackend::Switch => cluster::Backend::Switch,
+            NetworkBackend::Bridge => cluster::Backend::Bridge,
+        }
+    }
+}
+
+/// The system under test.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
+pub struct SystemPlan {
+    /// The system's name.
+    pub name: String,
+    /// The nodes' names.
+    pub nodes: Vec<Name>,
+    /// One host per node, in order: an ssh `HOST` or `HOST=ADDRESS`. Empty for a local run.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub hosts: Vec<Host>,
+    /// The image to use if each node runs in a container.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub docker: Option<String>,
+    /// The parent folder for node data on each host. Defaults to the agent's folder.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub data_dir: Option<PathBuf>,
+    /// Whether that data stays after the run.
+    #[serde(skip_serializing_if = "is_default")]
+    pub keep_data: bool,
+    /// The limit on each node's stored output, in MiB. Defaults to 64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub log_limit_mib: Option<u64>,
+    /// The bugs switched on.
+    pub bugs: Vec<String>,
+    /// The node binary. Defaults to the one in the system definition.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub binary: Option<PathBuf>,
+    /// The versions of the binary, oldest first. Nodes start on the oldest. Empty for a
+    /// single-version run.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub versions: Vec<VersionPlan>,
+    /// System-specific options for every node: `transport = "udp"` for `--transport udp`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub options: BTreeMap<String, String>,
+    /// Overrides for `[client.NAME]` in the system definition.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub client_options: BTreeMap<String, String>,
+    /// The folder of the definition's file, which `{here}` stands for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub here: Option<PathBuf>,
+    /// The definition of a system that does not come with Whitewater.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub definition: Option<Arc<Definition>>,
+}
+
+/// The client workload.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
+pub struct WorkloadPlan {
+    /// The workload's name.
+    pub name: String,
+    /// The number of concurrent clients.
+    pub clients: u64,
+    /// The scheduled arrival rate over all clients, in operations per second. 0 is unlimited.
+    pub rate_per_s: u64,
+    /// The fractional part of the rate, in thousandths.
+    #[serde(skip_serializing_if = "is_default")]
+    pub rate_thousandths: u64,
+    /// The idle time before the final reads, in milliseconds.
+    #[serde(skip_serializing_if = "is_default")]
+    pub settle_ms: u64,
+    /// How many keys are in use at once; 0 for the workload's own default.
+    pub keys: u64,
+    /// The number of operations before a key is retired; 0 for the workload's default.
+    pub ops_per_key: u64,
+    /// `unique` or `few:N`.
+    pub values: String,
+    /// The time after which an operation's outcome is unknown, in milliseconds.
+    pub timeout_ms: u64,
+    /// The options for generating transactions, if the workload has any.
+    #[serde(skip_serializing_if = "is_default")]
+    pub transactions: TransactionOptions,
+    /// The share of reads and the size of values, where the workload lets them be chosen.
+    #[serde(skip_serializing_if = "is_default")]
+    pub mix: Mix,
+}
+
+fn is_default<T: Default + PartialEq>(options: &T) -> bool {
+    *options == T::default()
+}
+
+/// The parameters for generating the fault schedule.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
+pub struct FaultPlan {
+    /// The profile that supplied the defaults for the other fields.
+    pub profile: Profile,
+    /// Whether the kinds were requested by name. If so, an unavailable kind fails the run before it
+    /// starts. Otherwise it is only reported.
+    pub required: bool,
+    /// Fault kinds that must be available for the run to start.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub must_have: BTreeSet<Kind>,
+    /// Whether the user wrote the schedule. Such a schedule is never regenerated. Defaults to true
+    /// in a plan file.
+    pub explicit: bool,
+    /// The mean time between the beginnings of two faults, in milliseconds.
+    pub interval_ms: u64,
+    /// The mean time that a fault lasts, in milliseconds.
+    pub duration_ms: u64,
+    /// The maximum number of generated faults active at once.
+    pub overlap_max: u32,
+    /// Time without drawn faults at the start, in milliseconds.
+    pub quiet_start_ms: u64,
+    /// Time without drawn faults at the end, in milliseconds.
+    pub quiet_end_ms: u64,
+    /// The time limit for recovery after healing, in milliseconds. If 0, it comes from the system
+    /// definition or the cluster's start-up time.
+    pub recovery_limit_ms: u64,
+    /// The kinds, with their weights: how often each comes in a round.
+    pub kinds: BTreeMap<Kind, u32>,
+    /// The scenarios, or `None` for single faults at fixed times. A run continues until its last
+    /// scenario finishes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scenarios: Option<ScenarioPlan>,
+}
+
+impl FaultPlan {
+    /// Returns a profile's defaults.
+    pub(super) fn of(profile: Profile) -> Self {
+        let rhythm = profile.rhythm();
+        FaultPlan {
+            profile,
+            required: false,
+            must_have: BTreeSet::new(),
+            explicit: true,
+            interval_ms: rhythm.mean_interval_ms,
+            duration_ms: rhythm.mean_duration_ms,
+            overlap_max: rhythm.overlap_max,
+            quiet_start_ms: rhythm.quiet_start_ms,
+            quiet_end_ms: rhythm.quiet_end_ms,
+            recovery_limit_ms: 0,
+            kinds: Kind::of_profile(profile),
+            scenarios: None,
+        }
+    }
+
+    /// Returns whether the user requested these kinds, by name or through a profile. If so, an
+    /// impossible kind is an error instead of being skipped.
+    pub fn are_asked_for(&self) -> bool {
+        self.required || !matches!(self.profile, Profile::Default | Profile::Explore)
+    }
+
+    pub(super) fn rhythm(&self) -> Rhythm {
+        Rhythm {
+            mean_interval_ms: self.interval_ms,
+            mean_duration_ms: self.duration_ms,
+            overlap_max: self.overlap_max,
+            quiet_start_ms: self.quiet_start_ms,
+            quiet_end_ms: self.quiet_end_ms,
+        }
+    }
+}
+
+/// How the history is judged.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
+pub struct CheckPlan {
+    /// The consistency model; empty where the workload has none.
+    pub model: String,
+    /// The consistency models for transactions. If empty, the system's own guarantee applies.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub consistency: Vec<String>,
+    /// How many operations must be acknowledged.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub availability: Option<Availability>,
+    /// How long the check may take, in milliseconds.
+    pub time_limit_ms: u64,
+    /// How much memory the check may take, in MiB.
+    pub memory_limit_mib: u64,
+    /// Whether to continue after the live check finds a violation. Otherwise the run heals its
+    /// faults, checks the history and stops.
+    pub keep_going: bool,
+}
+
+impl Default for Plan {
+    fn default() -> Self {
+        Plan {
+            version: PLAN_VERSION,
+            seed: 0,
+            duration_ms: 30_000,
+            sandbox: SandboxMode::Auto,
+            disk_faults: false,
+            disk: DiskKind::Strict,
+            history_format: HistoryFormat::Jsonl,
+            network: NetworkPlan::default(),
+            system: SystemPlan::default(),
+            workload: WorkloadPlan::default(),
+            faults: FaultPlan::default(),
+            check: CheckPlan::default(),
+            maelstrom: None,
+            schedule: Schedule::default(),
+        }
+    }
+}
+
+impl Default for SystemPlan {
+    fn default() -> Self {
+        SystemPlan {
+            name: "raft-kv".to_owned(),
+            nodes: node_names(5),
+            hosts: Vec::new(),
+            docker: None,
+            data_dir: None,
+            keep_data: false,
+            log_limit_mib: None,
+            bugs: Vec::new(),
+            binary: None,
+            versions: Vec::new(),
+            options: BTreeMap::new(),
+            client_options: BTreeMap::new(),
+            here: None,
+            definition: None,
+        }
+    }
+}
+
+/// `n1`, `n2` and so on.
+pub(crate) fn node_names(count: u64) -> Vec<Name> {
+    (1..=count).map(|n| format!("n{n}").into()).collect()
+}
+
+impl Default for WorkloadPlan {
+    fn default() -> Self {
+        WorkloadPlan {
+            name: "register".to_owned(),
+            clients: 10,
+            rate_per_s: 0,
+            rate_thousandths: 0,
+            settle_ms: 0,
+            keys: 0,
+            ops_per_key: 0,
+            values: "unique".to_owned(),
+            timeout_ms: 1_000,
+            transactions: TransactionOptions::default(),
+            mix: Mix::default(),
+        }
+    }
+}
+
+impl Default for FaultPlan {
+    fn default() -> Self {
+        FaultPlan::of(Profile::default())
+    }
+}
+
+impl Default for CheckPlan {
+    fn default() -> Self {
+        CheckPlan {
+            model: String::new(),
+            consistency: Vec::new(),
+            availability: None,
+            time_limit_ms: 60_000,
+            memory_limit_mib: 2_048,
+            keep_going: false,
+        }
+    }
+}
+
+/// Why a plan cannot be made or read.
+pub type PlanError = systems::Problem;
+
+impl SystemPlan {
+    /// Returns whether the nodes run locally, without containers.
+    pub fn is_here(&self) -> bool {
+        self.hosts.is_empty() && self.docker.is_none()
+    }
+
+    /// Returns the node program, or that of the last version in a run with upgrades.
+    pub(crate) fn newest_binary(&mut self) -> &mut Option<PathBuf> {
+        self.versions
+            .last_mut()
+            .map_or(&mut self.binary, |it| &mut it.binary)
+    }
+
+    pub(crate) fn log_limit_mib(&self) -> u64 {
+        self.log_limit_mib.unwrap_or(64)
+    }
+
+    /// The definition of the system.
+    ///
+    /// # Errors
+    /// Fails if the system is unknown.
+    pub fn definition(&self) -> Result<Arc<Definition>, PlanError> {
+        match &self.definition {
+            Some(definition) => Ok(definition.clone()),
+            None => systems::built_in::named(&self.name),
+        }
+    }
+
+    /// Returns the system's client options with the plan's overrides applied.
+    ///
+    /// # Errors
+    /// Fails if an option is unknown or its value is invalid.
+    pub fn client(&self) -> Result<ClientOptions, PlanError> {
+        self.definition()?.client_with(&self.client_options)
+    }
+
+    /// The folder of the definition's file; empty for a system that comes with Whitewater.
+    pub fn here(&self) -> &Path {
+        self.here.as_deref().unwrap_or(Path::new(""))
+    }
+
+    /// Selects a system by name or definition file. A value that has a slash or ends in `.toml` is
+    /// a path relative to `base`.
+    pub(crate) fn choose(&mut self, system: &str, base: &Path) -> Result<(), PlanError> {
+        if !system.contains('/') && !system.ends_with(".toml") {
+            (self.definition, self.here) = (None, None);
+            system.clone_into(&mut self.name);
+            return Ok(());
+        }
+        let file = base.join(system);
+        let definition = Definition::read(&file)?;
+        self.name.clone_from(&definition.name);
+        let whole = std::path::absolute(&file).unwrap_or(file);
+        self.here = whole.parent().map(Path::to_owned);
+        self.definition = Some(Arc::new(definition));
+        Ok(())
+    }
+}
+
+impl Plan {
+    /// Reads and validates a plan file. Missing fields get their defaults.
+    pub fn read(file: &Path) -> Result<Self, PlanError> {
+        let text = std::fs::read_to_string(file).map_err(|error| {
+            PlanError::new(format!("failed to read the plan: {error}")).in_file(file, None)
+        })?;
+        let mut plan = Plan::parse(&text).map_err(|error| {
+            let line = error.line;
+            error.in_file(file, line)
+        })?;
+        make::follow_system(&mut plan, &text, file)?;
+        make::complete(&mut plan);
+        versions::settle(&mut plan).map_err(|error| error.in_file(file, None))?;
+        plan.validate().map_err(|error| error.in_file(file, None))?;
+        if !parse::has_field(&text, "schedule") {
+            make::draw_for_file(&mut plan, &text).map_err(|error| error.in_file(file, None))?;
+        }
+        Ok(plan)
+    }
+
+    /// Makes a plan from options of `whitewater run`. `seed` applies unless they set one.
+    ///
+    /// # Errors
+    /// Fails if the options are invalid.
+    pub fn from_options(options: &[&str], seed: u64) -> Result<Self, PlanError> {
+        let args = parse_options(options).map_err(PlanError::new)?;
+        Plan::make(&args.plan, args.time, seed)
+    }
+
+    pub(crate) fn parse(text: &str) -> Result<Self, PlanError> {
+        parse::toml(text)
+    }
+
+    /// Returns the required availability, if any.
+    pub(crate) fn availability(&self) -> Option<Availability> {
+        self.check
+            .availability
+            .or_else(|| self.maelstrom.as_ref()?.availability)
+    }
+
+    /// Returns the idle time before the final reads, if any.
+    pub(crate) fn settle_ms(&self) -> Option<u64> {
+        match self.workload.settle_ms {
+            0 => Challenge::by_name(&self.workload.name)?
+                .settles
+                .then_some(self.maelstrom.as_ref()?.settle_ms),
+            settle_ms => Some(settle_ms),
+        }
+    }
+
+    /// The plan as TOML.
+    pub fn to_toml(&self) -> String {
+        // TOML can always represent plain data with string keys. If that ever fails, the plan file
+        // holds the error.
+        toml::to_string(self).unwrap_or_else(|error| format!("# failed to write the plan: {error}"))
+    }
+}
