@@ -110,10 +110,23 @@ pub(crate) fn sinks() -> Vec<Arc<File>> {
 
 /// Adds a whole line to the trace. One write keeps it apart from the lines of other processes.
 pub(crate) fn write_line(line: &[u8]) {
+    let line = inert(&String::from_utf8_lossy(line));
     for file in sinks() {
         // A full disk or a closed pipe must not disturb the run.
-        let _ = (&*file).write_all(line);
+        let _ = (&*file).write_all(line.as_bytes());
     }
+}
+
+/// Events quote the nodes' logs. Keeps those on one line, away from the terminal and a CI system.
+fn inert(line: &str) -> String {
+    let mut inert = String::new();
+    for character in line.trim_end_matches('\n').chars() {
+        match character.is_control() || (character == '#' && inert.ends_with('#')) {
+            true => inert.extend(character.escape_unicode()),
+            false => inert.push(character),
+        }
+    }
+    inert + "\n"
 }
 
 /// `RUST_LOG` may be meant for the nodes, so text that is no filter here is not an error.
@@ -163,6 +176,13 @@ mod tests {
     use tracing::Level;
 
     use super::*;
+
+    #[test]
+    fn quoted_text_stays_text() {
+        let line = inert("n1 ended: \u{1b}[2J\n::error::##[x] é\n");
+        assert_eq!(line, "n1 ended: \\u{1b}[2J\\u{a}::error::#\\u{23}[x] é\n");
+        assert_eq!(inert(&line), line);
+    }
 
     #[test]
     fn verbose_adds_to_what_rust_log_selects() {

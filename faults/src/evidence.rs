@@ -19,12 +19,14 @@ use crate::target::{DiskOperation, Name};
 #[non_exhaustive]
 pub struct Parameters {
     /// The shape of a partition.
+    #[serde(deserialize_with = "histories::or_default")]
     pub shape: Option<Shape>,
     /// The links that a partition cut, each from one port to another.
     pub cut: Vec<(Name, Name)>,
     /// The flapping period of a partition, or 0 if its links stayed cut.
     pub flap_period_ms: u64,
     /// The operation at which a disk failed.
+    #[serde(deserialize_with = "histories::or_default")]
     pub operation: Option<DiskOperation>,
 }
 

@@ -62,6 +62,6 @@ pub use {
     },
     spans::FaultSpan,
     tuples::{NotTuples, Tuples},
-    typed::{from_value, to_value},
+    typed::{from_value, or_default, to_value},
     validate::{At, Contradiction, Inconsistency},
 };

@@ -31,6 +31,14 @@ pub fn from_value<T: DeserializeOwned>(value: &Value) -> Option<T> {
     T::deserialize(Reader(value)).ok()
 }
 
+/// For `deserialize_with`: reads a field on its own, so that a malformed one hides no other.
+pub fn or_default<'de, D: serde::Deserializer<'de>, T: serde::de::DeserializeOwned + Default>(
+    field: D,
+) -> Result<T, D::Error> {
+    let value: Value = serde::Deserialize::deserialize(field)?;
+    Ok(from_value(&value).unwrap_or_default())
+}
+
 #[derive(Clone, Copy)]
 struct Reader<'a>(&'a Value);
 

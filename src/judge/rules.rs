@@ -88,7 +88,8 @@ fn a_cluster_that_never_served_cannot_fail_to_recover(
 
 fn recovery_may_only_be_reported(record: &Record<'_>, check: &Check) -> Option<Check> {
     let reason = check.reason.as_ref()?;
-    (check.name == recovery::NAME && !record.note::<Recovery>()?.decides).then(|| {
+    let may = check.name == recovery::NAME && !record.conventions.has_client_settings;
+    (may && !record.note::<Recovery>()?.decides).then(|| {
         let detail = format!("{reason}; this decides only with --recovery-limit");
         Check::valid(check.name).with_details(vec![detail])
     })

@@ -30,15 +30,15 @@ fn yes() -> bool {
 /// Whether each node serves again.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Nodes {
-    #[serde(default)]
+    #[serde(default, deserialize_with = "histories::or_default")]
     pub limit_ms: u64,
     /// Every node, with the reason if it does not serve.
     pub problems: Ordered<Option<String>>,
     /// The log tails of suspect nodes.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "histories::or_default")]
     pub logs: Ordered<String>,
     /// The nodes that wrote nothing to disk.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "histories::or_default")]
     pub without_data: Vec<String>,
     #[serde(flatten)]
     pub stall: Option<Stall>,

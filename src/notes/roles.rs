@@ -1,7 +1,6 @@
 //! Reads leader changes and node roles from a history.
 
-use histories::{Event, History, Value};
-use serde::de::DeserializeOwned;
+use histories::{Event, History, Value, or_default};
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::{Note, Noted};
@@ -12,7 +11,10 @@ use super::{Note, Noted};
 pub(crate) struct LeaderChange {
     #[serde(deserialize_with = "as_text")]
     pub leader: Option<String>,
-    #[serde(deserialize_with = "or_none", skip_serializing_if = "Option::is_none")]
+    #[serde(
+        deserialize_with = "or_default",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub term: Option<u64>,
 }
 
@@ -26,16 +28,28 @@ impl Note for LeaderChange {
 pub(crate) struct RoleChange {
     #[serde(deserialize_with = "as_text")]
     pub node: Option<String>,
-    #[serde(deserialize_with = "or_none", skip_serializing_if = "Option::is_none")]
+    #[serde(
+        deserialize_with = "or_default",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub leads: Option<bool>,
-    #[serde(deserialize_with = "or_none", skip_serializing_if = "Option::is_none")]
+    #[serde(
+        deserialize_with = "or_default",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub term: Option<u64>,
-    #[serde(deserialize_with = "or_none", skip_serializing_if = "Option::is_none")]
+    #[serde(
+        deserialize_with = "or_default",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub commit: Option<u64>,
     #[serde(deserialize_with = "as_text", skip_serializing_if = "Option::is_none")]
     pub follows: Option<String>,
     /// Set if the term is the node's current one, as in Raft.
-    #[serde(deserialize_with = "or_none", skip_serializing_if = "Option::is_none")]
+    #[serde(
+        deserialize_with = "or_default",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub term_is_kept: Option<bool>,
     /// Why the node does not answer. Only `node` is known then.
     #[serde(deserialize_with = "as_text", skip_serializing_if = "Option::is_none")]
@@ -44,13 +58,6 @@ pub(crate) struct RoleChange {
 
 impl Note for RoleChange {
     const NAME: &str = "role";
-}
-
-/// Reads a field on its own, so that a malformed one does not hide a claim to lead.
-fn or_none<'de, D: Deserializer<'de>, T: DeserializeOwned>(
-    field: D,
-) -> Result<Option<T>, D::Error> {
-    Ok(histories::from_value(&Value::deserialize(field)?))
 }
 
 /// Reads a field as text, since other tools may number their nodes.

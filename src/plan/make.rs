@@ -1,8 +1,6 @@
 //! Builds a plan from command-line options.
 
-use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
-use std::str::FromStr;
+use std::path::Path;
 
 use faults::Profile;
 use faults::kinds::Kind;
@@ -11,9 +9,9 @@ use serde::Deserialize;
 use systems::parse;
 use workloads::{Workload, kinds};
 
-use super::format::{FaultPlan, Plan};
-use super::options::{PlanArgs, RunArgs};
-use super::{DiskKind, PlanError, SandboxMode, for_maelstrom, node_names, scenarios, versions};
+use super::format::Plan;
+use super::options::{PlanArgs, RunArgs, overlay, set};
+use super::{DiskKind, PlanError, for_maelstrom, node_names, scenarios, versions};
 
 impl Plan {
     /// Builds a plan from the options, filling in defaults and generating the schedule.
@@ -36,12 +34,7 @@ impl Plan {
         plan.disk_faults |= args.disk_faults;
         set(&mut plan.disk, args.disk);
         let schedule_inputs = schedule_inputs(&plan);
-        overlay_system(&mut plan, args)?;
-        overlay_workload(&mut plan, args)?;
-        overlay_faults(&mut plan, args)?;
-        if args.plain {
-            plan.sandbox = SandboxMode::Plain;
-        }
+        overlay(&mut plan, args)?;
         scenarios::narrow_explored(&mut plan);
         exclude_kinds(&mut plan)?;
         set(&mut plan.seed, args.seed);
@@ -50,16 +43,6 @@ impl Plan {
             follow_typed_election(&mut plan, args)?;
         }
         set(&mut plan.duration_ms, time_ms);
-        set(&mut plan.check.time_limit_ms, args.limits.check_time);
-        set(&mut plan.check.memory_limit_mib, args.limits.check_memory);
-        plan.check.availability = args.availability.or(plan.check.availability);
-        plan.check.keep_going |= args.keep_going;
-        if !args.consistency_models.is_empty() {
-            plan.check.consistency.clone_from(&args.consistency_models);
-        }
-        set(&mut plan.history_format, args.history_format);
-        set(&mut plan.network.backend, args.network);
-        plan.network.pcap |= args.pcap;
         if plan.maelstrom.is_none()
             && let Some(workload) = kinds::find(&plan.workload.name)
         {
@@ -309,136 +292,6 @@ pub(crate) fn draw(plan: &mut Plan) -> Result<(), PlanError> {
     Ok(())
 }
 
-fn set<T>(field: &mut T, typed: Option<T>) {
-    if let Some(value) = typed {
-        *field = value;
-    }
-}
-
-fn overlay_system(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
-    if let Some(system) = &args.system {
-        plan.system.choose(system, Path::new(""))?;
-        // `validate` reports an unknown system.
-        if let Ok(definition) = plan.system.definition() {
-            plan.system.nodes = node_names(definition.nodes);
-            if !definition.workloads.contains(&plan.workload.name) {
-                plan.workload.name = definition.usual_workload().to_owned();
-            }
-        }
-    }
-    // Bound the allocation. `validate` rejects a count that is too high.
-    if let Some(count) = args.nodes {
-        plan.system.nodes = node_names(count.min(1_000));
-    }
-    if !args.hosts.is_empty() {
-        plan.system.hosts.clone_from(&args.hosts);
-    }
-    if args.docker.is_some() {
-        plan.system.docker.clone_from(&args.docker);
-    }
-    plan.system.data_dir = args.data_dir.clone().or(plan.system.data_dir.take());
-    plan.system.keep_data |= args.keep_data;
-    plan.system.log_limit_mib = args.log_limit.or(plan.system.log_limit_mib);
-    let hosts = plan.system.hosts.len();
-    if args.nodes.is_none() && hosts > 0 && hosts != plan.system.nodes.len() {
-        plan.system.nodes = node_names(hosts as u64);
-    }
-    if !args.bugs.is_empty() {
-        plan.system.bugs.clone_from(&args.bugs);
-    }
-    let binaries: Vec<&PathBuf> = args.binary.iter().chain(&args.binaries).collect();
-    versions::set_binaries(&mut plan.system, &binaries)?;
-    versions::set_versions(&mut plan.system, &args.versions);
-    let transport = "e.g. transport=udp for a node's option --transport udp";
-    let options = named_values("--system-option", &args.system_options, transport)?;
-    plan.system.options.extend(options);
-    let attempts =
-        "e.g. attempts=1 where `[client.NAME]` of the definition has an option `attempts`";
-    let options = named_values("--client-option", &args.client_options, attempts)?;
-    plan.system.client_options.extend(options);
-    Ok(())
-}
-
-/// Parses `NAME=VALUE` pairs.
-fn named_values(
-    option: &str,
-    typed: &[String],
-    hint: &str,
-) -> Result<Vec<(String, String)>, PlanError> {
-    let named = typed.iter().map(|typed| {
-        let parts = typed.split_once('=').filter(|(name, _)| !name.is_empty());
-        let (name, value) = parts.ok_or_else(|| {
-            PlanError::new(format!("{option} has `{typed}`, expected NAME=VALUE")).with_hint(hint)
-        })?;
-        Ok((name.to_owned(), value.to_owned()))
-    });
-    named.collect()
-}
-
-fn overlay_workload(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
-    let workload = &mut plan.workload;
-    set(&mut workload.name, args.workload.clone());
-    set(&mut workload.clients, args.clients);
-    if args.rate == Some(0) {
-        return Err(
-            PlanError::new("--rate is 0, expected at least 1 operation per second")
-                .with_hint("leave it out to drive the cluster as fast as it answers"),
-        );
-    }
-    set(&mut workload.rate_per_s, args.rate);
-    set(&mut workload.rate_thousandths, args.rate.map(|_| 0));
-    set(&mut workload.settle_ms, args.settle);
-    set(&mut workload.keys, args.keys);
-    set(&mut workload.ops_per_key, args.ops_per_key);
-    set(&mut workload.values, args.values.clone());
-    set(&mut workload.timeout_ms, args.timeout);
-    workload.mix.read_percent = args.mix.reads.or(workload.mix.read_percent);
-    set(&mut workload.mix.value_bytes, args.mix.value_bytes);
-    let (drawn, typed) = (&mut workload.transactions, &args.transactions);
-    if let Some((min, max)) = typed.txn_steps {
-        (drawn.steps_min, drawn.steps_max) = (min, max);
-    }
-    if typed.txn_read_only.is_some() {
-        drawn.read_only_percent = typed.txn_read_only;
-    }
-    set(&mut drawn.key_choice, typed.txn_keys.map(Into::into));
-    Ok(())
-}
-
-fn overlay_faults(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
-    let faults = &mut plan.faults;
-    if let Some(name) = &args.profile {
-        let profile = name
-            .parse()
-            .map_err(|error| PlanError::new(format!("{error}")))?;
-        *faults = FaultPlan {
-            recovery_limit_ms: faults.recovery_limit_ms,
-            explicit: faults.explicit,
-            must_have: std::mem::take(&mut faults.must_have),
-            ..FaultPlan::of(profile)
-        };
-    }
-    if let Some(kinds) = &args.faults {
-        faults.kinds = kinds_of(kinds)?;
-        faults.required = true;
-    } else if args.disk_faults {
-        let usual = Kind::ALL.iter().filter(|kind| kind.is_sound_on_disks());
-        faults.kinds.extend(usual.map(|kind| (*kind, 1)));
-    }
-    if let Some(kinds) = &args.require {
-        faults.must_have = kinds_of(kinds)?.into_keys().collect();
-    }
-    if args.disk_faults && faults.profile == Profile::Explore && !faults.required {
-        // Otherwise this profile would skip disk faults if they are unavailable.
-        faults.must_have.insert(Kind::PowerLoss);
-    }
-    set(&mut faults.interval_ms, args.fault_interval);
-    set(&mut faults.duration_ms, args.fault_duration);
-    set(&mut faults.overlap_max, args.fault_overlap);
-    set(&mut faults.recovery_limit_ms, args.recovery_limit);
-    Ok(())
-}
-
 /// Removes the fault kinds that the system definition excludes. Fails if one was requested by name.
 fn exclude_kinds(plan: &mut Plan) -> Result<(), PlanError> {
     let Ok(definition) = plan.system.definition() else {
@@ -461,32 +314,4 @@ fn exclude_kinds(plan: &mut Plan) -> Result<(), PlanError> {
             Err(error.with_hint("--faults or --profile say which it has"))
         }
     }
-}
-
-/// Parses weighted fault kinds such as `kill,partition:2`, or `none`. A missing weight comes from
-/// the default profile.
-fn kinds_of(text: &str) -> Result<BTreeMap<Kind, u32>, PlanError> {
-    let usual = Kind::of_profile(Profile::default());
-    let mut kinds = BTreeMap::new();
-    let words = text.split(',').map(str::trim);
-    for word in words.filter(|word| !word.is_empty() && *word != "none") {
-        let (name, weight) = match word.split_once(':') {
-            Some((name, weight)) => (name, Some(weight)),
-            None => (word, None),
-        };
-        let kind = Kind::from_str(name).map_err(|error| PlanError::new(error.to_string()))?;
-        let usual = usual.get(&kind).copied().unwrap_or(1);
-        let weight = weight.map_or(Ok(usual), str::parse).ok();
-        let weight = weight.filter(|weight| (1..=100).contains(weight));
-        let weight = weight.ok_or_else(|| {
-            PlanError::new(format!(
-                "--faults has {word:?}, expected a weight of 1 to 100"
-            ))
-            .with_hint(format!(
-                "e.g. {name}:3, which comes three times as often as others"
-            ))
-        })?;
-        kinds.insert(kind, weight);
-    }
-    Ok(kinds)
 }

@@ -169,7 +169,7 @@ impl System {
         let scope = self.scope(at)?;
         let files = self.definition.files.iter().filter(|file| file.on.has(at));
         let files =
-            files.map(|file| Ok((fill(&scope, &file.path)?.into(), fill(&scope, &file.text)?)));
+            files.map(|file| Ok((scope.expand(&file.path)?.into(), scope.expand(&file.text)?)));
         files.collect()
     }
 
@@ -177,7 +177,7 @@ impl System {
     pub fn own_logs(&self, at: usize) -> Result<Vec<PathBuf>> {
         let scope = self.scope(at)?;
         let files = self.definition.logs.files.iter();
-        files.map(|file| Ok(fill(&scope, file)?.into())).collect()
+        files.map(|file| Ok(scope.expand(file)?.into())).collect()
     }
 
     /// Returns the local path of one of node `at`'s logs.
@@ -277,11 +277,7 @@ impl System {
     }
 }
 
-/// Fills in the placeholders of a text from the definition.
-fn fill(scope: &Scope, template: &str) -> Result<String> {
-    scope.expand(template)
-}
-
+/// Fills in the placeholders of texts from the definition.
 fn fill_all(scope: &Scope, words: &[String]) -> Result<Vec<String>> {
-    words.iter().map(|word| fill(scope, word)).collect()
+    words.iter().map(|word| scope.expand(word)).collect()
 }

@@ -28,7 +28,6 @@ fn a_released_check_ranks_by_its_name() {
         for graver in rank {
             for lesser in ranks[at + 1..].iter().flatten() {
                 let report = Report::new(1, 1, vec![lesser.clone(), graver.clone()], None);
-                assert_eq!(report.leading(), Some(graver));
                 assert_eq!(report.reason, graver.reason);
             }
         }

@@ -45,6 +45,10 @@ pub(crate) fn of_counts(nemesis: &[Event], ok: u64, count: u64) -> Option<Check>
     } else if ok * 1_000_000 >= count * u64::from(wanted.ppm) {
         Check::valid(NAME).with_details(vec![found])
     } else {
-        Check::invalid(NAME, format!("{found}, and {wanted} was asked for"))
+        // A history in parts comes here without the list of checks.
+        CHECK.rank(Check::invalid(
+            NAME,
+            format!("{found}, and {wanted} was asked for"),
+        ))
     })
 }

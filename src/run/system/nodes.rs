@@ -10,7 +10,7 @@ use systems::Place;
 use systems::definition::Step;
 
 use super::probe::NodeProbe;
-use super::{System, fill, fill_all};
+use super::{System, fill_all};
 use crate::plan::programs::Found;
 
 impl System {
@@ -84,7 +84,7 @@ impl System {
             main.program.clone_from(path);
         }
         for (name, value) in &self.definition.node.env {
-            main.env.push((name.into(), fill(&scope, value)?.into()));
+            main.env.push((name.into(), scope.expand(value)?.into()));
         }
         let mut commands = vec![main];
         commands.extend(self.steps(&self.definition.beside, at, program)?);

@@ -15,7 +15,7 @@ use tokio::runtime::{Builder, Runtime};
 use tokio::time::{Instant, timeout_at};
 use workloads::clients::http::{Line, Reply, Request};
 
-use super::{System, fill, fill_all};
+use super::{System, fill_all};
 
 /// How long a node is given to answer, in milliseconds.
 const ANSWER_LIMIT_MS: u64 = 300;
@@ -78,7 +78,8 @@ impl System {
     /// Runs the bootstrap commands. Call it on a thread whose network reaches every node.
     pub fn bootstrap(&self) -> Result<()> {
         for words in &self.definition.start.bootstrap {
-            tracing::debug!(?words, "bootstrapping");
+            // The arguments may hold a password.
+            tracing::debug!(program = ?words.first(), "bootstrapping");
             let probe = NodeProbe::new(&Probe::Command(words.clone()), self, 0)?;
             let done = probe.within(BOOTSTRAP_LIMIT_MS).ask_blocking();
             done.map_err(|why| why.within("failed to start the cluster as a whole"))?;
@@ -106,13 +107,13 @@ impl NodeProbe {
                     method: method.map_err(|_| {
                         Error::usage(format!("{:?} is no HTTP method", http.method))
                     })?,
-                    path: fill(scope, &http.path)?,
+                    path: scope.expand(&http.path)?,
                     headers: vec![("content-type".to_owned(), "application/json".to_owned())],
-                    body: fill(scope, &http.body)?.into(),
+                    body: scope.expand(&http.body)?.into(),
                 };
                 Query::Http(address(&http.port), http.clone(), request)
             }
-            Probe::Tcp(tcp) => Query::Tcp(address(&tcp.port), fill(scope, &tcp.send)?),
+            Probe::Tcp(tcp) => Query::Tcp(address(&tcp.port), scope.expand(&tcp.send)?),
             Probe::Command(words) => {
                 let mut words = fill_all(scope, words)?;
                 if let Some(shell) = system.shell(at) {
