@@ -1,7 +1,7 @@
 //! Whitewater with a workload and a client of its own, and a small server for them to test.
 //!
 //! ```sh
-//! cargo run --example plug-in -- run --system examples/plug-in/stacks.toml --faults pause --time 8s
+//! cargo run --example plug-in -- run --system examples/plug-in/stacks.toml --faults pause --rate 200
 //! ```
 
 mod server;

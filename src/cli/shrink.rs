@@ -7,7 +7,7 @@ use basics::Result;
 use clap::Args;
 
 use super::replay::ProgramArgs;
-use super::{interrupt, print, undecided};
+use super::{interrupt, print, remark, undecided};
 use crate::exit::Exit;
 use crate::options::{OutputArgs, StoreArgs};
 use crate::plan::format::Plan;
@@ -63,12 +63,18 @@ pub fn shrink(args: &ShrinkArgs) -> Result<Exit> {
     let runner = Runner::new(&args.store.store, jobs, &interrupt()?);
     inform(format_args!("shrinking {}", goal.signature));
     let mut bench = Bench::new(runner, goal, start, &out);
-    let shrunk = bench.shrink(&original, args.time, args.times, &mut |plan, rate| {
-        inform(format_args!(
-            "{}: fails {rate}",
-            changes(&original.plan, plan)
-        ));
-    })?;
+    let shrunk = bench.shrink(
+        &original,
+        args.time,
+        args.times,
+        &mut |plan, rate, saved| {
+            inform(format_args!(
+                "{}: fails {rate}",
+                changes(&original.plan, plan)
+            ));
+            saved.unwrap_or_else(|error| remark(error.to_string()));
+        },
+    )?;
     let Some(shrunk) = shrunk else {
         return Ok(undecided(bench.goal.why_not_reached()));
     };

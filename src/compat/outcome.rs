@@ -102,6 +102,6 @@ impl Outcome {
 
 impl Signature {
     pub fn of_run(outcome: &Outcome) -> Option<Self> {
-        Signature::of(&outcome.successor())
+        (outcome.verdict() == Verdict::Invalid).then(|| Signature::of(&outcome.successor()))?
     }
 }

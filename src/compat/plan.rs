@@ -320,5 +320,9 @@ mod tests {
             assert_eq!(toml::from_str::<Plan>(&new.to_toml()).unwrap(), old);
             old.system.definition().unwrap();
         }
+        for (name, text) in systems::BUILTIN {
+            let direct: systems::Definition = toml::from_str(text).unwrap();
+            assert_eq!(direct, *systems::builtin(name).unwrap());
+        }
     }
 }

@@ -1,6 +1,7 @@
 //! Builds a plan from command-line options.
 
 use std::path::Path;
+use std::sync::Arc;
 
 use faults::Profile;
 use faults::kinds::Kind;
@@ -115,7 +116,9 @@ pub(super) fn follow_system(plan: &mut Plan, text: &str, file: &Path) -> Result<
         // Maelstrom programs have no system definition.
         return Ok(());
     }
-    if plan.system.definition.is_none() {
+    if let Some(definition) = &mut plan.system.definition {
+        Arc::make_mut(definition).offer_workloads();
+    } else {
         let name = plan.system.name.clone();
         let base = file.parent().unwrap_or(Path::new(""));
         plan.system.choose(&name, base)?;

@@ -20,8 +20,8 @@ use crate::scope::{Place, Scope};
 use crate::{built_in, layout};
 
 released! {
-    #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-    #[serde(try_from = "new::Definition", into = "new::Definition")]
+    #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+    #[serde(into = "new::Definition")]
     pub try struct Definition => new::Definition {
         name: String, about: String, workloads: Vec<String>, nodes: u64, program: Program,
         versions: BTreeMap<String, ProgramVersion>, ports: BTreeMap<String, u16>,
@@ -33,6 +33,15 @@ released! {
         client: ClientOptions as _,
     }
 }
+
+impl<'de> Deserialize<'de> for Definition {
+    fn deserialize<D: serde::Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+        let mut definition = new::Definition::deserialize(from)?;
+        definition.offer_workloads();
+        definition.try_into().map_err(serde::de::Error::custom)
+    }
+}
+
 released! {
     #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
     #[serde(try_from = "new::Faults", into = "new::Faults")]

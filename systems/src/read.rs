@@ -35,9 +35,7 @@ impl Definition {
     pub fn parse(text: &str) -> Result<Self, Problem> {
         let mut definition: Definition = parse::toml(text)?;
         if !parse::has_field(text, "workloads") {
-            let mut all = workloads::kinds::all();
-            all.retain(|workload| definition.client.support(workload).is_some());
-            definition.workloads = all.iter().map(|it| it.name.to_owned()).collect();
+            definition.offer_workloads();
         }
         definition.validate().map_err(|invalid| {
             let mut problem = invalid.problem;
@@ -46,6 +44,16 @@ impl Definition {
             problem
         })?;
         Ok(definition)
+    }
+
+    /// Offers all that the client can run, unless workloads are listed. For a definition that is
+    /// deserialized as a part of something else.
+    pub fn offer_workloads(&mut self) {
+        if self.workloads.is_empty() {
+            let mut all = workloads::kinds::all();
+            all.retain(|workload| self.client.support(workload).is_some());
+            self.workloads = all.iter().map(|it| it.name.to_owned()).collect();
+        }
     }
 
     /// Returns the client options with these overrides. A dotted name refers to a field of a nested

@@ -47,13 +47,14 @@ impl Bench {
     }
 
     /// Shrinks for three quarters of the time, and measures the result in up to `times` runs.
-    /// Returns `None` if the failure did not reproduce. `accepted` is told each better plan.
+    /// Returns `None` if the failure did not reproduce. `accepted` is told each better plan,
+    /// and whether it was saved.
     pub fn shrink(
         &mut self,
         original: &Original,
         time_ms: u64,
         times: u64,
-        accepted: &mut dyn FnMut(&Plan, Rate),
+        accepted: &mut dyn FnMut(&Plan, Rate, Result<()>),
     ) -> Result<Option<Measured>> {
         let (out, title) = (self.out.clone(), one_line(&self.goal.signature.to_string()));
         let save = |plan: &Plan, note: String| {
@@ -62,12 +63,9 @@ impl Bench {
         };
         let trial = &mut |plan: &Plan| self.run(plan, u64::MAX, time_ms / 4 * 3);
         let shrunk = shrink(original, trial, &mut |plan, rate| {
-            accepted(plan, rate);
-            // Saved at once, so that a kill loses one step. The last write reports errors.
+            // Saved at once, so that a kill loses one step.
             let note = format!("Shrinking did not end. This step failed {rate} runs.");
-            if let Err(error) = save(plan, note) {
-                tracing::warn!(%error, "a step of shrinking is not saved");
-            }
+            accepted(plan, rate, save(plan, note));
         });
         let Some(mut shrunk) = shrunk else {
             return self.error.take().map_or(Ok(None), Err);

@@ -91,13 +91,19 @@ impl ClientOptions {
     }
 
     pub fn does(&self, f: &str) -> bool {
-        let client = self.successor();
-        kinds::BUILT_IN.iter().any(|it| client.performs(it, f))
+        match self {
+            Self::Http(options) => options.operations.contains_key(f),
+            Self::Mysql(_) => matches!(f, "read" | "write" | "cas" | "txn"),
+            _ => true,
+        }
     }
 
     pub fn has(&self, workload: &str, f: &str) -> bool {
-        let support = kinds::find(workload).and_then(|it| self.successor().support(it));
-        support.is_none_or(|it| !it.lacking.contains(&f))
+        match self {
+            Self::Etcd(_) | Self::Program(_) => true,
+            Self::Http(_) if self.speaks(workload) => self.does(f),
+            _ => (workload, f) != ("fenced-lock", "write"),
+        }
     }
 
     pub fn promise(&self) -> Option<&'static str> {
