@@ -130,7 +130,7 @@ fn tell(outcome: &Outcome, output: &OutputArgs) {
         print_verdict(&text);
     }
     for complaint in &outcome.complaints {
-        remark(format!("{complaint}"));
+        remark(complaint.clone());
     }
     // The text's headline has the failure, unless a violation takes its place.
     let is_stated = !output.json && outcome.judged.is_some() && outcome.exit() != Exit::Violation;

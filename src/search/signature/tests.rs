@@ -33,7 +33,7 @@ fn stale_reads_and_positions_show_a_missed_update() {
     for (name, expected) in [("positions", true), ("watch", false)] {
         let mut findings = Findings::default();
         findings.anomalies.push(Anomaly::violation("went back", ""));
-        report.checks = vec![Check::invalid(name, "").with_findings(findings).into()];
+        report.checks = vec![Check::invalid(name, "").with_findings(findings)];
         assert_eq!(misses_update(&report), expected, "{name}");
     }
 }
