@@ -93,7 +93,7 @@ impl Notifier {
         if !matches!(notice, Notice::Progress(_)) {
             tracing::info!("{notice:?}");
         }
-        // Nobody listens after the last notice.
+        // The receiver is dropped after the last notice, so a failed send is harmless.
         let _ = self.0.send(notice);
     }
 

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use super::json;
 
-/// Transactions of which each precedes the next, and the last the first.
+/// A dependency cycle between transactions.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Cycle {

@@ -46,7 +46,7 @@ impl Difference<'_> {
 }
 
 impl<'a> Digests<'a> {
-    /// Groups the nodes by their digests, of which there are none if none were requested.
+    /// Groups the nodes by digest. There are no groups if the run requested no digests.
     pub fn of(rest: &'a Rest) -> Self {
         let reported = texts(&rest.digests);
         let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
