@@ -125,7 +125,7 @@ scenarios! {
     LongerLog = "longer-log", logs::longer_log,
         with [Partition] and [], nodes 3..=ANY, weight 2,
         load Any, aim WritesStranded;
-    /// A follower lags by some writes or a snapshot, and then stands for election.
+    /// A follower lags by some writes, terms or a snapshot, and then stands for election.
     LaggingFollower = "lagging-follower", logs::lagging_follower,
         with [Kill, Pause, Partition] and [], nodes 3..=ANY, weight 2,
         load Any, aim LaggardNeeded;

@@ -19,7 +19,7 @@ pub(super) fn failover(script: &mut Script<'_>, by: Kind) {
             return;
         }
         if script.one_in(2) {
-            script.writes(1..=3);
+            script.must_serve();
         }
         script.end(out);
         script.writes(1..=5);
@@ -171,6 +171,9 @@ pub(super) fn shifting_majority(script: &mut Script<'_>, first_by: Kind) {
     let nodes = script.aliases();
     let mut away = VecDeque::from([script.take_out(first_by, &nodes[1])]);
     script.writes(1..=5);
+    if script.has(Kind::Kill) && script.one_in(3) {
+        script.pass_terms();
+    }
     for _ in 0..script.number(4..=8) {
         let ways = [Kind::Kill, Kind::Pause, Kind::Partition, Kind::PowerLoss];
         let by = script.kind(|kind| ways.contains(&kind)).unwrap_or(first_by);
@@ -189,7 +192,8 @@ pub(super) fn shifting_majority(script: &mut Script<'_>, first_by: Kind) {
         match script.number(0..=3) {
             0 => {}
             1 => script.sleep(0.02..=0.6),
-            _ => script.writes(1..=4),
+            // The next step could repair a majority that is stuck.
+            _ => script.must_serve(),
         }
     }
 }

@@ -8,7 +8,7 @@ use crate::kinds::{Action, Kind, RateLimit};
 
 pub(super) fn deposed_leader(script: &mut Script<'_>, _: Kind) {
     let nodes = script.aliases();
-    let shape = script.pick([Shape::One, Shape::One, Shape::MajorityMinority]);
+    let shape = script.leaders_side();
     let direction = script.pick([Direction::Both, Direction::Both, Direction::Out]);
     let isolation = script.cut_only(shape, direction, Peers::Nodes, &nodes[..1]);
     script.elected();
@@ -70,18 +70,19 @@ pub(super) fn late_messages(script: &mut Script<'_>, _: Kind) {
 
 pub(super) fn lagging_follower(script: &mut Script<'_>, by: Kind) {
     let nodes = script.aliases();
-    let (leader, lagging) = (&nodes[0], &nodes[1]);
+    let lagging = &nodes[1];
     let away = script.take_out(by, lagging);
-    match script.one_in(2) {
-        true => script.snapshot(),
-        false => script.serve(),
+    match script.number(0..=2) {
+        0 => script.snapshot(),
+        1 if script.has(Kind::Kill) => script.pass_terms(),
+        _ => script.serve(),
     }
-    if script.one_in(2) {
+    if script.one_in(3) {
         // It may have caught up only partly when its leader fails.
         script.end(away);
         script.sleep(0.05..=1.0);
     }
-    script.take_out(by, leader);
+    script.depose(by);
     if script.has(Kind::Partition) {
         script.favour(lagging);
     }

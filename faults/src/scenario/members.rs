@@ -33,10 +33,29 @@ fn even_membership(script: &mut Script<'_>) -> Vec<Name> {
     nodes
 }
 
+/// Takes the votes of the largest minority. Returns the nodes with the followers that still vote first:
+/// they are a majority of the new members, and all others are one of the old.
+fn shrunk_membership(script: &mut Script<'_>) -> Vec<Name> {
+    let (mut nodes, count) = (script.aliases(), script.minority());
+    let learner = !script.one_in(3);
+    for node in &nodes[1..=count] {
+        remove_voter(script, node, learner, 4.0);
+    }
+    nodes.rotate_left(count + 1);
+    nodes
+}
+
 pub(super) fn lost_vote(script: &mut Script<'_>, _: Kind) {
-    let nodes = even_membership(script);
-    let (place, learner) = script.pick([(0, false), (0, false), (1, true), (1, true), (1, false)]);
-    remove_voter(script, &nodes[place], learner, 4.0);
+    let nodes = match script.minority() > 1 && script.one_in(3) {
+        true => shrunk_membership(script),
+        false => {
+            let nodes = even_membership(script);
+            let (place, learner) =
+                script.pick([(0, false), (0, false), (1, true), (1, true), (1, false)]);
+            remove_voter(script, &nodes[place], learner, 4.0);
+            nodes
+        }
+    };
     script.writes(1..=3);
     script.cut(Shape::Halves, &nodes);
     script.elected();

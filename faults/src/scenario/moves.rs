@@ -37,6 +37,14 @@ impl Script<'_> {
         self.cut(Shape::One, slice::from_ref(node))
     }
 
+    /// The shape that cuts off a leader. Followers at its side test how it counts a majority.
+    pub fn leaders_side(&mut self) -> Shape {
+        match self.minority() {
+            ..=1 => Shape::One,
+            _ => self.pick([Shape::One, Shape::MajorityMinority, Shape::MajorityMinority]),
+        }
+    }
+
     /// Leaves only the links of this node, so that no other can win an election.
     pub fn favour(&mut self, node: &Name) -> Begun {
         self.cut(Shape::Star, slice::from_ref(node))
@@ -100,6 +108,15 @@ impl Script<'_> {
         let out = self.depose(by);
         self.elected();
         self.end(out);
+    }
+
+    /// Restarts one leader after another, so that a node that is away misses whole terms.
+    pub fn pass_terms(&mut self) {
+        for _ in 0..self.number(1..=3) {
+            self.bounce(Kind::Kill, Role::Leader, &[]);
+            self.elected();
+            self.writes(1..=2);
+        }
     }
 
     /// A kill or a partition, for a scenario that has partitions.

@@ -1,6 +1,8 @@
 //! Scenarios about what clients are told: reads, leases and retries.
 
-use super::script::Script;
+use std::slice;
+
+use super::script::{CLIENTS_LIMIT_MS, Script};
 use crate::aim::{Direction, Peers, Role, Shape};
 use crate::kinds::{Action, ClockDrift, ClockFreeze, ClockJump, Kind};
 use crate::target::Clock;
@@ -9,8 +11,10 @@ const HOUR_MS: i64 = 3_600_000;
 
 pub(super) fn paused_leader(script: &mut Script<'_>, _: Kind) {
     let old = &script.aliases()[0];
+    // Before the pause, since a paused node is not known as the leader.
+    let side = script.leaders_side();
+    script.cut(side, slice::from_ref(old));
     let paused = script.take_out(Kind::Pause, old);
-    script.isolate(old);
     script.elected();
     script.serve();
     script.end(paused);
@@ -64,12 +68,13 @@ pub(super) fn slow_clock(script: &mut Script<'_>, how: Kind) {
         }),
         _ => Action::ClockFreeze(ClockFreeze { target, clock }),
     };
+    let side = script.leaders_side();
     if script.one_in(2) {
         script.begin(action, &nodes[..1]);
         script.serve();
-        script.isolate(&nodes[0]);
+        script.cut(side, &nodes[..1]);
     } else {
-        script.isolate(&nodes[0]);
+        script.cut(side, &nodes[..1]);
         script.begin(action, &nodes[..1]);
     }
     script.elected();
@@ -77,7 +82,7 @@ pub(super) fn slow_clock(script: &mut Script<'_>, how: Kind) {
 }
 
 pub(super) fn lost_replies(script: &mut Script<'_>, _: Kind) {
-    for _ in 0..2 {
+    for is_last in [false, true] {
         let lost = script.cut_only(Shape::LeaderAlone, Direction::Out, Peers::Clients, &[]);
         // Clients retry by their own timeouts, not by the cluster's.
         let quiet_ms = script.number(100..=250);
@@ -98,7 +103,8 @@ pub(super) fn lost_replies(script: &mut Script<'_>, _: Kind) {
             }
             None => {}
         }
-        script.sleep_ms(quiet_ms);
+        // After a short cut, TCP still delivers the replies.
+        script.sleep_ms(quiet_ms + u64::from(is_last) * CLIENTS_LIMIT_MS);
         script.end(lost);
         script.serve();
     }

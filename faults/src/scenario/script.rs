@@ -17,7 +17,7 @@ use crate::target::Name;
 /// Time for a step itself, such as a change of members. It only keeps `for` from ending a fault early.
 const STEP_LIMIT_MS: u64 = 5_000;
 /// Time for clients to give up on a node that does not answer.
-const CLIENTS_LIMIT_MS: u64 = 1_000;
+pub(super) const CLIENTS_LIMIT_MS: u64 = 1_000;
 /// The shortest election timeout by which waits for disks are measured.
 const DISK_UNIT_MS_MIN: f64 = 400.0;
 /// Guesses at the writes after which a log is compacted, for a definition that does not say.

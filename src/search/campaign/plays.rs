@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use faults::Profile;
 use faults::kinds::Kind;
-use faults::scenario::{Load, Scenario};
+use faults::scenario::{Load, Scenario, State};
 use seeds::Stream;
 
 use crate::plan::format::Plan;
@@ -96,7 +96,10 @@ pub(super) fn load_of(due: &[Scenario]) -> Load {
 fn weight(scenario: Scenario, plan: &Plan) -> u64 {
     let is_common = scenario.fits(&Kind::of_profile(Profile::Default), plan.system.nodes.len());
     // Favour disk, clock and membership faults that the user requested.
-    match plan.faults.are_asked_for() && !is_common {
+    let is_asked_for = plan.faults.are_asked_for() && !is_common;
+    // If one of three nodes loses its vote, no partition leaves a majority that could disagree.
+    let has_room = scenario.aim() == State::MembersChanged && plan.system.nodes.len() > 3;
+    match is_asked_for || has_room {
         true => 3 * scenario.weight(),
         false => scenario.weight(),
     }
