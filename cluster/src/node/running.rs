@@ -1,5 +1,7 @@
 //! One node and its current process, if any.
 
+mod impairments;
+
 use std::ffi::OsString;
 use std::fs;
 use std::io;
@@ -12,8 +14,6 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use faults::evidence::Losses;
-use faults::{Clock, Distortion, LimitShown, Resource};
-use histories::Value;
 use nix::sched::{CloneFlags, unshare};
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
@@ -31,7 +31,6 @@ use crate::error::ClusterError;
 use crate::exit::{ExitCallback, NodeExit, tail_text};
 use crate::limits::NodeLimits;
 use crate::limits::cgroup::TOKEN;
-use crate::limits::limited::Limited;
 use crate::mode::Mode;
 use crate::network::entrance::Entrance;
 use crate::process::init::{Begin, pid_of};
@@ -240,44 +239,6 @@ impl Node {
         Ok(())
     }
 
-    /// Replaces the distortions of a clock in every process of the node.
-    pub fn set_distortions(
-        &self,
-        clock: Clock,
-        distortions: &[(u64, Distortion)],
-    ) -> Result<Value, ClusterError> {
-        let failed = |error| self.failed("change the clocks of", error);
-        let current = self.current.lock();
-        let life = current.as_ref().filter(|life| life.init.status().is_none());
-        let processes = || life.map_or(Ok(Vec::new()), Life::pids);
-        let set = || self.clocks.lock().set(clock, distortions, processes);
-        let changed = match life {
-            Some(life) => life.gate.while_locked(set),
-            None => set(),
-        };
-        let changed = changed.map_err(failed)?;
-        match changed.problems.is_empty() {
-            true => Ok(changed.evidence),
-            false => Err(failed(io::Error::other(changed.problems.join("; ")))),
-        }
-    }
-
-    /// Returns whether new processes need their clocks patched.
-    pub fn has_distortions(&self) -> bool {
-        !self.clocks.lock().is_undistorted()
-    }
-
-    /// Applies the active distortions to new processes.
-    pub fn patch_new_processes(&self) -> io::Result<()> {
-        let current = self.current.lock();
-        match current.as_ref().filter(|life| life.init.status().is_none()) {
-            Some(life) => life
-                .gate
-                .while_locked(|| self.clocks.lock().patch_new_processes(|| life.pids())),
-            None => Ok(()),
-        }
-    }
-
     /// Kills every process of the node and waits until they are gone. After a power failure, also
     /// discards its unsynced changes.
     pub fn kill(&self) -> Result<Killed, ClusterError> {
@@ -370,57 +331,6 @@ impl Node {
                 Err(failed(io::Error::other(why)))
             }
         }
-    }
-
-    /// Sets or lifts a resource limit on the node's processes.
-    pub fn limit(
-        &self,
-        resource: Resource,
-        amount: Option<u64>,
-    ) -> Result<LimitShown, ClusterError> {
-        let failed = |error| self.failed("limit", error);
-        let mut limits = self.limits.lock();
-        let mut current = self.current.lock();
-        let mut life = current.as_mut().filter(|life| {
-            let runs = life.init.status().is_none();
-            if !runs {
-                life.await_report();
-            }
-            runs
-        });
-        match (&mut life, resource) {
-            (Some(life), Resource::CpuPercent) => life.governor = None,
-            // Memory and file limits apply to existing processes, so wait for one.
-            (Some(life), _) if amount.is_some() => {
-                life.await_program(PROGRAM_LIMIT).map_err(failed)?;
-            }
-            _ => {}
-        }
-        let scope = life.as_ref().map(|life| life.scope.clone());
-        let limited = Limited {
-            name: &self.spec.name,
-            token: None,
-            scope: scope.as_ref(),
-            exit_count: self.exit_count.load(Ordering::SeqCst),
-        };
-        let shown = limits.limit(limited, resource, amount).map_err(failed)?;
-        if let (Some(life), Resource::CpuPercent) = (life, resource) {
-            life.govern(&limits).map_err(failed)?;
-        }
-        Ok(shown)
-    }
-
-    /// Lifts every limit. Each is tried; the first failure is returned.
-    pub fn unlimit(&self) -> Result<(), ClusterError> {
-        let mut outcome = Ok(());
-        for resource in [
-            Resource::CpuPercent,
-            Resource::SpareMemoryKib,
-            Resource::SpareFiles,
-        ] {
-            outcome = outcome.and(self.limit(resource, None).map(drop));
-        }
-        outcome
     }
 
     /// Stops every process of the node and returns their new states.
