@@ -88,7 +88,7 @@ impl Watch {
 }
 
 /// Appends a byte to a nameless file in this folder, and waits for the disk.
-fn sync(file: &mut Option<File>, folder: &Path) -> io::Result<()> {
+pub(crate) fn sync(file: &mut Option<File>, folder: &Path) -> io::Result<()> {
     let file = match file {
         Some(file) => file,
         None => file.insert(tempfile::tempfile_in(folder)?),

@@ -109,7 +109,7 @@ impl Commands for SystemCommands {
         let probe = self.probe(node, command, leader).map_err(&failed)?;
         let ((sender, outcome), (guard, stop)) = (mpsc::channel(), oneshot::channel());
         let (entrance, refused) = (self.entrance.clone(), failed.clone());
-        // Nobody listens to a command that was cut short.
+        // The send fails only if the command was cancelled, and then its result is not needed.
         let work = move || drop(sender.send(output(&probe, &entrance, stop).map_err(refused)));
         let spawned = thread::Builder::new().name("command".into()).spawn(work);
         (spawned.or_failed("failed to start a thread")).map_err(failed)?;

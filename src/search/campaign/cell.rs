@@ -56,7 +56,7 @@ impl Cell {
             .is_some_and(Experiments::is_untimed)
     }
 
-    /// Returns whether its next plan must wait for the measuring runs, of which `most` go side by side.
+    /// Returns whether its next plan must wait for the measuring runs. `most` is how many may run at once.
     pub fn is_waiting(&self, most: u64) -> bool {
         self.is_measuring() && self.measurement.is_awaited(most)
     }

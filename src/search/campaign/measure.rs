@@ -97,7 +97,7 @@ pub(super) struct Measurement {
 }
 
 impl Measurement {
-    /// Returns whether the cell must wait for its measuring runs, of which `most` go side by side.
+    /// Returns whether the cell must wait for its measuring runs. `most` is how many may run at once.
     pub fn is_awaited(&self, most: u64) -> bool {
         self.under_way >= most || self.under_way > 0 && self.ended > 0
     }

@@ -1,8 +1,7 @@
 //! Measures the machine, and what the sandbox of each run takes of it.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File};
-use std::os::unix::fs::FileExt;
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{self, Receiver};
 use std::thread;
@@ -17,7 +16,7 @@ use procfs::{Current, CurrentSI, KernelStats, Meminfo};
 
 use super::Measured;
 use super::room::{Reading, Usage};
-use crate::notes::stall::Stall;
+use crate::notes::stall::{self, Stall};
 use crate::units::ms;
 
 /// A reading takes two of these. Stalls are probed in one only, since the probe is work too.
@@ -34,12 +33,15 @@ pub(super) fn start(store: &Path) -> Receiver<Measured> {
     let (sender, readings) = mpsc::sync_channel(1);
     let store = store.to_owned();
     thread::spawn(move || -> Option<()> {
-        let probe = tempfile::tempfile_in(&store).ok()?;
-        let mut before = Totals::now()?;
+        let (mut probe, mut before) = (None, Totals::now()?);
         loop {
             let ((), stall) = Stall::during(|| thread::sleep(HALF_PERIOD));
             thread::sleep(HALF_PERIOD);
-            let (sync_ms, now) = (sync_ms(&probe), Totals::now()?);
+            let begun = Instant::now();
+            // A sync that fails counts as one that never ends.
+            let sync_ms =
+                stall::sync(&mut probe, &store).map_or(u64::MAX, |()| ms(begun.elapsed()));
+            let now = Totals::now()?;
             let period_ms = ms(now.at - before.at);
             let disk = statvfs(&store).ok()?;
             let reading = Reading {
@@ -119,13 +121,6 @@ fn sandboxes(parent: i32) -> Option<BTreeMap<PathBuf, Usage>> {
         Some((folder.into(), usage))
     };
     Some(firsts.into_iter().filter_map(sum).collect())
-}
-
-/// Times a small write and its sync, as a node makes them. One that fails never ends.
-fn sync_ms(probe: &File) -> u64 {
-    let begun = Instant::now();
-    let synced = probe.write_all_at(b"x", 0).and_then(|()| probe.sync_data());
-    synced.map_or(u64::MAX, |()| ms(begun.elapsed()))
 }
 
 fn free_memory_bytes() -> Option<u64> {
