@@ -9,6 +9,7 @@ pub(crate) mod input;
 mod jepsen;
 mod misreadings;
 pub(crate) mod options;
+mod settings;
 
 use basics::{Error, Result};
 use checkers::results::{Check, Report};

@@ -21,6 +21,8 @@ mod descriptor;
 mod echo;
 mod elements;
 mod eventual;
+mod finals;
+mod jepsen;
 mod kafka;
 mod leader_election;
 mod lock;
@@ -89,6 +91,26 @@ registry! {
         RwRegister = transactions::RW_REGISTER,
         /// The log positions that the system returned to clients are consistent.
         Positions = positions::POSITIONS,
+        /// Jepsen's `set-full`: the last read to begin has every element that was known by then.
+        SetFull = jepsen::set_full::SET_FULL,
+        /// Jepsen's `set`: the final read has every acknowledged add, and only attempted ones.
+        FinalSet = jepsen::final_set::FINAL_SET,
+        /// Jepsen's `total-queue`: every acknowledged enqueue is delivered at least once.
+        TotalQueue = jepsen::queues::TOTAL_QUEUE,
+        /// Jepsen's `queue`: every delivery follows an enqueue of its own.
+        AtMostOnce = jepsen::queues::AT_MOST_ONCE,
+        /// Jepsen's `bank`: every read has the right total and no negative balance.
+        BankTotals = bank::BANK_TOTALS,
+        /// Maelstrom's `pn-counter`: the last read of each process is a possible sum of the adds.
+        PnCounter = counter::PN_COUNTER,
+        /// Maelstrom's `echo`: every request gets a response, which equals it.
+        EveryEcho = echo::EVERY_ECHO,
+        /// Jepsen's `long-fork`: no two reads see two writes in opposite orders.
+        LongFork = jepsen::long_fork::LONG_FORK,
+        /// Jepsen's `causal-reverse`: no read sees a write without those that preceded it.
+        CausalReverse = jepsen::causal_reverse::CAUSAL_REVERSE,
+        /// Jepsen's `adya/g2`: at most one insert of a key succeeds.
+        AdyaG2 = jepsen::adya::ADYA_G2,
     }
 }
 
@@ -127,7 +149,8 @@ impl Analysis {
             let reason = format!("this check cannot start from {}", show(initial));
             return Check::unknown(descriptor.name, reason).with_hint(hint);
         }
-        (descriptor.check)(operations, context)
+        let check = (descriptor.check)(operations, context);
+        jepsen::compare(self, check, operations, context)
     }
 }
 

@@ -8,11 +8,11 @@ mod results;
 
 use histories::{Event, FaultSpan, Operations, RunInfo};
 
-pub use self::kinds::{Analysis, ModelKind, ModelOptions};
+pub use self::kinds::{Analysis, AnalysisContext, ModelKind, ModelOptions};
 pub use self::results::{Anomaly, Check, Counterexample, Findings, Judgement, Report};
 pub use crate::analyses::{
-    AnalysisContext, Consistency, Contention, LivePositions as OnlinePositions, UnknownAnalysis,
-    UnknownConsistency, starting_balances,
+    Consistency, Contention, LivePositions as OnlinePositions, UnknownAnalysis, UnknownConsistency,
+    starting_balances,
 };
 pub use crate::engines::oracle;
 pub use crate::judge::JudgeError;

@@ -137,6 +137,8 @@ pub struct ModelOptions {
     pub initial: Option<Value>,
     /// How to interpret a read of nil.
     pub nil_reads: NilReads,
+    /// Whether the accounts of a bank may be overdrawn.
+    pub negative_balances: bool,
 }
 
 impl ModelOptions {
@@ -146,6 +148,7 @@ impl ModelOptions {
             kind,
             initial: None,
             nil_reads: NilReads::default(),
+            negative_balances: false,
         }
     }
 
@@ -163,7 +166,13 @@ impl ModelOptions {
 
     /// Builds the model.
     pub(crate) fn model(&self) -> Result<Erased, InitialError> {
-        (self.kind.descriptor().build)(self.initial.as_ref(), self.nil_reads)
+        let initial = self.initial.as_ref();
+        match self.kind {
+            ModelKind::Bank if self.negative_balances => {
+                Bank::with_overdrafts(initial, self.nil_reads, true).map(Erased::new)
+            }
+            kind => (kind.descriptor().build)(initial, self.nil_reads),
+        }
     }
 
     /// Returns the model as a plain register, if it is one.

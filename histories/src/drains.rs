@@ -43,7 +43,7 @@ impl History {
                 ..operation.clone()
             }));
         }
-        self.events = History::from_operations(&expanded).events;
+        self.replace_operations(&expanded);
         true
     }
 }

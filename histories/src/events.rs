@@ -27,7 +27,7 @@ pub(crate) use steps::Steps;
 pub(crate) use values::Values;
 
 use crate::event::{Event, EventType, Process};
-use crate::position::Position;
+use crate::position::{Annotation, Position};
 use crate::value::Value;
 
 /// The maximum number of events in a history.
@@ -63,7 +63,7 @@ pub struct Events {
     /// For each event with a path: its position and the path's end offset in `path_nodes`.
     pub(crate) paths: Vec<(u32, u32)>,
     pub(crate) path_nodes: Vec<Symbol>,
-    /// Log positions reported by the system under test.
+    /// Log positions reported by the system under test, and the marks of final operations.
     pub(crate) positions: Positions,
     /// The positions of the nemesis' events.
     pub(crate) nemesis: Vec<u32>,
@@ -217,13 +217,18 @@ impl Events {
 
     /// Returns the event's position in the system's log, which is empty if none was recorded.
     pub fn log_position(&self, position: usize) -> Position {
+        self.annotation(position).position
+    }
+
+    pub(crate) fn annotation(&self, position: usize) -> Annotation {
         self.positions.get(position)
     }
 
     /// Iterates over the recorded log positions in event order, each after its event's position.
     pub fn log_positions(&self) -> impl Iterator<Item = (usize, Position)> + '_ {
         let rows = self.positions.iter();
-        rows.map(|(event, position)| (event as usize, position))
+        let rows = rows.map(|(event, row)| (event as usize, row.position));
+        rows.filter(|(_, position)| *position != Position::default())
     }
 
     /// Returns the column of times, in nanoseconds.
@@ -325,9 +330,14 @@ impl Events {
     }
 
     /// Appends an event with its source line (0 for none).
-    pub(crate) fn push_with_line(&mut self, event: &Event, in_log: Position, line: u32) {
+    pub(crate) fn push_with_line(
+        &mut self,
+        event: &Event,
+        annotation: impl Into<Annotation>,
+        line: u32,
+    ) {
         let position = self.next_position();
-        self.positions.push(position, in_log);
+        self.positions.push(position, annotation);
         let f = self.symbols.intern_shared(&event.f);
         let key = event.key.as_ref().unwrap_or(&Value::Nil);
         let (key, value) = (self.table.pack(key), self.table.pack(&event.value));

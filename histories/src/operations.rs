@@ -1,11 +1,12 @@
 //! Pairs events into operations, and converts operations back to events.
 
+use std::collections::HashSet;
 use std::iter::FusedIterator;
 
 use crate::event::{Event, EventType, Process};
 use crate::events::{Events, NEMESIS, Packed, Symbol};
 use crate::history::{FailedCas, History, Operation, Outcome, Point};
-use crate::position::Position;
+use crate::position::{Annotation, Position};
 use crate::value::Value;
 
 /// The only operation whose negative result some formats record as `fail`.
@@ -100,6 +101,17 @@ impl History {
     /// precedes a completion with the same index. An operation with a known outcome but no end
     /// completes after all other events.
     pub fn from_operations(operations: &[Operation]) -> History {
+        History::with_finals(operations, &HashSet::new())
+    }
+
+    /// Replaces the events by those of `operations`, as [`History::from_operations`] makes them.
+    /// An operation stays final if its invocation keeps its index.
+    pub fn replace_operations(&mut self, operations: &[Operation]) {
+        let finals = self.operations().finals().collect();
+        self.events = History::with_finals(operations, &finals).events;
+    }
+
+    fn with_finals(operations: &[Operation], finals: &HashSet<u64>) -> History {
         let points = operations
             .iter()
             .flat_map(|operation| operation.ended.into_iter().chain([operation.invoked]));
@@ -116,7 +128,11 @@ impl History {
         for (event, line, number) in &events {
             let completes = usize::from(event.kind != EventType::Invoke);
             pairs[*number][completes] = columns.next_position();
-            columns.push_with_line(event, Position::default(), *line);
+            let annotation = Annotation {
+                position: Position::default(),
+                is_final: finals.contains(&operations[*number].invoked.index),
+            };
+            columns.push_with_line(event, annotation, *line);
         }
         pairs.sort_unstable();
         columns.pairs = Some(pairs);
@@ -254,6 +270,14 @@ impl<'a> Operations<'a> {
     pub fn log_position(&self, number: usize) -> Position {
         let (_, ended) = self.positions(number);
         ended.map_or_else(Position::default, |ended| self.events.log_position(ended))
+    }
+
+    /// Iterates over the indexes of the invocations of the final operations: those whose invocation
+    /// or completion has Jepsen's mark `:final? true`.
+    pub fn finals(&self) -> impl Iterator<Item = u64> + '_ {
+        let is_marked = |at: &u32| self.events.annotation(*at as usize).is_final;
+        let pairs = self.pairs.iter().filter(move |it| it.iter().any(is_marked));
+        pairs.map(|[invoked, _]| self.events.index(*invoked as usize))
     }
 
     /// Returns an operation's process and the locations of its invocation and completion.

@@ -21,21 +21,47 @@ impl Position {
             ..Position::default()
         }
     }
+}
+
+/// What few events have, and [`Event`](crate::Event) has no field for.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Annotation {
+    pub position: Position,
+    /// Whether the event has Jepsen's mark `:final? true`.
+    pub is_final: bool,
+}
+
+impl From<Position> for Annotation {
+    #[inline]
+    fn from(position: Position) -> Self {
+        Annotation {
+            position,
+            is_final: false,
+        }
+    }
+}
+
+impl Annotation {
     /// Returns bit flags for the fields that are set.
     #[inline]
-    pub(crate) fn parts(self) -> u8 {
-        let change = if self.change.is_some() { CHANGE } else { 0 };
-        let as_of = if self.as_of.is_some() { AS_OF } else { 0 };
-        change | as_of | if self.stale { STALE } else { 0 }
+    pub fn parts(self) -> u8 {
+        let flag = |is_set: bool, bit: u8| if is_set { bit } else { 0 };
+        flag(self.position.change.is_some(), CHANGE)
+            | flag(self.position.as_of.is_some(), AS_OF)
+            | flag(self.position.stale, STALE)
+            | flag(self.is_final, FINAL)
     }
 
-    /// Rebuilds a position from its flags. Returns `None` if `parts` is zero or has unknown bits.
-    pub(crate) fn from_parts(parts: u8, change: u64, as_of: u64) -> Option<Self> {
-        let known = CHANGE | AS_OF | STALE;
-        (parts != 0 && parts & !known == 0).then(|| Position {
-            change: (parts & CHANGE != 0).then_some(change),
-            as_of: (parts & AS_OF != 0).then_some(as_of),
-            stale: parts & STALE != 0,
+    /// Rebuilds an annotation from its flags. Returns `None` if `parts` is zero or has unknown bits.
+    pub fn from_parts(parts: u8, change: u64, as_of: u64) -> Option<Self> {
+        let known = CHANGE | AS_OF | STALE | FINAL;
+        (parts != 0 && parts & !known == 0).then(|| Annotation {
+            position: Position {
+                change: (parts & CHANGE != 0).then_some(change),
+                as_of: (parts & AS_OF != 0).then_some(as_of),
+                stale: parts & STALE != 0,
+            },
+            is_final: parts & FINAL != 0,
         })
     }
 }
@@ -43,3 +69,4 @@ impl Position {
 const CHANGE: u8 = 1;
 const AS_OF: u8 = 1 << 1;
 const STALE: u8 = 1 << 2;
+const FINAL: u8 = 1 << 3;

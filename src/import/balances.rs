@@ -1,5 +1,6 @@
 //! Finds a start for a bank whose initial balances were not given.
 
+use checkers::analyses::Analysis;
 use checkers::models::{ModelKind, ModelOptions};
 use checkers::{Cancel, Limits, Verdict};
 use histories::{History, Operation, Outcome, Value};
@@ -13,6 +14,9 @@ const TRIAL_MS_MAX: u64 = 2_000;
 /// Sets the initial balances from the first read, and returns a note on how. If that fails, a
 /// workload uses only its checks, because the model needs the balances.
 pub fn infer(history: &mut History, criteria: &mut Criteria) -> Option<String> {
+    if criteria.model.is_none() && !criteria.analyses.contains(&Analysis::Bank) {
+        return None;
+    }
     criteria.initial = checkers::starting_balances(&history.operations());
     if let Some(initial) = &criteria.initial {
         return Some(format!(
@@ -60,7 +64,8 @@ fn rest_to_judge(history: &History, criteria: &mut Criteria) -> Option<(Value, H
         return None;
     }
     let rest = starting_at(first, &all, false);
-    let model = ModelOptions::new(ModelKind::Bank).with_initial(Some(first.output.clone()));
+    let mut model = ModelOptions::new(ModelKind::Bank).with_initial(Some(first.output.clone()));
+    model.negative_balances = criteria.negative_balances;
     // Stale reads make the search much wider, and most histories have none.
     if criteria.model.is_none() && !is_linearizable(&rest, &model) {
         return Some((first.output.clone(), starting_at(first, &all, true)));

@@ -16,8 +16,6 @@ use crate::import::input::{Form, Source, history_file, suggest};
 use crate::plan::criteria::Criteria;
 use crate::plan::named_models::bounds;
 
-const LONG_FORK: &str = "long-fork";
-
 const BLANK_KEYS: &str = "a get returned \"\", which was never written, and none returned nil: keys \
                           start as \"\", as in Porcupine's histories (--initial nil overrides this)";
 
@@ -48,6 +46,7 @@ pub fn resolve(
             "--consistency-model does nothing without the check list-append or rw-register",
         ));
     }
+    super::settings::apply(options, &mut criteria)?;
     if let Some(initial) = options.initial.as_deref().map(initial_value).transpose()? {
         criteria.initial = Some(match options.numbers_by_value {
             true => initial.with_unified_numbers(),
@@ -119,16 +118,8 @@ pub fn joins_texts(history: &History, criteria: &Criteria) -> bool {
 /// of a store come with an explanation.
 pub fn criteria(source: &Source<'_>, history: &History) -> Result<(Criteria, Option<String>)> {
     let options = source.options;
-    let mut names = options.workload.iter().chain(&options.checks);
-    // Snapshot isolation is the weakest model that forbids a long fork.
-    let fork = names.any(|name| name == LONG_FORK);
-    let consistency = Vec::from_iter(fork.then_some(Consistency::SnapshotIsolation));
     if let Some(name) = &options.workload {
-        let criteria = Criteria {
-            consistency,
-            ..of_workload(name, history)?
-        };
-        return Ok((criteria, None));
+        return Ok((of_workload(name, history)?, None));
     }
     let checks = options.checks.iter().map(|name| match jepsens(name) {
         Some(check) => Ok(check),
@@ -138,7 +129,6 @@ pub fn criteria(source: &Source<'_>, history: &History) -> Result<(Criteria, Opt
     let asked = Criteria {
         model: model.map(ModelOptions::new),
         analyses: checks.collect::<Result<_, _>>()?,
-        consistency,
         ..Criteria::default()
     };
     match &history.header.run {

@@ -71,7 +71,7 @@ pub fn adapt(history: &mut History, criteria: &Criteria, origin: Origin) -> Resu
         }
     }
     if !notes.is_empty() {
-        history.events = History::from_operations(&operations).events;
+        history.replace_operations(&operations);
     }
     Ok(notes)
 }

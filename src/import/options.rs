@@ -18,7 +18,9 @@ pub struct CheckOptions {
     pub workload: Option<String>,
     /// A specialised check, with or without a model (repeatable): set, log, queue, unordered-queue,
     /// lock, leader-election, counter, final-counter, unique-ids, watch, bank, echo, eventual-set,
-    /// kafka, list-append, rw-register or positions
+    /// kafka, list-append, rw-register or positions; or one of Jepsen's and Maelstrom's: set-full,
+    /// final-set, total-queue, at-most-once, bank-totals, pn-counter, every-echo, long-fork,
+    /// causal-reverse or adya-g2
     #[arg(long = "check", value_name = "CHECK")]
     pub checks: Vec<String>,
     /// Consistency model for the list-append and rw-register checks (repeatable): read-uncommitted,
@@ -51,6 +53,18 @@ pub struct CheckOptions {
     /// Compare numbers by value, so that 17, 17.0 and "17" are equal
     #[arg(long)]
     pub numbers_by_value: bool,
+    /// Make a stale read a violation to the check set-full, as Jepsen's `:linearizable?` does
+    #[arg(long)]
+    pub linearizable: bool,
+    /// Allow the accounts of a bank to be overdrawn, as Jepsen's `:negative-balances?` does
+    #[arg(long)]
+    pub negative_balances: bool,
+    /// The sum of a bank's balances [default: that of --initial]
+    #[arg(long, value_name = "AMOUNT", allow_negative_numbers = true)]
+    pub total_amount: Option<i64>,
+    /// The accounts that a read of a bank may show, e.g. 0,1,2 [default: any]
+    #[arg(long, value_name = "NAMES", value_delimiter = ',')]
+    pub accounts: Vec<String>,
     /// Limits of the check.
     #[command(flatten)]
     pub limits: LimitArgs,
@@ -70,6 +84,10 @@ impl Default for CheckOptions {
             nil_reads: NilReadsArg::Observe,
             failed_cas: None,
             numbers_by_value: false,
+            linearizable: false,
+            negative_balances: false,
+            total_amount: None,
+            accounts: Vec::new(),
             limits: LimitArgs::default(),
         }
     }

@@ -2,10 +2,11 @@
 
 use std::time::Instant;
 
+use checkers::analyses::AnalysisContext;
 use checkers::models::ModelKind;
 use checkers::results::Concern;
 use checkers::results::{Check, Counterexample};
-use checkers::{AnalysisContext, Cancel, Consistency, JudgeError, Limits, Verdict};
+use checkers::{Cancel, Consistency, JudgeError, Limits, Verdict};
 
 use super::record::{Record, settled_index};
 use crate::units::ms;
@@ -154,13 +155,16 @@ impl<'a> Search<'a> {
         consistency: &'a [Consistency],
         limits: &'a Limits,
     ) -> AnalysisContext<'a> {
-        AnalysisContext {
-            initial: record.criteria.initial.as_ref(),
-            linearizable: None,
-            settled_index: settled_index(&record.nemesis),
-            consistency,
-            limits,
-            cancel: self.cancel,
-        }
+        let criteria = record.criteria;
+        let mut context = AnalysisContext::new(limits, self.cancel);
+        context.initial = criteria.initial.as_ref();
+        context.settled_index = settled_index(&record.nemesis);
+        context.consistency = consistency;
+        context.is_foreign = !record.is_run();
+        context.forbids_stale_reads = criteria.linearizable;
+        context.negative_balances = criteria.negative_balances;
+        context.total_amount = criteria.total_amount;
+        context.accounts = &criteria.accounts;
+        context
     }
 }

@@ -23,6 +23,14 @@ pub struct Criteria {
     pub initial: Option<Value>,
     /// The consistency models for transactions. If empty, those recorded in the history apply.
     pub consistency: Vec<Consistency>,
+    /// Whether a stale read is a violation to the check `set-full`.
+    pub linearizable: bool,
+    /// Whether the accounts of a bank may be overdrawn.
+    pub negative_balances: bool,
+    /// The sum of a bank's balances, if it is known.
+    pub total_amount: Option<i64>,
+    /// The names of a bank's accounts. Empty if they are not known.
+    pub accounts: Vec<String>,
 }
 
 impl Criteria {

@@ -29,6 +29,17 @@ pub(super) static BANK: Descriptor = Descriptor {
     patterns: &[("forks", Pattern::OrderReversed)],
 };
 
+pub(super) static BANK_TOTALS: Descriptor = Descriptor {
+    name: "bank-totals",
+    check: |operations, context| check_totals(&ops(operations), context),
+    implied_by: None,
+    patterns: &[],
+    ..BANK
+};
+
+/// The total of Jepsen's bank, unless a test sets another.
+const JEPSENS_TOTAL: i128 = 100;
+
 const COUNTS: [&str; 8] = [
     "transfers",
     "acknowledged",
@@ -65,10 +76,9 @@ fn total(accounts: &Balances<'_>) -> i128 {
 /// same total.
 fn check(ops: &[Op], context: &AnalysisContext<'_>) -> Check {
     let mut tally = Tally::of(&BANK, &COUNTS);
-    let start = context.initial.and_then(balances);
     let mut sound: Vec<&Op> = Vec::new();
     for (key, ops) in by_key(ops) {
-        let mut expected = start.as_ref().map(total);
+        let mut expected = given_total(context);
         for op in ops {
             match (&*op.f, balances(&op.output)) {
                 ("transfer", _) => {
@@ -84,7 +94,8 @@ fn check(ops: &[Op], context: &AnalysisContext<'_>) -> Check {
                 ("read", _) if op.done().is_none() => {}
                 ("read", Some(found)) => {
                     let expected = *expected.get_or_insert(total(&found));
-                    sound.extend(judge_read(key, op, &found, expected, &mut tally).then_some(op));
+                    let is_sound = judge_read(key, op, (&found, expected), context, &mut tally);
+                    sound.extend(is_sound.then_some(op));
                 }
                 _ => tally.add("strange", 1),
             }
@@ -95,11 +106,74 @@ fn check(ops: &[Op], context: &AnalysisContext<'_>) -> Check {
     if tally.count("strange") == 0 && context.linearizable != Some(Verdict::Valid) {
         judge_order(&sound, context, &mut tally);
     }
-    tally.finish_about("banks")
+    finish(tally, context)
 }
 
-/// Checks that a read has the expected total and no negative balance. Returns whether it passes.
-fn judge_read(key: &Value, read: &Op, found: &Balances, expected: i128, tally: &mut Tally) -> bool {
+/// Checks only each read by itself, as Jepsen does.
+fn check_totals(ops: &[Op], context: &AnalysisContext<'_>) -> Check {
+    let counts = [
+        "reads",
+        "wrong totals",
+        "overdrawn",
+        "nil balances",
+        "strange",
+    ];
+    let mut tally = Tally::of(&BANK_TOTALS, &counts);
+    let mut unconfirmed = None;
+    for (key, ops) in by_key(ops) {
+        let mut expected = given_total(context);
+        for read in ops.into_iter().filter(|op| op.is("read") && op.is_ok()) {
+            match (&read.output, balances(&read.output)) {
+                (Value::Nil, found) | (_, found @ Some(_)) => {
+                    let found = found.unwrap_or_default();
+                    let expected = *expected.get_or_insert(total(&found));
+                    judge_read(key, read, (&found, expected), context, &mut tally);
+                }
+                (Value::Map(accounts), _) if accounts.iter().any(|(_, held)| held.is_nil()) => {
+                    tally.add("reads", 1);
+                    let text = || format!("{read} found an account without a balance");
+                    tally.violation("nil balances", key, text, &[read]);
+                }
+                _ => tally.add("strange", 1),
+            }
+        }
+        if given_total(context).is_none() {
+            unconfirmed = unconfirmed.or(expected.filter(|total| *total != JEPSENS_TOTAL));
+        }
+    }
+    if let Some(total) = unconfirmed {
+        tally.unknown(format!(
+            "the first read has a total of {total}, but Jepsen's default is {JEPSENS_TOTAL}: \
+             --total-amount says which is right"
+        ));
+    }
+    tally.require("reads", "no read was answered");
+    finish(tally, context)
+}
+
+fn given_total(context: &AnalysisContext<'_>) -> Option<i128> {
+    let of_start = || Some(total(&balances(context.initial?)?));
+    context.total_amount.map(i128::from).or_else(of_start)
+}
+
+fn finish(tally: Tally, context: &AnalysisContext<'_>) -> Check {
+    let is_overdrawn = tally.count("overdrawn") > 0;
+    let check = tally.finish_about("banks");
+    match is_overdrawn && context.is_foreign {
+        true => check.with_hint("--negative-balances, if the test allows overdrafts"),
+        false => check,
+    }
+}
+
+/// Checks that a read has the expected total, only known accounts and no forbidden overdraft.
+/// Returns whether it passes.
+fn judge_read(
+    key: &Value,
+    read: &Op,
+    (found, expected): (&Balances<'_>, i128),
+    context: &AnalysisContext<'_>,
+    tally: &mut Tally,
+) -> bool {
     tally.add("reads", 1);
     let sum = total(found);
     if sum != expected {
@@ -107,11 +181,23 @@ fn judge_read(key: &Value, read: &Op, found: &Balances, expected: i128, tally: &
         tally.violation("wrong totals", key, text, &[read]);
     }
     let overdrawn = found.iter().find(|(_, balance)| *balance < 0);
+    let overdrawn = overdrawn.filter(|_| !context.negative_balances);
     if let Some((account, balance)) = overdrawn {
         let text = || format!("{read} found {balance} on account {account}");
         tally.violation("overdrawn", key, text, &[read]);
     }
-    sum == expected && overdrawn.is_none()
+    let is_unknown = |name| !context.accounts.is_empty() && !context.accounts.contains(&bare(name));
+    let unknown = found.iter().find(|(name, _)| is_unknown(name));
+    if let Some((account, _)) = unknown {
+        let text = || format!("{read} found the account {account}, which the bank does not have");
+        tally.violation("unexpected accounts", key, text, &[read]);
+    }
+    sum == expected && overdrawn.is_none() && unknown.is_none()
+}
+
+/// In JSON, account names are strings as map keys but may be numbers in a transfer.
+fn bare(name: &Value) -> String {
+    name.to_string().trim_matches('"').to_owned()
 }
 
 /// Checks that one order of the transfers explains all reads, which may be arbitrarily stale.
@@ -126,6 +212,7 @@ fn judge_order(sound: &[&Op], context: &AnalysisContext<'_>, tally: &mut Tally) 
     let history = History::from_operations(&widened);
     let options = ModelOptions {
         initial: Some(initial.clone()),
+        negative_balances: context.negative_balances,
         ..ModelOptions::new(ModelKind::Bank)
     };
     let AnalysisContext { limits, cancel, .. } = context;
@@ -141,6 +228,15 @@ fn judge_order(sound: &[&Op], context: &AnalysisContext<'_>, tally: &mut Tally) 
             let core: Vec<&Op> = ends.filter_map(ended_at).copied().collect();
             let reads = core.iter().filter(|op| op.is("read"));
             let reads: Vec<String> = reads.map(ToString::to_string).collect();
+            let key = found.key.unwrap_or_default();
+            // Transfers contradict each other only by lacking funds, which a read may have shown.
+            if reads.is_empty() {
+                if tally.count("overdrawn") == 0 {
+                    let text = "every order of the acknowledged transfers overdraws an account";
+                    tally.violation("overdrawn", &key, || text.to_owned(), &core);
+                }
+                return;
+            }
             let text = || {
                 format!(
                     "no single order of the transfers explains the reads {}, even if they are \
@@ -148,7 +244,7 @@ fn judge_order(sound: &[&Op], context: &AnalysisContext<'_>, tally: &mut Tally) 
                     reads.join(" and ")
                 )
             };
-            tally.violation("forks", &found.key.unwrap_or_default(), text, &core);
+            tally.violation("forks", &key, text, &core);
         }
         (_, _) => tally.unknown(format!(
             "whether one order explains all reads was not decided: {}",
@@ -198,8 +294,6 @@ fn unanimous<T: PartialEq>(mut items: impl Iterator<Item = T>) -> Option<T> {
 
 /// Returns the balances before a transfer.
 fn undo<'a>(mut accounts: Balances<'a>, transfer: &Value) -> Option<Balances<'a>> {
-    // In JSON, account names are strings as map keys but may be numbers in a transfer.
-    let bare = |name: &Value| name.to_string().trim_matches('"').to_owned();
     let amount = transfer.get("amount")?.as_int()?;
     for (end, change) in [("from", amount), ("to", amount.checked_neg()?)] {
         let name = bare(transfer.get(end)?);

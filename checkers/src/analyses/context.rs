@@ -8,6 +8,7 @@ use crate::results::Verdict;
 
 /// The inputs of an analysis other than the history.
 #[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
 pub struct AnalysisContext<'a> {
     /// The initial value, if any. For the bank, this is a map of balances.
     pub initial: Option<&'a Value>,
@@ -21,4 +22,33 @@ pub struct AnalysisContext<'a> {
     pub limits: &'a Limits,
     /// Cancels a search.
     pub cancel: &'a Cancel,
+    /// Whether another tool recorded the history. A violation then says if Jepsen would allow it.
+    pub is_foreign: bool,
+    /// Whether a stale read is a violation to `set-full`.
+    pub forbids_stale_reads: bool,
+    /// Whether the accounts of a bank may be overdrawn.
+    pub negative_balances: bool,
+    /// The sum of a bank's balances, if it is known.
+    pub total_amount: Option<i64>,
+    /// The names of a bank's accounts. Empty if they are not known.
+    pub accounts: &'a [String],
+}
+
+impl<'a> AnalysisContext<'a> {
+    /// Returns a context with no initial value and the default of every setting.
+    pub fn new(limits: &'a Limits, cancel: &'a Cancel) -> Self {
+        AnalysisContext {
+            initial: None,
+            linearizable: None,
+            settled_index: None,
+            consistency: &[],
+            limits,
+            cancel,
+            is_foreign: false,
+            forbids_stale_reads: false,
+            negative_balances: false,
+            total_amount: None,
+            accounts: &[],
+        }
+    }
 }

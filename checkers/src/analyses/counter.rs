@@ -4,12 +4,12 @@
 //! other add that did not fail and began before the read completed. The lower bound is the sum of
 //! the required adds and all optional negative ones. The upper bound uses the positive ones.
 
-use std::collections::BTreeSet;
-
-use histories::Value;
+use histories::{Operations, Value};
+use rustc_hash::FxHashMap;
 
 use super::AnalysisContext;
 use super::descriptor::{Descriptor, Start};
+use super::finals::Finals;
 use super::op::{Op, by_key, doubt_refusals, ops};
 use super::tally::Tally;
 use crate::models::Object;
@@ -32,7 +32,7 @@ pub(super) static COUNTER: Descriptor = Descriptor {
 pub(super) static FINAL_COUNTER: Descriptor = Descriptor {
     name: "final-counter",
     aliases: &[],
-    check: |operations, context| check_final(&mut ops(operations), context),
+    check: |operations, context| check_final(operations, context, false),
     object: Object::Counter,
     is_of_transactions: false,
     is_by_key: true,
@@ -42,9 +42,15 @@ pub(super) static FINAL_COUNTER: Descriptor = Descriptor {
     patterns: &[],
 };
 
-/// Maximum number of possible sums tracked for adds with unknown outcomes. Beyond it, only the
-/// bounds are checked.
-const SUMS_MAX: usize = 1 << 16;
+pub(super) static PN_COUNTER: Descriptor = Descriptor {
+    name: "pn-counter",
+    check: |operations, context| check_final(operations, context, true),
+    ..FINAL_COUNTER
+};
+
+/// Maximum number of ranges of possible sums tracked for adds with unknown outcomes. Beyond it, only
+/// the bounds are checked.
+const RANGES_MAX: usize = 1 << 16;
 const ADDS: [&str; 4] = ["add", "increment", "decrement", "add-and-get"];
 
 /// Checks every read in a history of `add`, `increment`, `decrement`, `add-and-get` and `read` (or
@@ -77,57 +83,124 @@ fn check(ops: &mut [Op], initial: Option<&Value>) -> Check {
     tally.finish_about("counters")
 }
 
-/// Checks only the reads that began after all acknowledged adds completed. If the history records
-/// when the nodes had settled, earlier reads are skipped too.
-fn check_final(ops: &mut [Op], context: &AnalysisContext<'_>) -> Check {
-    let mut tally = tally(&FINAL_COUNTER, ["final reads", "impossible"]);
+/// Checks only the final reads. If the history does not say which they are and `ends_process`, a
+/// final read is also the last operation of its process, as in Maelstrom's tests.
+fn check_final(
+    operations: &Operations<'_>,
+    context: &AnalysisContext<'_>,
+    ends_process: bool,
+) -> Check {
+    let descriptor = if ends_process {
+        &PN_COUNTER
+    } else {
+        &FINAL_COUNTER
+    };
+    let mut tally = tally(descriptor, ["final reads", "impossible"]);
     let start = i128::from(context.initial.and_then(Value::as_int).unwrap_or(0));
-    tally.add("strange", doubt_refusals(ops, &ADDS));
-    for (key, ops) in by_key(ops) {
-        let Some(Counter { adds, mut reads }) = Counter::of(&ops, &mut tally) else {
+    let (mut ops, finals) = (ops(operations), Finals::of(operations, context));
+    tally.add("strange", doubt_refusals(&mut ops, &ADDS));
+    for (key, ops) in by_key(&ops) {
+        let Some(mut counter) = Counter::of(&ops, &mut tally) else {
             continue;
         };
-        let (certain, open): (Vec<_>, Vec<_>) = adds.into_iter().partition(|(add, _)| add.is_ok());
-        let sum = start + certain.iter().map(|(_, by)| by).sum::<i128>();
-        let end = |(add, _): &(&Op, _)| add.done().unwrap_or(u64::MAX);
-        let added = certain.iter().map(end).max();
-        reads.retain(|read| added.is_none_or(|added| added < read.op.began()));
-        reads.retain(|read| context.settled_index.unwrap_or(0) <= read.op.began());
-        reads.sort_by_key(|read| read.ended);
-        tally.add("final reads", reads.len());
-        // The sums that are possible with the first `counted` adds of unknown outcome.
-        let (mut counted, mut sums) = (0, BTreeSet::from([sum]));
-        let (mut low, mut high) = (sum, sum);
-        for read in reads {
-            while let Some(&(_, by)) = open.get(counted).filter(|it| it.0.began() < read.ended) {
-                (counted, low, high) = (counted + 1, low + by.min(0), high + by.max(0));
-                if sums.len() <= SUMS_MAX {
-                    sums.extend(sums.iter().map(|sum| sum + by).collect::<Vec<_>>());
-                }
-            }
-            let Read { op, found, .. } = read;
-            let is_possible = match sums.len() <= SUMS_MAX {
-                true => sums.contains(&found),
-                false => (low..=high).contains(&found),
-            };
-            if !is_possible {
-                let text = || {
-                    format!(
-                        "{op} found {found}, but {sum} was acknowledged, and {} of unknown outcome \
-                         cannot make up for it",
-                        amount(counted as u64, "add")
-                    )
-                };
-                tally.violation("impossible", key, text, &[op]);
-            }
+        let added = counter.adds.iter().filter_map(|(add, _)| add.done()).max();
+        let reads = &mut counter.reads;
+        reads.retain(|read| finals.contains(read.op, added));
+        if ends_process && matches!(finals, Finals::AfterUpdates) {
+            let last: FxHashMap<u64, u64> = ops.iter().map(|op| (op.process, op.began())).collect();
+            reads.retain(|read| last.get(&read.op.process) == Some(&read.op.began()));
         }
+        let count = reads.len();
+        reads.retain(|read| Finals::AfterUpdates.contains(read.op, added));
+        if reads.len() < count && matches!(finals, Finals::Marked(_)) {
+            tally.unknown("a read that is marked as final began before the last add completed");
+        }
+        tally.add("final reads", reads.len());
+        judge_sums(key, start, counter, &mut tally);
     }
     if tally.count("strange") == 0 {
-        let otherwise = "no read began after the last acknowledged add";
-        tally.require("final reads", otherwise);
+        tally.require("final reads", finals.why_none());
     }
     tally.require("acknowledged", "no add was acknowledged");
     tally.finish_about("counters")
+}
+
+/// Checks that each read is the sum of the acknowledged adds and of some with an unknown outcome.
+fn judge_sums(
+    key: &Value,
+    start: i128,
+    Counter { adds, mut reads }: Counter<'_>,
+    tally: &mut Tally,
+) {
+    let (certain, open): (Vec<_>, Vec<_>) = adds.into_iter().partition(|(add, _)| add.is_ok());
+    let sum = start + certain.iter().map(|(_, by)| by).sum::<i128>();
+    reads.sort_by_key(|read| read.ended);
+    // The sums that are possible with the first `counted` adds of unknown outcome.
+    let (mut counted, mut sums) = (0, Sums::of(sum));
+    for Read {
+        op, ended, found, ..
+    } in reads
+    {
+        while let Some(&(_, by)) = open.get(counted).filter(|it| it.0.began() < ended) {
+            counted += 1;
+            sums.allow(by);
+        }
+        if !sums.contains(found) {
+            let text = || {
+                format!(
+                    "{op} found {found}, but {sum} was acknowledged, and {} of unknown outcome \
+                     cannot make up for it",
+                    amount(counted as u64, "add")
+                )
+            };
+            tally.violation("impossible", key, text, &[op]);
+        }
+    }
+    if !sums.is_exact {
+        tally.unknown(format!(
+            "the adds of unknown outcome give more than {RANGES_MAX} separate ranges of sums, so \
+             only the bounds were checked"
+        ));
+    }
+}
+
+/// A set of sums, as ascending closed ranges that do not touch.
+struct Sums {
+    ranges: Vec<(i128, i128)>,
+    /// False once the gaps between the ranges were given up.
+    is_exact: bool,
+}
+
+impl Sums {
+    fn of(sum: i128) -> Self {
+        Sums {
+            ranges: vec![(sum, sum)],
+            is_exact: true,
+        }
+    }
+
+    /// Adds the sums that result if `by` is added to any of them.
+    fn allow(&mut self, by: i128) {
+        let ranges = &mut self.ranges;
+        for at in 0..ranges.len() {
+            ranges.push((ranges[at].0 + by, ranges[at].1 + by));
+        }
+        // The stable sort merges the two sorted halves in linear time.
+        ranges.sort();
+        self.is_exact &= ranges.len() <= 2 * RANGES_MAX;
+        ranges.dedup_by(|next, kept| {
+            let joins = !self.is_exact || next.0 <= kept.1 + 1;
+            if joins {
+                kept.1 = kept.1.max(next.1);
+            }
+            joins
+        });
+    }
+
+    fn contains(&self, sum: i128) -> bool {
+        let at = self.ranges.partition_point(|(_, high)| *high < sum);
+        self.ranges.get(at).is_some_and(|(low, _)| *low <= sum)
+    }
 }
 
 fn tally(descriptor: &Descriptor, [one, other]: [&'static str; 2]) -> Tally {

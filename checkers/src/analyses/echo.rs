@@ -11,7 +11,7 @@ use crate::results::Check;
 pub(super) static ECHO: Descriptor = Descriptor {
     name: "echo",
     aliases: &[],
-    check: |operations, _| check(&ops(operations)),
+    check: |operations, _| check(&ops(operations), false),
     object: Object::Echo,
     is_of_transactions: false,
     is_by_key: false,
@@ -21,9 +21,20 @@ pub(super) static ECHO: Descriptor = Descriptor {
     patterns: &[],
 };
 
-/// Checks `echo` operations.
-fn check(ops: &[Op]) -> Check {
-    let mut tally = Tally::of(&ECHO, &["attempts", "acknowledged", "changed", "strange"]);
+pub(super) static EVERY_ECHO: Descriptor = Descriptor {
+    name: "every-echo",
+    check: |operations, _| check(&ops(operations), true),
+    ..ECHO
+};
+
+/// Checks `echo` operations. If `needs_answers`, one that is not acknowledged is a violation too.
+fn check(ops: &[Op], needs_answers: bool) -> Check {
+    let (descriptor, own): (_, &[_]) = match needs_answers {
+        true => (&EVERY_ECHO, &["unanswered"]),
+        false => (&ECHO, &[]),
+    };
+    let counts = [&["attempts", "acknowledged", "changed"], own, &["strange"]].concat();
+    let mut tally = Tally::of(descriptor, &counts);
     for op in ops {
         tally.add(if op.is("echo") { "attempts" } else { "strange" }, 1);
         if op.is("echo") && op.is_ok() {
@@ -32,6 +43,9 @@ fn check(ops: &[Op]) -> Check {
                 let text = || format!("{op} sent {} and got {}", op.input, op.output);
                 tally.violation("changed", &Value::Nil, text, &[op]);
             }
+        } else if op.is("echo") && needs_answers && op.ended.is_some() {
+            let text = || format!("{op} sent {} and got no echo", op.input);
+            tally.violation("unanswered", &Value::Nil, text, &[op]);
         }
     }
     tally.require("acknowledged", "nothing was answered");

@@ -25,7 +25,7 @@ use crate::words::amount;
 
 pub(super) static SET: Descriptor = Descriptor {
     name: "set",
-    aliases: &["set-full"],
+    aliases: &[],
     check: |operations, _| check(&mut ops(operations), false),
     object: Object::Set,
     is_of_transactions: false,

@@ -1,7 +1,8 @@
 //! Checks eventually consistent sets: every known element must reach every node.
 //!
-//! Only final reads must be complete. A read is final if it began after the nodes had time to
-//! settle or, if the history does not record that, after the last acknowledged add completed.
+//! Only final reads must be complete: the marked ones, if the history has marks. Otherwise a read is
+//! final if it began after the nodes had time to settle or, if the history does not record that,
+//! after the last acknowledged add completed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,6 +10,7 @@ use histories::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::descriptor::{Descriptor, Start};
+use super::finals::Finals;
 use super::op::{Op, by_key, judge_origin, ops};
 use super::tally::Tally;
 use crate::models::Object;
@@ -17,7 +19,7 @@ use crate::results::{Check, Pattern};
 pub(super) static EVENTUAL_SET: Descriptor = Descriptor {
     name: "eventual-set",
     aliases: &[],
-    check: |operations, context| check(&ops(operations), context.settled_index),
+    check: |operations, context| check(&ops(operations), &Finals::of(operations, context)),
     object: Object::Set,
     is_of_transactions: false,
     is_by_key: false,
@@ -44,11 +46,11 @@ const COUNTS: [&str; 9] = [
 ];
 
 /// Checks the final reads in a history of `add` (or `broadcast`) and `read`.
-fn check(ops: &[Op], settled_index: Option<u64>) -> Check {
+fn check(ops: &[Op], finals: &Finals) -> Check {
     let mut tally = Tally::of(&EVENTUAL_SET, &COUNTS);
     for (key, ops) in by_key(ops) {
         let set = Set::of(key, &ops, &mut tally);
-        set.judge_end(key, &ops, settled_index, &mut tally);
+        set.judge_end(key, &ops, finals, &mut tally);
     }
     tally.require("acknowledged", "no add was acknowledged");
     tally.finish_about("sets")
@@ -84,6 +86,7 @@ impl<'a> Set<'a> {
                     }
                 }
                 ("read", _) if !op.is_ok() => {}
+                ("read", _) if op.output.is_nil() => set.reads.push((op, &[])),
                 ("read", Some(elements)) => set.reads.push((op, elements)),
                 _ => tally.add("strange", 1),
             }
@@ -108,11 +111,10 @@ impl<'a> Set<'a> {
     }
 
     /// Checks that each node has a final read, and that it contains every known element.
-    fn judge_end(&self, key: &Value, ops: &[&Op], settled_index: Option<u64>, tally: &mut Tally) {
-        let settled = settled_index.or(self.added_by).unwrap_or(0);
+    fn judge_end(&self, key: &Value, ops: &[&Op], finals: &Finals, tally: &mut Tally) {
         let mut last: BTreeMap<String, (&Op, FxHashSet<&Value>)> = BTreeMap::new();
         for &(read, elements) in &self.reads {
-            if read.began() >= settled {
+            if finals.contains(read, self.added_by) {
                 last.insert(place_of(read), (read, elements.iter().collect()));
             }
         }
@@ -143,7 +145,7 @@ impl<'a> Set<'a> {
         let mut silent = Vec::from_iter(nodes.collect::<BTreeSet<&str>>());
         silent.retain(|node| !last.contains_key(*node));
         if last.is_empty() {
-            tally.unknown("no read began after the last acknowledged add");
+            tally.unknown(finals.why_none());
         } else if !silent.is_empty() {
             let silent = silent.join(", ");
             tally.unknown(format!("no last read of {silent} was answered"));
@@ -297,7 +299,10 @@ mod tests {
             ),
         ];
         for (row, settled, verdict, expected_reason) in rows {
-            let check = check(&operations(row), settled);
+            let check = check(
+                &operations(row),
+                &settled.map_or(Finals::AfterUpdates, Finals::Settled),
+            );
             assert_eq!(check.verdict, verdict, "{row}: {check:?}");
             let reason = check.reason.clone().unwrap_or_default();
             assert!(reason.contains(expected_reason), "{row}: {check:?}");
@@ -312,7 +317,7 @@ mod tests {
             ("; b 8-9 read 9 1", Verdict::Valid),
             ("; b 8-9 read 9", Verdict::Invalid),
         ] {
-            let check = check(&operations(&format!("{start}{end}")), None);
+            let check = check(&operations(&format!("{start}{end}")), &Finals::AfterUpdates);
             assert_eq!(check.verdict, verdict, "{check:?}");
         }
     }

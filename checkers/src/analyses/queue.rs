@@ -36,7 +36,7 @@ pub(super) static QUEUE: Descriptor = Descriptor {
 
 pub(super) static UNORDERED_QUEUE: Descriptor = Descriptor {
     name: "unordered-queue",
-    aliases: &["total-queue"],
+    aliases: &[],
     check: |operations, _| check(&mut ops(operations), false),
     object: Object::Queue,
     is_of_transactions: false,
@@ -70,7 +70,7 @@ const COUNTS: [&str; 11] = [
 ];
 
 /// The result that Jepsen's clients give a `drain` whose dequeues are all in the history.
-const EXHAUSTED: &str = "exhausted";
+pub(super) const EXHAUSTED: &str = "exhausted";
 
 /// Checks `enqueue`, `dequeue` and `drain`. A dequeue returns nil if the queue is empty. A drain
 /// returns a list of all remaining values, or `exhausted`.

@@ -38,13 +38,10 @@ fn judge(analysis: Analysis, operations: Vec<Operation>) -> Check {
 fn judge_from(initial: Option<Value>, analysis: Analysis, mut operations: Vec<Operation>) -> Check {
     operations.sort_by_key(|operation| operation.invoked.index);
     let history = History::from_operations(&operations);
+    let (limits, cancel) = (Limits::default(), Cancel::new());
     let context = AnalysisContext {
-        settled_index: None,
-        consistency: &[],
         initial: initial.as_ref(),
-        linearizable: None,
-        limits: &Limits::default(),
-        cancel: &Cancel::new(),
+        ..AnalysisContext::new(&limits, &cancel)
     };
     let check = analysis.check(&history.operations(), &context);
     assert_facts_are_typed(&check, None);

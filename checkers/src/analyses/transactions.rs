@@ -66,7 +66,7 @@ pub(super) static LIST_APPEND: Descriptor = Descriptor {
 
 pub(super) static RW_REGISTER: Descriptor = Descriptor {
     name: "rw-register",
-    aliases: &["wr", "long-fork"],
+    aliases: &["wr"],
     check: |operations, context| check(operations, Objects::Registers, context),
     object: Object::Register,
     is_of_transactions: true,

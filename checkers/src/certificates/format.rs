@@ -60,7 +60,10 @@ impl Header {
         Header {
             format: FORMAT.to_owned(),
             version: VERSION,
-            model: options.kind.as_str().to_owned(),
+            model: match options.negative_balances {
+                true => format!("{} with negative balances", options.kind),
+                false => options.kind.as_str().to_owned(),
+            },
             initial: initial.map(ToString::to_string),
             nil_reads: match options.nil_reads {
                 NilReads::Observe => "observe",

@@ -7,9 +7,11 @@ use basics::released;
 use histories::{Operations, Value};
 
 use super::Check;
-use crate::analyses::{self, AnalysisContext, UnknownAnalysis};
+use crate::analyses::{self, Consistency, UnknownAnalysis};
+use crate::limits::{Cancel, Limits};
 use crate::model::NilReads;
 use crate::models::{self, UnknownModel};
+use crate::results::Verdict;
 
 /// Declares the twin of a registry, with the names of its successor.
 macro_rules! twin {
@@ -53,6 +55,30 @@ twin! {
     EventualSet Kafka Echo ListAppend RwRegister Positions
 }
 
+/// See [`analyses::AnalysisContext`].
+#[derive(Debug, Clone, Copy)]
+#[allow(missing_docs, reason = "the successor has them")]
+pub struct AnalysisContext<'a> {
+    pub initial: Option<&'a Value>,
+    pub linearizable: Option<Verdict>,
+    pub settled_index: Option<u64>,
+    pub consistency: &'a [Consistency],
+    pub limits: &'a Limits,
+    pub cancel: &'a Cancel,
+}
+
+impl<'a> From<AnalysisContext<'a>> for analyses::AnalysisContext<'a> {
+    fn from(old: AnalysisContext<'a>) -> Self {
+        analyses::AnalysisContext {
+            initial: old.initial,
+            linearizable: old.linearizable,
+            settled_index: old.settled_index,
+            consistency: old.consistency,
+            ..analyses::AnalysisContext::new(old.limits, old.cancel)
+        }
+    }
+}
+
 impl Analysis {
     /// See [`analyses::Analysis::is_of_transactions`].
     pub fn is_of_transactions(self) -> bool {
@@ -62,7 +88,7 @@ impl Analysis {
     /// See [`analyses::Analysis::check`].
     pub fn check(self, operations: &Operations<'_>, context: &AnalysisContext<'_>) -> Check {
         analyses::Analysis::from(self)
-            .check(operations, context)
+            .check(operations, &(*context).into())
             .into()
     }
 }
@@ -79,6 +105,7 @@ released! {
     pub try struct ModelOptions => models::ModelOptions {
         kind: ModelKind as _, initial: Option<Value>, nil_reads: NilReads,
     }
+    and { negative_balances: false }
 }
 
 impl ModelOptions {

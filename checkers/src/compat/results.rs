@@ -60,7 +60,7 @@ released_with_facts! {
         name: &'static str, verdict: Verdict, reason: Option<String>, hint: Option<String>,
         details: Vec<String>, findings: Option<Findings> [map],
     }
-    and |old| { concern: old.concern(), silence_at: old.silence_at() }
+    and |old| { concern: old.concern(), silence_at: old.silence_at(), their_reading: None }
 }
 
 impl Check {

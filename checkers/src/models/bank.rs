@@ -37,7 +37,7 @@ const TRANSFER: &str = "a map with from, to and amount, as {from 0, to 1, amount
 const READ: &str = "a map from every account to its balance, a whole number";
 
 /// The model `bank`: transfers between accounts, and atomic reads of all balances. No account may
-/// be overdrawn.
+/// be overdrawn, unless the options allow negative balances.
 ///
 /// An account is a name or a number. JSON map keys are strings, so 1 and "1" are the same account.
 /// An omitted account has the balance 0.
@@ -45,21 +45,36 @@ const READ: &str = "a map from every account to its balance, a whole number";
 pub struct Bank {
     initial: Balances,
     nil_reads: NilReads,
+    may_overdraw: bool,
 }
 
 impl Bank {
     /// Creates the model. Accounts start with the balances in the map `initial`, all others with 0.
     /// The map is required, because no money can move between empty accounts.
     pub fn new(initial: Option<&Value>, nil_reads: NilReads) -> Result<Self, InitialError> {
+        Bank::with_overdrafts(initial, nil_reads, false)
+    }
+
+    /// Creates the model. If `may_overdraw`, every transfer may succeed, and any may be refused.
+    pub(crate) fn with_overdrafts(
+        initial: Option<&Value>,
+        nil_reads: NilReads,
+        may_overdraw: bool,
+    ) -> Result<Self, InitialError> {
         let start = balances(initial.unwrap_or(&Value::Nil));
-        // The total never grows, so no balance can overflow if the total fits.
+        // The total never grows, so only an overdraft can overflow if the total fits.
         let total = |held: &Balances| {
             held.iter().try_fold(0_i64, |sum, (_, balance)| {
-                sum.checked_add(*balance).filter(|_| *balance >= 0)
+                sum.checked_add(*balance)
+                    .filter(|_| may_overdraw || *balance >= 0)
             })
         };
         match start {
-            Ok(initial) if total(&initial).is_some() => Ok(Bank { initial, nil_reads }),
+            Ok(initial) if total(&initial).is_some() => Ok(Bank {
+                initial,
+                nil_reads,
+                may_overdraw,
+            }),
             Ok(_) | Err(_) => Err(InitialError {
                 model: "bank",
                 initial: initial.unwrap_or(&Value::Nil).to_string(),
@@ -138,12 +153,12 @@ impl Model for Bank {
         match op {
             BankOp::Bound(bound) => bound.step(state),
             BankOp::Read(found) => (state == found).then(|| Arc::clone(state)),
-            BankOp::Refused(transfer) => {
-                (balance(state, &transfer.from) < transfer.amount).then(|| Arc::clone(state))
-            }
+            BankOp::Refused(transfer) => (self.may_overdraw
+                || balance(state, &transfer.from) < transfer.amount)
+                .then(|| Arc::clone(state)),
             BankOp::Transfer(Transfer { from, to, amount }) => {
                 let held = balance(state, from).checked_sub(*amount);
-                let held = held.filter(|held| *held >= 0)?;
+                let held = held.filter(|held| self.may_overdraw || *held >= 0)?;
                 if from == to || *amount == 0 {
                     return Some(Arc::clone(state));
                 }

@@ -138,14 +138,8 @@ fn a_cycle_has_its_edges_even_if_a_key_looks_like_two_sentences() {
         operation.output = operation.input.clone();
     }
     let history = History::from_operations(&operations);
-    let context = AnalysisContext {
-        initial: None,
-        linearizable: None,
-        settled_index: None,
-        consistency: &[],
-        limits: &Limits::default(),
-        cancel: &Cancel::new(),
-    };
+    let (limits, cancel) = (Limits::default(), Cancel::new());
+    let context = AnalysisContext::new(&limits, &cancel);
     let check = Analysis::ListAppend.check(&history.operations(), &context);
     assert_eq!(check.verdict, Verdict::Invalid);
     let anomaly = &check.findings.as_ref().unwrap().anomalies[0];

@@ -56,6 +56,10 @@ pub struct Check {
     /// The counts and anomalies of an analysis.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub findings: Option<Findings>,
+    /// For a violation that Jepsen's or Maelstrom's own checker allows: the check that judges as
+    /// that checker does.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub their_reading: Option<&'static str>,
     /// What the check has stated as its [concern](Check::concern).
     #[serde(skip)]
     pub(crate) concern: Option<Concern>,
@@ -74,6 +78,7 @@ impl Check {
             hint: None,
             details: Vec::new(),
             findings: None,
+            their_reading: None,
             concern: None,
             silence_at: None,
         }

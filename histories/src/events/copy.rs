@@ -22,7 +22,7 @@ impl Events {
             };
             let (key, value) = (pack(other.key(at)), pack(other.values[at]));
             let slot = self.processes.slot(other.process(at));
-            self.positions.push(position, other.log_position(at));
+            self.positions.push(position, other.annotation(at));
             self.push_row(
                 slot,
                 other.kinds[at],

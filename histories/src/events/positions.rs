@@ -1,13 +1,13 @@
-//! A sparse column of log positions. It costs nothing if the history has none.
+//! A sparse column of log positions and other annotations. It costs nothing if the history has none.
 
-use crate::position::Position;
+use crate::position::Annotation;
 
 /// Positions by event, in order.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Positions {
-    /// The events that have a log position.
+    /// The events that have an annotation.
     at: Vec<u32>,
-    /// Flags for the fields that are present ([`Position::parts`]).
+    /// Flags for the fields that are present ([`Annotation::parts`]).
     parts: Vec<u8>,
     /// A missing field is stored as 0, here and in `as_ofs`.
     changes: Vec<u64>,
@@ -15,10 +15,11 @@ pub(crate) struct Positions {
 }
 
 impl Positions {
-    /// Stores `position` unless it is empty. Events must be pushed in order.
+    /// Stores `annotation` unless it is empty. Events must be pushed in order.
     #[inline]
-    pub fn push(&mut self, event: u32, position: Position) {
-        let parts = position.parts();
+    pub fn push(&mut self, event: u32, annotation: impl Into<Annotation>) {
+        let annotation = annotation.into();
+        let (parts, position) = (annotation.parts(), annotation.position);
         if parts != 0 {
             self.at.push(event);
             self.parts.push(parts);
@@ -27,19 +28,19 @@ impl Positions {
         }
     }
 
-    /// Returns the event's log position, which is empty if none was stored.
-    pub fn get(&self, event: usize) -> Position {
+    /// Returns the event's annotation, which is empty if none was stored.
+    pub fn get(&self, event: usize) -> Annotation {
         let found = self.at.binary_search_by_key(&event, |at| *at as usize);
-        found.map_or_else(|_| Position::default(), |at| self.row(at).1)
+        found.map_or_else(|_| Annotation::default(), |at| self.row(at).1)
     }
 
-    /// Returns the number of events with a log position.
+    /// Returns the number of events with an annotation.
     pub fn len(&self) -> usize {
         self.at.len()
     }
 
-    /// Iterates over `(event, log position)` pairs.
-    pub fn iter(&self) -> impl Iterator<Item = (u32, Position)> + Clone + '_ {
+    /// Iterates over `(event, annotation)` pairs.
+    pub fn iter(&self) -> impl Iterator<Item = (u32, Annotation)> + Clone + '_ {
         (0..self.len()).map(|at| self.row(at))
     }
 
@@ -56,8 +57,8 @@ impl Positions {
         self.at.capacity() * size_of::<u32>() + self.parts.capacity() + numbers * size_of::<u64>()
     }
 
-    fn row(&self, at: usize) -> (u32, Position) {
-        let position = Position::from_parts(self.parts[at], self.changes[at], self.as_ofs[at]);
-        (self.at[at], position.unwrap_or_default())
+    fn row(&self, at: usize) -> (u32, Annotation) {
+        let row = Annotation::from_parts(self.parts[at], self.changes[at], self.as_ofs[at]);
+        (self.at[at], row.unwrap_or_default())
     }
 }

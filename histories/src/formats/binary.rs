@@ -72,7 +72,7 @@ pub fn write_binary(history: &History, mut out: impl Write) -> io::Result<()> {
     write_preamble(&history.header, history.failed_cas, &mut bytes)?;
     let mut chunk = Chunk::default();
     for (at, event) in history.events.iter().enumerate() {
-        chunk.push(&event, history.events.log_position(at));
+        chunk.push(&event, history.events.annotation(at));
         if chunk.is_full() {
             chunk.write(&mut bytes)?;
             out.write_all(&bytes)?;

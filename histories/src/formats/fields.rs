@@ -10,7 +10,7 @@ use crate::event::{Event, EventType, Process};
 use crate::events::Events;
 use crate::formats::foreign::{self, PresentFields};
 use crate::history::History;
-use crate::position::Position;
+use crate::position::{Annotation, Position};
 use crate::value::Value;
 
 /// Names of unknown fields are no longer collected once there are this many.
@@ -46,6 +46,8 @@ pub(crate) struct Fields {
     pub position: Option<Value>,
     pub as_of: Option<Value>,
     pub stale: Option<Value>,
+    /// Jepsen's `:final?`.
+    pub is_final: Option<Value>,
     /// Whether the value was written as a keyword, such as `:timed-out`.
     pub value_is_keyword: bool,
     /// What the value's EDN had in it.
@@ -75,6 +77,7 @@ impl Fields {
             "position" if is_position(&value) => &mut self.position,
             "as_of" if is_position(&value) => &mut self.as_of,
             "stale" if matches!(value, Value::Bool(_) | Value::Nil) => &mut self.stale,
+            "final?" => &mut self.is_final,
             _ => return self.unknown.push(name.to_owned()),
         };
         if field.replace(value).is_some() {
@@ -91,13 +94,15 @@ impl Fields {
         }
     }
 
-    /// Returns the event's position in the system's log.
-    fn position(&self) -> Position {
-        Position {
+    /// Returns the event's position in the system's log, and whether it is marked as final.
+    fn annotation(&self) -> Annotation {
+        let position = Position {
             change: self.position.as_ref().and_then(whole),
             as_of: self.as_of.as_ref().and_then(whole),
             stale: self.stale == Some(Value::Bool(true)),
-        }
+        };
+        let is_final = self.is_final == Some(Value::Bool(true));
+        Annotation { position, is_final }
     }
 
     /// Builds an error at this event's location.
@@ -202,7 +207,7 @@ impl HistoryBuilder {
             Ok(event) => {
                 self.has_sets |= fields.marks.has_set && event.process != Process::Nemesis;
                 self.events
-                    .push_with_line(&event, fields.position(), fields.line);
+                    .push_with_line(&event, fields.annotation(), fields.line);
                 Ok(event)
             }
             Err(kind) => Err(fields.locate(kind)),

@@ -8,7 +8,7 @@ use crate::event::{Event, EventType, Process};
 use crate::events::Events;
 use crate::formats::{ReadError, ReadErrorKind};
 use crate::history::History;
-use crate::position::Position;
+use crate::position::Annotation;
 use crate::tuples::{QUERIES, has_steps};
 use crate::validate::Contradiction;
 use crate::value::Value;
@@ -142,7 +142,7 @@ fn sort_by_index(events: &mut Events) -> String {
     let mut sorted = Events::new();
     for at in order {
         let line = events.line(at).unwrap_or(0);
-        sorted.push_with_line(&events.get(at), events.log_position(at), line);
+        sorted.push_with_line(&events.get(at), events.annotation(at), line);
     }
     *events = sorted;
     "the events are in another order than their indexes, which count".to_owned()
@@ -223,7 +223,7 @@ fn add_invocations(events: &mut Events) -> Option<String> {
     let mut whole = Events::new();
     for (position, event) in events.iter().enumerate() {
         let line = events.line(position).unwrap_or(0);
-        let mut push = |event: Event, in_log: Position| {
+        let mut push = |event: Event, annotation: Annotation| {
             let index = whole.len() as u64;
             let time_ns = match (timed, whole.times.last()) {
                 (false, _) => index,
@@ -238,7 +238,7 @@ fn add_invocations(events: &mut Events) -> Option<String> {
                 time_ns,
                 ..event
             };
-            whole.push_with_line(&event, in_log, line);
+            whole.push_with_line(&event, annotation, line);
         };
         if is_client(position) {
             let invocation = Event {
@@ -249,9 +249,9 @@ fn add_invocations(events: &mut Events) -> Option<String> {
                 path: Vec::new(),
                 ..event.clone()
             };
-            push(invocation, Position::default());
+            push(invocation, Annotation::default());
         }
-        push(event, events.log_position(position));
+        push(event, events.annotation(position));
     }
     let lacks_argument =
         |at: usize| whole.values[at].is_nil() && whole.process(at) != Process::Nemesis;

@@ -28,7 +28,7 @@ use super::window::Window;
 use crate::event::{Event, Process};
 use crate::history::History;
 use crate::json;
-use crate::position::Position;
+use crate::position::Annotation;
 
 pub(crate) use header::{read_header, write_header};
 pub(super) use lines::Lines;
@@ -45,7 +45,7 @@ pub fn write_jsonl(history: &History, mut out: impl Write) -> io::Result<()> {
     let mut lines = Vec::new();
     write_header(&history.header, history.failed_cas, &mut lines);
     for (at, event) in history.events.iter().enumerate() {
-        write_event(&event, history.events.log_position(at), &mut lines);
+        write_event(&event, history.events.annotation(at), &mut lines);
         if lines.len() >= 64 * 1024 {
             out.write_all(&lines)?;
             lines.clear();
@@ -104,7 +104,8 @@ impl From<BlockError> for ReadError {
 }
 
 /// Writes the line of an event.
-pub(crate) fn write_event(event: &Event, position: Position, out: &mut Vec<u8>) {
+pub(crate) fn write_event(event: &Event, annotation: impl Into<Annotation>, out: &mut Vec<u8>) {
+    let Annotation { position, is_final } = annotation.into();
     out.extend_from_slice(b"{\"index\":");
     json::write_number(event.index, out);
     out.extend_from_slice(b",\"time\":");
@@ -136,9 +137,11 @@ pub(crate) fn write_event(event: &Event, position: Position, out: &mut Vec<u8>) 
             json::write_number(number, out);
         }
     }
-    if position.stale {
-        write_name("stale", out);
-        out.extend_from_slice(b"true");
+    for (name, is_set) in [("stale", position.stale), ("final?", is_final)] {
+        if is_set {
+            write_name(name, out);
+            out.extend_from_slice(b"true");
+        }
     }
     out.extend_from_slice(b"}\n");
 }

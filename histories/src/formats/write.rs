@@ -8,7 +8,7 @@ use basics::Error;
 use super::{Format, binary, jsonl};
 use crate::event::{Event, EventType, Process};
 use crate::history::{FailedCas, History, Outcome};
-use crate::position::Position;
+use crate::position::Annotation;
 use crate::value::Value;
 
 /// The maximum nesting depth of values in EDN-based formats.
@@ -68,8 +68,8 @@ pub fn write(history: &History, format: Format, mut out: impl Write) -> Result<(
         if format == Format::PorcupineKv && event.process == Process::Nemesis {
             continue;
         }
-        let position = history.events.log_position(at);
-        write_event(&event, position, format, first, &mut bytes)?;
+        let annotation = history.events.annotation(at);
+        write_event(&event, annotation, format, first, &mut bytes)?;
         first = false;
         if bytes.len() >= 64 * 1024 {
             out.write_all(&bytes)?;
@@ -105,6 +105,10 @@ pub fn left_out(history: &History, format: Format) -> Vec<&'static str> {
         (
             !whole && clients().any(|at| !events.path(at).is_empty()),
             "paths",
+        ),
+        (
+            !whole && events.positions.iter().any(|(_, row)| row.is_final),
+            "the marks of final reads",
         ),
         (
             !whole && events.log_positions().next().is_some(),
@@ -157,9 +161,9 @@ pub fn compare(history: &History, again: &History, format: Format) -> Result<(),
             return Err(cannot(what));
         }
         let [position, again] =
-            [(history, at), (again, read_at)].map(|(it, at)| it.events.log_position(at));
+            [(history, at), (again, read_at)].map(|(it, at)| it.events.annotation(at));
         if !fixed_fields && position != again {
-            let what = "its position in the system's log would be read back as another";
+            let what = "its log position or its mark as final would be read back as another";
             return Err(cannot(what.to_owned()));
         }
     }
@@ -230,7 +234,7 @@ fn check_failed_cas(history: &History, format: Format) -> Result<(), CannotExpre
 
 fn write_event(
     event: &Event,
-    position: Position,
+    annotation: Annotation,
     format: Format,
     first: bool,
     out: &mut Vec<u8>,
@@ -238,12 +242,12 @@ fn write_event(
     let line = match format {
         Format::ElleJson => {
             out.extend_from_slice(if first { b"" } else { b"," });
-            jsonl::write_event(event, position, out);
+            jsonl::write_event(event, annotation, out);
             return Ok(());
         }
         Format::Edn => {
             out.extend_from_slice(if first { b"" } else { b" " });
-            edn_map(event, position)
+            edn_map(event, annotation)
         }
         Format::PorcupineKv => kv_line(event),
         _ => log_line(event),
@@ -259,7 +263,8 @@ fn write_event(
 }
 
 /// Formats an event for Jepsen's `history.edn`, with Whitewater's extra fields.
-fn edn_map(event: &Event, position: Position) -> basics::Result<String> {
+fn edn_map(event: &Event, annotation: Annotation) -> basics::Result<String> {
+    let Annotation { position, is_final } = annotation;
     let mut line = format!(
         "{{:index {}, :time {}, :process {}, :type :{}, :f {}",
         event.index,
@@ -288,6 +293,9 @@ fn edn_map(event: &Event, position: Position) -> basics::Result<String> {
     }
     if position.stale {
         line.push_str(", :stale true");
+    }
+    if is_final {
+        line.push_str(", :final? true");
     }
     line.push('}');
     Ok(line)

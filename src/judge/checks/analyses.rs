@@ -2,7 +2,7 @@
 
 use checkers::analyses::Analysis;
 use checkers::results::Check;
-use checkers::{AnalysisContext, JudgeError, Verdict};
+use checkers::{JudgeError, Verdict};
 
 use super::{Checker, Method, Scope, Search};
 use crate::judge::promise::Promise;
@@ -22,10 +22,8 @@ fn analyses(record: &Record<'_>, search: &mut Search<'_>) -> Result<Vec<Check>, 
     let context = search.context(record, &promise.models, &limits);
     let analyse = |analysis: &Analysis| {
         let implied = (search.modelled).filter(|(model, _)| analysis.implied_by() == Some(*model));
-        let context = AnalysisContext {
-            linearizable: implied.map(|(_, verdict)| verdict),
-            ..context
-        };
+        let mut context = context;
+        context.linearizable = implied.map(|(_, verdict)| verdict);
         let mut check = analysis.check(&record.operations, &context);
         if check.verdict == Verdict::Invalid {
             check.details.extend(promise.condition.clone());
@@ -35,10 +33,7 @@ fn analyses(record: &Record<'_>, search: &mut Search<'_>) -> Result<Vec<Check>, 
         }
         if analysis.is_of_transactions() {
             for (name, stronger) in &promise.proved_by_stronger {
-                let context = AnalysisContext {
-                    consistency: &[*stronger],
-                    ..context
-                };
+                context.consistency = std::slice::from_ref(stronger);
                 named_models::settle(&mut check, name, *stronger, || {
                     analysis.check(&record.operations, &context)
                 });

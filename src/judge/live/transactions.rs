@@ -1,7 +1,7 @@
 //! The live check for transactions. Each pass rechecks all transactions recorded so far.
 
-use checkers::analyses::Analysis;
-use checkers::{AnalysisContext, Cancel, Limits, Verdict};
+use checkers::analyses::{Analysis, AnalysisContext};
+use checkers::{Cancel, Limits, Verdict};
 use histories::{Event, History, Point};
 
 use crate::judge::promise::Promise;
@@ -49,14 +49,10 @@ impl Transactions {
         self.judged = events;
         let nemesis: Vec<Event> = self.history.events.nemesis().collect();
         let consistency = Promise::of(&self.criteria, &nemesis).models;
-        let context = AnalysisContext {
-            initial: self.criteria.initial.as_ref(),
-            linearizable: None,
-            settled_index: None,
-            consistency: &consistency,
-            limits: &Limits::default(),
-            cancel: &Cancel::new(),
-        };
+        let (limits, cancel) = (Limits::default(), Cancel::new());
+        let mut context = AnalysisContext::new(&limits, &cancel);
+        context.initial = self.criteria.initial.as_ref();
+        context.consistency = &consistency;
         let check = self.analysis.check(&self.history.operations(), &context);
         if check.verdict == Verdict::Invalid {
             self.violation = check.reason;

@@ -451,14 +451,7 @@ fn a_cycle_of_transactions_is_drawn_with_its_reasons() {
     let history =
         histories::read("circle", CIRCLE.as_bytes(), Some(histories::Format::Edn)).unwrap();
     let (limits, cancel) = (checkers::Limits::default(), checkers::Cancel::new());
-    let context = checkers::AnalysisContext {
-        initial: None,
-        linearizable: None,
-        settled_index: None,
-        consistency: &[],
-        limits: &limits,
-        cancel: &cancel,
-    };
+    let context = checkers::analyses::AnalysisContext::new(&limits, &cancel);
     let check = checkers::analyses::Analysis::ListAppend.check(&history.operations(), &context);
     let report = super::Report::new(2, 2, vec![check], None);
     let page = tables::checks(&report).into_string();

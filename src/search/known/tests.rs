@@ -1,8 +1,8 @@
 use std::collections::BTreeSet;
 
-use checkers::analyses::Analysis;
+use checkers::analyses::{Analysis, AnalysisContext};
 use checkers::results::Findings;
-use checkers::{AnalysisContext, Cancel, Limits};
+use checkers::{Cancel, Limits};
 use histories::History;
 
 use super::*;
@@ -55,14 +55,8 @@ fn counts_of(check: &str) -> Vec<String> {
     let Ok(analysis) = check.parse::<Analysis>() else {
         return Vec::new();
     };
-    let context = AnalysisContext {
-        initial: None,
-        linearizable: None,
-        settled_index: None,
-        consistency: &[],
-        limits: &Limits::default(),
-        cancel: &Cancel::new(),
-    };
+    let (limits, cancel) = (Limits::default(), Cancel::new());
+    let context = AnalysisContext::new(&limits, &cancel);
     let nothing = History::default();
     let check = analysis.check(&nothing.operations(), &context);
     let findings = check.findings.unwrap_or_default();

@@ -271,14 +271,8 @@ fn event(client: &Client, kind: EventType, is_kv: bool, index: u64) -> Event {
 }
 
 fn check(history: &History) -> Check {
-    let context = AnalysisContext {
-        initial: None,
-        linearizable: None,
-        settled_index: None,
-        consistency: &[],
-        limits: &Limits::default(),
-        cancel: &Cancel::new(),
-    };
+    let (limits, cancel) = (Limits::default(), Cancel::new());
+    let context = AnalysisContext::new(&limits, &cancel);
     Analysis::Positions.check(&history.operations(), &context)
 }
 

@@ -102,12 +102,8 @@ fn judge_within(
 ) -> Check {
     let cancel = Cancel::new();
     let context = AnalysisContext {
-        initial: None,
-        linearizable: None,
-        settled_index: None,
         consistency: wanted,
-        limits,
-        cancel: &cancel,
+        ..AnalysisContext::new(limits, &cancel)
     };
     check(&history.operations(), objects, &context)
 }
@@ -423,13 +419,10 @@ fn initial_values_are_respected() {
         ),
         ("0-1 ok r1=[]", Objects::Lists, int("0"), Verdict::Unknown),
     ] {
+        let (limits, cancel) = (Limits::default(), Cancel::new());
         let context = AnalysisContext {
             initial: Some(&initial),
-            linearizable: None,
-            settled_index: None,
-            consistency: &[],
-            limits: &Limits::default(),
-            cancel: &Cancel::new(),
+            ..AnalysisContext::new(&limits, &cancel)
         };
         let history = History::from_operations(&operations(row));
         let check = check(&history.operations(), objects, &context);

@@ -9,7 +9,7 @@ use super::encode::{JSON, TEXT, unzigzag};
 use crate::event::EventType;
 use crate::events::{Contents, NEMESIS, Packed, Stamps, Symbol};
 use crate::json;
-use crate::position::Position;
+use crate::position::Annotation;
 use crate::value::Value;
 
 /// A description of the expected input, for error messages.
@@ -300,9 +300,8 @@ fn log_positions(
         }
         next = at + 1;
         let parts = u8::try_from(parts).unwrap_or(0);
-        let position =
-            Position::from_parts(parts, *change, as_of).ok_or("the parts of a position")?;
-        contents.positions.push(raw.first + at as u32, position);
+        let row = Annotation::from_parts(parts, *change, as_of).ok_or("the parts of a position")?;
+        contents.positions.push(raw.first + at as u32, row);
     }
     Ok(())
 }

@@ -16,7 +16,7 @@ use super::{CHUNK_EVENTS_MAX, CHUNK_FRAME, CHUNK_TEXT_BYTES_MAX, POSITIONS, writ
 use crate::event::Event;
 use crate::events::{Events, NEMESIS, Packed};
 use crate::json;
-use crate::position::Position;
+use crate::position::{Annotation, Position};
 use crate::value::Value;
 
 /// The tag for a string, stored verbatim.
@@ -33,10 +33,10 @@ pub(crate) struct Chunk {
 }
 
 impl Chunk {
-    pub fn push(&mut self, event: &Event, position: Position) {
+    pub fn push(&mut self, event: &Event, annotation: impl Into<Annotation>) {
         self.text_bytes += event.key.as_ref().map_or(0, text_bytes) + text_bytes(&event.value);
         self.text_bytes += event.error.as_ref().map_or(0, |error| error.len());
-        self.events.push_with_line(event, position, 0);
+        self.events.push_with_line(event, annotation, 0);
     }
 
     /// Returns the number of events.
@@ -195,14 +195,15 @@ fn put_positions(events: &Events, out: &mut Vec<u8>) {
         .map(|(at, _)| u64::from(at - std::mem::replace(&mut next, at + 1)))
         .collect();
     put_column(gaps.into_iter(), out);
-    let parts = rows().map(|(_, position)| u64::from(position.parts()));
+    let parts = rows().map(|(_, row)| u64::from(row.parts()));
     put_column(parts, out);
     let parts: [fn(Position) -> Option<u64>; 2] = [|it| it.change, |it| it.as_of];
     for part in parts {
-        let least = rows().filter_map(|(_, position)| part(position)).min();
+        let least = rows().filter_map(|(_, row)| part(row.position)).min();
         let least = least.unwrap_or(0);
         out.extend_from_slice(&least.to_le_bytes());
-        let above = |(_, position)| part(position).map_or(0, |number| number - least);
+        let above =
+            |(_, row): (_, Annotation)| part(row.position).map_or(0, |number| number - least);
         put_column(rows().map(above), out);
     }
 }
