@@ -9,6 +9,7 @@ pub(crate) mod input;
 mod jepsen;
 mod misreadings;
 pub(crate) mod options;
+mod program;
 mod settings;
 
 use basics::{Error, Result};
@@ -65,6 +66,9 @@ type Left<'a> = &'a dyn Fn(Limits) -> Limits;
 impl Source<'_> {
     /// Judges the history, in parts if it is long.
     pub(crate) fn check(&self, left: Left<'_>, cancel: &Cancel) -> Result<Checked> {
+        if let Some(command) = &self.options.model_program {
+            return self.check_by_program(command, left, cancel);
+        }
         match self.check_in_parts(left, cancel)? {
             Some(checked) => Ok(checked),
             None => self.check_whole(left, cancel),

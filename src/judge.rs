@@ -13,6 +13,7 @@ pub(crate) mod live;
 mod losses;
 pub(crate) mod outcome;
 pub(crate) mod parts;
+mod program;
 pub(crate) mod promise;
 pub(crate) mod record;
 mod rules;

@@ -12,6 +12,7 @@ pub(crate) mod format;
 pub(crate) mod lacks;
 mod liveness;
 pub(crate) mod make;
+pub(crate) mod model_program;
 pub(crate) mod named_models;
 mod names;
 pub(crate) mod options;

@@ -79,6 +79,7 @@ pub fn run(
             watch(notice);
         });
     });
+    let program_failure = live_check.program_failure();
     let mut outcome = Outcome {
         folder,
         plan: plan.clone(),
@@ -94,8 +95,10 @@ pub fn run(
     // reported by the second write.
     let _ = report::write_verdict(&outcome);
     tracing::info!("checking the history");
-    outcome.failure = execution.failure;
-    match judge_run(&outcome, parts_check.finish()) {
+    // A model program that fails ends the run, so it is the cause of whatever else went wrong.
+    outcome.failure = (program_failure.clone().map(Into::into)).or(execution.failure);
+    let early = parts_check.finish();
+    match program_failure.map_or_else(|| judge_run(&outcome, early), Err) {
         Ok((history, judged)) => {
             let model = criteria::Criteria::of_plan(plan)
                 .ok()
@@ -105,6 +108,12 @@ pub fn run(
         }
         Err(why) => {
             tracing::warn!(%why, "not judged");
+            if plan.check.program.is_some() {
+                // Nothing rests on the answers of a program that may have failed since.
+                let live = &mut outcome.live;
+                live.violation.take_if(|_| live.violated_check.is_none());
+                live.violations = u64::from(live.violation.is_some());
+            }
             outcome.failure.get_or_insert(why.into());
             outcome
                 .complaints
@@ -119,7 +128,7 @@ pub fn run(
     let unwritten = report::write(&outcome);
     outcome.complaints.extend(unwritten);
     if outcome.judged.is_some() && outcome.verdict() != Verdict::Valid {
-        relocate::keep(&plan.system, outcome.folder.path());
+        relocate::keep(plan, outcome.folder.path());
     }
     let _ = std::fs::remove_file(outcome.folder.path().join(catalog::PROGRESS_FILE));
     Ok(outcome)

@@ -107,6 +107,26 @@ pub fn linearizability_of<M: Model>(
     Ok(judge(model, operations, subjects, limits, cancel))
 }
 
+/// Like [`linearizability_of`], but without compiling the checker once more for this model.
+#[doc(hidden)]
+pub fn linearizability_of_erased<M: Model + 'static>(
+    model: M,
+    operations: &Operations<'_>,
+    limits: &Limits,
+    cancel: &Cancel,
+) -> Result<Judgement, ModelError> {
+    #[inline(never)]
+    fn compiled_here(
+        model: &Erased,
+        operations: &Operations<'_>,
+        limits: &Limits,
+        cancel: &Cancel,
+    ) -> Result<Judgement, ModelError> {
+        linearizability_of(model, operations, limits, cancel)
+    }
+    compiled_here(&Erased::new(model), operations, limits, cancel)
+}
+
 /// Decides every part and combines the results.
 fn judge<M: Model>(
     model: &M,

@@ -192,7 +192,15 @@ impl Live {
     }
 
     fn begin(&mut self, process: u64, event: &Event) -> Result<(), ModelError> {
-        let operation = Operation {
+        let operation = Live::pending(process, event);
+        self.parts.touch(&self.model, &operation)?;
+        self.under_way.insert(process, operation);
+        Ok(())
+    }
+
+    /// Returns an invocation as the model sees it until its completion.
+    pub fn pending(process: u64, event: &Event) -> Operation {
+        Operation {
             process,
             f: event.f.clone(),
             key: event.key.clone(),
@@ -205,10 +213,7 @@ impl Live {
             error: None,
             path: Vec::new(),
             line: None,
-        };
-        self.parts.touch(&self.model, &operation)?;
-        self.under_way.insert(process, operation);
-        Ok(())
+        }
     }
 
     fn end(&mut self, process: u64, event: &Event) -> Result<(), ModelError> {

@@ -326,6 +326,22 @@ pub trait Model: Send + Sync {
         None
     }
 
+    /// Returns whether the steps are taken elsewhere, as by a program. Such a model is told of steps
+    /// in advance (`foresee`), and its `leaves` need hold only for the history at hand.
+    #[doc(hidden)]
+    fn is_external(&self) -> bool {
+        false
+    }
+
+    /// Tells an external model that `ops` are about to be tried in the first of `states`, and
+    /// probably in the others.
+    #[doc(hidden)]
+    fn foresee(&self, _states: &[&Self::State], _ops: &[&Self::Op]) {}
+
+    /// Tells the model that the general search has tried every order of a part, in vain.
+    #[doc(hidden)]
+    fn refuted(&self, _part: Option<&Value>) {}
+
     #[doc(hidden)]
     #[deprecated(note = "has no effect; `register_view` is used instead")]
     fn access(&self, _op: &Self::Op) -> Option<Access<Value>> {

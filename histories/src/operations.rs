@@ -29,6 +29,8 @@ pub struct Operations<'a> {
     pairs: Vec<[u32; 2]>,
     /// The symbol of `cas`, if there is one.
     cas: Option<Symbol>,
+    /// Whether an `ok` `cas` keeps its recorded result.
+    is_verbatim: bool,
 }
 
 /// An invocation or completion, as yielded by [`Operations::turns`].
@@ -90,6 +92,7 @@ impl History {
             failed_cas: self.failed_cas,
             pairs: pairs.unwrap_or_else(|| pair(&self.events)),
             cas: self.events.symbol(CAS),
+            is_verbatim: false,
         }
     }
 
@@ -201,6 +204,13 @@ fn pair(events: &Events) -> Vec<[u32; 2]> {
 }
 
 impl<'a> Operations<'a> {
+    /// Gives an `ok` `cas` the result that was recorded, for a model with conventions of its own.
+    #[must_use]
+    pub fn verbatim(mut self) -> Self {
+        self.is_verbatim = true;
+        self
+    }
+
     /// Returns the number of operations.
     #[inline]
     pub fn len(&self) -> usize {
@@ -404,7 +414,9 @@ impl<'a> Operations<'a> {
         let cas = Some(self.events.fs[invoked]) == self.cas;
         let has_no_result = || value.is_nil() || value == self.events.values[invoked];
         match self.events.kinds[ended] {
-            EventType::Ok if cas && has_no_result() => (Outcome::Ok, Packed::TRUE),
+            EventType::Ok if cas && !self.is_verbatim && has_no_result() => {
+                (Outcome::Ok, Packed::TRUE)
+            }
             EventType::Ok => (Outcome::Ok, value),
             EventType::Fail
                 if cas

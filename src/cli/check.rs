@@ -52,6 +52,11 @@ pub struct CheckArgs {
 
 /// Checks the given history.
 pub fn check(args: &CheckArgs) -> Result<Exit> {
+    if args.options.model_program.is_some() && (args.certificate.is_some() || args.verify.is_some())
+    {
+        return Err(Error::usage("certificates are only for built-in models")
+            .with_hint("leave out --certificate and --verify, or use --model"));
+    }
     let bounds = Bounds::new(&args.options.limits, args.output.json);
     let source = Source {
         file: &args.file,

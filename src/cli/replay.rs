@@ -11,6 +11,7 @@ use super::{complain, interrupt, print_json, print_verdict, remark, run};
 use crate::exit::Exit;
 use crate::options::{OutputArgs, StoreArgs};
 use crate::plan::format::Plan;
+use crate::plan::model_program::ModelProgram;
 use crate::plan::relocate::{self, Moved, Places};
 use crate::report::progress::inform;
 use crate::search::campaign::options::JobsArgs;
@@ -53,17 +54,23 @@ pub struct ProgramArgs {
     /// The folder of the system's definition on this machine, which {here} stands for
     #[arg(long, value_name = "DIR")]
     here: Option<PathBuf>,
+    /// Judge by the model that this program implements [default: the plan's model or program]
+    #[arg(long, value_name = "COMMAND")]
+    model_program: Option<String>,
 }
 
 impl ProgramArgs {
     /// Points the plan that was read from `source` at the programs of this machine.
     pub(super) fn apply(&self, plan: &mut Plan, source: &Path) -> Result<()> {
         relocate::choose(&mut plan.system, &self.binary).map_err(Error::usage)?;
+        if let Some(command) = &self.model_program {
+            plan.check.set_program(ModelProgram::find(command)?);
+        }
         let places = Places {
             here: self.here.as_deref(),
             ..Places::around(source)
         };
-        let moved = relocate::find(&mut plan.system, &places).map_err(Error::usage)?;
+        let moved = relocate::find(plan, &places).map_err(Error::usage)?;
         moved.iter().for_each(tell_moved);
         plan.validate().map_err(Error::usage)
     }

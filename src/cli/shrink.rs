@@ -56,8 +56,8 @@ pub struct ShrinkArgs {
 /// Shrinks the run's plan, reports each step and prints the result.
 pub fn shrink(args: &ShrinkArgs) -> Result<Exit> {
     let start = Instant::now();
-    let (mut original, goal) = shrink::read(&args.run, args.any)?;
-    args.programs.apply(&mut original.plan, &args.run)?;
+    let relocate = |plan: &mut _| args.programs.apply(plan, &args.run);
+    let (original, goal) = shrink::read(&args.run, args.any, relocate)?;
     let out = (args.out.clone()).unwrap_or_else(|| args.run.join("shrunk.toml"));
     let jobs = load::jobs(args.jobs.jobs, [&original.plan])?;
     let runner = Runner::new(&args.store.store, jobs, &interrupt()?);

@@ -98,7 +98,8 @@ pub mod at_root {
         limits: &Limits,
         cancel: &Cancel,
     ) -> Result<Judged, JudgeError> {
-        Ok(new::judge(history, &criteria.clone().into(), limits, cancel)?.into())
+        let (criteria, start) = (criteria.clone().into(), std::time::Instant::now());
+        Ok(new::run_checks(history, &criteria, limits, cancel, start, None)?.into())
     }
 
     pub fn judge_by_plan(history: &History, plan: &Plan) -> Result<Judged, String> {

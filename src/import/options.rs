@@ -12,6 +12,13 @@ pub struct CheckOptions {
     /// (docs/histories.md) [default: the model named in a Whitewater history]
     #[arg(long, value_name = "MODEL")]
     pub model: Option<String>,
+    /// A program that implements the model, e.g. "python3 model.py" (docs/models.md)
+    #[arg(
+        long,
+        value_name = "COMMAND",
+        conflicts_with_all = ["model", "workload", "checks", "consistency_models", "initial", "nil_reads"]
+    )]
+    pub model_program: Option<String>,
     /// A workload whose model and checks judge the history, e.g. set, queue, lock, bank
     /// (docs/workloads.md lists them)
     #[arg(long, value_name = "WORKLOAD", conflicts_with_all = ["model", "checks"])]
@@ -74,6 +81,7 @@ impl Default for CheckOptions {
     fn default() -> Self {
         CheckOptions {
             model: None,
+            model_program: None,
             workload: None,
             checks: Vec::new(),
             consistency_models: Vec::new(),

@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 use checkers::analyses::AnalysisContext;
+use checkers::judge::Judgement;
 use checkers::models::ModelKind;
 use checkers::results::Concern;
 use checkers::results::{Check, Counterexample};
@@ -122,6 +123,8 @@ pub(super) struct Search<'a> {
     start: Instant,
     limits: &'a Limits,
     cancel: &'a Cancel,
+    /// What a model program has found, before the checks began.
+    pub by_program: Option<Judgement>,
     /// The model, and its verdict.
     modelled: Option<(ModelKind, Verdict)>,
     /// How many parts the model judged independently.
@@ -135,6 +138,7 @@ impl<'a> Search<'a> {
             start,
             limits,
             cancel,
+            by_program: None,
             modelled: None,
             parts: None,
             counterexample: None,

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::time::Instant;
 
 use basics::{Error, Result};
+use checkers::judge::Judgement;
 use checkers::results::Report;
 use checkers::{Cancel, JudgeError, Limits, Verdict};
 use histories::{Encoding, History, Value};
@@ -11,7 +12,7 @@ use histories::{Encoding, History, Value};
 use super::checks::{self, Search, assumptions};
 use super::coverage::{self, KindCoverage};
 use super::record::Record;
-use super::{failed_writes, losses, parts, rules};
+use super::{failed_writes, losses, parts, program, rules};
 use crate::notes::messages::Messages;
 use crate::plan::criteria::Criteria;
 use crate::plan::format::Plan;
@@ -49,16 +50,33 @@ impl Judged {
 /// and that no node exited unexpectedly.
 ///
 /// # Errors
-/// Fails if the model does not support an operation or the initial value.
+/// Fails if the model does not support an operation or the initial value, or if its program fails.
 pub fn judge(
     history: &History,
     criteria: &Criteria,
     limits: &Limits,
     cancel: &Cancel,
-) -> Result<Judged, JudgeError> {
+) -> Result<Judged> {
     let start = Instant::now();
+    let ask = |it| program::linearizability(it, history, limits, cancel);
+    let by_program = criteria.program.as_ref().map(ask).transpose()?;
+    Ok(run_checks(
+        history, criteria, limits, cancel, start, by_program,
+    )?)
+}
+
+/// Does the rest of [`judge`], which began at `start`.
+pub(crate) fn run_checks(
+    history: &History,
+    criteria: &Criteria,
+    limits: &Limits,
+    cancel: &Cancel,
+    start: Instant,
+    by_program: Option<Judgement>,
+) -> Result<Judged, JudgeError> {
     let record = Record::new(history, criteria);
     let mut search = Search::new(start, limits, cancel);
+    search.by_program = by_program;
     let mut results = Vec::new();
     for check in checks::ALL.iter().filter(|it| (it.applies)(&record)) {
         let found = check.run(&record, &mut search)?.into_iter();
@@ -83,7 +101,7 @@ pub fn judge(
 /// Judges a run's history by the limits and the criteria of its plan.
 pub(crate) fn judge_as_planned(history: &History, plan: &Plan) -> Result<Judged> {
     let criteria = Criteria::of_plan(plan)?;
-    Ok(judge(history, &criteria, &limits(plan), &Cancel::new())?)
+    judge(history, &criteria, &limits(plan), &Cancel::new())
 }
 
 /// Reads and judges a run's history file, except for the parts that were decided `early`. Returns

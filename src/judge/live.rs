@@ -18,6 +18,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
+use basics::{Error, Result};
 use checkers::Verdict;
 use checkers::results::Concern;
 use checkers::results::{Check, Report};
@@ -26,6 +27,7 @@ use parking_lot::Mutex;
 
 use super::checks::linearizability;
 use super::judgement::Judged;
+use super::program::Session;
 use crate::notice::{Notice, OnlineProgress};
 use crate::plan::format::Plan;
 use crate::store::RunFolder;
@@ -70,6 +72,8 @@ pub struct LiveCheck {
     thread: Option<JoinHandle<()>>,
     /// Whether the violation has been reported.
     is_reported: bool,
+    /// The session of the plan's model program, if it has one.
+    program: Option<Result<Arc<Session>>>,
 }
 
 impl LiveCheck {
@@ -78,7 +82,9 @@ impl LiveCheck {
     pub(crate) fn begin(plan: &Plan, folder: &RunFolder) -> Self {
         let findings = Arc::new(Mutex::new(Findings::default()));
         let is_over = Arc::new(AtomicBool::new(false));
-        let follower = Follower::new(plan, folder, findings.clone(), is_over.clone());
+        let program = follower::start_program(plan);
+        let (shared, session) = (findings.clone(), program.clone());
+        let follower = Follower::new(plan, folder, session, shared, is_over.clone());
         let watching = thread::Builder::new()
             .name("live".to_owned())
             .spawn(move || follower.follow())
@@ -91,6 +97,7 @@ impl LiveCheck {
             is_over,
             thread,
             is_reported: false,
+            program,
         }
     }
 
@@ -119,7 +126,17 @@ impl LiveCheck {
         self.findings.lock().clone()
     }
 
+    /// Waits for the check to finish, and returns the error of a model program that has failed.
+    pub(crate) fn program_failure(&mut self) -> Option<Error> {
+        self.join();
+        let session = self.program.take()?;
+        session.map_or_else(Some, |it| it.failure())
+    }
+
     fn join(&mut self) {
+        if let Some(Ok(session)) = &self.program {
+            session.end_within(follower::DRAIN_LIMIT);
+        }
         self.is_over.store(true, Ordering::Release);
         if let Some(thread) = self.thread.take()
             && thread.join().is_err()

@@ -1,6 +1,6 @@
 //! The criteria for checking a history: a consistency model, specialised checks, or both.
 
-use basics::Result;
+use basics::{Error, Result};
 use checkers::Consistency;
 use checkers::analyses::Analysis;
 use checkers::models::Object;
@@ -10,6 +10,7 @@ use workloads::Workload;
 
 use crate::plan::for_maelstrom::SYSTEM;
 use crate::plan::format::Plan;
+use crate::plan::model_program::{MODEL_NAME, ModelProgram};
 
 /// The model and checks that a history must satisfy.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -17,6 +18,8 @@ use crate::plan::format::Plan;
 pub struct Criteria {
     /// The model against which the history must be linearizable, if any.
     pub model: Option<ModelOptions>,
+    /// The program that implements such a model, in place of a built-in one.
+    pub program: Option<ModelProgram>,
     /// The specialised checks.
     pub analyses: Vec<Analysis>,
     /// The initial value, for checks that need one.
@@ -49,9 +52,15 @@ impl Criteria {
         self.analyses.iter().any(|one| one.is_of_transactions())
     }
 
-    /// Returns whether keys can be checked independently.
+    /// Returns whether the history must be linearizable, by a built-in model or a program.
+    pub(crate) fn has_any_model(&self) -> bool {
+        self.model.is_some() || self.program.is_some()
+    }
+
+    /// Returns whether keys can be checked independently. A program has keys of its own.
     pub(crate) fn is_by_key(&self) -> bool {
-        self.analyses.iter().all(|it| it.is_by_key())
+        self.program.is_none()
+            && self.analyses.iter().all(|it| it.is_by_key())
             && self.model.iter().all(|it| it.kind.is_by_key())
     }
 
@@ -125,11 +134,23 @@ impl Criteria {
     /// # Errors
     /// Fails if the plan's model is unknown.
     pub fn of_plan(plan: &Plan) -> Result<Self> {
-        Criteria::of_run(&plan.system.name, &plan.workload.name, &plan.check.model)
+        let program = plan.check.program.clone();
+        let model = program.as_ref().map_or(&*plan.check.model, |_| "");
+        let criteria = Criteria::of_run(&plan.system.name, &plan.workload.name, model)?;
+        Ok(Criteria {
+            program,
+            ..criteria
+        })
     }
 }
 
 fn model_named(name: &str) -> Result<Option<ModelKind>> {
+    if name == MODEL_NAME {
+        return Err(Error::usage(
+            "the run was judged by a model program, and checking a stored run starts none by itself",
+        )
+        .with_hint("--model-program COMMAND, which plan.toml has under [check.program]"));
+    }
     Ok((!name.is_empty()).then(|| name.parse()).transpose()?)
 }
 

@@ -16,6 +16,7 @@ use workloads::clients::options::ClientOptions;
 use workloads::{Mix, TransactionOptions};
 
 use super::make::{self, parse_options};
+use super::model_program::{MODEL_NAME, ModelProgram};
 use super::scenarios::ScenarioPlan;
 use super::versions::{self, VersionPlan};
 
@@ -355,6 +356,9 @@ pub struct CheckPlan {
     /// Whether to continue after the live check finds a violation. Otherwise the run heals its
     /// faults, checks the history and stops.
     pub keep_going: bool,
+    /// The program that stands in for the workload's model, if any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub program: Option<ModelProgram>,
 }
 
 impl Default for Plan {
@@ -428,6 +432,14 @@ impl Default for FaultPlan {
     }
 }
 
+impl CheckPlan {
+    /// Replaces the model by a program.
+    pub(crate) fn set_program(&mut self, program: ModelProgram) {
+        MODEL_NAME.clone_into(&mut self.model);
+        self.program = Some(program);
+    }
+}
+
 impl Default for CheckPlan {
     fn default() -> Self {
         CheckPlan {
@@ -437,6 +449,7 @@ impl Default for CheckPlan {
             time_limit_ms: 60_000,
             memory_limit_mib: 2_048,
             keep_going: false,
+            program: None,
         }
     }
 }

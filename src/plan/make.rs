@@ -45,6 +45,7 @@ impl Plan {
         }
         set(&mut plan.duration_ms, time_ms);
         if plan.maelstrom.is_none()
+            && plan.check.program.is_none()
             && let Some(workload) = kinds::find(&plan.workload.name)
         {
             plan.check.model = workload.model().unwrap_or_default().to_owned();
@@ -173,6 +174,9 @@ fn follow_typed_election(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanErr
 
 /// Fills in the unspecified parts of an explicit schedule and records its fault kinds.
 pub(super) fn complete(plan: &mut Plan) {
+    if let Some(program) = plan.check.program.take() {
+        plan.check.set_program(program);
+    }
     plan.schedule.complete(plan.seed, &plan.system.nodes);
     if plan.faults.explicit && !plan.schedule.faults.is_empty() {
         let kinds = plan.schedule.faults.iter().map(|fault| fault.action.kind());

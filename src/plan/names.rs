@@ -64,7 +64,7 @@ pub(super) fn validate_names(plan: &Plan) -> Result<(), PlanError> {
         Some(options) => for_maelstrom::validate(plan, options)?,
         None => validate_system_and_workload(plan)?,
     }
-    if !plan.check.model.is_empty() {
+    if !plan.check.model.is_empty() && plan.check.program.is_none() {
         ModelKind::from_str(&plan.check.model)
             .map_err(|error| PlanError::new(error.to_string()))?;
     }

@@ -11,6 +11,7 @@ use faults::Profile;
 use faults::kinds::Kind;
 
 use super::format::{FaultPlan, Plan};
+use super::model_program::ModelProgram;
 use super::{
     DiskKind, HistoryFormat, NetworkBackend, PlanError, SandboxMode, node_names, versions,
 };
@@ -172,6 +173,9 @@ pub struct PlanArgs {
     /// history and stop]
     #[arg(long)]
     pub keep_going: bool,
+    /// Judge by the model that this program implements, instead of the workload's (docs/models.md)
+    #[arg(long, value_name = "COMMAND")]
+    pub model_program: Option<String>,
     /// Consistency model for list-append and rw-register, e.g. serializable (repeatable) [default:
     /// the system's guarantee for the requested isolation level, otherwise strict-serializable]
     #[arg(long = "consistency-model", value_name = "MODEL")]
@@ -250,6 +254,9 @@ pub(super) fn overlay(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError>
     set(&mut plan.check.memory_limit_mib, args.limits.check_memory);
     plan.check.availability = args.availability.or(plan.check.availability);
     plan.check.keep_going |= args.keep_going;
+    if let Some(command) = &args.model_program {
+        plan.check.set_program(ModelProgram::find(command)?);
+    }
     if !args.consistency_models.is_empty() {
         plan.check.consistency.clone_from(&args.consistency_models);
     }

@@ -12,7 +12,8 @@ use std::path::{Component, Path, PathBuf};
 use serde_json::Value;
 
 use crate::plan::PlanError;
-use crate::plan::format::SystemPlan;
+use crate::plan::format::{Plan, SystemPlan};
+use crate::plan::model_program::ModelProgram;
 
 /// The part of a run folder that has the copies, each under its whole original path.
 const COPIES: &str = "programs";
@@ -120,8 +121,12 @@ pub(crate) fn choose(system: &mut SystemPlan, binaries: &[PathBuf]) -> Result<()
 }
 
 /// Replaces the programs and the `{here}` that this machine lacks, as far as they are found.
-pub(crate) fn find(system: &mut SystemPlan, places: &Places<'_>) -> Result<Vec<Moved>, PlanError> {
+pub(crate) fn find(plan: &mut Plan, places: &Places<'_>) -> Result<Vec<Moved>, PlanError> {
+    let system = &mut plan.system;
     let mut moved = Vec::from_iter(find_here(system, places)?);
+    if let Some(program) = &mut plan.check.program {
+        moved.extend(find_model(program, places));
+    }
     if system.is_here() {
         let all = binaries(system);
         let versions = system
@@ -166,53 +171,85 @@ fn find_here(system: &mut SystemPlan, places: &Places<'_>) -> Result<Option<Move
         return Ok(None);
     }
     let names = named_files(system);
+    let here = system.here.as_mut();
+    Ok(here.and_then(|here| find_folder(here, &names, places, "--here DIR")))
+}
+
+/// Replaces the folder of a model program, and the files that its command names by their whole path.
+fn find_model(program: &mut ModelProgram, places: &Places<'_>) -> Vec<Moved> {
+    const OPTION: &str = "--model-program COMMAND";
+    let words = program.command.iter().map(PathBuf::from);
+    let names = words.filter(|it| it.is_relative()).collect();
+    let mut moved = Vec::from_iter(find_folder(&mut program.folder, &names, places, OPTION));
+    if !program.folder.is_dir() {
+        // An installed program runs anywhere.
+        program.folder.clone_from(&places.checkout);
+    }
+    for word in &mut program.command {
+        let from = PathBuf::from(&*word);
+        if from.is_absolute() && !from.exists() {
+            let to = places.candidates(&from).into_iter().find(|it| it.is_file());
+            *word = to.as_ref().unwrap_or(&from).to_string_lossy().into_owned();
+            let option = OPTION.to_owned();
+            moved.push(Moved { from, to, option });
+        }
+    }
+    moved
+}
+
+/// Replaces a folder that has none of these files.
+fn find_folder(
+    here: &mut PathBuf,
+    names: &BTreeSet<PathBuf>,
+    places: &Places<'_>,
+    option: &str,
+) -> Option<Moved> {
     let count = |folder: &Path| names.iter().filter(|it| folder.join(it).exists()).count();
-    let Some(here) = system
-        .here
-        .as_mut()
-        .filter(|it| !names.is_empty() && count(it) == 0)
-    else {
-        return Ok(None);
-    };
+    if names.is_empty() || count(here) > 0 {
+        return None;
+    }
     // The first of the folders with the most: a checkout may lack what a build adds.
     let candidates = places.candidates(here).into_iter().rev();
     let to = candidates
         .filter(|it| count(it) > 0)
         .max_by_key(|it| count(it));
     if to.is_none() && here.is_dir() {
-        return Ok(None);
+        return None;
     }
     let from = here.clone();
     *here = to.clone().unwrap_or(from.clone());
-    Ok(Some(Moved {
-        from,
-        to,
-        option: "--here DIR".to_owned(),
-    }))
+    let option = option.to_owned();
+    Some(Moved { from, to, option })
 }
 
 /// Copies the plan's programs and the files that it names into the run folder, smallest first. What
 /// is not copied is named by the replay that lacks it.
-pub(crate) fn keep(system: &SystemPlan, run: &Path) {
+pub(crate) fn keep(plan: &Plan, run: &Path) {
+    let (system, model) = (&plan.system, plan.check.program.as_ref());
     let named = named_files(system)
         .into_iter()
         .map(|it| system.here().join(it));
     let programs = binaries(system).into_iter().filter(|_| system.is_here());
-    let files: BTreeSet<(u64, PathBuf)> = named
-        .chain(programs)
-        .filter_map(|path| {
+    let of_system = named.chain(programs).map(|path| (path, system.here()));
+    let of_model = model.into_iter().flat_map(|it| {
+        let words = it.command.iter();
+        words.map(|word| (it.folder.join(word), it.folder.as_path()))
+    });
+    let files: BTreeSet<(u64, PathBuf, &Path)> = of_system
+        .chain(of_model)
+        .filter_map(|(path, here)| {
             let file = path.metadata().ok()?;
-            let may_copy = file.is_file() && path.is_absolute() && is_public(&path, system.here());
-            may_copy.then_some((file.len(), path))
+            let may_copy = file.is_file() && path.is_absolute() && is_public(&path, here);
+            may_copy.then_some((file.len(), path, here))
         })
         .collect();
     let (copies, mut total) = (run.join(COPIES), 0);
-    for (bytes, path) in files {
+    for (bytes, path, here) in files {
         total += bytes;
         let copy = copies.join(plain(&path));
         let write = || {
             // A path such as `{here}/../server` leads through `{here}`.
-            fs::create_dir_all(copies.join(plain(system.here())))?;
+            fs::create_dir_all(copies.join(plain(here)))?;
             copy.parent().map_or(Ok(()), fs::create_dir_all)?;
             io::copy(&mut File::open(&path)?, &mut File::create(&copy)?)
         };

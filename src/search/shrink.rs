@@ -35,13 +35,18 @@ const DOUBLING_FAULTS: u64 = 10;
 const ELECTIONS_PER_FAULT: u64 = 3;
 
 /// Reads the folder of an invalid run. With `accepts_any`, every violation counts as its failure.
-pub(crate) fn read(run: &Path, accepts_any: bool) -> Result<(Original, Goal)> {
-    let plan = RunFolder::open(run)
+/// `relocate` finds the plan's programs, one of which may be its model.
+pub(crate) fn read(
+    run: &Path,
+    accepts_any: bool,
+    relocate: impl FnOnce(&mut Plan) -> Result<()>,
+) -> Result<(Original, Goal)> {
+    let mut plan = RunFolder::open(run)
         .and_then(|it| it.read_plan())
         .map_err(Error::usage)?;
+    relocate(&mut plan)?;
     let (history, judged) =
-        crate::judge::judgement::judge_file(&store::history_in(run), &plan, Early::default())
-            .map_err(Error::usage)?;
+        crate::judge::judgement::judge_file(&store::history_in(run), &plan, Early::default())?;
     let report = &judged.report;
     if report.verdict != Verdict::Invalid {
         return Err(Error::usage(format!(

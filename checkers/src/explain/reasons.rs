@@ -149,7 +149,9 @@ fn contradictions<M: Model>(
                 .collect()
         }
     };
-    if !explainer.starts_from_initial()
+    if let Some(start) = explainer.learned_start() {
+        reasons.push(start);
+    } else if !explainer.starts_from_initial()
         && let Some(first) = core.calls.first()
     {
         let index = operations.packed(first.source as usize).invoked.index;
@@ -357,6 +359,18 @@ impl<M: Model> Explainer<'_, '_, M> {
     /// Returns whether the core starts from the initial state.
     pub(super) fn starts_from_initial(&self) -> bool {
         self.core.starts.len() == 1 && self.core.pinned.is_none()
+    }
+
+    /// Describes the start of a core that holds only after the earlier operations of this history.
+    fn learned_start(&self) -> Option<String> {
+        let (core, model) = (self.core, self.core.model);
+        let pin = core.call_of(core.pinned.filter(|_| model.is_external())?)? as usize;
+        let left = model.step(core.starts.first()?, self.op(pin))?;
+        Some(format!(
+            "in every order of the earlier operations, {} after operation {}",
+            model.describe_state(&left),
+            self.operation(pin).invoked.index
+        ))
     }
 
     /// Explains an observation that is impossible no matter which other operations took effect.

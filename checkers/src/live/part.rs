@@ -282,7 +282,10 @@ fn is_violated(
     budget: &Budget,
 ) -> Result<bool, LiveLimit> {
     let history = History::from_operations(operations);
-    let operations = history.operations();
+    let operations = match model.is_external() {
+        true => history.operations().verbatim(),
+        false => history.operations(),
+    };
     // Each operation was accepted when it arrived.
     let parts = normalise::parts(model, &operations).map_err(|_| LiveLimit::Defect)?;
     let mut result = Ok(false);

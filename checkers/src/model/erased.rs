@@ -126,20 +126,20 @@ struct Typed<M>(M);
 /// Implements [`Model`] for [`Typed`] with these methods, and for [`Erased`] by forwarding to them.
 macro_rules! methods {
     ($(
-        fn $name:ident(&$self:ident $(, $arg:ident: $type:ty)* $(,)?) -> $result:ty $body:block
+        fn $name:ident(&$self:ident $(, $arg:ident: $type:ty)* $(,)?) $(-> $result:ty)? $body:block
     )*) => {
         impl<M: Model + 'static> Model for Typed<M> {
             type State = State;
             type Op = Op;
 
-            $(fn $name(&$self $(, $arg: $type)*) -> $result $body)*
+            $(fn $name(&$self $(, $arg: $type)*) $(-> $result)? $body)*
         }
 
         impl Model for Erased {
             type State = State;
             type Op = Op;
 
-            $(fn $name(&self $(, $arg: $type)*) -> $result {
+            $(fn $name(&self $(, $arg: $type)*) $(-> $result)? {
                 self.0.$name($($arg),*)
             })*
         }
@@ -242,6 +242,16 @@ methods! {
     }
     fn term(&self, op: &Op) -> Option<(i128, Option<i128>)> {
         self.0.term(op.typed())
+    }
+    fn is_external(&self) -> bool {
+        self.0.is_external()
+    }
+    fn foresee(&self, states: &[&State], these: &[&Op]) {
+        let states: Vec<&M::State> = states.iter().map(|state| state.typed()).collect();
+        self.0.foresee(&states, &ops(these));
+    }
+    fn refuted(&self, part: Option<&Value>) {
+        self.0.refuted(part);
     }
     fn lacks(&self, observation: &Op, update: &Op) -> bool {
         self.0.lacks(observation.typed(), update.typed())

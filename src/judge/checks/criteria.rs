@@ -8,7 +8,7 @@ pub(crate) const NAME: &str = "criteria";
 
 pub(super) const CHECK: Checker = Checker {
     name: NAME,
-    applies: |record| record.criteria.model.is_none() && record.criteria.analyses.is_empty(),
+    applies: |record| !record.criteria.has_any_model() && record.criteria.analyses.is_empty(),
     concern: None,
     scope: Scope::Part,
     method: Method::Read(|_| Some(Check::unknown(NAME, REASON))),

@@ -10,19 +10,24 @@ pub(crate) const NAME: &str = "linearizability";
 
 pub(super) const CHECK: Checker = Checker {
     name: NAME,
-    applies: |record| record.criteria.model.is_some(),
+    applies: |record| record.criteria.has_any_model(),
     concern: None,
     scope: Scope::Part,
     method: Method::Search(linearizability),
 };
 
 fn linearizability(record: &Record<'_>, search: &mut Search<'_>) -> Result<Vec<Check>, JudgeError> {
-    let Some(model) = &record.criteria.model else {
-        return Ok(Vec::new());
+    let found = match (search.by_program.take(), &record.criteria.model) {
+        (Some(found), _) => found,
+        (None, Some(model)) => {
+            let (operations, limits) = (&record.operations, search.left());
+            let found =
+                checkers::judge::linearizability(operations, model, &limits, search.cancel)?;
+            search.modelled = Some((model.kind, found.check.verdict));
+            found
+        }
+        (None, None) => return Ok(Vec::new()),
     };
-    let found =
-        checkers::judge::linearizability(&record.operations, model, &search.left(), search.cancel)?;
-    search.modelled = Some((model.kind, found.check.verdict));
     search.parts = Some(found.keys);
     search.counterexample = found.counterexample;
     Ok(vec![found.check])

@@ -11,12 +11,15 @@ use std::time::{Duration, Instant};
 use basics::{Context, Error, Result};
 use checkers::analyses::{Analysis, LivePositions};
 use checkers::live::{Live, LiveLimits, LiveViolation};
+use checkers::{Cancel, Limits};
 use histories::Tail;
 use parking_lot::Mutex;
 
 use super::transactions::Transactions;
 use super::{Findings, PAUSE_PER_CHECK, POLL_INTERVAL};
 use crate::interrupt::STOP_FILE;
+use crate::judge::judgement;
+use crate::judge::program::{LiveProgram, Session};
 use crate::judge::words::describe_operation;
 use crate::plan::criteria::Criteria;
 use crate::plan::format::Plan;
@@ -26,7 +29,17 @@ use crate::units::ms;
 /// How many bytes are read at once.
 const READ_BYTES: usize = 256 * 1024;
 /// The time limit for draining the history after the run. The final check follows anyway.
-const DRAIN_LIMIT: Duration = Duration::from_millis(1_000);
+pub(super) const DRAIN_LIMIT: Duration = Duration::from_millis(1_000);
+
+/// Starts the plan's model program, if it has one.
+pub(super) fn start_program(plan: &Plan) -> Option<Result<Arc<Session>>> {
+    let limits = Limits {
+        memory_bytes: limits(plan).memory_bytes,
+        ..judgement::limits(plan)
+    };
+    let program = plan.check.program.as_ref()?;
+    Some(Session::start(program, &limits, &Cancel::new()).map(Arc::new))
+}
 
 /// Creates the live checker for the plan's model.
 fn by_model(plan: &Plan, criteria: &Criteria) -> Result<Live> {
@@ -53,6 +66,8 @@ fn limits(plan: &Plan) -> LiveLimits {
 pub(super) struct Follower {
     /// None where the workload has no model.
     model: Option<Live>,
+    /// The program behind that model, if any.
+    program: Option<Result<LiveProgram>>,
     /// None where the workload has no transactions.
     transactions: Option<Transactions>,
     /// The earliest time of the next check.
@@ -72,18 +87,24 @@ impl Follower {
     pub fn new(
         plan: &Plan,
         folder: &RunFolder,
+        session: Option<Result<Arc<Session>>>,
         findings: Arc<Mutex<Findings>>,
         is_over: Arc<AtomicBool>,
     ) -> Self {
         let criteria = Criteria::of_plan(plan).unwrap_or_default();
         let positions = LivePositions::new(criteria.initial.as_ref());
-        let model = by_model(plan, &criteria);
+        let program = session.map(|started| started.map(LiveProgram::new));
+        let model = match &program {
+            Some(Ok(program)) => Ok(program.check(limits(plan))),
+            _ => by_model(plan, &criteria),
+        };
         let transactions = Transactions::of(criteria);
         if let (Err(why), None) = (&model, &transactions) {
             findings.lock().ended = Some(why.to_string());
         }
         Follower {
             model: model.ok(),
+            program,
             transactions,
             next_check: Instant::now(),
             positions: Some(positions),
@@ -101,6 +122,22 @@ impl Follower {
             tracing::debug!(%why, "the live check ended early");
             self.findings.lock().ended = Some(why.to_string());
         }
+        // Without its model program the run will have no verdict, so it need not go on.
+        let has_failed = |it: &Result<LiveProgram>| it.as_ref().map_or(true, |it| it.has_failed());
+        if let Some(stop) = &self.stop
+            && self.program.as_ref().is_some_and(has_failed)
+            && !self.is_over.load(Ordering::Acquire)
+        {
+            let _ = std::fs::write(stop, "");
+        }
+    }
+
+    /// Requires that the model's program, if any, still answers.
+    fn require_answers(&self) -> Result<()> {
+        let program = self.program.as_ref();
+        program.map_or(Ok(()), |it| {
+            it.as_ref().map_err(Error::clone)?.require_answers()
+        })
     }
 
     fn follow_to_the_end(&mut self) -> Result<()> {
@@ -121,8 +158,7 @@ impl Follower {
                 if let Some(transactions) = &mut self.transactions {
                     transactions.catch_up();
                 }
-                self.note();
-                return Ok(());
+                return self.note();
             }
             if is_over && Instant::now() > *drain_until.get_or_insert(Instant::now() + DRAIN_LIMIT)
             {
@@ -131,7 +167,7 @@ impl Follower {
                     ms(DRAIN_LIMIT)
                 )));
             }
-            self.check();
+            self.check()?;
             if count == 0 {
                 thread::sleep(POLL_INTERVAL);
             }
@@ -155,6 +191,9 @@ impl Follower {
 
     fn take(&mut self, bytes: &[u8]) -> Result<()> {
         let events = self.tail.take(bytes).map_err(Error::usage)?;
+        if let Some(Ok(program)) = &mut self.program {
+            program.describe(events.iter());
+        }
         for (at, event) in events.iter().enumerate() {
             if let Some(model) = &mut self.model {
                 model.push(&event).map_err(Error::usage)?;
@@ -170,10 +209,10 @@ impl Follower {
     }
 
     /// Checks the new events if the next check is due.
-    fn check(&mut self) {
+    fn check(&mut self) -> Result<()> {
         let begun = Instant::now();
         if begun < self.next_check {
-            return;
+            return Ok(());
         }
         if let Some(model) = &mut self.model {
             model.catch_up();
@@ -181,12 +220,14 @@ impl Follower {
         if let Some(transactions) = &mut self.transactions {
             transactions.catch_up();
         }
-        self.note();
+        self.note()?;
         self.next_check = Instant::now() + POLL_INTERVAL.max(begun.elapsed() * PAUSE_PER_CHECK);
+        Ok(())
     }
 
     /// Updates the findings and stops the run at the first violation.
-    fn note(&mut self) {
+    fn note(&mut self) -> Result<()> {
+        self.require_answers()?;
         let mut findings = self.findings.lock();
         if let Some(model) = &self.model {
             findings.checked_through = model.checked_through();
@@ -220,6 +261,7 @@ impl Follower {
             let why = "there are too many transactions to check during the run";
             findings.ended = Some(why.to_owned());
         }
+        Ok(())
     }
 
     /// Returns a violation from any of the checks, as [`Findings`] holds it.

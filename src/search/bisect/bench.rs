@@ -74,7 +74,7 @@ impl<'a> Bench<'a> {
         let searched = plan.system.newest_binary().take_if(|path| {
             binary.is_some() || commits.is_none_or(|it| path.starts_with(&it.root))
         });
-        let moved = relocate::find(&mut plan.system, &places).map_err(Error::usage)?;
+        let moved = relocate::find(&mut plan, &places).map_err(Error::usage)?;
         moved.iter().for_each(on_moved);
         if searched.is_some() {
             *plan.system.newest_binary() = searched;

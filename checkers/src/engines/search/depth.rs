@@ -4,6 +4,8 @@
 //! linearizations, but must visit every configuration if there is none. It tracks the current path,
 //! so it can also return the linearization.
 
+mod external;
+
 use std::cmp::Reverse;
 use std::time::Duration;
 
@@ -105,6 +107,7 @@ struct DepthSearch<'p, K> {
     next_returns: Vec<u32>,
     stack: Vec<Step<K>>,
     seen: FxHashSet<Node<K>>,
+    spent: external::Spent<K>,
     /// The calls placed on the way to the node visited last.
     order: Vec<u32>,
     furthest: usize,
@@ -174,6 +177,7 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
             next_returns,
             stack: Vec::new(),
             seen: FxHashSet::default(),
+            spent: external::Spent::default(),
             order: Vec::new(),
             furthest: 0,
             budget: budget.clone(),
@@ -196,6 +200,9 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
     /// Pushes the node's successors, with the most promising on top.
     fn visit(&mut self, mut node: Node<K>) {
         self.seek(node.position as usize);
+        if self.transitions.is_external {
+            self.foresee(&node);
+        }
         let pending = self.window.updates.len() + self.window.observers.len();
         self.work += pending as u64 / OPEN_PER_NODE;
         let call = self.timeline.moments[self.position].call;
@@ -313,6 +320,9 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
 
     /// Pushes `node`, reached by placing the call `places`, unless it was seen before.
     fn push(&mut self, node: Node<K>, places: Option<u32>) {
+        if self.transitions.is_external && self.is_wasteful(&node) {
+            return;
+        }
         if self.seen.insert(node.clone()) {
             let before = self.order.len() as u32;
             self.stack.push(Step {
@@ -330,7 +340,8 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
         if self.work >= NODES_PER_CHECK {
             self.work = 0;
             let node_bytes = size_of::<Step<K>>() + K::heap_bytes(self.timeline.width);
-            let nodes = (self.seen.capacity() + self.stack.capacity()) * node_bytes;
+            let nodes = (self.seen.capacity() + self.stack.capacity() + 2 * self.spent.capacity())
+                * node_bytes;
             let bytes = nodes + self.transitions.bytes() + self.used.bytes;
             self.account.set(bytes as u64);
             let freeing_us = self.transitions.state_bytes() / FREED_BYTES_PER_US;

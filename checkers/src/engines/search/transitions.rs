@@ -18,6 +18,8 @@ const ROW_CLASSES_MAX: usize = 256;
 /// A cache of a model's steps.
 pub(crate) struct Transitions<'p> {
     steps: Box<dyn Steps + 'p>,
+    /// As [`Model::is_external`].
+    pub is_external: bool,
     /// The number of classes, if the dense table is used.
     row_classes: Option<usize>,
     /// The dense `states × classes` table.
@@ -30,6 +32,9 @@ pub(crate) struct Transitions<'p> {
 trait Steps {
     /// Returns the state after an operation of `class`, or [`ILLEGAL`].
     fn step(&mut self, state: StateId, class: u32) -> u32;
+
+    /// As [`Model::foresee`].
+    fn foresee(&self, states: &[StateId], classes: &[u32]);
 
     /// Estimates the memory in use.
     fn bytes(&self) -> usize;
@@ -53,6 +58,7 @@ impl<'p> Transitions<'p> {
         let few = classes.len() <= ROW_CLASSES_MAX;
         let transitions = Transitions {
             steps: Box::new(numbered),
+            is_external: model.is_external(),
             row_classes: few.then_some(classes.len()),
             rows: Vec::new(),
             tried: FxHashMap::default(),
@@ -82,6 +88,11 @@ impl<'p> Transitions<'p> {
     /// Returns whether an operation of `class` is legal in `state`.
     pub(crate) fn allows(&mut self, state: StateId, class: u32) -> bool {
         self.step(state, class).is_some()
+    }
+
+    /// As [`Model::foresee`].
+    pub(crate) fn foresee(&self, states: &[StateId], classes: &[u32]) {
+        self.steps.foresee(states, classes);
     }
 
     /// Estimates the memory of the states so far.
@@ -121,6 +132,12 @@ impl<M: Model> Steps for Numbered<'_, M> {
         let state = &self.states[state as usize];
         let next = self.model.step(state, &self.classes[class as usize]);
         next.map_or(ILLEGAL, |next| self.intern(next))
+    }
+
+    fn foresee(&self, states: &[StateId], classes: &[u32]) {
+        let states = Vec::from_iter(states.iter().map(|&it| &self.states[it as usize]));
+        let ops = Vec::from_iter(classes.iter().map(|&it| &self.classes[it as usize]));
+        self.model.foresee(&states, &ops);
     }
 
     fn bytes(&self) -> usize {

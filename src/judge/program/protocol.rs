@@ -1,0 +1,137 @@
+//! The lines of JSON that a model program reads and writes.
+//!
+//! A state stays the text that the program wrote. Parsing it could round a number or reorder a map.
+
+use basics::{Error, Result};
+use histories::{Operation, Outcome, Value};
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::value::RawValue;
+
+use crate::terminal::shortened;
+
+/// How much of a line a message quotes.
+const QUOTED_COLUMNS_MAX: usize = 200;
+
+pub(super) const INIT: &str = "{\"type\":\"init\"}\n";
+
+/// Returns the end of each question about an operation: its fields, and the closing brace.
+pub(super) fn fields(operation: &Operation, with_process: bool) -> String {
+    #[derive(Serialize)]
+    struct Fields<'a> {
+        f: &'a str,
+        key: &'a Option<Value>,
+        input: &'a Value,
+        /// Absent instead of null, so that a model cannot mistake it for a result.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        output: Option<&'a Value>,
+        unknown: bool,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        process: Option<u64>,
+    }
+    let is_known = operation.outcome == Outcome::Ok;
+    let fields = Fields {
+        f: &operation.f,
+        key: &operation.key,
+        input: &operation.input,
+        output: is_known.then_some(&operation.output),
+        unknown: !is_known,
+        process: with_process.then_some(operation.process),
+    };
+    let mut text = serde_json::to_string(&fields).expect("every value has a form in JSON");
+    text.remove(0);
+    text
+}
+
+pub(super) fn write_describe(fields: &str, out: &mut String) {
+    out.extend(["{\"type\":\"describe\",", fields, "\n"]);
+}
+
+pub(super) fn write_step(state: &str, fields: &str, out: &mut String) {
+    out.extend(["{\"type\":\"step\",\"state\":", state, ",", fields, "\n"]);
+}
+
+/// The answer to `describe`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub(super) struct About {
+    pub key: Option<Value>,
+    pub read_only: bool,
+    pub needs_process: bool,
+    pub text: Option<String>,
+}
+
+pub(super) fn about(line: &[u8]) -> Result<About> {
+    parse(line).map_err(|why| why.with_hint("answer describe with {} if there is nothing to say"))
+}
+
+/// The answer to `init` or `step`.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Answer<'a> {
+    ok: Option<bool>,
+    #[serde(borrow, default, deserialize_with = "even_null")]
+    state: Option<&'a RawValue>,
+    #[serde(borrow)]
+    states: Option<Vec<&'a RawValue>>,
+}
+
+fn even_null<'de, D: Deserializer<'de>>(from: D) -> Result<Option<&'de RawValue>, D::Error> {
+    Deserialize::deserialize(from).map(Some)
+}
+
+/// Returns the initial states, and whether the model is nondeterministic.
+pub(super) fn initial(line: &[u8]) -> Result<(Vec<&str>, bool)> {
+    let Answer { ok, state, states } = parse(line)?;
+    match (ok, state, states) {
+        (None, Some(state), None) => Ok((vec![state.get()], false)),
+        (None, None, Some(states)) if !states.is_empty() => Ok((texts(states), true)),
+        _ => Err(Error::failed(
+            r#"expected {"state": S}, or {"states": [S, ...]} with at least one"#,
+        )),
+    }
+}
+
+/// Returns the states after a step. There is none if the step is illegal.
+pub(super) fn next(line: &[u8]) -> Result<Vec<&str>> {
+    let Answer { ok, state, states } = parse(line)?;
+    match (ok, state, states) {
+        (Some(false), _, None) => Ok(Vec::new()),
+        (Some(true), Some(state), None) => Ok(vec![state.get()]),
+        (None, None, Some(states)) => Ok(texts(states)),
+        _ => Err(Error::failed(
+            r#"expected {"ok": true, "state": S}, {"ok": false} or {"states": [S, ...]}"#,
+        )),
+    }
+}
+
+/// Returns whether two states differ at most in spacing and in the order of their objects' members.
+pub(super) fn are_alike(one: &str, other: &str) -> bool {
+    let parsed = |text| serde_json::from_str::<serde_json::Value>(text).ok();
+    one == other || parsed(one).is_some_and(|one| Some(one) == parsed(other))
+}
+
+fn texts(states: Vec<&RawValue>) -> Vec<&str> {
+    states.into_iter().map(RawValue::get).collect()
+}
+
+fn parse<'a, T: Deserialize<'a>>(line: &'a [u8]) -> Result<T> {
+    #[derive(Deserialize)]
+    struct Refusal {
+        #[serde(rename = "error")]
+        _why: String,
+    }
+    // A list would be read as the fields in order.
+    if !line.trim_ascii_start().starts_with(b"{") {
+        return Err(Error::failed("its answer is no JSON object")
+            .with_hint("print anything but answers to standard error"));
+    }
+    serde_json::from_slice(line).map_err(|why| match serde_json::from_slice::<Refusal>(line) {
+        Ok(_) => Error::failed("it answered with an error"),
+        Err(_) => Error::failed(format!("its answer cannot be read: {why}")),
+    })
+}
+
+/// Abbreviates a line, a state or an operation for a message.
+pub(super) fn brief(text: &str) -> String {
+    shortened(text.trim_end(), QUOTED_COLUMNS_MAX).into_owned()
+}
