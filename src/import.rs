@@ -10,6 +10,7 @@ mod jepsen;
 mod misreadings;
 pub(crate) mod options;
 mod program;
+pub(crate) mod records;
 mod settings;
 
 use basics::{Error, Result};
@@ -56,6 +57,7 @@ pub(crate) struct Prepared {
     pub history: History,
     pub criteria: Criteria,
     form: Form,
+    origin: Option<std::sync::Arc<histories::records::Origin>>,
     /// What was assumed on the way.
     notes: Vec<String>,
 }
@@ -78,7 +80,10 @@ impl Source<'_> {
     /// Reads the whole history and determines its criteria.
     pub(crate) fn prepare(&self) -> Result<Prepared> {
         let (mut history, form) = self.read()?;
+        let origin = history.origin();
         let (criteria, notes) = choice::resolve(self, &mut history, form)?;
+        records::require(&history, origin.as_deref(), &criteria)
+            .map_err(|why| why.within(self.file.display()))?;
         if history.torn {
             (self.remark)(TORN.to_owned());
         }
@@ -86,6 +91,7 @@ impl Source<'_> {
             history,
             criteria,
             form,
+            origin,
             notes,
         })
     }
@@ -97,6 +103,7 @@ impl Source<'_> {
             history,
             criteria,
             form,
+            origin,
             mut notes,
         } = self.prepare()?;
         let limits = left(Limits {
@@ -114,6 +121,11 @@ impl Source<'_> {
             notes.extend(arguments::without_key(&history, &arguments::REMOVALS));
             require_keyed_reads(options, &history, &mut judged.report);
         }
+        notes.extend(
+            origin
+                .iter()
+                .flat_map(|it| records::details(it, &history, &judged.report)),
+        );
         let doubt = misreadings::doubt(options, &history, &criteria, judged.report.verdict);
         if !options.numbers_by_value {
             note_number_format(&history, &criteria, &mut judged.report);
@@ -133,7 +145,7 @@ impl Source<'_> {
             || options.failed_cas.is_some()
             || options.keys == KeysArg::Tuple;
         let is_own = ["auto", "jsonl", "binary"].contains(&options.format.as_str());
-        if is_changed || !is_own || options.all {
+        if is_changed || !is_own || options.all || records::are_asked_for(self) {
             return Ok(None);
         }
         let limits = options.limits.limits();

@@ -78,6 +78,8 @@ pub struct Events {
     pub(crate) may_hide_keys: bool,
     /// Whether the reader made up the invocations, because the file has none.
     pub(crate) lacks_invocations: bool,
+    /// What is known of the files, if they list whole operations.
+    pub(crate) origin: Option<Arc<crate::records::Origin>>,
     /// Explicit invocation and completion pairs. If `None`, events are paired by process.
     pub(crate) pairs: Option<Vec<[u32; 2]>>,
 }

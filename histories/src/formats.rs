@@ -13,6 +13,8 @@ mod maps;
 mod parts;
 mod pasted;
 mod plain;
+mod polysi;
+pub mod records;
 mod tail;
 mod threads;
 pub(crate) mod window;
@@ -25,6 +27,7 @@ use std::io::{Cursor, Read};
 use std::path::Path;
 use std::str::FromStr;
 
+use records::Mapping;
 use window::Window;
 
 pub use binary::{CHUNK_EVENTS_MAX, write_binary};
@@ -145,53 +148,94 @@ impl FromStr for Format {
 ///
 /// Fails if the file cannot be read, and in the same cases as [`read`].
 pub fn read_file(path: &Path, format: Option<Format>) -> Result<History, ReadError> {
-    open(path, format).map(|(history, _)| history)
+    match format {
+        Some(_) => open(path, format).map(|(history, _)| history),
+        None => records::open(&[path], None, &Mapping::default()).map(|(history, _)| history),
+    }
 }
 
-/// Like [`read_file`], but also returns the format.
+/// Like [`read_file`], but only for a file in a [`Format`], which it also returns.
 ///
 /// # Errors
 ///
 /// Fails in the same cases as `read_file`.
 pub fn open(path: &Path, format: Option<Format>) -> Result<(History, Format), ReadError> {
     let name = path.display().to_string();
-    read_open(path, format).map_err(|error| ReadError {
+    let read = Opened::new(path).and_then(|file| file.read(format));
+    read.map_err(|error| ReadError {
         file: name,
         ..error
     })
 }
 
-/// Streams the file in blocks if its type and format allow. Otherwise loads it whole.
-fn read_open(path: &Path, format: Option<Format>) -> Result<(History, Format), ReadError> {
-    let unreadable = |error| ReadErrorKind::Unreadable(error).nowhere();
-    let mut file = File::open(path).map_err(unreadable)?;
-    let metadata = file.metadata().map_err(unreadable)?;
-    let mut bytes = Vec::new();
-    let mut beginning = (&mut file).take(PREFIX_BYTES);
-    beginning.read_to_end(&mut bytes).map_err(unreadable)?;
-    if metadata.len() > HISTORY_BYTES_MAX && parts::own_encoding(&bytes).is_none() {
-        return Err(ReadErrorKind::TooLong.nowhere());
-    }
-    if (bytes.len() as u64) < PREFIX_BYTES {
-        return read_bytes(&bytes, format);
-    }
-    let recognised = match wrapping::is_wrapped(&bytes) {
-        true => None,
-        false => format.or_else(|| detect(&bytes).ok()),
-    };
-    let history = match recognised {
-        Some(Format::Jsonl) if metadata.is_file() => jsonl::read(file, metadata.len()),
-        Some(Format::Edn) if metadata.is_file() => edn_lines::read(file, metadata.len()),
-        Some(format) => read_source(Cursor::new(bytes).chain(file), metadata.len(), format),
-        // The prefix was not enough to detect the format. Try the whole file.
-        None => return read_bytes(&all(Cursor::new(bytes).chain(file))?, format),
-    };
-    let is_retried = metadata.is_file() && metadata.len() <= PASTED_BYTES_MAX;
-    match history {
-        Err(error) if is_retried && pasted::may_cause(&error.kind) => {
-            read_bytes(&fs::read(path).map_err(unreadable)?, format)
+/// A file whose beginning has been read. It may be a pipe, which cannot be opened again.
+struct Opened<'a> {
+    path: &'a Path,
+    bytes: Vec<u8>,
+    /// The file, unless `bytes` are all of it.
+    rest: Option<(File, fs::Metadata)>,
+}
+
+fn unreadable(error: std::io::Error) -> ReadError {
+    ReadErrorKind::Unreadable(error).nowhere()
+}
+
+impl<'a> Opened<'a> {
+    fn new(path: &'a Path) -> Result<Self, ReadError> {
+        let mut file = File::open(path).map_err(unreadable)?;
+        let metadata = file.metadata().map_err(unreadable)?;
+        let mut bytes = Vec::new();
+        let mut beginning = (&mut file).take(PREFIX_BYTES);
+        beginning.read_to_end(&mut bytes).map_err(unreadable)?;
+        if metadata.len() > HISTORY_BYTES_MAX && parts::own_encoding(&bytes).is_none() {
+            return Err(ReadErrorKind::TooLong.nowhere());
         }
-        history => Ok((history?, recognised.unwrap_or(Format::Jsonl))),
+        let rest = (bytes.len() as u64 == PREFIX_BYTES).then_some((file, metadata));
+        Ok(Opened { path, bytes, rest })
+    }
+
+    fn beginning(&self) -> &[u8] {
+        &self.bytes
+    }
+
+    fn all(self) -> Result<Vec<u8>, ReadError> {
+        match self.rest {
+            Some((file, _)) => all(Cursor::new(self.bytes).chain(file)),
+            None => Ok(self.bytes),
+        }
+    }
+
+    /// Loads and decodes the file if it is compressed, or not in UTF-8.
+    fn unwrapped(self) -> Result<Self, ReadError> {
+        if !wrapping::is_wrapped(&self.bytes) {
+            return Ok(self);
+        }
+        let (path, rest) = (self.path, None);
+        let bytes = wrapping::unwrap(&self.all()?)?;
+        Ok(Opened { path, bytes, rest })
+    }
+
+    /// Streams the file in blocks if its type and format allow. Otherwise loads it whole.
+    fn read(self, format: Option<Format>) -> Result<(History, Format), ReadError> {
+        let Opened { path, bytes, rest } = self.unwrapped()?;
+        let Some((file, metadata)) = rest else {
+            return read_bytes(&bytes, format);
+        };
+        let recognised = format.or_else(|| detect(&bytes).ok());
+        let history = match recognised {
+            Some(Format::Jsonl) if metadata.is_file() => jsonl::read(file, metadata.len()),
+            Some(Format::Edn) if metadata.is_file() => edn_lines::read(file, metadata.len()),
+            Some(format) => read_source(Cursor::new(bytes).chain(file), metadata.len(), format),
+            // The prefix was not enough to detect the format. Try the whole file.
+            None => return read_bytes(&all(Cursor::new(bytes).chain(file))?, format),
+        };
+        let is_retried = metadata.is_file() && metadata.len() <= PASTED_BYTES_MAX;
+        match history {
+            Err(error) if is_retried && pasted::may_cause(&error.kind) => {
+                read_bytes(&fs::read(path).map_err(unreadable)?, format)
+            }
+            history => Ok((history?, recognised.unwrap_or(Format::Jsonl))),
+        }
     }
 }
 
@@ -199,9 +243,7 @@ fn read_open(path: &Path, format: Option<Format>) -> Result<(History, Format), R
 fn all(source: impl Read) -> Result<Vec<u8>, ReadError> {
     let mut bytes = Vec::new();
     let mut source = source.take(HISTORY_BYTES_MAX + 1);
-    source
-        .read_to_end(&mut bytes)
-        .map_err(|error| ReadErrorKind::Unreadable(error).nowhere())?;
+    source.read_to_end(&mut bytes).map_err(unreadable)?;
     match bytes.len() as u64 > HISTORY_BYTES_MAX {
         true => Err(ReadErrorKind::TooLong.nowhere()),
         false => Ok(bytes),
@@ -218,6 +260,10 @@ fn all(source: impl Read) -> Result<Vec<u8>, ReadError> {
 /// Fails if the format is not recognised, or if a line is malformed, truncated or inconsistent with
 /// another. The error names the line. [`Format::Jsonl`] allows a truncated last line.
 pub fn read(name: &str, bytes: &[u8], format: Option<Format>) -> Result<History, ReadError> {
+    let mapping = Mapping::default();
+    if let (None, Some(layout)) = (format, records::detect(bytes, &mapping, false)) {
+        return records::read(name, bytes, layout, &mapping);
+    }
     let read = read_bytes(bytes, format).map_err(|error| ReadError {
         file: name.to_owned(),
         ..error

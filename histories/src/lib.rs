@@ -37,7 +37,7 @@ mod typed;
 mod validate;
 mod value;
 
-pub use formats::{Format, ReadError, read, read_file};
+pub use formats::{Format, ReadError, read, read_file, records};
 pub use history::{History, Operation, Outcome, Point};
 pub use operations::Operations;
 pub use value::Value;

@@ -15,11 +15,13 @@ use crate::exit::Exit;
 use crate::import::arguments::require_invocations;
 use crate::import::input::{Source, format_named};
 use crate::import::options::{CheckOptions, FailedCasArg, KeysArg};
+use crate::import::records::RecordOptions;
 use crate::interrupt::{ENDED_BY_SIGNAL, Interrupt};
 use crate::plan::criteria::Criteria;
 
 /// The options of `convert`.
 #[derive(Debug, Clone, Args)]
+#[non_exhaustive]
 pub struct ConvertArgs {
     /// A history file, a run folder, or - for standard input
     #[arg(value_name = "IN")]
@@ -27,6 +29,9 @@ pub struct ConvertArgs {
     /// The output file; an existing file is overwritten only with --force
     #[arg(value_name = "OUT")]
     pub output: PathBuf,
+    /// More files. The last of all is OUT, and the others are one history, as for `check`
+    #[arg(value_name = "MORE")]
+    pub more_files: Vec<PathBuf>,
     /// The format of IN, as `check --format` takes it
     #[arg(long, value_name = "FORMAT", default_value = "auto")]
     pub from: String,
@@ -43,6 +48,9 @@ pub struct ConvertArgs {
     /// Overwrite OUT if it exists
     #[arg(long)]
     pub force: bool,
+    /// How to read records of whole operations.
+    #[command(flatten)]
+    pub records: RecordOptions,
 }
 
 /// The file extension of each format.
@@ -56,7 +64,8 @@ const EXTENSIONS: [(&str, Format); 5] = [
 
 /// Reads IN and writes OUT.
 pub fn convert(args: &ConvertArgs) -> Result<Exit> {
-    let output = &args.output;
+    let mut more_files = [std::slice::from_ref(&args.output), &args.more_files].concat();
+    let output = &more_files.pop().unwrap_or_default();
     let format = match args.to.as_str() {
         "auto" => format_from_extension(output)?,
         name => format_named(name)?,
@@ -65,6 +74,8 @@ pub fn convert(args: &ConvertArgs) -> Result<Exit> {
         return Err(exists(output));
     }
     let options = CheckOptions {
+        more_files,
+        records: args.records.clone(),
         format: args.from.clone(),
         keys: args.keys,
         failed_cas: args.failed_cas,

@@ -9,7 +9,6 @@ use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Subcommand};
 
 pub use crate::cli::bisect::BisectArgs;
 pub use crate::cli::command::{DoctorArgs, HealArgs, HealPlace};
-pub use crate::cli::convert::ConvertArgs;
 pub use crate::cli::init::{InitArgs, InitClient};
 pub use crate::cli::known::KnownArgs;
 pub use crate::cli::merge::MergeArgs;
@@ -17,7 +16,7 @@ pub use crate::cli::runs::{RunFilter, RunsArgs};
 pub use crate::cli::shrink::ShrinkArgs;
 pub use crate::cli::systems::SystemsArgs;
 pub use crate::cli::zoo::ZooArgs;
-use crate::cli::{check, command, demo, manual, replay, serve};
+use crate::cli::{check, command, convert, demo, manual, replay, serve};
 use crate::import::options::CheckOptions;
 pub use crate::import::options::{FailedCasArg, KeysArg, NilReadsArg};
 use crate::options::GlobalArgs;
@@ -66,7 +65,15 @@ macro_rules! options {
     )+};
 }
 
-options!(Cli, CampaignArgs, CheckArgs, PlanArgs, ReplayArgs, RunArgs);
+options!(
+    Cli,
+    CampaignArgs,
+    CheckArgs,
+    ConvertArgs,
+    PlanArgs,
+    ReplayArgs,
+    RunArgs
+);
 parsed!(Command);
 
 #[derive(Debug, Clone)]
@@ -110,7 +117,7 @@ released! {
     #[derive(Debug, Clone)]
     #[allow(clippy::large_enum_variant, reason = "there is one value per process")]
     pub enum Command => command::Command {
-        Run(it: RunArgs as _), Check(it: CheckArgs as _), Convert(it: ConvertArgs),
+        Run(it: RunArgs as _), Check(it: CheckArgs as _), Convert(it: ConvertArgs as _),
         Replay(it: ReplayArgs as _), Runs(it: RunsArgs), Campaign(it: CampaignArgs as _),
         Merge(it: MergeArgs), Shrink(it: ShrinkArgs), Bisect(it: BisectArgs),
         Maelstrom(it: Box<MaelstromArgs>), Demo(it: demo::DemoArgs), Serve(it: serve::ServeArgs),
@@ -132,6 +139,14 @@ impl Subcommand for Command {
     fn has_subcommand(name: &str) -> bool {
         command::Command::has_subcommand(name)
     }
+}
+
+released! {
+    #[derive(Debug, Clone)]
+    pub struct ConvertArgs => convert::ConvertArgs {
+        input: PathBuf, output: PathBuf, from: String, to: String, keys: KeysArg,
+        failed_cas: Option<FailedCasArg>, force: bool,
+    } and { more_files: Vec::new(), records: Default::default() }
 }
 
 /// The successor has some of the fields in `options`.

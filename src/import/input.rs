@@ -6,8 +6,8 @@ use std::str::FromStr;
 use basics::{Error, Result, nearest};
 use histories::{FailedCas, Format, History, Tuples};
 
-use super::jepsen;
 use super::options::{CheckOptions, FailedCasArg, KeysArg};
+use super::{jepsen, records};
 use crate::store::history_in;
 
 /// A recorded history, and how to read it.
@@ -36,13 +36,7 @@ impl Source<'_> {
     ///
     /// Fails if the history is unreadable or malformed. The message names the file and line.
     pub fn read(&self) -> Result<(History, Form)> {
-        let file = history_file(self.file)?;
-        let named = match self.options.format.as_str() {
-            "auto" => None,
-            name => Some(format_named(name)?),
-        };
-        let opened = histories::open(&file, named);
-        let (mut history, format) = opened.map_err(Error::usage)?;
+        let (mut history, format) = records::open(self)?;
         for note in history.notes() {
             (self.remark)(format!("{}: {note}", self.file.display()));
         }

@@ -1,13 +1,19 @@
 //! How a recorded history is read and judged: the options of `check`.
 
+use std::path::PathBuf;
+
 use clap::{Args, ValueEnum};
 
+use super::records::RecordOptions;
 use crate::options::LimitArgs;
 
 /// How a recorded history is read and judged. Each field is an option of `whitewater check`.
 #[derive(Debug, Clone, Args)]
 #[non_exhaustive]
 pub struct CheckOptions {
+    /// More files of the same history, such as one for each client (docs/records.md)
+    #[arg(value_name = "MORE")]
+    pub more_files: Vec<PathBuf>,
     /// The consistency model, e.g. register, cas-register, kv, append-list, fifo-queue, mutex
     /// (docs/histories.md) [default: the model named in a Whitewater history]
     #[arg(long, value_name = "MODEL")]
@@ -40,7 +46,8 @@ pub struct CheckOptions {
     /// Report every key that is not linearizable instead of stopping at the first
     #[arg(long)]
     pub all: bool,
-    /// The file's format: auto, jsonl, binary, jepsen-log, edn, elle-json or porcupine-kv
+    /// The file's format: auto, jsonl, binary, jepsen-log, edn, elle-json, porcupine-kv,
+    /// json-records, csv or polysi
     #[arg(long, value_name = "FORMAT", default_value = "auto")]
     pub format: String,
     /// Where to find keys: `tuple` reads values as `[key value]`, as in Jepsen's independent tests;
@@ -72,6 +79,9 @@ pub struct CheckOptions {
     /// The accounts that a read of a bank may show, e.g. 0,1,2 [default: any]
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     pub accounts: Vec<String>,
+    /// How to read records of whole operations.
+    #[command(flatten)]
+    pub records: RecordOptions,
     /// Limits of the check.
     #[command(flatten)]
     pub limits: LimitArgs,
@@ -80,6 +90,7 @@ pub struct CheckOptions {
 impl Default for CheckOptions {
     fn default() -> Self {
         CheckOptions {
+            more_files: Vec::new(),
             model: None,
             model_program: None,
             workload: None,
@@ -96,6 +107,7 @@ impl Default for CheckOptions {
             negative_balances: false,
             total_amount: None,
             accounts: Vec::new(),
+            records: RecordOptions::default(),
             limits: LimitArgs::default(),
         }
     }

@@ -5,7 +5,7 @@ use checkers::{Cancel, Limits};
 
 use super::input::Source;
 use super::options::KeysArg;
-use super::{Checked, Left, TORN};
+use super::{Checked, Left, TORN, qualify, records};
 use crate::judge::judgement::judge;
 use crate::plan::criteria::Criteria;
 use crate::plan::model_program::{MODEL_NAME, ModelProgram};
@@ -43,7 +43,11 @@ impl Source<'_> {
             all: options.all,
             ..options.limits.limits()
         });
-        let judged = judge(&history, &criteria, &limits, cancel)?;
+        let origin = history.origin();
+        records::require(&history, origin.as_deref(), &criteria)?;
+        let mut judged = judge(&history, &criteria, &limits, cancel)?;
+        let details = origin.map(|it| records::details(&it, &history, &judged.report));
+        qualify(&mut judged.report, details.unwrap_or_default());
         Ok(Checked {
             history,
             criteria,

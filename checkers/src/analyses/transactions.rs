@@ -97,7 +97,7 @@ fn check(operations: &Operations<'_>, objects: Objects, context: &AnalysisContex
         Objects::Registers => &RW_REGISTER,
     };
     let budget = Budget::new(context.limits, context.cancel);
-    let mut report = Report::new(descriptor, context.consistency);
+    let mut report = Report::new(descriptor, context.consistency, operations.events());
     let initial = match Initial::new(context.initial, objects, operations.events()) {
         Ok(initial) => initial,
         Err(why) => return Check::unknown(descriptor.name, why.to_string()),

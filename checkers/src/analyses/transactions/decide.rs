@@ -4,7 +4,7 @@ use super::commit_order::{self, Ordered};
 use super::cycles::{self, Broken};
 use super::graph::{Derived, Graph, View};
 use super::guarantees::{self, Evidence, Rows};
-use super::models::{Consistency, Demand, Level, Order, Ruling};
+use super::models::{Demand, Level, Order, Ruling};
 use super::objects::Objects;
 use super::parse::Txns;
 use super::reads_from::ReadsFrom;
@@ -65,7 +65,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
             evidence: Vec::new(),
             limit: None,
         };
-        let mut demands = Consistency::ALL.map(Consistency::demand).to_vec();
+        let mut demands = Vec::from_iter(report.models().iter().map(|it| it.demand()));
         // Strongest first: if a model holds, the weaker ones need no check. Strong snapshot
         // isolation waits, because a violation of a weaker form would explain its own.
         sort_few(&mut demands, |demand| {

@@ -1,8 +1,8 @@
 //! Collects anomalies, and reports which consistency models hold.
 
-use histories::{Operation, Packed, Value};
+use histories::{Events, Operation, Packed, Value};
 
-use super::models::{Consistency, Demand, Ruling};
+use super::models::{Consistency, Demand, Level, Order, Ruling};
 use super::parse::Txns;
 use crate::analyses::descriptor::Descriptor;
 use crate::analyses::name_of;
@@ -27,20 +27,43 @@ const NAMED_MAX: usize = 10;
 pub(super) struct Report {
     pub tally: Tally,
     wanted: Vec<Consistency>,
+    /// The models that the history can decide.
+    models: Vec<Consistency>,
     /// The kinds of anomalies found.
     shown: Vec<&'static str>,
 }
 
 impl Report {
-    pub fn new(analysis: &Descriptor, wanted: &[Consistency]) -> Self {
+    pub fn new(analysis: &Descriptor, wanted: &[Consistency], events: &Events) -> Self {
+        let mut tally = Tally::of(analysis, &COUNTS);
+        let mut models = Consistency::ALL.to_vec();
+        models.retain(|model| events.has_real_time() || model.demand().order != Order::Realtime);
+        let mut wanted = match wanted {
+            [] => vec![Consistency::default()],
+            models => models.to_vec(),
+        };
+        // What is left of such a model without real time can still be violated.
+        for model in wanted.iter_mut().filter(|it| !models.contains(it)) {
+            let rest = match model.demand().level {
+                Level::Serial => Consistency::StrongSessionSerializable,
+                _ => Consistency::StrongSessionSnapshotIsolation,
+            };
+            tally.unknown(format!(
+                "{model} needs real time, which the history does not have (hint: \
+                 --consistency-model {rest})"
+            ));
+            *model = rest;
+        }
         Report {
-            tally: Tally::of(analysis, &COUNTS),
-            wanted: match wanted {
-                [] => vec![Consistency::default()],
-                models => models.to_vec(),
-            },
+            tally,
+            wanted,
+            models,
             shown: Vec::new(),
         }
+    }
+
+    pub fn models(&self) -> &[Consistency] {
+        &self.models
     }
 
     pub fn wanted(&self) -> &[Consistency] {
@@ -163,8 +186,8 @@ impl Report {
             true => Ruling::Broken,
             false => ruling(model.demand()),
         };
-        let rulings = Consistency::ALL.map(|model| (model, ruling(model)));
-        for (model, ruling) in rulings {
+        let rulings = Vec::from_iter(self.models.iter().map(|model| (*model, ruling(*model))));
+        for &(model, ruling) in &rulings {
             if let Ruling::Undecided(limit) = ruling
                 && self.wanted.contains(&model)
             {

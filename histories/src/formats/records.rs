@@ -1,0 +1,262 @@
+//! Reads histories that have one record for each operation, with the times of call and return.
+//!
+//! ```text
+//! {"ClientId":0,"Input":{"Op":"put","Key":"a","Value":"1"},"Call":10,"Output":{},"Return":20}
+//! ```
+//!
+//! `json` and `csv` yield records as maps. `roles` finds what each field stands for, `table` makes
+//! an operation of each record, and `timeline` sorts their calls and returns into events.
+
+mod calls;
+mod csv;
+mod json;
+mod mapping;
+mod names;
+mod outcomes;
+mod roles;
+mod table;
+mod timeline;
+mod times;
+
+use std::borrow::Cow;
+use std::path::Path;
+use std::sync::Arc;
+
+use super::error::{ReadError, ReadErrorKind};
+use super::{BYTE_ORDER_MARK, Format, Opened, polysi, wrapping};
+use crate::history::History;
+pub use mapping::Mapping;
+use table::Table;
+
+/// A format that lists whole operations or their steps, unlike the events of a [`Format`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Layout {
+    /// One JSON object for each operation: in a sequence, or in arrays.
+    JsonRecords,
+    /// A table with one row for each operation.
+    Csv,
+    /// Lines `r(key,value,session,transaction)` and `w(…)`, as PolySI, Plume and AWDIT read them.
+    Polysi,
+}
+
+impl Layout {
+    /// Every layout.
+    pub const ALL: &[Layout] = &[Layout::JsonRecords, Layout::Csv, Layout::Polysi];
+
+    /// Returns the name that `--format` accepts.
+    pub fn name(self) -> &'static str {
+        self.into()
+    }
+}
+
+/// What is known of a history that was read in a [`Layout`].
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct Origin {
+    /// What was assumed in reading it.
+    pub assumptions: Vec<String>,
+    /// Whether its processes are not the real clients, which were unnamed or overlapped themselves.
+    pub lacks_sessions: bool,
+    /// Whether its reads and writes carry versions.
+    pub has_versions: bool,
+    files: Vec<String>,
+    /// The file of each event, if there are several.
+    file_of: Vec<u32>,
+}
+
+impl Origin {
+    /// Returns the name of the file that the event with this index is from.
+    pub fn file(&self, index: u64) -> &str {
+        let number = self.file_of.get(index as usize).copied().unwrap_or(0);
+        self.files.get(number as usize).map_or("", String::as_str)
+    }
+}
+
+impl History {
+    /// Returns what is known of it, if it was read in a [`Layout`].
+    pub fn origin(&self) -> Option<Arc<Origin>> {
+        self.events.origin.clone()
+    }
+}
+
+/// The text of one file.
+struct Text<'a> {
+    name: String,
+    text: Cow<'a, str>,
+    layout: Layout,
+}
+
+impl Text<'_> {
+    fn content(&self) -> &str {
+        self.text.trim_start_matches('\u{feff}')
+    }
+
+    fn blame(&self, error: ReadError) -> ReadError {
+        let file = self.name.clone();
+        ReadError { file, ..error }
+    }
+}
+
+/// Reads the files as one history. If `layout` is `None` it is detected, and a single file may
+/// also be in any [`Format`], which is then returned.
+///
+/// # Errors
+///
+/// Fails if a file cannot be read, or if the meaning of a field is in doubt. The error names the
+/// file, the line and the option that settles it.
+pub fn open(
+    paths: &[impl AsRef<Path>],
+    layout: Option<Layout>,
+    mapping: &Mapping,
+) -> Result<(History, Option<Format>), ReadError> {
+    let mut texts = Vec::new();
+    for path in paths.iter().map(AsRef::as_ref) {
+        let name = path.display().to_string();
+        let blame = |error| ReadError {
+            file: name.clone(),
+            ..error
+        };
+        let ending = path.extension().unwrap_or_default().to_ascii_lowercase();
+        if ["xlsx", "xls", "ods"].iter().any(|it| ending == *it) {
+            return Err(blame(malformed("is a workbook (hint: save it as CSV)")));
+        }
+        let file = Opened::new(path).and_then(Opened::unwrapped);
+        let file = file.map_err(blame)?;
+        let is_table = ending == "csv" || ending == "tsv";
+        match layout.or_else(|| detect(file.beginning(), mapping, is_table)) {
+            Some(layout) => {
+                let text = decode(file.all().map_err(blame)?.into(), layout);
+                let text = text.map_err(blame)?;
+                texts.push(Text { name, text, layout });
+            }
+            None if paths.len() == 1 => {
+                let (history, format) = file.read(None).map_err(blame)?;
+                return match mapping.is_given() {
+                    true => Err(blame(malformed(format!(
+                        "is in the format {format}, and only records of whole operations have fields to map"
+                    )))),
+                    false => Ok((history, Some(format))),
+                };
+            }
+            // A client may have stopped before its first operation.
+            None if matches!(file.beginning().trim_ascii(), b"" | b"[]" | b"null") => {}
+            None => {
+                return Err(blame(malformed(
+                    "has no records with the times of call and return, so it cannot be merged with \
+                     other files (hint: name only the files of operations)",
+                )));
+            }
+        }
+    }
+    Ok((read_texts(&texts, mapping)?, None))
+}
+
+/// Reads one history from memory. Error messages refer to it as `name`.
+///
+/// # Errors
+///
+/// As [`open`].
+pub fn read(
+    name: &str,
+    bytes: &[u8],
+    layout: Layout,
+    mapping: &Mapping,
+) -> Result<History, ReadError> {
+    let name = name.to_owned();
+    let bytes = match wrapping::is_wrapped(bytes) {
+        true => wrapping::unwrap(bytes).map(Cow::Owned),
+        false => Ok(Cow::Borrowed(bytes)),
+    };
+    match bytes.and_then(|bytes| decode(bytes, layout)) {
+        Ok(text) => read_texts(&[Text { name, text, layout }], mapping),
+        Err(error) => Err(ReadError {
+            file: name,
+            ..error
+        }),
+    }
+}
+
+/// Detects the layout from the start of a file. `is_table` says that its name ends like a table's.
+pub(super) fn detect(beginning: &[u8], mapping: &Mapping, is_table: bool) -> Option<Layout> {
+    /// Enough for any first record that has the size of an operation.
+    const BYTES_MAX: usize = 1 << 20;
+    if beginning.starts_with(&super::binary::MAGIC) {
+        return None;
+    }
+    let beginning = beginning.strip_prefix(BYTE_ORDER_MARK).unwrap_or(beginning);
+    let text = String::from_utf8_lossy(&beginning[..beginning.len().min(BYTES_MAX)]);
+    let start = super::after_comments(beginning);
+    match start.first()? {
+        b'{' | b'[' => json::has_records(&text, mapping).then_some(Layout::JsonRecords),
+        _ if polysi::begins(start) => Some(Layout::Polysi),
+        _ if csv::has_header(&text, mapping) => Some(Layout::Csv),
+        _ => (is_table && super::detect(beginning).is_err()).then_some(Layout::Csv),
+    }
+}
+
+fn decode(bytes: Cow<'_, [u8]>, layout: Layout) -> Result<Cow<'_, str>, ReadError> {
+    match (str::from_utf8(&bytes).err(), bytes) {
+        (None, Cow::Borrowed(bytes)) => Ok(String::from_utf8_lossy(bytes)),
+        (None, Cow::Owned(bytes)) => Ok(String::from_utf8(bytes).unwrap_or_default().into()),
+        // Spreadsheets save in the system's code page. Whichever it is, equal texts stay equal.
+        (Some(_), bytes) if layout == Layout::Csv => {
+            Ok(bytes.iter().copied().map(char::from).collect())
+        }
+        (Some(error), bytes) => {
+            let line = Lines::new(&bytes).at(error.valid_up_to());
+            Err(ReadErrorKind::NotText.at_line(line as usize))
+        }
+    }
+}
+
+fn read_texts(texts: &[Text<'_>], mapping: &Mapping) -> Result<History, ReadError> {
+    let steps = texts.iter().find(|it| it.layout == Layout::Polysi);
+    let (mut history, mut origin) = match steps {
+        None => Table::read(texts, mapping)?,
+        Some(one) if texts.len() > 1 || mapping.is_given() => {
+            let what = "is in PolySI's form, which has one file and no fields to map";
+            return Err(one.blame(malformed(what)));
+        }
+        Some(one) => polysi::read(one.content(), mapping.initial.is_some())
+            .map_err(|error| one.blame(error))?,
+    };
+    origin.files = texts.iter().map(|it| it.name.clone()).collect();
+    history.events.origin = Some(Arc::new(origin));
+    Ok(history)
+}
+
+fn malformed(what: impl Into<String>) -> ReadError {
+    ReadErrorKind::Malformed(what.into()).nowhere()
+}
+
+fn malformed_at(line: u32, what: impl Into<String>) -> ReadError {
+    ReadErrorKind::Malformed(what.into()).at_line(line as usize)
+}
+
+/// Finds the lines of growing offsets in linear time.
+struct Lines<'a> {
+    bytes: &'a [u8],
+    offset: usize,
+    line: u32,
+}
+
+impl<'a> Lines<'a> {
+    fn new(bytes: &'a [u8]) -> Self {
+        let (offset, line) = (0, 1);
+        Lines {
+            bytes,
+            offset,
+            line,
+        }
+    }
+
+    fn at(&mut self, offset: usize) -> u32 {
+        let passed = self.bytes.get(self.offset..offset).unwrap_or_default();
+        let newlines = passed.iter().filter(|byte| **byte == b'\n').count();
+        self.offset = self.offset.max(offset);
+        self.line = self.line.saturating_add(newlines as u32);
+        self.line
+    }
+}

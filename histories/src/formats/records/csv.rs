@@ -1,0 +1,201 @@
+//! Finds the records in a table, as programs write it and as spreadsheets save it.
+
+use csv::{ReaderBuilder, StringRecord};
+
+use super::mapping::Mapping;
+use super::names::{Role, is_in};
+use super::table::Row;
+use super::{Lines, malformed, malformed_at, times};
+use crate::formats::error::{ReadError, ReadErrorKind};
+use crate::json;
+use crate::value::Value;
+
+const DELIMITERS: [u8; 4] = *b",;\t|";
+
+/// The header must be among this many lines. Those above it are titles, or Excel's `sep=;`.
+const TITLE_LINES_MAX: usize = 30;
+
+/// How programs write a value that is not there.
+const NULLS: &str = "null nil <nil> none nan \\n";
+
+/// The first row of a table.
+struct Header {
+    delimiter: u8,
+    /// The offset of the first row of data.
+    end: usize,
+    names: Vec<String>,
+}
+
+fn reader(text: &str, delimiter: u8) -> csv::Reader<&[u8]> {
+    let mut builder = ReaderBuilder::new();
+    builder
+        .delimiter(delimiter)
+        .has_headers(false)
+        .flexible(true);
+    builder.from_reader(text.as_bytes())
+}
+
+/// Returns each way to read one of the first lines as a header.
+fn headers(text: &str) -> impl Iterator<Item = Header> {
+    let mut end = 0;
+    let lines = text.split_inclusive('\n').take(TITLE_LINES_MAX);
+    lines.flat_map(move |line| {
+        end += line.len();
+        DELIMITERS.into_iter().filter_map(move |delimiter| {
+            let cells = reader(line, delimiter).into_records().next()?.ok()?;
+            let names = Vec::from_iter(cells.iter().map(str::to_owned));
+            (names.len() >= 3).then_some(Header {
+                delimiter,
+                end,
+                names,
+            })
+        })
+    })
+}
+
+fn find_header(text: &str, mapping: &Mapping) -> Option<Header> {
+    let numbered = mapping
+        .path(Role::Call)
+        .and_then(|it| it.parse::<usize>().ok());
+    if let Some(column) = numbered {
+        let first = headers(text).find(|it| it.names.len() >= column)?;
+        let names = (1..=first.names.len()).map(|it| it.to_string()).collect();
+        return Some(Header {
+            end: 0,
+            names,
+            ..first
+        });
+    }
+    headers(text).find(|header| {
+        let has = |role| header.names.iter().any(|name| mapping.gives(name, role));
+        has(Role::Call) && has(Role::Return)
+    })
+}
+
+/// Returns true if one of the first lines names the times of call and return.
+pub(super) fn has_header(text: &str, mapping: &Mapping) -> bool {
+    find_header(text, mapping).is_some()
+}
+
+/// Passes each row to `add`. Returns the names of the columns.
+pub(super) fn read(
+    text: &str,
+    mapping: &Mapping,
+    add: &mut dyn FnMut(Row<'_>) -> Result<(), String>,
+) -> Result<Vec<String>, ReadError> {
+    let header = find_header(text, mapping).ok_or_else(|| no_header(text))?;
+    let names = Vec::from_iter(header.names.iter().map(|it| bare(it).to_owned()));
+    let keys = Vec::from_iter(names.iter().map(|name| Value::from(&**name)));
+    let is_padded = header.names.iter().any(|name| name.trim() != name);
+    let mut rows = reader(&text[header.end..], header.delimiter);
+    let (mut cells, mut lines) = (StringRecord::new(), Lines::new(text.as_bytes()));
+    let mut trimmed = Vec::new();
+    loop {
+        // The reader's position is before any empty lines.
+        let rest = &text[header.end + rows.position().byte() as usize..];
+        let line = lines.at(text.len() - rest.trim_start_matches(['\r', '\n']).len());
+        let refuse = |what| malformed_at(line, what);
+        if !rows
+            .read_record(&mut cells)
+            .map_err(|it| refuse(it.to_string()))?
+        {
+            return Ok(names);
+        }
+        let mut filled = cells.iter().map(bare).filter(|cell| !cell.is_empty());
+        let is_remark = filled
+            .next()
+            .is_none_or(|it| it.starts_with('#') && filled.next().is_none());
+        if is_remark || cells.iter().map(bare).eq(&names) {
+            continue;
+        }
+        if cells.len() < names.len() && !rest.trim_start().contains('\n') {
+            let what = format!("expected {} cells, found {}", names.len(), cells.len());
+            return Err(ReadErrorKind::CutOff(what).at_line(line as usize));
+        }
+        trimmed.clear();
+        let mut members = Vec::with_capacity(cells.len());
+        for (at, cell) in cells.iter().enumerate() {
+            let value = value_of(bare(cell), &header).map_err(refuse)?;
+            if !is_padded && cell.trim() != cell {
+                trimmed.push(value.clone());
+            }
+            match keys.get(at).filter(|_| !names[at].is_empty()) {
+                _ if value.is_nil() => {}
+                Some(key) => members.push((key.clone(), value)),
+                // Data frames number their rows in a first column without a name.
+                None if at == 0 => {}
+                None => {
+                    return Err(refuse(format!(
+                        "cell {} is {cell:?}, and the header has no name for it (hint: a cell that \
+                         has the separator, such as a decimal comma, needs quotes)",
+                        at + 1
+                    )));
+                }
+            }
+        }
+        let (record, trimmed) = (&Value::Map(members), Some(&trimmed[..]));
+        add(Row {
+            record,
+            line,
+            trimmed,
+        })
+        .map_err(refuse)?;
+    }
+}
+
+fn no_header(text: &str) -> ReadError {
+    let found = match headers(text).next() {
+        Some(first) => format!("the first row has {}", first.names.join(", ")),
+        None => "no row has three cells between commas, semicolons, tabs or bars".to_owned(),
+    };
+    malformed(format!(
+        "no header names the times of call and return: {found} (hint: --field call=NAME,return=NAME; \
+         without a header, give each role the number of its column)"
+    ))
+}
+
+/// Strips padding, the quotes that follow it, and the `="…"` that keeps a number from being rounded.
+fn bare(cell: &str) -> &str {
+    let trimmed = cell.trim();
+    let opening = if cell.starts_with(char::is_whitespace) {
+        "\""
+    } else {
+        "=\""
+    };
+    let inner = trimmed
+        .strip_prefix(opening)
+        .and_then(|it| it.strip_suffix('"'));
+    inner.unwrap_or(trimmed)
+}
+
+/// Gives a cell its type.
+fn value_of(cell: &str, header: &Header) -> Result<Value, String> {
+    if cell.starts_with(['[', '{'])
+        && let Ok(value) = json::parse(cell)
+    {
+        return Ok(value);
+    }
+    let delimiters = || cell.bytes().filter(|it| *it == header.delimiter).count();
+    if cell.contains('\n') && delimiters() + 1 >= header.names.len() {
+        return Err("a quote is not closed, so its cell takes in the next rows".to_owned());
+    }
+    times::require_unabridged(cell)?;
+    // A column with gaps or a number format turns 1 into 1.0 or 1,00.
+    let mut wholes = [".0", ",0", ".00", ",00"].iter();
+    let whole = wholes.find_map(|it| cell.strip_suffix(it)).unwrap_or(cell);
+    let is_plain = whole == "0" || !whole.trim_start_matches('-').starts_with(['0', '+']);
+    if let (Ok(number), true) = (whole.parse(), is_plain) {
+        return Ok(Value::Int(number));
+    }
+    let word = if cell.len() <= 5 {
+        cell.to_ascii_lowercase()
+    } else {
+        return Ok(cell.into());
+    };
+    Ok(match &*word {
+        "true" => true.into(),
+        "false" => false.into(),
+        word if word.is_empty() || is_in(NULLS, word) => Value::Nil,
+        _ => cell.into(),
+    })
+}

@@ -1,0 +1,173 @@
+//! Finds the records in JSON: a sequence of objects, arrays of them, or such arrays in one object.
+
+use super::mapping::Mapping;
+use super::names::Role;
+use super::table::Row;
+use super::{Lines, malformed_at};
+use crate::formats::error::{ReadError, ReadErrorKind};
+use crate::json::{next_value, skip_space};
+use crate::scanner::{Scanner, SyntaxError};
+use crate::value::Value;
+
+/// Arrays may be nested this deep, as with one for each client.
+const DEPTH_MAX: usize = 3;
+
+/// Returns true if the text begins with records, and not with the events of another format.
+pub(super) fn has_records(text: &str, mapping: &Mapping) -> bool {
+    if is_wrapper(text, mapping) {
+        return true;
+    }
+    let Some(first) = first_object(text) else {
+        return false;
+    };
+    let is = |name, text| first.get(name).and_then(Value::as_text) == Some(text);
+    let is_timed = has(&first, Role::Call, mapping) && has(&first, Role::Return, mapping);
+    let is_event = ["type", "f", "process", "index", "format"]
+        .iter()
+        .any(|it| first.get(it).is_some());
+    let is_like_record = [Role::Call, Role::Input, Role::Op]
+        .iter()
+        .any(|it| has(&first, *it, mapping));
+    let is_other =
+        is("type", "invoke") || is("process", "nemesis") || is("format", "whitewater-history");
+    let has_type = ["ok", "fail", "info"].iter().any(|it| is("type", it));
+    let has_call = has(&first, Role::Call, mapping) && !has_type;
+    !is_other && (is_timed || has_call || (is_like_record && !is_event))
+}
+
+fn has(record: &Value, role: Role, mapping: &Mapping) -> bool {
+    let Value::Map(members) = record else {
+        return false;
+    };
+    let mut names = members.iter().filter_map(|(name, _)| name.as_text());
+    names.any(|name| mapping.gives(name, role))
+}
+
+/// Returns the first object, which may be inside arrays.
+fn first_object(text: &str) -> Option<Value> {
+    let mut scanner = Scanner::lenient(text);
+    while take(&mut scanner, b'[') {}
+    (scanner.peek() == Some(b'{')).then(|| next_value(&mut scanner).ok())?
+}
+
+/// Returns true if the text begins with an array of records.
+fn is_list_of_records(text: &str, mapping: &Mapping) -> bool {
+    let is_record = |first: Value| {
+        let mut roles = [Role::Op, Role::Input].into_iter();
+        has(&first, Role::Call, mapping) && roles.any(|role| has(&first, role, mapping))
+    };
+    text.starts_with('[') && first_object(text).is_some_and(is_record)
+}
+
+/// Returns true if the text begins with an object that has an array of records.
+fn is_wrapper(text: &str, mapping: &Mapping) -> bool {
+    let mut scanner = Scanner::lenient(text);
+    let mut goes_on = take(&mut scanner, b'{');
+    while goes_on && member_name(&mut scanner).is_ok() {
+        if is_list_of_records(&text[scanner.offset()..], mapping) {
+            return true;
+        }
+        goes_on = next_value(&mut scanner).is_ok() && take(&mut scanner, b',');
+    }
+    false
+}
+
+fn take(scanner: &mut Scanner<'_>, byte: u8) -> bool {
+    skip_space(scanner);
+    scanner.take(byte)
+}
+
+/// Reads a name and its colon.
+fn member_name(scanner: &mut Scanner<'_>) -> Result<Value, SyntaxError> {
+    let name = next_value(scanner)?;
+    if !take(scanner, b':') {
+        return Err(scanner.error("`:`"));
+    }
+    skip_space(scanner);
+    Ok(name)
+}
+
+/// Passes each record to `add`. Returns the names of the members beside the arrays of records.
+pub(super) fn read(
+    text: &str,
+    mapping: &Mapping,
+    add: &mut dyn FnMut(Row<'_>) -> Result<(), String>,
+) -> Result<Vec<String>, ReadError> {
+    let mut reader = Reader {
+        scanner: Scanner::lenient(text),
+        lines: Lines::new(text.as_bytes()),
+        add,
+    };
+    let mut others = Vec::new();
+    if is_wrapper(text, mapping) {
+        take(&mut reader.scanner, b'{');
+        reader.until(b'}', |reader| {
+            let name = member_name(&mut reader.scanner).map_err(|it| reader.failed(&it))?;
+            if is_list_of_records(&text[reader.scanner.offset()..], mapping) {
+                return reader.item(0);
+            }
+            others.extend(name.as_text().map(str::to_owned));
+            let skipped = next_value(&mut reader.scanner);
+            skipped.map(drop).map_err(|it| reader.failed(&it))
+        })?;
+    }
+    loop {
+        take(&mut reader.scanner, b',');
+        skip_space(&mut reader.scanner);
+        match reader.scanner.peek() {
+            None => return Ok(others),
+            Some(_) => reader.item(0)?,
+        }
+    }
+}
+
+struct Reader<'a, 'f> {
+    scanner: Scanner<'a>,
+    lines: Lines<'a>,
+    add: &'f mut dyn FnMut(Row<'_>) -> Result<(), String>,
+}
+
+impl Reader<'_, '_> {
+    /// Reads a record, or an array of records.
+    fn item(&mut self, depth: usize) -> Result<(), ReadError> {
+        if depth < DEPTH_MAX && take(&mut self.scanner, b'[') {
+            return self.until(b']', |reader| reader.item(depth + 1));
+        }
+        skip_space(&mut self.scanner);
+        if self.scanner.peek() != Some(b'{') {
+            return Err(self.failed(&self.scanner.error("a record, `{`")));
+        }
+        let line = self.lines.at(self.scanner.offset());
+        let record = &next_value(&mut self.scanner).map_err(|it| self.failed(&it))?;
+        let row = Row {
+            record,
+            line,
+            trimmed: None,
+        };
+        (self.add)(row).map_err(|what| malformed_at(line, what))
+    }
+
+    /// Reads items between commas, and the bracket that closes them.
+    fn until(
+        &mut self,
+        close: u8,
+        mut item: impl FnMut(&mut Self) -> Result<(), ReadError>,
+    ) -> Result<(), ReadError> {
+        while !take(&mut self.scanner, close) {
+            item(self)?;
+            if !take(&mut self.scanner, b',') && self.scanner.peek() != Some(close) {
+                let expected = format!("`,` or `{}`", char::from(close));
+                return Err(self.failed(&self.scanner.error(expected)));
+            }
+        }
+        Ok(())
+    }
+
+    fn failed(&mut self, error: &SyntaxError) -> ReadError {
+        let kind = match error.cut_off() {
+            true => ReadErrorKind::CutOff(error.to_string()),
+            false => ReadErrorKind::Malformed(error.to_string()),
+        };
+        kind.at_line(self.lines.at(error.offset) as usize)
+    }
+}

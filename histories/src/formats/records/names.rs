@@ -1,0 +1,234 @@
+//! The usual names of the fields of records. Case and punctuation do not count.
+
+use super::outcomes;
+
+/// What a field stands for.
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    Hash,
+    strum::Display,
+    strum::EnumCount,
+    strum::EnumString,
+    strum::VariantNames,
+)]
+#[strum(serialize_all = "kebab-case")]
+pub(super) enum Role {
+    Client,
+    Call,
+    Return,
+    /// The request: a map of further fields, or the argument.
+    Input,
+    /// The reply: a map of further fields, or the result.
+    Output,
+    Op,
+    Key,
+    /// The argument of an update, and the result of a query.
+    Value,
+    Argument,
+    Result,
+    /// What a `cas` expects, or the source of a transfer.
+    From,
+    /// What a `cas` writes, or the target of a transfer.
+    To,
+    Amount,
+    Version,
+    ExpectedVersion,
+    /// A flag: the key exists.
+    Found,
+    /// A flag: the `cas` swapped.
+    Swapped,
+    /// A flag: the operation succeeded.
+    Ok,
+    /// A word for the outcome.
+    Status,
+    /// A word for the outcome that is empty on success, or a flag that is named by such a word.
+    Error,
+    Ignore,
+}
+
+impl Role {
+    /// Returns true if several fields of a record may have it.
+    pub fn is_shared(self) -> bool {
+        matches!(self, Role::Ok | Role::Status | Role::Error | Role::Ignore)
+    }
+}
+
+/// The part of a record that a field is in.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Scope {
+    Top,
+    Input,
+    Output,
+}
+
+/// What a name says of its field.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Known {
+    pub role: Option<Role>,
+    pub scope: Scope,
+}
+
+const INPUTS: &str = "input in request req command cmd args params arguments";
+const OUTPUTS: &str = "output out response resp reply result res";
+const VALUES: &str = "value val v";
+const VERSIONS: &str = "version ver";
+
+/// Names that mean the same at the top of a record and in its input.
+const OF_REQUESTS: [(Role, &str); 7] = [
+    (
+        Role::Op,
+        "op f operation optype opname opkind kind type method action command cmd",
+    ),
+    (Role::Key, "key k"),
+    (
+        Role::Argument,
+        "arg argument arg1 writevalue putvalue written",
+    ),
+    (
+        Role::From,
+        "from old oldvalue oldval expected expect expectedvalue expectedval",
+    ),
+    (Role::To, "to new newvalue newval arg2"),
+    (Role::Amount, "amount delta"),
+    (Role::ExpectedVersion, "expectedversion"),
+];
+
+/// Names that mean the same at the top of a record and in its output.
+const OF_REPLIES: [(Role, &str); 6] = [
+    (Role::Result, "readvalue returnvalue retval observed got"),
+    (Role::Found, "found exists present"),
+    (Role::Swapped, "swapped casok casapplied cassuccess"),
+    (
+        Role::Ok,
+        "ok success succeeded successful applied acked acknowledged committed",
+    ),
+    (Role::Status, "status outcome state st code rc"),
+    (Role::Error, "exception failed failure"),
+];
+
+const CLIENTS: &str = "client process proc thread worker session clerk goroutine cid tid pid";
+
+/// Names of fields that no model needs.
+const BYSTANDERS: &str = "opid requestid reqid seq seqno seqnum node nodeid server latency duration \
+                          elapsed metadata";
+
+const CALLS: &str = "call called start started invoke invoked invocation inv begin sent send t0";
+const RETURNS: &str = "return returned ret end ended finish finished complete completed completion \
+                       stop recv received t1";
+
+/// The endings of names that give a unit of time, with its nanoseconds.
+const UNITS: [(&str, u64); 4] = [
+    ("ns nano nanos unixnano", 1),
+    ("us micros", 1_000),
+    ("ms millis", 1_000_000),
+    ("s sec secs seconds", 1_000_000_000),
+];
+
+/// Returns the letters and digits of a name, in lower case.
+pub(super) fn plain(name: &str) -> impl Iterator<Item = char> {
+    let letters = name.chars().filter(|it| it.is_alphanumeric());
+    letters.flat_map(char::to_lowercase)
+}
+
+/// Returns true if `name` is one of the words of `list`.
+pub(super) fn is_in(list: &str, name: &str) -> bool {
+    list.split(' ').any(|word| word == name)
+}
+
+/// Returns the name itself, and what is left of it without each of the endings that it has.
+fn stems<'a>(name: &'a str, endings: &'a str) -> impl Iterator<Item = &'a str> {
+    let endings = endings.split(' ').chain([""]);
+    endings.filter_map(move |ending| name.strip_suffix(ending))
+}
+
+/// Returns the role and the unit of a name such as `call`, `start_time_ms` or `t_end`.
+fn of_time(name: &str) -> Option<(Role, Option<u64>)> {
+    let units = UNITS.map(|(endings, ns)| (endings, Some(ns)));
+    let mut units = [("", None)].into_iter().chain(units);
+    units.find_map(|(endings, unit)| {
+        let mut bare = stems(name, endings).flat_map(|it| stems(it, "time ts at timestamp"));
+        bare.find_map(|stem| {
+            let stems = ["", "t", "ts", "time"].map(|it| stem.strip_prefix(it));
+            let is = |list| stems.iter().flatten().any(|stem| is_in(list, stem));
+            // Without an ending, these are the request and the reply themselves.
+            let is_reply = stem != name && is("response resp reply");
+            match is(CALLS) || (stem != name && is("request req")) {
+                true => Some((Role::Call, unit)),
+                false => (is(RETURNS) || is_reply).then_some((Role::Return, unit)),
+            }
+        })
+    })
+}
+
+/// Returns the nanoseconds in the unit that the name of a time ends with.
+pub(super) fn unit_ns(name: &str) -> Option<u64> {
+    let last = name.rsplit(['_', '-', '.', ' ', '(']).next()?;
+    let last = String::from_iter(plain(last));
+    let named = UNITS.iter().find(|(endings, _)| is_in(endings, &last));
+    let named = named.map(|(_, ns)| *ns);
+    named.or_else(|| of_time(&String::from_iter(plain(name)))?.1)
+}
+
+/// Returns what a name at the top of a record stands for.
+pub(super) fn at_top(name: &str) -> Known {
+    known(name, Scope::Top)
+}
+
+/// Returns what a name stands for. At the top, `input_key` and `Input.Key` are the input's `key`.
+pub(super) fn known(name: &str, scope: Scope) -> Known {
+    let name = String::from_iter(plain(name));
+    let role = role_of(&name, scope);
+    if role.is_none() && scope == Scope::Top {
+        for (prefixes, scope) in [(INPUTS, Scope::Input), (OUTPUTS, Scope::Output)] {
+            for prefix in prefixes.split(' ') {
+                let Some(rest) = name.strip_prefix(prefix) else {
+                    continue;
+                };
+                let role = role_of(rest, scope).or_else(|| of_outcome(rest));
+                if role.is_some() || ["input", "output"].contains(&prefix) {
+                    return Known { role, scope };
+                }
+            }
+        }
+    }
+    let role = role.or_else(|| of_outcome(&name).filter(|_| scope != Scope::Input));
+    Known { role, scope }
+}
+
+fn role_of(name: &str, scope: Scope) -> Option<Role> {
+    let among = |rows: &[(Role, &str)]| {
+        let mut rows = rows.iter();
+        rows.find(|(_, names)| is_in(names, name)).map(|it| it.0)
+    };
+    let is_client = stems(name, "id").any(|stem| is_in(CLIENTS, stem));
+    let units = UNITS.iter().flat_map(|(endings, _)| stems(name, endings));
+    let is_bystander = { units }.any(|stem| is_in(BYSTANDERS, stem));
+    let role = match scope {
+        Scope::Top => among(&OF_REQUESTS)
+            .or_else(|| among(&OF_REPLIES))
+            .or_else(|| among(&[(Role::Input, INPUTS), (Role::Output, OUTPUTS)]))
+            .or_else(|| among(&[(Role::Value, VALUES), (Role::Ignore, "id index")]))
+            .or_else(|| Some(of_time(name)?.0))
+            .or(is_client.then_some(Role::Client)),
+        Scope::Input => among(&OF_REQUESTS)
+            .or_else(|| among(&[(Role::Argument, VALUES), (Role::ExpectedVersion, VERSIONS)])),
+        Scope::Output => among(&OF_REPLIES).or_else(|| {
+            let results = (Role::Result, "value val v result");
+            among(&[results, (Role::Version, VERSIONS), (Role::Ignore, "key op")])
+        }),
+    };
+    role.or((is_client || is_bystander).then_some(Role::Ignore))
+}
+
+/// Recognizes any other name that may tell the outcome. It must not be passed over.
+fn of_outcome(name: &str) -> Option<Role> {
+    let has = |parts: &str| parts.split(' ').any(|part| name.contains(part));
+    if has("err fail abort cancel crash") || outcomes::is_word(name) {
+        return Some(Role::Error);
+    }
+    has("status outcome success").then_some(Role::Status)
+}

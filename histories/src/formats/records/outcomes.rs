@@ -1,0 +1,191 @@
+//! Tells how an operation ended, from its statuses, errors and flags.
+
+use std::borrow::Cow;
+
+use super::calls::is_zero;
+use super::mapping::Mapping;
+use super::names::{Role, Scope, is_in, plain};
+use super::roles::{Field, Record};
+use crate::value::Value;
+
+/// What a status says. Of several, the last in this order counts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, strum::EnumString)]
+#[strum(serialize_all = "kebab-case")]
+pub(super) enum Meaning {
+    Ok,
+    /// It did not take effect, and never will.
+    Fail,
+    /// The answer was no, which is an observation: the key was missing, or held another value.
+    #[strum(serialize = "missing", serialize = "mismatch")]
+    Negative,
+    Unknown,
+}
+
+/// `error` and `failed` are not here: they leave open whether the operation took effect.
+const WORDS: [(Meaning, &str); 4] = [
+    (Meaning::Ok, "ok success succeeded completed committed done"),
+    (Meaning::Fail, "fail aborted rejected"),
+    (
+        Meaning::Negative,
+        "notfound keynotfound errnotfound nokey errnokey missing absent mismatch errversion",
+    ),
+    (
+        Meaning::Unknown,
+        "unknown info indeterminate ambiguous pending maybe errmaybe",
+    ),
+];
+
+/// Any text that has one of these tells of an unknown outcome.
+const TIMEOUTS: [&str; 3] = ["timeout", "timedout", "deadlineexceeded"];
+
+fn usual(word: &str) -> Option<Meaning> {
+    let word = String::from_iter(plain(word));
+    let listed = WORDS.iter().find(|(_, words)| is_in(words, &word));
+    let timeout = || TIMEOUTS.iter().any(|it| word.contains(it));
+    (listed.map(|it| it.0)).or_else(|| timeout().then_some(Meaning::Unknown))
+}
+
+/// Returns true if the text is a usual status.
+pub(super) fn is_word(text: &str) -> bool {
+    usual(text).is_some()
+}
+
+/// Returns true if a result looks more like a status or a placeholder than like a value.
+pub(super) fn is_like_status(text: &str) -> bool {
+    let is_placeholder = is_in("- ? n/a na (nil) err error failed", &text.to_lowercase());
+    text.len() <= 64 && (is_word(text) || is_placeholder)
+}
+
+/// Returns the text of a value, without quotes.
+pub(super) fn word_of(value: &Value) -> Cow<'_, str> {
+    match value {
+        Value::Nil => "".into(),
+        Value::Text(text) => (&**text).into(),
+        other => other.to_string().into(),
+    }
+}
+
+/// Reads a flag as JSON and tables write it.
+pub(super) fn flag(value: &Value) -> Option<bool> {
+    if let Value::Bool(truth) = value {
+        return Some(*truth);
+    }
+    let word = word_of(value).to_lowercase();
+    let is_set = is_in("1 true t yes y", &word);
+    (is_set || is_in("0 false f no n", &word)).then_some(is_set)
+}
+
+/// Returns what the user says that a word means for the operation `f`. A bare `*` is left out.
+pub(super) fn given(mapping: &Mapping, f: &str, word: &str) -> Option<Meaning> {
+    if mapping.statuses.is_empty() {
+        return None;
+    }
+    let words = [format!("{f}:{word}").to_lowercase(), word.to_lowercase()];
+    words.iter().find_map(|word| {
+        let mut rules = mapping.statuses.iter().filter(|(rule, _)| rule != "*");
+        rules.find(|it| matches(&it.0, word)).map(|it| it.1)
+    })
+}
+
+/// Matches a word with a pattern that may begin or end with `*`.
+fn matches(pattern: &str, word: &str) -> bool {
+    let inner = pattern.trim_matches('*');
+    match (pattern.starts_with('*'), pattern.ends_with('*')) {
+        (true, true) => word.contains(inner),
+        (true, false) => word.ends_with(inner),
+        (false, true) => word.starts_with(inner),
+        (false, false) => word == inner,
+    }
+}
+
+/// What the fields of a record say of its outcome.
+#[derive(Default)]
+pub(super) struct Said {
+    pub meaning: Option<Meaning>,
+    /// The text of its error.
+    pub error: Option<String>,
+    /// The message for a word that is not understood, and that no other field makes up for.
+    pub doubt: Option<String>,
+}
+
+/// Reads the outcome of the operation `f`.
+pub(super) fn said(record: &Record<'_>, f: &str, mapping: &Mapping) -> Said {
+    let mut said = Said::default();
+    let (mut puzzle, mut success, mut is_mismatch) = (None, None, false);
+    for &(role, field) in &record.outcomes {
+        let Some(word) = word_in(role, field) else {
+            continue;
+        };
+        let is_refusal = role == Role::Ok && word == "false" && field.scope == Scope::Output;
+        let meaning = given(mapping, f, &word).or_else(|| match role {
+            Role::Ok if word == "true" => Some(Meaning::Ok),
+            _ => usual(&word),
+        });
+        if role == Role::Error && meaning != Some(Meaning::Ok) {
+            said.error = Some(word.to_string());
+        }
+        match meaning {
+            Some(Meaning::Ok) => success = Some(field),
+            Some(meaning) => said.meaning = said.meaning.max(Some(meaning)),
+            None if is_refusal && f == "cas" => is_mismatch = true,
+            None if is_refusal && is_only_for_cas(record) => {}
+            None if role == Role::Error || puzzle.is_none() => puzzle = Some((field, word)),
+            None => {}
+        }
+    }
+    let any = mapping.statuses.iter().find(|(rule, _)| rule == "*");
+    match (said.meaning, puzzle, success) {
+        (Some(Meaning::Fail | Meaning::Unknown), _, Some(field)) => {
+            said.doubt = Some(format!(
+                "{field} says that the {f} succeeded, and another field that it did not, or may \
+                 not have (hint: --field ignore=NAME for the one that does not count)"
+            ));
+        }
+        (Some(_), ..) => {}
+        (None, Some(_), _) if any.is_some() => said.meaning = any.map(|it| it.1),
+        (None, Some((field, word)), _) => {
+            let rule = match &*word {
+                "" | "true" | "false" => format!("{f}:{word}"),
+                word => word.to_owned(),
+            };
+            said.doubt = Some(format!(
+                "the {f} has {word:?} in {field}, which does not tell whether it took effect (hint: \
+                 --status '{rule}=MEANING' with ok, fail, unknown, missing or mismatch; --status \
+                 '*=unknown' for all such words; or --field ignore={field})"
+            ));
+        }
+        (None, None, _) if is_mismatch => said.meaning = Some(Meaning::Negative),
+        (None, None, success) => said.meaning = success.map(|_| Meaning::Ok),
+    }
+    said
+}
+
+/// Returns the word that a field says, if any.
+fn word_in(role: Role, field: Field<'_>) -> Option<Cow<'_, str>> {
+    match (role, flag(field.value)) {
+        (Role::Ok, Some(truth)) => Some(if truth { "true" } else { "false" }.into()),
+        (Role::Error, Some(false)) => None,
+        (Role::Error, Some(true)) if is_word(field.name) || field.value.as_int().is_none() => {
+            // The column `Output.Unknown` is named by its last part.
+            let last = field
+                .name
+                .rsplit(['.', '_'])
+                .next()
+                .filter(|it| is_word(it));
+            Some(last.unwrap_or(field.name).into())
+        }
+        // Go writes an error as an empty map.
+        (Role::Error, _) if is_zero(field.value) && !matches!(field.value, Value::Map(_)) => None,
+        _ => Some(word_of(field.value)),
+    }
+}
+
+/// Porcupine's model of etcd has flags of their own for a missing key and an unknown outcome, and
+/// leaves `ok` false except in a `cas`.
+fn is_only_for_cas(record: &Record<'_>) -> bool {
+    let is_unknown = |field: &Field<'_>| field.name.to_lowercase().ends_with("unknown");
+    let has_arguments = record
+        .get(Role::To)
+        .is_ok_and(|to| to.is_some_and(|it| it.name.ends_with('2')));
+    has_arguments && record.has(Role::Found) && record.outcomes.iter().any(|it| is_unknown(&it.1))
+}

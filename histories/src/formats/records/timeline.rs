@@ -1,0 +1,228 @@
+//! Sorts the calls and returns of operations into events, and gives them processes.
+
+use std::collections::HashMap;
+
+use super::Origin;
+use super::times::{Clock, Time, UNIT};
+use crate::event::EventType;
+use crate::events::{EVENTS_MAX, Events, Packed, Symbol};
+use crate::history::History;
+use crate::value::Value;
+
+/// Times stop growing here, which leaves room to keep later ones apart.
+const TIME_NS_MAX: u64 = u64::MAX / 4;
+
+/// An operation. Its names and values are in the tables of [`Timeline::events`].
+pub(super) struct Entry {
+    pub call: Time,
+    pub end: Time,
+    pub f: Symbol,
+    pub key: Packed,
+    pub input: Packed,
+    pub output: Packed,
+    /// The type of its completion.
+    pub kind: EventType,
+    pub error: Option<Symbol>,
+    pub file: u32,
+    pub line: u32,
+    /// Its place in [`Timeline::clients`].
+    client: u32,
+}
+
+/// The operations of a history, in any order.
+#[derive(Default)]
+pub(super) struct Timeline {
+    pub entries: Vec<Entry>,
+    /// Has no events yet.
+    pub events: Events,
+    pub passed_over: Vec<String>,
+    /// The number of operations without a return.
+    pub unanswered: usize,
+    clients: Vec<Client>,
+    /// Finds a client by its id. Without one, each file is a client.
+    places: HashMap<Result<Packed, u32>, u32>,
+}
+
+/// A client needs one process for each operation that it has open.
+struct Client {
+    /// Nil if it has none.
+    id: Packed,
+    /// Its first process.
+    process: u64,
+    is_busy: bool,
+    /// Its other processes that have no operation open.
+    spares: Vec<u64>,
+}
+
+impl Timeline {
+    /// Returns a successful operation of this client, for the caller to fill in.
+    pub fn entry(&mut self, client: Option<&Value>, file: u32, line: u32) -> Result<Entry, String> {
+        if self.entries.len() >= EVENTS_MAX / 2 {
+            return Err(format!(
+                "a history has at most {} operations",
+                EVENTS_MAX / 2
+            ));
+        }
+        let id = client.map(|it| self.events.pack(it)).ok_or(file);
+        let client = *self.places.entry(id).or_insert_with(|| {
+            let id = id.unwrap_or(Packed::NIL);
+            self.clients.push(Client {
+                id,
+                process: 0,
+                is_busy: false,
+                spares: Vec::new(),
+            });
+            self.clients.len() as u32 - 1
+        });
+        Ok(Entry {
+            call: 0,
+            end: 0,
+            f: Symbol(0),
+            key: Packed::NIL,
+            input: Packed::NIL,
+            output: Packed::NIL,
+            kind: EventType::Ok,
+            error: None,
+            file,
+            line,
+            client,
+        })
+    }
+
+    /// Gives each client its own number, or else a free one. Returns the next free number.
+    fn number_clients(&mut self) -> u64 {
+        let number = |id| u64::try_from(self.events.value_of(id).as_int()?).ok();
+        let numbers = self.clients.iter().filter_map(|it| number(it.id));
+        let mut free = numbers.max().map_or(0, |last| last + 1);
+        for client in &mut self.clients {
+            client.process = number(client.id).unwrap_or_else(|| {
+                free += 1;
+                free - 1
+            });
+        }
+        free
+    }
+
+    /// Makes the history. A time counts `unit_ns` nanoseconds for each of its units.
+    pub fn finish(
+        mut self,
+        files: usize,
+        unit_ns: u64,
+        clock: &Clock,
+    ) -> Result<(History, Origin), (Option<(u32, u32)>, String)> {
+        // At one time, calls come before returns: such operations are concurrent.
+        let turns = (0_u32..).zip(&self.entries);
+        let turns = turns.flat_map(|(at, it)| [(it.call, false, at), (it.end, true, at)]);
+        let mut turns = Vec::from_iter(turns);
+        turns.sort();
+        let (processes, overlaps) = self.assign_processes(&turns);
+        let is_unnamed = files == 1 && self.clients.iter().any(|it| it.id.is_nil());
+        self.name_owners(is_unnamed, overlaps > 0)?;
+
+        let mut origin = Origin::default();
+        let first = turns.first().map_or(0, |it| it.0);
+        let (mut last, mut time_ns, mut ties, mut calls) = (first, 0_u64, 0, 0);
+        self.events.reserve(turns.len());
+        for (index, &(time, ends, at)) in (0..).zip(&turns) {
+            let entry = &self.entries[at as usize];
+            if time != last {
+                let scaled = time.checked_sub(first).filter(|_| time != Time::MAX);
+                let scaled = scaled.map_or(0, |it| it / (UNIT / Time::from(unit_ns)));
+                // Times that differ by less than a nanosecond must stay different.
+                time_ns = (scaled.min(TIME_NS_MAX.into()) as u64).max(time_ns + 1);
+                (last, calls) = (time, 0);
+            }
+            calls += usize::from(!ends);
+            let others = calls - usize::from(ends && entry.call == time);
+            ties += usize::from(ends && entry.kind == EventType::Ok && others > 0);
+            let (kind, value) = match ends {
+                true => (entry.kind, entry.output),
+                false => (EventType::Invoke, entry.input),
+            };
+            let events = &mut self.events;
+            let error = entry.error.filter(|_| ends);
+            events
+                .errors
+                .extend(error.map(|error| (index as u32, error)));
+            let slot = events.processes.client_slot(processes[at as usize]);
+            events.push_row(slot, kind, entry.f, entry.key, value);
+            events.stamp(index, time_ns, entry.line);
+            origin.file_of.extend((files > 1).then_some(entry.file));
+        }
+        if let Some(why) = clock.rounding(first == last).filter(|_| ties > 0) {
+            return Err((None, why));
+        }
+        origin.lacks_sessions = is_unnamed || overlaps > 0;
+        let counted = [
+            (
+                self.unanswered,
+                "an operation without a return has an unknown outcome",
+            ),
+            (
+                ties,
+                "an operation that returns at the very time of another's call is concurrent with it",
+            ),
+            (
+                if is_unnamed { 0 } else { overlaps },
+                "an operation that overlaps another of its client is shown under another process",
+            ),
+        ];
+        let counted = counted.into_iter().filter(|(count, _)| *count > 0);
+        origin
+            .assumptions
+            .extend(counted.map(|(count, what)| format!("{what} (cases: {count})")));
+        let history = History {
+            events: self.events,
+            passed_over: self.passed_over,
+            ..History::default()
+        };
+        Ok((history, origin))
+    }
+
+    /// Returns the process of each operation, and how many could not have their client's first.
+    fn assign_processes(&mut self, turns: &[(Time, bool, u32)]) -> (Vec<u64>, usize) {
+        let (mut free, mut overlaps) = (self.number_clients(), 0);
+        let mut processes = vec![0; self.entries.len()];
+        for &(_, ends, at) in turns {
+            let process = &mut processes[at as usize];
+            let client = &mut self.clients[self.entries[at as usize].client as usize];
+            match ends {
+                true if *process == client.process => client.is_busy = false,
+                true => client.spares.push(*process),
+                false if !client.is_busy => (*process, client.is_busy) = (client.process, true),
+                false => {
+                    overlaps += 1;
+                    *process = client.spares.pop().unwrap_or_else(|| {
+                        free += 1;
+                        free - 1
+                    });
+                }
+            }
+        }
+        (processes, overlaps)
+    }
+
+    /// A lock belongs to the process, unless the argument names its owner. So if processes are not
+    /// the clients, it must name the client.
+    fn name_owners(
+        &mut self,
+        is_unnamed: bool,
+        is_split: bool,
+    ) -> Result<(), (Option<(u32, u32)>, String)> {
+        let names = ["acquire", "release"].map(|f| self.events.symbol(f));
+        for entry in &mut self.entries {
+            if !names.contains(&Some(entry.f)) || !entry.input.is_nil() {
+                continue;
+            }
+            if is_unnamed {
+                let what = "no field says whose lock it is (hint: --field client=NAME)";
+                return Err((Some((entry.file, entry.line)), what.to_owned()));
+            }
+            if is_split {
+                let owner = self.clients[entry.client as usize].process;
+                entry.input = self.events.table.pack_int(owner.cast_signed());
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,229 @@
+//! Opens the files of a history. They may have one record for each operation, or PolySI's steps.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use basics::{Error, Result};
+use checkers::Consistency;
+use checkers::models::ModelKind;
+use checkers::results::Report;
+use clap::Args;
+use histories::records::{self, Layout, Mapping, Origin};
+use histories::{Format, History};
+
+use super::input::{Source, history_file, suggest};
+use crate::plan::criteria::Criteria;
+
+const HEADING: &str = "Records of whole operations (docs/records.md)";
+
+/// The endings of the files in a folder that hold records.
+const ENDINGS: [&str; 5] = ["json", "jsonl", "ndjson", "csv", "tsv"];
+
+/// The details of a verdict give the places of at most this many operations.
+const PLACES_MAX: usize = 20;
+
+/// How to read a history with one record for each operation, in JSON or CSV.
+#[derive(Debug, Clone, Default, Args)]
+#[non_exhaustive]
+pub struct RecordOptions {
+    /// The field or column that has a role (repeatable), e.g. call=timing.start,key=request.id.
+    /// Roles include client, call, return, op, key, value, result, status, error and ignore
+    #[arg(long = "field", value_name = "ROLE=PATH", value_delimiter = ',')]
+    #[arg(help_heading = HEADING)]
+    pub fields: Vec<String>,
+    /// What an operation is called in the model (repeatable), e.g. 0=put,fetch=get
+    #[arg(long = "op", value_name = "WRITTEN=NAME", value_delimiter = ',')]
+    #[arg(help_heading = HEADING)]
+    pub operations: Vec<String>,
+    /// What a status or error means (repeatable): ok, fail, unknown, missing or mismatch, e.g.
+    /// 404=missing, 'put:*refused*=fail' or '*=unknown'
+    #[arg(
+        long = "status",
+        value_name = "WORD=MEANING",
+        allow_hyphen_values = true
+    )]
+    #[arg(help_heading = HEADING)]
+    pub statuses: Vec<String>,
+    /// A time of return that stands for none (repeatable), e.g. 0 or -1
+    #[arg(long, value_name = "TIME", allow_hyphen_values = true)]
+    #[arg(help_heading = HEADING)]
+    pub no_return: Vec<String>,
+    /// Keep each record's whole input and output as its argument and result [default: true with
+    /// --model-program]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    #[arg(help_heading = HEADING)]
+    pub whole: Option<bool>,
+}
+
+fn mapping(source: &Source<'_>) -> Result<Mapping> {
+    let (options, mut mapping) = (&source.options.records, Mapping::default());
+    (options.fields.iter()).try_for_each(|rule| mapping.field(rule))?;
+    (options.operations.iter()).try_for_each(|rule| mapping.operation(rule))?;
+    // A comma in the text of an error comes before its meaning, and one between rules after it.
+    let lists = options.statuses.iter().flat_map(|list| {
+        let is_list = list.split(',').all(|rule| rule.contains('='));
+        list.split(move |letter| is_list && letter == ',')
+    });
+    { lists }.try_for_each(|rule| mapping.status(rule))?;
+    mapping.no_return.clone_from(&options.no_return);
+    mapping.is_whole = (options.whole).unwrap_or(source.options.model_program.is_some());
+    // A malformed value is refused with the criteria.
+    let initial = source.options.initial.as_deref();
+    mapping.initial = initial.and_then(|text| histories::edn::parse_value(text).ok());
+    Ok(mapping)
+}
+
+/// Returns true if the options or a folder rule out a history in one of our own formats.
+pub fn are_asked_for(source: &Source<'_>) -> bool {
+    let is_mapped = !mapping(source).is_ok_and(|it| !it.is_given());
+    is_mapped || !source.options.more_files.is_empty() || history_file(source.file).is_err()
+}
+
+/// Reads the files of a source as one history.
+///
+/// # Errors
+///
+/// Fails if one is unreadable or malformed, or does not fit the options.
+pub fn open(source: &Source<'_>) -> Result<(History, Format)> {
+    let (name, mapping) = (source.options.format.as_str(), mapping(source)?);
+    let layout = Layout::ALL.iter().copied().find(|it| it.name() == name);
+    if layout.is_none() && name != "auto" {
+        let layouts = Layout::ALL.iter().map(|it| it.name());
+        let names = Vec::from_iter(Format::ALL.map(Format::name).into_iter().chain(layouts));
+        let unknown = format!("unknown format {name:?}: expected {}", names.join(", "));
+        let format = name.parse().map_err(|_| suggest(&unknown, name, names))?;
+        if mapping.is_given() || !source.options.more_files.is_empty() {
+            return Err(Error::usage(format!(
+                "a history in the format {name} is one file, and has no fields to map"
+            )));
+        }
+        return Ok(histories::open(&history_file(source.file)?, Some(format))?);
+    }
+    let files = files(source)?;
+    let (history, format) = records::open(&files, layout, &mapping)?;
+    if let Some(origin) = history.origin() {
+        let name = source.file.display();
+        if source.file.is_dir() {
+            let names = Vec::from_iter(files.iter().map(|file| file.display().to_string()));
+            (source.remark)(format!("{name}: the history is in {}", names.join(", ")));
+        }
+        for assumption in &origin.assumptions {
+            (source.remark)(format!("{name}: {assumption}"));
+        }
+    }
+    // Records become the same events as our own lines.
+    Ok((history, format.unwrap_or(Format::Jsonl)))
+}
+
+/// Lists the files of a source. A folder without a history stands for its files of records.
+fn files(source: &Source<'_>) -> Result<Vec<PathBuf>> {
+    let more = source.options.more_files.iter().map(PathBuf::as_path);
+    let (mut files, mut seen) = (Vec::new(), BTreeSet::new());
+    for path in [source.file].into_iter().chain(more) {
+        match history_file(path) {
+            Ok(file) => files.push(file),
+            Err(error) => files.extend(
+                Some(files_in(path))
+                    .filter(|it| !it.is_empty())
+                    .ok_or(error)?,
+            ),
+        }
+    }
+    let mut real = files
+        .iter()
+        .filter_map(|file| Some((file, file.canonicalize().ok()?)));
+    match real.find(|(_, real)| !seen.insert(real.clone())) {
+        Some((file, _)) => Err(Error::usage(format!("{} is named twice", file.display()))),
+        None => Ok(files),
+    }
+}
+
+fn files_in(folder: &Path) -> Vec<PathBuf> {
+    let has_records = |file: &PathBuf| {
+        let name = file
+            .file_name()
+            .unwrap_or_default()
+            .to_string_lossy()
+            .to_lowercase();
+        let ending = name.trim_end_matches(".gz").rsplit_once('.');
+        !name.starts_with('.') && ending.is_some_and(|(_, ending)| ENDINGS.contains(&ending))
+    };
+    let entries = folder.read_dir().into_iter().flatten().flatten();
+    let mut files = Vec::from_iter(entries.map(|entry| entry.path()).filter(has_records));
+    files.sort();
+    files
+}
+
+/// Refuses criteria that need what the files do not say.
+///
+/// # Errors
+///
+/// The message says what is lacking.
+pub fn require(history: &History, origin: Option<&Origin>, criteria: &Criteria) -> Result<()> {
+    let has_model = criteria.model.is_some() || criteria.program.is_some();
+    let are_transactions = criteria.analyses.iter().all(|it| it.is_of_transactions());
+    if !history.events.has_real_time() && (has_model || !are_transactions) {
+        return Err(
+            Error::usage("the history has no real time, which linearizability needs")
+                .with_hint("--check rw-register with a --consistency-model such as serializable"),
+        );
+    }
+    let Some(origin) = origin else { return Ok(()) };
+    let knows_versions = criteria.has_model(ModelKind::VersionedRegister);
+    if origin.has_versions && !knows_versions && criteria.program.is_none() {
+        return Err(
+            Error::usage("the records have versions, which only one model checks")
+                .with_hint("--model versioned-register; or --field ignore=PATH for each version"),
+        );
+    }
+    match criteria.consistency.iter().find(|it| needs_sessions(**it)) {
+        Some(model) if origin.lacks_sessions => Err(Error::usage(format!(
+            "{model} needs the order of each client's operations, but the clients are not named, or \
+             their operations overlap"
+        ))
+        .with_hint("--field client=NAME, and times that tell one operation's return from the next call")),
+        _ => Ok(()),
+    }
+}
+
+fn needs_sessions(model: Consistency) -> bool {
+    use Consistency as Model;
+    !matches!(
+        model,
+        Model::ReadUncommitted
+            | Model::ReadCommitted
+            | Model::ReadAtomic
+            | Model::RepeatableRead
+            | Model::SnapshotIsolation
+            | Model::StrongSnapshotIsolation
+            | Model::Serializable
+            | Model::StrictSerializable
+    )
+}
+
+/// Returns what the verdict rests on, and the file and line of the operations that it names.
+pub fn details(origin: &Origin, history: &History, report: &Report) -> Vec<String> {
+    let core = report.counterexample.iter().flat_map(|it| &it.core);
+    let findings = report.checks.iter().filter_map(|it| it.findings.as_ref());
+    let anomalies = findings
+        .flat_map(|it| &it.anomalies)
+        .filter(|it| it.is_violation);
+    let witnesses = anomalies.flat_map(|it| &it.operations).map(|it| it.index);
+    let named = core.map(|it| it.operation.invoked.index).chain(witnesses);
+    let named = BTreeSet::from_iter(named.take(PLACES_MAX));
+    let events = &history.events;
+    let positions = (0..events.len()).filter(|at| named.contains(&events.index(*at)));
+    let places = Vec::from_iter(positions.take(named.len()).filter_map(|at| {
+        let (index, line) = (events.index(at), events.line(at)?);
+        Some(format!("{index} is {}:{line}", origin.file(index)))
+    }));
+    let mut details = origin.assumptions.clone();
+    if !history.passed_over.is_empty() {
+        details.push(format!(
+            "ignored fields: {}",
+            history.passed_over.join(", ")
+        ));
+    }
+    details.extend((!places.is_empty()).then(|| format!("operation {}", places.join(", "))));
+    details
+}
