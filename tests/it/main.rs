@@ -33,6 +33,7 @@ mod long;
 mod maelstrom;
 mod maelstrom_solutions;
 mod members;
+mod model_programs;
 mod network;
 mod nights;
 mod online;
