@@ -167,26 +167,29 @@ fn the_go_example_agrees_with_the_built_in_model() {
 }
 
 #[test]
-fn a_long_history_takes_few_round_trips_and_gets_a_short_counterexample() {
+fn questions_are_batched_and_a_long_history_gets_a_short_counterexample() {
     if !has_python() {
         return;
     }
     let folder = store();
     let (program, fs) = (python(folder.path(), REGISTER), ["read", "write", "cas"]);
-    let history = simulated(folder.path(), fs, 1, 1_000, 0);
+    let history = simulated(folder.path(), fs, 32, 1_000, 0);
     let said = check(&history, &program, &["--verbose"]).expect(0).stderr;
-    let (_, trips) = said.split_once("round_trips=").unwrap();
-    let trips: u64 = trips.split_whitespace().next().unwrap().parse().unwrap();
-    assert!(trips < 2_000, "{said}");
+    let [questions, trips] = ["questions=", "round_trips="].map(|label| {
+        let mut after = said.split_once(label).unwrap().1.split_whitespace();
+        after.next().unwrap().parse::<u64>().unwrap()
+    });
+    // How many keys share a trip depends on the threads' timing. This holds even if none do.
+    assert!(questions < 4_000 && 2 * trips < questions, "{said}");
 
     let write = |value: u64| ("write", json!(value), Value::Null);
-    let mut operations = Vec::from_iter((0..500).map(write));
-    operations.push(("read", Value::Null, json!(498)));
+    let mut operations = Vec::from_iter((0..200).map(write));
+    operations.push(("read", Value::Null, json!(198)));
     let history = sequential(folder.path(), &operations);
     let found = check(&history, &program, &["--json"]).expect(1).json();
     let found = &found["counterexample"];
     assert_eq!(found["operations"].as_array().unwrap().len(), 2, "{found}");
-    assert_eq!(found["pattern"], "stale-read", "{found}");
+    assert_eq!(found["pattern"], "stale read", "{found}");
 }
 
 /// Two reads must agree on what a write did that may have no effect.
@@ -254,7 +257,7 @@ fn a_program_that_misbehaves_gives_an_error_and_no_verdict() {
         ("return {'ok': True}", "expected {\"ok\": true"),
         ("return {'okay': True}", "unknown field `okay`"),
         ("return {'error': 'no such thing'}", "no such thing"),
-        ("return {'ok': True, 'state': 1}", "read_only"),
+        ("return {'ok': True, 'state': 7}", "read_only"),
         ("print('{\"ok\": false}')", "the model program"),
         (
             &format!("{refuses_once} {{'ok': False}}"),

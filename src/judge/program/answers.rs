@@ -216,15 +216,13 @@ fn changed(before: &str) -> Error {
     )
 }
 
-/// Formats an operation as `cas [1 2] → true`.
+/// Formats an operation as `write of 1`, `read of 1` or `cas of [1 2] → true`.
 fn text(operation: &Operation) -> String {
-    let (input, output) = (&operation.input, &operation.output);
-    let mut text = operation.f.to_string();
-    if !input.is_nil() {
-        text += &format!(" {input}");
-    }
-    if operation.outcome == Outcome::Ok && (input.is_nil() || !output.is_nil() && output != input) {
-        text += &format!(" → {output}");
-    }
-    brief(&text)
+    let (f, input, output) = (&operation.f, &operation.input, &operation.output);
+    brief(&match operation.outcome {
+        Outcome::Ok if input.is_nil() => format!("{f} of {output}"),
+        _ if input.is_nil() => f.to_string(),
+        _ if output.is_nil() || output == input => format!("{f} of {input}"),
+        _ => format!("{f} of {input} → {output}"),
+    })
 }
