@@ -257,7 +257,7 @@ fn a_program_that_misbehaves_gives_an_error_and_no_verdict() {
         ("return {'ok': True}", "expected {\"ok\": true"),
         ("return {'okay': True}", "unknown field `okay`"),
         ("return {'error': 'no such thing'}", "no such thing"),
-        ("return {'ok': True, 'state': 7}", "read_only"),
+        ("return {'ok': True, 'state': [q['state']]}", "read_only"),
         ("print('{\"ok\": false}')", "the model program"),
         (
             &format!("{refuses_once} {{'ok': False}}"),

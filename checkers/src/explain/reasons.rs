@@ -367,9 +367,9 @@ impl<M: Model> Explainer<'_, '_, M> {
         let pin = core.call_of(core.pinned.filter(|_| model.is_external())?)? as usize;
         let left = model.step(core.starts.first()?, self.op(pin))?;
         Some(format!(
-            "in every order of the earlier operations, {} after operation {}",
-            model.describe_state(&left),
-            self.operation(pin).invoked.index
+            "earlier operations are left out: wherever the search placed operation {}, {} after it",
+            self.operation(pin).invoked.index,
+            model.describe_state(&left)
         ))
     }
 
