@@ -24,6 +24,7 @@ mod hosts;
 mod hosts_disturbed;
 mod input;
 mod interruptions;
+mod jepsen_checks;
 mod kills;
 mod known;
 mod library;

@@ -47,8 +47,8 @@ pub(super) fn compare(
 /// States that the check `theirs` passes, under a `condition` that completes its option.
 fn stricter_than(theirs: Analysis, mut check: Check, condition: &str) -> Check {
     let detail = format!(
-        "Jepsen and Maelstrom allow what was found here: --check {theirs}{condition} gives their \
-         reading"
+        "this is stricter than Jepsen's or Maelstrom's own checker, which allows what was found: \
+         --check {theirs}{condition} gives that reading"
     );
     check.details.insert(0, detail);
     check.their_reading = Some(theirs.as_str());

@@ -17,6 +17,7 @@ use Verdict::{Invalid, Unknown, Valid};
 
 mod bank;
 mod counter;
+mod jepsen;
 mod leader_election;
 mod lock;
 mod log;

@@ -129,6 +129,27 @@ pub(crate) fn vocabulary(kind: ModelKind) -> (&'static str, &'static str) {
 }
 
 #[test]
+fn a_bank_with_negative_balances_obeys_every_law() {
+    let (row, initial) = vocabulary(ModelKind::Bank);
+    let row = format!("{row}; read nil -> {{a 4, b -2}}; read nil -> {{a 2, b -1, c 1}}");
+    let options = ModelOptions {
+        initial: histories::edn::parse_value(initial).ok(),
+        negative_balances: true,
+        ..ModelOptions::new(ModelKind::Bank)
+    };
+    let effort = Effort {
+        histories: 300,
+        ..Effort::default()
+    };
+    let report = check(&options.model().unwrap(), &samples(&row), &effort);
+    let report = report.unwrap_or_else(|violation| panic!("{violation}"));
+    assert!(
+        report.linearizable > 30 && report.contradictory > 30,
+        "{report}"
+    );
+}
+
+#[test]
 #[ignore = "slow"]
 fn every_built_in_model_obeys_every_law() {
     ModelKind::ALL.par_iter().copied().for_each(|kind| {

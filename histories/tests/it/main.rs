@@ -3,6 +3,7 @@
 mod binary;
 mod consistency;
 mod edn;
+mod finals;
 mod foreign;
 mod formats;
 mod jepsen_log;

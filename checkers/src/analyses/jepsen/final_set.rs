@@ -52,7 +52,9 @@ fn check(ops: &[Op], finals: &Finals) -> Check {
             .map(|read| (*read, &read.output))
         {
             Some((read, Value::List(found))) => judge(key, &adds, (read, found), &mut tally),
-            None | Some((_, Value::Nil)) => tally.add("sets never read", 1),
+            None | Some((_, Value::Nil)) => {
+                tally.add("sets never read", usize::from(!adds.is_empty()))
+            }
             Some(_) => tally.add("strange", 1),
         }
     }

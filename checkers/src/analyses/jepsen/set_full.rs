@@ -51,6 +51,8 @@ const COUNTS: [&str; 8] = [
     "strange",
 ];
 
+const NOTHING_STABLE: &str = "no added element is in the last read";
+
 /// Jepsen measures in whole milliseconds, so it overlooks a read that is stale by less.
 const MILLISECOND_NS: u64 = 1_000_000;
 
@@ -62,14 +64,14 @@ fn check(ops: &[Op], context: &AnalysisContext<'_>) -> Check {
         let stable = tally.count("stable");
         let set = Set::of(key, &ops, &mut tally);
         stalest_ns = stalest_ns.max(set.judge(key, context.forbids_stale_reads, &mut tally));
-        unstable = unstable.or((tally.count("stable") == stable).then_some(key));
+        // In a history with keys, a read that failed may have none.
+        let is_set = !key.is_nil() || !set.elements.is_empty();
+        unstable = unstable.or((is_set && tally.count("stable") == stable).then_some(key));
     }
-    match unstable {
-        Some(key) if !key.is_nil() => {
-            tally.unknown(format!("key {key}: no added element is in the last read"));
-        }
-        None if !ops.is_empty() => {}
-        _ => tally.unknown("no added element is in the last read"),
+    match unstable.filter(|key| !key.is_nil()) {
+        Some(key) => tally.unknown(format!("key {key}: {NOTHING_STABLE}")),
+        None if unstable.is_some() => tally.unknown(NOTHING_STABLE),
+        None => tally.require("stable", NOTHING_STABLE),
     }
     let is_timed = ops.iter().any(|op| op.invoked.time_ns != op.invoked.index);
     let is_only_stale = tally.count("lost") + tally.count("strange") == 0 && unstable.is_none();
@@ -100,16 +102,20 @@ struct Element<'a> {
     known: Option<&'a Op>,
     /// The last run of consecutive reads that have it: the numbers of the first and the last.
     present: Option<(usize, usize)>,
+    /// The number of the last read that has it, even if that completed before the add.
+    last_read: Option<usize>,
     is_duplicated: bool,
 }
 
 impl<'a> Element<'a> {
-    /// Takes note of an operation that shows the element, unless it completed before the add.
-    fn show(&mut self, op: &'a Op) {
+    /// Takes note of an operation that shows the element, and returns true, unless it completed
+    /// before the add began.
+    fn show(&mut self, op: &'a Op) -> bool {
         let counts = op.done().is_some() && self.add.is_some_and(|add| !op.precedes(add));
         if counts && self.known.is_none_or(|known| op.done() < known.done()) {
             self.known = Some(op);
         }
+        counts
     }
 }
 
@@ -139,21 +145,24 @@ impl<'a> Set<'a> {
         for (number, &read) in set.reads.iter().enumerate() {
             for value in elements(read).unwrap_or_default() {
                 let element = set.elements.entry(value).or_default();
-                if element.present.is_none() && !element.may_be_added {
-                    let text = || format!("{read} found {value}, which no client added");
-                    tally.harmless("unexpected", key, text, &[read]);
-                }
-                match &mut element.present {
-                    Some((_, last)) if *last == number => {
+                match element.last_read.replace(number) {
+                    None if !element.may_be_added => {
+                        let text = || format!("{read} found {value}, which no client added");
+                        tally.harmless("unexpected", key, text, &[read]);
+                    }
+                    Some(last) if last == number => {
                         if !std::mem::replace(&mut element.is_duplicated, true) {
                             let text = || format!("{read} found {value} more than once");
                             tally.harmless("duplicated", key, text, &[read]);
                         }
+                        continue;
                     }
-                    Some((_, last)) if *last + 1 == number => *last = number,
-                    present => *present = Some((number, number)),
+                    _ => {}
                 }
-                element.show(read);
+                if element.show(read) {
+                    let run = element.present.filter(|(_, last)| last + 1 == number);
+                    element.present = Some((run.map_or(number, |(first, _)| first), number));
+                }
             }
         }
         set
@@ -186,10 +195,7 @@ impl<'a> Set<'a> {
             let is_missed_by = |read: &&Op| known.precedes(read) && !element.may_be_removed;
             let known_ns = known.ended.map_or(0, |end| end.time_ns);
             let since = |read: &Op| read.invoked.time_ns.saturating_sub(known_ns);
-            if let Some((first, _)) = element
-                .present
-                .filter(|run| (run.0..=run.1).contains(&last))
-            {
+            if let Some((first, _)) = element.present.filter(|run| run.1 == last) {
                 let missed = self.reads[..first].last().copied().filter(is_missed_by);
                 tally.add("stable", 1);
                 tally.time("stable latency", missed.map_or(0, since));
