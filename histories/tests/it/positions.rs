@@ -125,7 +125,7 @@ fn omitted_positions_are_reported() {
     let error = compare(&history, &other, Format::Jsonl).expect_err("they are gone");
     assert_eq!(
         error.to_string(),
-        "cannot be expressed in jsonl: event 1: its position in the system's log would be read back \
+        "cannot be expressed in jsonl: event 1: its log position or its mark as final would be read back \
          as another"
     );
     assert_eq!(compare(&history, &other, Format::JepsenLog), Ok(()));
