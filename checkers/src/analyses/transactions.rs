@@ -20,6 +20,7 @@
 mod commit_order;
 pub(crate) mod cycles;
 mod decide;
+mod evidence;
 mod graph;
 mod guarantees;
 mod initial;

@@ -2,8 +2,9 @@
 
 use super::commit_order::{self, Ordered};
 use super::cycles::{self, Broken};
+use super::evidence::Evidence;
 use super::graph::{Derived, Graph, View};
-use super::guarantees::{self, Evidence, Rows};
+use super::guarantees::{self, Rows};
 use super::models::{Demand, Level, Order, Ruling};
 use super::objects::Objects;
 use super::parse::Txns;
@@ -176,7 +177,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
         let (txns, graph, objects) = (self.txns, self.graph, self.objects);
         let reads_from = match self.reads_from.take() {
             Some(known) => known,
-            None => ReadsFrom::new(self.versions.accesses(), graph, objects, budget)?,
+            None => ReadsFrom::new(self.versions.accesses(), txns, graph, objects, budget)?,
         };
         let reads_from = self.reads_from.insert(reads_from);
         let rows = &mut self.rows;

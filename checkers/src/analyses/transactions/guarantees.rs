@@ -10,8 +10,9 @@ use std::collections::hash_map::Entry;
 
 use rustc_hash::FxHashMap;
 
-use super::cycles::{Link, Search};
-use super::graph::{Derived, Edge, Graph, View};
+use super::cycles::Link;
+use super::evidence::{Evidence, Pairs, SHOWN_MAX, cyclic};
+use super::graph::Graph;
 use super::models::{Demand, Guarantee, Level, Order};
 use super::objects::Objects;
 use super::parse::{NEVER, Txn, Txns};
@@ -21,8 +22,6 @@ use crate::groups::Groups;
 use crate::limits::{Account, Budget, Exhausted};
 use crate::results::EdgeKind;
 
-/// Maximum number of violations explained.
-const SHOWN_MAX: usize = 10;
 /// The number of transactions between budget checks.
 const BUDGET_CHECK_TXNS: u32 = 256;
 /// The memory for a pair of writers: in its process's table, in the table of all, and as an edge.
@@ -33,7 +32,7 @@ const PAIR_BYTES: u64 = 128;
 struct Row {
     key: u32,
     session: u32,
-    /// For a register, the session of the writer.
+    /// The session of the writer, if its latest write can stand for the others. Otherwise 0.
     lane: u32,
     turn: u32,
     txn: u32,
@@ -49,21 +48,24 @@ pub(super) struct Rows(FxHashMap<Guarantee, Groups<Row>>);
 struct Past {
     /// A vector clock: the number of transactions of each session that must be visible.
     clock: FxHashMap<u32, u32>,
+    /// The sessions whose entries in `clock` have grown, in that order.
+    news: Vec<u32>,
+    /// The last read of each register, if all that it had to see must be seen from then on.
+    last_reads: FxHashMap<u32, LastRead>,
     /// How far each list has been read, as the end of a range of [`ObservedRead::found`].
     seen: FxHashMap<u32, u32>,
     /// Transactions before this position do not matter, and may be left out.
     horizon: u32,
 }
 
-/// Maps pairs of writers (earlier, later) to the key and the reader that force this order.
-type Pairs = FxHashMap<(u32, u32), (u32, u32)>;
-
-/// Evidence that a guarantee is violated.
-pub(super) enum Evidence {
-    /// Reads that missed a required write, each as an `rw` dependency.
-    Missed(Vec<Link>),
-    /// These pairs and the dependencies of this demand have these cyclic components.
-    Cyclic(Pairs, Demand, Vec<Vec<u32>>),
+/// A read of a register. The writes that it had to see precede its source, and the next read must
+/// see that source. So only the source and the writes seen since need a pair.
+#[derive(Clone, Copy)]
+struct LastRead {
+    source: u32,
+    turn: u32,
+    /// The length of [`Past::news`] at the time.
+    news: usize,
 }
 
 /// Checks a guarantee and returns the evidence if it is violated.
@@ -79,6 +81,7 @@ pub(super) fn find(
     let sessions = Sessions::new(txns, graph, reads_from, objects, guarantee);
     let first = match guarantee {
         Guarantee::Atomic => Guarantee::Atomic,
+        Guarantee::WritesFollowReads if sessions.has_lanes() => Guarantee::WritesFollowReads,
         Guarantee::MonotonicReads | Guarantee::WritesFollowReads => Guarantee::MonotonicReads,
         _ => Guarantee::OwnReads,
     };
@@ -94,65 +97,7 @@ pub(super) fn find(
     if objects == Objects::Lists && !reads_from.is_cyclic {
         return Ok(None);
     }
-    let order = order(guarantee, objects);
-    let cyclic = |pairs: Pairs| {
-        let components = View::new(graph, &derived(&pairs), order).cyclic_components(budget)?;
-        Ok((!components.is_empty()).then_some(Evidence::Cyclic(pairs, order, components)))
-    };
-    // Usually one order satisfies all processes.
-    let all = pairs.values().flatten().map(|(pair, why)| (*pair, *why));
-    let evidence = cyclic(all.collect())?;
-    if evidence.is_none() || pairs.len() < 2 {
-        return Ok(evidence);
-    }
-    let mut of_processes = pairs.into_values().map(cyclic);
-    of_processes.find_map(Result::transpose).transpose()
-}
-
-fn derived(pairs: &Pairs) -> Derived {
-    let mut derived = Derived::default();
-    for ((from, to), (key, _)) in pairs {
-        let edge = Edge::new(*to, EdgeKind::Ww, *key);
-        derived.entry(*from).or_default().push(edge);
-    }
-    derived
-}
-
-impl Evidence {
-    /// Converts the evidence into cycles for the report.
-    pub fn cycles(&self, graph: &Graph, reads_from: &ReadsFrom) -> Vec<Vec<Link>> {
-        let why = |from, to| reads_from.path(graph, from, to);
-        let (pairs, order, components) = match self {
-            Evidence::Cyclic(pairs, order, components) => (pairs, order, components),
-            Evidence::Missed(missed) => {
-                let cycle = |read: &Link| [why(read.to, read.from), vec![*read]].concat();
-                return missed.iter().map(cycle).collect();
-            }
-        };
-        let expand = |link: Link| match pairs.get(&(link.from, link.to)) {
-            Some(&(key, reader)) if link.kind == EdgeKind::Ww => {
-                let mut links = why(link.from, reader);
-                links.extend(
-                    (reader != link.to).then(|| Link::new(reader, link.to, EdgeKind::Found, key)),
-                );
-                links
-            }
-            _ => vec![link],
-        };
-        let derived = derived(pairs);
-        let view = View::new(graph, &derived, *order);
-        let mut search = Search::new(&view);
-        let shown = components.iter().take(SHOWN_MAX);
-        shown
-            .map(|component| {
-                search
-                    .cycle(component)
-                    .into_iter()
-                    .flat_map(expand)
-                    .collect()
-            })
-            .collect()
-    }
+    cyclic(graph, reads_from, order(guarantee, objects), pairs, budget)
 }
 
 /// Returns the dependencies that every reader's order of writes must respect. A list shows its own
@@ -222,6 +167,21 @@ impl<'s, 'a> Sessions<'s, 'a> {
         }
     }
 
+    /// Returns whether rows are grouped by the sessions of their writers. Monotonic reads judge
+    /// each row only once, and need no groups.
+    fn has_lanes(&self) -> bool {
+        self.objects == Objects::Registers && self.guarantee != Guarantee::MonotonicReads
+    }
+
+    /// Returns the position before which nothing matters to a read, or [`NEVER`].
+    fn horizon(&self, of_process: u32) -> u32 {
+        match (self.guarantee, self.objects) {
+            // All processes share one order.
+            (Guarantee::Atomic, Objects::Registers) => 0,
+            _ => of_process,
+        }
+    }
+
     /// Returns the transactions of each session, or each transaction `alone`.
     fn sessions(&self, alone: bool) -> impl Iterator<Item = impl Iterator<Item = u32> + Clone> {
         let firsts = (0..).zip(&self.places);
@@ -237,9 +197,9 @@ impl<'s, 'a> Sessions<'s, 'a> {
         let row = |written: &Written, by: u32| Row {
             key: written.key,
             session: self.places[by as usize].0,
-            lane: match self.objects {
-                Objects::Lists => 0,
-                Objects::Registers => self.places[written.txn as usize].0,
+            lane: match self.has_lanes() {
+                true => self.places[written.txn as usize].0,
+                false => 0,
             },
             turn: self.places[by as usize].1,
             txn: written.txn,
@@ -275,7 +235,7 @@ impl<'s, 'a> Sessions<'s, 'a> {
         let rows = Groups::by(self.txns.keys().len(), &rows, |row| row.key);
         let mut rows = rows.sorted_by_key(|row| *row);
         // A process's writes to a register stay in order, so its latest stands for the others.
-        for key in (0..rows.len()).filter(|_| self.objects == Objects::Registers) {
+        for key in (0..rows.len()).filter(|_| self.has_lanes()) {
             let is_same = |a: &Row, b: &Row| (a.session, a.lane) == (b.session, b.lane);
             for lane in rows.get_mut(key).chunk_by_mut(is_same) {
                 (1..lane.len()).for_each(|at| lane[at].txn = lane[at].txn.max(lane[at - 1].txn));
@@ -306,12 +266,14 @@ impl<'s, 'a> Sessions<'s, 'a> {
 
     /// Compares each read with the writes that it must see.
     fn judge_all(&self, rows: &Groups<Row>, budget: &Budget) -> Result<Judged, Exhausted> {
-        use Guarantee::{Atomic, MonotonicWrites, WritesFollowReads};
+        use Guarantee::{Atomic, Causal, MonotonicReads, MonotonicWrites, Pram, WritesFollowReads};
         // Under these guarantees a transaction inherits nothing from its session.
         let is_local = matches!(self.guarantee, Atomic | MonotonicWrites | WritesFollowReads);
         let mut account = Account::new(budget);
         let mut judged = Judged::default();
-        let horizon = |txn: u32| self.reads_from.horizon(txn);
+        let horizon = |txn: u32| self.horizon(self.reads_from.horizon(txn));
+        let inherits = self.objects == Objects::Registers
+            && matches!(self.guarantee, MonotonicReads | Pram | Causal);
         for session in self.sessions(is_local) {
             let mut past = Past {
                 horizon: session.clone().map(horizon).min().unwrap_or(NEVER),
@@ -329,8 +291,15 @@ impl<'s, 'a> Sessions<'s, 'a> {
                 }
                 self.advance(txn, &mut past);
                 let reads = self.reads_from.reads().get(txn).iter();
-                for read in reads.filter(|read| read.horizon != NEVER) {
+                let reads = reads.filter(|read| self.horizon(read.horizon) != NEVER);
+                for read in reads.clone() {
                     self.judge(read, rows.get(read.key), &past, &mut judged);
+                }
+                let (turn, news) = (self.places[txn as usize].1, past.news.len());
+                for &ObservedRead { key, source, .. } in reads {
+                    if inherits && source != NEVER && !self.reads_from.is_cyclic {
+                        past.last_reads.insert(key, LastRead { source, turn, news });
+                    }
                 }
                 if judged.missed.len() >= SHOWN_MAX {
                     return Ok(judged);
@@ -395,7 +364,9 @@ impl<'s, 'a> Sessions<'s, 'a> {
         };
         let turns = past.clock.entry(session).or_default();
         let before = std::mem::replace(turns, (turn + 1).max(*turns));
-        *turns - before
+        let new = *turns - before;
+        past.news.extend((new > 0).then_some(session));
+        new
     }
 
     /// Compares a read with those `rows` of its key that are in its `past`.
@@ -416,14 +387,24 @@ impl<'s, 'a> Sessions<'s, 'a> {
         if read.source != NEVER && (is_register || self.reads_from.is_cyclic) {
             force(read.source, read.txn);
         }
-        let rows_max = if is_register { 1 } else { usize::MAX };
-        for session in runs(rows, |row| row.session) {
+        let last = past.last_reads.get(&read.key);
+        let last = last.filter(|_| read.source != NEVER);
+        if let Some(last) = last.filter(|last| last.source != read.source) {
+            force(last.source, read.source);
+        }
+        let rows_max = if self.has_lanes() { 1 } else { usize::MAX };
+        let first_turn = last.filter(|_| !self.has_lanes()).map_or(0, |it| it.turn);
+        for session in of_sessions(rows, &past.news[last.map_or(0, |last| last.news)..]) {
             let Some(&turns) = past.clock.get(&session[0].session) else {
                 continue;
             };
+            if self.precede_source(read, session[0].session, turns) {
+                continue;
+            }
             for lane in runs(session, |row| row.lane) {
                 let rows = lane[..lane.partition_point(|row| row.turn < turns)].iter();
-                for row in rows.rev().filter(|row| row.txn != read.txn).take(rows_max) {
+                let rows = rows.rev().take_while(|row| first_turn <= row.turn);
+                for row in rows.filter(|row| row.txn != read.txn).take(rows_max) {
                     if row.rank >= read.shown {
                         let missed = Link::new(read.txn, row.txn, EdgeKind::Rw, read.key);
                         return judged.missed.push(missed);
@@ -435,6 +416,36 @@ impl<'s, 'a> Sessions<'s, 'a> {
             }
         }
     }
+
+    /// Returns whether the writes that a session has read in its first `turns` need no pairs,
+    /// because dependencies lead from them through that session to the source of a register.
+    fn precede_source(&self, read: &ObservedRead, session: u32, turns: u32) -> bool {
+        let follows = |txn: u32| {
+            let place = self.places.get(txn as usize);
+            place.is_some_and(|place| place.0 == session && turns <= place.1 + 1)
+        };
+        (self.guarantee, self.objects) == (Guarantee::WritesFollowReads, Objects::Registers)
+            && read.source != NEVER
+            && (follows(read.source) || follows(self.graph.previous(read.source)))
+    }
+}
+
+/// Splits sorted rows by session, and returns at least those of `sessions`. The time depends on the
+/// shorter list: both the rows of a key and a past can have thousands of sessions.
+fn of_sessions<'r>(rows: &'r [Row], sessions: &[u32]) -> Vec<&'r [Row]> {
+    let by_session = |rows| runs(rows, |row| row.session);
+    let all: Vec<&[Row]> = by_session(rows).take(sessions.len() + 1).collect();
+    if all.len() <= sessions.len() {
+        return all;
+    }
+    let mut sessions = sessions.to_vec();
+    sessions.sort_unstable();
+    sessions.dedup();
+    let of = |session: u32| {
+        let run = by_session(&rows[rows.partition_point(|row| row.session < session)..]).next();
+        run.filter(|run| run[0].session == session)
+    };
+    sessions.into_iter().filter_map(of).collect()
 }
 
 /// Splits sorted rows into runs with equal `field`, by bisection.

@@ -4,6 +4,10 @@
 //! to it. So the writer comes first in any topological order of these dependencies. In a list, a
 //! read is therefore harmless if all the appends that it missed come later in one such order, and a
 //! chain back from a stale read need not be followed past the first append that it missed.
+//!
+//! A read of a register forces the writes that it must see before its source. A cycle of these
+//! constraints has one that leads backward in the order, to the source of a read with a later write
+//! before it. So a process need not look back past the first such source.
 
 use std::collections::VecDeque;
 use std::collections::hash_map::Entry;
@@ -14,7 +18,7 @@ use super::cycles::Link;
 use super::graph::{Derived, Graph, View};
 use super::models::{Demand, Level, Order};
 use super::objects::Objects;
-use super::parse::NEVER;
+use super::parse::{NEVER, Txns};
 use super::versions::{Accesses, ObservedRead, Written};
 use crate::groups::Groups;
 use crate::limits::{Budget, Exhausted};
@@ -34,6 +38,7 @@ pub(super) struct ReadsFrom {
 impl ReadsFrom {
     pub fn new(
         accesses: Accesses,
+        txns: &Txns<'_>,
         graph: &Graph,
         objects: Objects,
         budget: &Budget,
@@ -51,8 +56,10 @@ impl ReadsFrom {
             horizons: Vec::new(),
             is_cyclic,
         };
-        if objects == Objects::Lists {
-            reads_from.narrow();
+        match objects {
+            Objects::Lists => reads_from.narrow(),
+            Objects::Registers if is_cyclic => {}
+            Objects::Registers => reads_from.narrow_registers(txns),
         }
         let reads = reads_from.reads();
         let horizon = |txn| reads.get(txn).iter().map(|read| read.horizon).min();
@@ -92,6 +99,32 @@ impl ReadsFrom {
                 deadline = written.deadline.max(deadline);
                 written.deadline = deadline;
             }
+        }
+    }
+
+    /// Sets the horizon of each read to that of its process.
+    fn narrow_registers(&mut self, txns: &Txns<'_>) {
+        let Accesses { reads, writes, .. } = &mut self.accesses;
+        let position = |txn: u32| self.positions[txn as usize];
+        for key in 0..writes.len() {
+            let writes = writes.get_mut(key);
+            writes.sort_unstable_by_key(|written| position(written.txn));
+        }
+        let mut horizons: FxHashMap<u64, u32> = FxHashMap::default();
+        for read in reads.all() {
+            let source = (read.source != NEVER).then(|| position(read.source));
+            let writes = writes.get(read.key);
+            let next = writes.partition_point(|written| Some(position(written.txn)) <= source);
+            let next = writes.get(next).map(|written| position(written.txn));
+            if let Some(next) = next.filter(|next| *next < position(read.txn)) {
+                let horizon = horizons.entry(txns.process(read.txn)).or_insert(NEVER);
+                *horizon = source.unwrap_or(next).min(*horizon);
+            }
+        }
+        for txn in 0..reads.len() {
+            let horizon = horizons.get(&txns.process(txn)).copied().unwrap_or(NEVER);
+            let reads = reads.get_mut(txn).iter_mut();
+            reads.for_each(|read| read.horizon = horizon);
         }
     }
 

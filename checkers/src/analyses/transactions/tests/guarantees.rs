@@ -184,3 +184,24 @@ fn the_explanation_of_a_long_cycle_is_truncated() {
         "{text}"
     );
 }
+
+/// Goal: the reads of one register take linear memory, however many processes write it. Method: one
+/// reader that is always a write behind, and a limit that a pair for each read and writer exceeds.
+#[test]
+fn reads_of_one_register_take_linear_memory() {
+    let round = |n: u64| {
+        let [a, b, c, d] = [0, 1, 2, 3].map(|step| 4 * n + step);
+        let found = n.max(2) - 1;
+        format!("{a}-{b}@{n} ok w1={n}; {c}-{d}@0 ok r1={found}")
+    };
+    let rows: Vec<String> = (1..=1_000).map(round).collect();
+    let history = History::from_operations(&operations(&rows.join("; ")));
+    let limits = Limits {
+        memory_bytes: 4 << 20,
+        ..Limits::default()
+    };
+    for wanted in MODELS {
+        let check = judge_within(&limits, &history, Objects::Registers, &[wanted]);
+        assert_eq!(check.verdict, Verdict::Valid, "{wanted}: {check:?}");
+    }
+}
