@@ -6,13 +6,14 @@
 //! A violation means that two reads saw two transfers in different orders (a long fork), or that a
 //! read saw a state that never existed.
 
-use histories::{History, Operation, Operations, Point, Value};
+mod order;
+
+use histories::{Operations, Point, Value};
 
 use super::context::AnalysisContext;
 use super::descriptor::{Descriptor, Start};
 use super::op::{Op, by_key, ops};
 use super::tally::Tally;
-use crate::judge::linearizability;
 use crate::models::{ModelKind, ModelOptions, Object};
 use crate::results::{Check, Pattern, Verdict};
 
@@ -205,19 +206,14 @@ fn judge_order(sound: &[&Op], context: &AnalysisContext<'_>, tally: &mut Tally) 
     let Some(initial) = context.initial else {
         return tally.unknown("the initial balances are not known");
     };
-    let mut widened: Vec<Operation> = sound.iter().map(|op| op.0.clone()).collect();
-    for read in widened.iter_mut().filter(|op| &*op.f == "read") {
-        read.invoked = Point::default();
-    }
-    let history = History::from_operations(&widened);
     let options = ModelOptions {
         initial: Some(initial.clone()),
         negative_balances: context.negative_balances,
         ..ModelOptions::new(ModelKind::Bank)
     };
-    let AnalysisContext { limits, cancel, .. } = context;
-    let judged = match linearizability(&history.operations(), &options, limits, cancel) {
-        Ok(judged) => judged,
+    let judged = match order::judge(sound, &options, context) {
+        Ok(None) => return,
+        Ok(Some(judged)) => judged,
         Err(error) => return tally.unknown(error.to_string()),
     };
     match (judged.check.verdict, judged.counterexample) {
@@ -247,8 +243,10 @@ fn judge_order(sound: &[&Op], context: &AnalysisContext<'_>, tally: &mut Tally) 
             tally.violation("forks", &key, text, &core);
         }
         (_, _) => tally.unknown(format!(
-            "whether one order explains all reads was not decided: {}",
-            judged.check.reason.unwrap_or_default()
+            "whether one order explains all reads was not decided: {} (in a long history, an order \
+             is found only if no read is stale by more than {} events)",
+            judged.check.reason.unwrap_or_default(),
+            order::STALE_EVENTS_MAX
         )),
     }
 }

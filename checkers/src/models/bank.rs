@@ -220,7 +220,14 @@ impl Model for Bank {
             return projection::contradiction(initial, history);
         }
         let (start, sums) = sums_of(initial, history);
-        sums::decide(self, (initial, start), history, &sums, is_late)
+        sums::decide(self, (initial, start), history, &sums, is_late).or_else(|| {
+            let read = history.iter().position(|it| {
+                let is_off =
+                    matches!(&it.op, BankOp::Read(found) if money(found) != money(initial));
+                is_off && it.ends.is_some()
+            });
+            Some(Monitored::Violated(vec![read?]))
+        })
     }
 
     /// Returns the lower and the upper bound of each account, and then of pairs of accounts.
@@ -240,9 +247,8 @@ impl Model for Bank {
 
     /// The sum is the total of all accounts, or of those in the projection.
     fn term(&self, op: &BankOp) -> Option<(i128, Option<i128>)> {
-        let all = |held: &Balances| held.iter().map(|it| i128::from(it.1)).sum::<i128>();
         Some(match op {
-            BankOp::Read(found) => (0, Some(all(found) - all(&self.initial))),
+            BankOp::Read(found) => (0, Some(money(found) - money(&self.initial))),
             BankOp::Transfer(_) | BankOp::Refused(_) => (0, None),
             BankOp::Bound(bound) => bound.term(&self.initial),
         })
@@ -268,6 +274,11 @@ impl Model for Bank {
     fn describe_state(&self, state: &Balances) -> String {
         format!("the balances are {}", show(state))
     }
+}
+
+/// Returns the sum of all balances.
+fn money(balances: &Balances) -> i128 {
+    balances.iter().map(|it| i128::from(it.1)).sum()
 }
 
 /// Returns a linear hash of the balances, with a separate factor for each account.

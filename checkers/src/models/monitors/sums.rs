@@ -19,10 +19,11 @@
 //! the prefix up to that return is not linearizable. Collisions do not affect this, because
 //! different hashes imply different balances.
 //!
-//! Configurations advance in lockstep. Many open updates may never have taken effect, so
-//! the tables omit them until a read cannot be placed. The search then backtracks to before that
-//! read and includes them. This pass cannot prove a violation in a history with open updates. A
-//! short undecided history gets a second pass, with all open updates in large tables.
+//! Configurations advance in lockstep. An open update usually takes effect as soon as others do, or
+//! never. So the tables hold only the *fresh* ones until a read cannot be placed. The search then
+//! backtracks to before that read and includes older ones. This pass cannot prove a violation in a
+//! history with open updates. A short undecided history gets a second pass, with all open updates
+//! in large tables.
 
 mod missing;
 
@@ -42,6 +43,9 @@ const ATTEMPTS_PLAIN: u32 = 3;
 /// How many of the latest open updates a read may use: at first, and under the larger limits.
 const OPEN_LATEST: usize = 16;
 const OPEN_MAX: usize = 128;
+
+/// An open update is fresh for this many events for each pending call.
+const FRESH_EVENTS_PER_CALL: usize = 8;
 
 /// The limits of one pass.
 #[derive(Debug, Clone, Copy)]
@@ -69,7 +73,7 @@ impl Effort {
             sums_max: 1_500,
             choices_max: 32,
         },
-        sums_per_event: 2_000,
+        sums_per_event: 10_000,
         sums_min: 0,
         with_open: false,
     };
@@ -265,14 +269,18 @@ impl<M: Model> Search<'_, M> {
         if self.now.position < next {
             return;
         }
-        // Stop tracking open updates that every configuration has placed.
+        // Stop tracking open updates that every configuration has placed, or that are too old.
         let Frontier { open, configs, .. } = &mut self.now;
+        let oldest = open.iter().rev().nth(OPEN_MAX).copied();
+        let oldest = oldest.filter(|_| !self.effort.with_open);
+        let begins = |call: u32| self.history[call as usize].begins;
         open.retain(|&call| {
-            let everywhere = configs.iter().all(|config| config.has(call));
-            if everywhere {
+            let is_over = Some(begins(call)) <= oldest.map(begins)
+                || configs.iter().all(|config| config.has(call));
+            if is_over {
                 configs.iter_mut().for_each(|config| config.forget(call));
             }
-            !everywhere
+            !is_over
         });
         self.checkpoints.push(self.now.clone());
     }
@@ -344,10 +352,18 @@ impl<M: Model> Search<'_, M> {
             }
         }
         after.sort_by_key(|config| (config.open, config.placed.len()));
-        let plain = self.failure.attempts <= ATTEMPTS_PLAIN;
-        let most = match plain {
-            true => self.effort.configs_max,
-            false => self.effort.configs_retry_max,
+        if !self.effort.with_open && !self.now.open.is_empty() {
+            // Those that reach one sum with different open updates would stay apart for ever.
+            let mut seen = FxHashSet::default();
+            after.retain(|config| {
+                let mut placed = config.placed.clone();
+                placed.retain(|&call| self.history[call as usize].ends.is_some());
+                seen.insert((config.total, placed))
+            });
+        }
+        let most = match self.is_hard() {
+            false => self.effort.configs_max,
+            true => self.effort.configs_retry_max,
         };
         self.exact &= after.len() <= most;
         after.truncate(most);
@@ -373,7 +389,7 @@ impl<M: Model> Search<'_, M> {
             .filter(|&call| call != ending && !self.observers[call as usize])
             .collect();
         updates.sort_unstable_by_key(|&call| self.history[call as usize].ends);
-        let (open_reads, open): (Vec<u32>, Vec<u32>) = self
+        let (open_reads, mut open): (Vec<u32>, Vec<u32>) = self
             .open_left(config)
             .into_iter()
             .partition(|&call| self.sums[call as usize].finds.is_some());
@@ -383,6 +399,13 @@ impl<M: Model> Search<'_, M> {
             self.expand_reads(config, &reads, &updates, &[], stack)?;
             self.unblock_calls(config, ending, &updates, stack);
             return Some(());
+        }
+        let fresh_events = FRESH_EVENTS_PER_CALL * self.now.pending.len();
+        let (since, ..) = self.events[self.now.position.saturating_sub(fresh_events)];
+        let fresh = open.partition_point(|&call| since <= self.history[call as usize].begins);
+        updates.extend(open.drain(..fresh));
+        if !self.is_retry() {
+            open.clear();
         }
         let (hard, easy): (Vec<u32>, Vec<u32>) = reads
             .into_iter()
@@ -399,6 +422,16 @@ impl<M: Model> Search<'_, M> {
         updates.extend(open);
         self.unblock_calls(config, ending, &updates, stack);
         Some(())
+    }
+
+    /// Returns whether the search has failed here or further on.
+    fn is_retry(&self) -> bool {
+        self.failure.attempts > 0 && self.now.position <= self.failure.position
+    }
+
+    /// Returns whether the larger limits apply.
+    fn is_hard(&self) -> bool {
+        self.failure.attempts > ATTEMPTS_PLAIN && self.is_retry()
     }
 
     /// Calls `unblock` for `ending` and for each call that failed before, except for reads.
@@ -505,10 +538,10 @@ impl<M: Model> Search<'_, M> {
 
     /// Returns the open updates that this configuration may still need, latest first.
     fn open_left(&self, config: &Configuration<M::State>) -> Vec<u32> {
-        let most = match self.failure.attempts <= ATTEMPTS_PLAIN {
+        let most = match self.is_hard() {
             _ if self.effort.with_open => usize::MAX,
-            true => OPEN_LATEST,
-            false => OPEN_MAX,
+            false => OPEN_LATEST,
+            true => OPEN_MAX,
         };
         let open = self.now.open.iter().rev().copied();
         open.filter(|&call| !config.has(call)).take(most).collect()
