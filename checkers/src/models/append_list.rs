@@ -347,6 +347,23 @@ mod tests {
         (true, expected)
     }
 
+    /// Goal: the work on a long list stays within the limit of the view.
+    #[test]
+    fn a_long_list_has_a_view() {
+        let elements: Vec<i64> = (0..70_000).collect();
+        let appends = elements
+            .iter()
+            .map(|it| AppendListOp::Append(Value::Int(*it)));
+        let ops = (0..).zip(appends.chain([read(&elements)]));
+        let interval = |(at, op): (u64, _)| Interval {
+            op,
+            begins: 2 * at,
+            ends: Some(2 * at + 1),
+        };
+        let history: Vec<_> = ops.map(interval).collect();
+        assert!(list().register_view(&Arc::default(), &history).is_some());
+    }
+
     fn read(elements: &[i64]) -> AppendListOp {
         AppendListOp::Read(elements.iter().copied().map(Value::Int).collect())
     }

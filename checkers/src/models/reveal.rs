@@ -235,9 +235,8 @@ impl<'a, T: Symbol> Sources<'a, T> {
     }
 
     fn number(&mut self, name: Name<'a, T>) -> u32 {
-        // The lookup compares the whole sequence.
-        self.charge(name.symbols().len());
-        *self.numbers.entry(name).or_insert_with(|| {
+        let known = self.named.len() as u32;
+        let number = *self.numbers.entry(name).or_insert_with(|| {
             self.named.push(Named {
                 name,
                 required: false,
@@ -245,8 +244,11 @@ impl<'a, T: Symbol> Sources<'a, T> {
                 plain: 0,
                 swapped: None,
             });
-            self.named.len() as u32 - 1
-        })
+            known
+        });
+        // Only a lookup that succeeds compares the whole sequence.
+        self.charge(name.symbols().len() * usize::from(number < known));
+        number
     }
 
     /// Finds the required states and the appends that produced them.

@@ -16,23 +16,28 @@
 //! without a completed take needs no open put, and only its earliest open take. A value with a
 //! completed take gets no open one.
 //!
-//! A *taker* is a take with an unknown result. It may never have taken effect, so takers are first
-//! ignored. If that fails, every item without a completed take may vanish once the first taker
-//! begins. If that fails too, the history is not linearizable. Otherwise takers are assigned to the
-//! items that block other operations. A linearization found this way is valid. If none is found,
-//! the history stays undecided.
+//! A *taker* is a take with an unknown result. It may never have taken effect. An item without a
+//! known take has a *deadline* if it would block another operation: a taker must remove it before.
+//! Takers never end, so they go to the items in the order of these deadlines. A conflict reveals
+//! earlier deadlines, and the takers are assigned again. A linearization found this way is valid.
+//!
+//! The history is not linearizable if the first deadlines need more takers than have begun, or if it
+//! has a conflict even when every item without a completed take may vanish once the first taker
+//! begins. Otherwise it stays undecided.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 use histories::Value;
 use rustc_hash::FxHashMap;
 
-use super::{NEVER, violated};
+use super::{NEVER, sorted, violated};
 use crate::model::{Interval, Monitored, Moves};
 
-/// The budget for assigning takers: attempts per taker, and total events over all attempts.
-const ATTEMPTS_PER_TAKER: usize = 4;
+/// How often takers are assigned. A short history gets more rounds, up to this many events in all.
+const ROUNDS_MIN: usize = 16;
 const TOTAL_EVENTS_MAX: usize = 10_000_000;
+/// How many conflicts one round collects.
+const CONFLICTS_MAX: usize = 4_096;
 
 /// An operation that may take effect in the gaps `begins..ends`.
 #[derive(Debug, Clone, Copy)]
@@ -68,7 +73,9 @@ pub(super) struct Item {
     pub take: Action,
     /// Whether an open take could replace a completed one.
     pub contested: bool,
-    /// If `take` is a taker, the gap before which it is wanted. Otherwise [`NEVER`].
+    /// Whether the value has other items.
+    pub is_repeated: bool,
+    /// The gap before which a taker must remove it, or [`NEVER`].
     pub deadline: u64,
 }
 
@@ -89,8 +96,40 @@ impl Item {
 pub(super) struct Conflict {
     /// Calls that contradict each other, or `None` if the monitor may have missed a linearization.
     pub calls: Option<Vec<usize>>,
-    /// The items that takers should remove: a deadline and an index for each.
-    pub blockers: Vec<(u64, usize)>,
+    pub blockers: Deadlines,
+}
+
+/// The items that takers must remove: a deadline and an index for each.
+pub(super) type Deadlines = Vec<(u64, usize)>;
+
+/// The conflicts of one round. Finding them one at a time would take a round for each taker.
+#[derive(Default)]
+pub(super) struct Conflicts {
+    first: Option<Conflict>,
+    count: usize,
+}
+
+impl Conflicts {
+    /// Records a conflict. Fails with all of them if takers cannot help, or if there are enough.
+    pub fn add(&mut self, conflict: Conflict) -> Result<(), Conflict> {
+        self.count += 1;
+        let is_last = conflict.blockers.is_empty() || self.count >= CONFLICTS_MAX;
+        match &mut self.first {
+            None => self.first = Some(conflict),
+            Some(first) => first.blockers.extend(conflict.blockers),
+        }
+        self.first.take_if(|_| is_last).map_or(Ok(()), Err)
+    }
+
+    /// Returns whether there is none so far. Only the calls of the first conflict are kept.
+    pub fn is_empty(&self) -> bool {
+        self.count == 0
+    }
+
+    /// Fails with all conflicts, if there are any.
+    pub fn finish(self) -> Result<(), Conflict> {
+        self.first.map_or(Ok(()), Err)
+    }
 }
 
 /// A linearization, or the reason why there is none.
@@ -137,6 +176,22 @@ impl ValueOps {
     fn needed_puts(&self) -> impl Iterator<Item = &Action> {
         let is_needed = |put: &&Action| !put.is_open() || !self.takes.is_empty();
         self.puts.iter().filter(is_needed)
+    }
+
+    /// Returns the needed puts, first those that the completed takes most likely took: each the
+    /// latest that began in time. The others are left to takers.
+    fn puts_by_take(&self) -> Vec<&Action> {
+        let mut puts = sorted(self.needed_puts(), |put| put.begins)
+            .into_iter()
+            .peekable();
+        let (mut taken, mut held) = (Vec::new(), Vec::new());
+        for take in sorted(&self.takes, |take| take.ends) {
+            held.extend(std::iter::from_fn(|| {
+                puts.next_if(|it| it.begins < take.ends)
+            }));
+            taken.extend(held.pop());
+        }
+        taken.into_iter().chain(held).chain(puts).collect()
     }
 
     fn needed_takes(&self) -> impl Iterator<Item = &Action> {
@@ -229,14 +284,18 @@ impl Container {
 
     /// Like [`Container::decide`], for a `judge` that needs each take to match only one put. It
     /// gets no item whose take ends before its put begins.
-    pub fn decide_unique(&self, judge: impl Fn(&[Item]) -> Judged) -> Option<Monitored> {
+    pub fn decide_unique(
+        &self,
+        deadlines: impl FnOnce(&[Item]) -> Deadlines,
+        judge: impl Fn(&[Item]) -> Judged,
+    ) -> Option<Monitored> {
         let repeats =
             |ops: &ValueOps| ops.needed_puts().count() > 1 && ops.needed_takes().count() > 0;
         if self.values.iter().any(repeats) {
             return self.overdrawn();
         }
         let is_early = |item: &&Item| item.take.ends < item.put.begins;
-        self.decide(|items| match items.iter().find(is_early) {
+        self.decide(deadlines, |items| match items.iter().find(is_early) {
             Some(item) => Err(Conflict {
                 calls: Some(item.take.call.into_iter().collect()),
                 blockers: Vec::new(),
@@ -246,24 +305,54 @@ impl Container {
     }
 
     /// Decides the history with `judge`, which gets the items in the order of `values`. The puts
-    /// and takes of a repeated value are paired arbitrarily.
-    pub fn decide(&self, judge: impl Fn(&[Item]) -> Judged) -> Option<Monitored> {
+    /// and takes of a repeated value are paired by a guess.
+    ///
+    /// `deadlines` gives the first ones. Those of items that are not repeated must hold in every
+    /// linearization.
+    pub fn decide(
+        &self,
+        deadlines: impl FnOnce(&[Item]) -> Deadlines,
+        judge: impl Fn(&[Item]) -> Judged,
+    ) -> Option<Monitored> {
         let overdrawn = self.overdrawn();
         if overdrawn.is_some() || !self.takers.iter().all(Action::is_open) {
             return overdrawn;
         }
-        let items = self.items();
-        let conflict = match judge(&items) {
+        let mut items = self.items();
+        let takers = sorted(self.takers.iter().copied(), |taker| taker.begins);
+        let Some(first) = takers.first() else {
+            return match judge(&items) {
+                Ok(order) => Some(order.verdict()),
+                Err(conflict) => conflict.calls.map(violated),
+            };
+        };
+        let first_deadlines = deadlines(&items);
+        tighten(&mut items, first_deadlines);
+        let mut conflict = match judge(&with_takers(items.clone(), &takers)) {
             Ok(order) => return Some(order.verdict()),
             Err(conflict) => conflict,
         };
-        let Some(first) = self.takers.iter().map(|taker| taker.begins).min() else {
+        if let Err(conflict) = judge(&vanishing(self.items(), first.begins)) {
             return conflict.calls.map(violated);
-        };
-        match judge(&vanishing(items.clone(), first)) {
-            Ok(_) => self.assign_takers(items, conflict, judge),
-            Err(conflict) => conflict.calls.map(violated),
         }
+        if lacks_takers(&items, &takers) {
+            return Some(violated(self.completed().collect()));
+        }
+        for _ in 0..ROUNDS_MIN.max(TOTAL_EVENTS_MAX / self.gaps) {
+            tighten(&mut items, conflict.blockers).then_some(())?;
+            match judge(&with_takers(items.clone(), &takers)) {
+                Ok(order) => return Some(order.verdict()),
+                Err(again) => conflict = again,
+            }
+        }
+        None
+    }
+
+    /// Returns all completed calls.
+    fn completed(&self) -> impl Iterator<Item = usize> {
+        let named = self.values.iter().flat_map(|ops| [&ops.puts, &ops.takes]);
+        let all = named.flatten().chain(&self.empties);
+        all.filter(|it| !it.is_open()).filter_map(|it| it.call)
     }
 
     /// Blames the takes of a value that was taken more often than put.
@@ -277,50 +366,83 @@ impl Container {
         let mut items = Vec::new();
         for ops in &self.values {
             let mut takes = ops.needed_takes();
-            for &put in ops.needed_puts() {
+            let is_repeated = ops.needed_puts().nth(1).is_some();
+            let mut add = |put: &Action| {
                 items.push(Item {
                     index: items.len(),
-                    put,
+                    put: *put,
                     take: *takes.next().unwrap_or(&Action::MISSING),
                     contested: ops.open_take.is_some(),
+                    is_repeated,
                     deadline: NEVER,
                 });
+            };
+            match is_repeated {
+                true => ops.puts_by_take().into_iter().for_each(&mut add),
+                false => ops.needed_puts().for_each(&mut add),
             }
         }
         items
     }
+}
 
-    /// Searches for a linearization in which takers remove the blocking items. Each gets the last
-    /// taker that begins in time, because earlier takers are at least as useful to other items.
-    fn assign_takers(
-        &self,
-        mut items: Vec<Item>,
-        mut conflict: Conflict,
-        judge: impl Fn(&[Item]) -> Judged,
-    ) -> Option<Monitored> {
-        let takers = self.takers.iter().map(|taker| (taker.begins, *taker));
-        let mut takers: BTreeMap<u64, Action> = takers.collect();
-        let attempts =
-            (ATTEMPTS_PER_TAKER * takers.len()).min(TOTAL_EVENTS_MAX.div_ceil(self.gaps));
-        for _ in 0..attempts {
-            if conflict.blockers.is_empty() {
-                return None;
-            }
-            for (deadline, index) in conflict.blockers {
-                let item = &mut items[index];
-                if item.deadline != NEVER {
-                    takers.insert(item.take.begins, item.take);
-                }
-                let (&last, _) = takers.range(..deadline).next_back()?;
-                (item.take, item.deadline) = (takers.remove(&last)?, deadline);
-            }
-            match judge(&items) {
-                Ok(order) => return Some(order.verdict()),
-                Err(again) => conflict = again,
-            }
-        }
-        None
+/// Moves the deadlines of items forward. Returns whether any has changed.
+fn tighten(items: &mut [Item], deadlines: Deadlines) -> bool {
+    let mut has_changed = false;
+    for (deadline, index) in deadlines {
+        has_changed |= deadline < items[index].deadline;
+        items[index].deadline = deadline.min(items[index].deadline);
     }
+    has_changed
+}
+
+/// Gives each item with a deadline the earliest taker that is left, if that begins in time.
+fn with_takers(mut items: Vec<Item>, takers: &[Action]) -> Vec<Item> {
+    let mut takers = takers.iter().peekable();
+    let due = items.iter_mut().filter(|item| item.deadline != NEVER);
+    for item in sorted(due, |item| item.deadline) {
+        match takers.next_if(|taker| taker.begins < item.deadline) {
+            Some(taker) => item.take = *taker,
+            None => item.deadline = NEVER,
+        }
+    }
+    items
+}
+
+/// Returns whether, at some time, more items must be gone than takers have begun.
+fn lacks_takers(items: &[Item], takers: &[Action]) -> bool {
+    let due = items
+        .iter()
+        .filter(|it| it.deadline != NEVER && !it.is_repeated);
+    let deadlines = sorted(due.map(|item| item.deadline), |deadline| *deadline);
+    let mut takers = takers.iter();
+    let is_missed = |deadline| takers.next().is_none_or(|taker| deadline <= taker.begins);
+    deadlines.into_iter().any(is_missed)
+}
+
+/// Returns the items without a take that others pass, by the time that this is over.
+///
+/// A *pass* is a span with a rank. It passes every item of a lower `rank` that was put before the
+/// span began, which must then be gone before the span ends.
+pub(super) fn passed(
+    items: &[Item],
+    rank: impl Fn(&Item) -> usize,
+    passes: impl Iterator<Item = (u64, u64, usize)>,
+) -> Deadlines {
+    let staying = items.iter().filter(|item| item.needs_taker());
+    let mut staying = sorted(staying, |item| item.put.ends).into_iter().peekable();
+    let (mut present, mut deadlines) = (BTreeSet::new(), Vec::new());
+    for (begins, ends, above) in sorted(passes, |(_, ends, _)| *ends) {
+        while let Some(item) = staying.next_if(|item| item.put.ends <= begins) {
+            present.insert((rank(item), item.put.ends, item.index));
+        }
+        let lower = present.range(..(above, 0, 0)).filter(|it| it.1 <= begins);
+        for gone in lower.copied().collect::<Vec<_>>() {
+            present.remove(&gone);
+            deadlines.push((ends, gone.2));
+        }
+    }
+    deadlines
 }
 
 /// Lets every item without a completed take vanish from gap `begins` on.

@@ -1,7 +1,7 @@
 //! The *core* of an item is the gaps in which it is certainly present: from the end of its put to
 //! the start of its take.
 
-use super::container::{Action, Conflict, Item, Order, Phase};
+use super::container::{Action, Conflict, Conflicts, Item, Order, Phase};
 
 /// The cores of some items.
 pub(super) struct Cores<'a> {
@@ -43,13 +43,17 @@ impl<'a> Cores<'a> {
         empties: &[Action],
         order: &mut Order,
     ) -> Result<Vec<u64>, Conflict> {
-        let place = |empty: &Action| {
-            let free = self.free(empty.begins, empty.ends);
-            let gap = free.map_err(|chain| never_empty(empty, &chain))?;
-            order.place(empty, gap, Phase::Empty);
-            Ok(gap)
-        };
-        empties.iter().map(place).collect()
+        let (mut gaps, mut conflicts) = (Vec::new(), Conflicts::default());
+        for empty in empties {
+            match self.free(empty.begins, empty.ends) {
+                Ok(gap) => {
+                    order.place(empty, gap, Phase::Empty);
+                    gaps.push(gap);
+                }
+                Err(chain) => conflicts.add(never_empty(empty, &chain))?,
+            }
+        }
+        conflicts.finish().map(|()| gaps)
     }
 }
 

@@ -41,9 +41,11 @@ use std::collections::BinaryHeap;
 
 use histories::Value;
 
-use super::container::{Action, Conflict, Container, Item, Judged, Order, Phase};
+use super::container::{
+    Action, Conflict, Container, Deadlines, Item, Judged, Order, Phase, passed,
+};
 use super::cores::Cores;
-use super::{NEVER, sorted};
+use super::sorted;
 use crate::model::{Interval, Monitored, Moves};
 
 /// Decides the history of a queue that starts with `initial`. Returns `None` if a repeated value or
@@ -54,15 +56,8 @@ pub(crate) fn decide<Op>(
     moves: impl Fn(&Op) -> Option<Moves>,
 ) -> Option<Monitored> {
     let queue = Container::of(initial, history, moves);
-    queue.decide_unique(|items| {
-        judge(items, &queue.empties).map_err(|mut conflict| {
-            let overtaken = overtaken(items, &queue.empties);
-            if !overtaken.is_empty() {
-                conflict.blockers = overtaken;
-            }
-            conflict
-        })
-    })
+    let deadlines = |items: &[Item]| overtaken(items, &queue.empties);
+    queue.decide_unique(deadlines, |items| judge(items, &queue.empties))
 }
 
 /// Checks conditions 3 and 4, and builds the linearization.
@@ -128,19 +123,11 @@ fn queue_order(items: Vec<&Item>) -> Vec<&Item> {
 
 /// Returns the items without a dequeue that block others, with their deadlines. Such an item must
 /// be gone before the dequeue of a later item returns, and before a later empty dequeue does.
-fn overtaken(items: &[Item], empties: &[Action]) -> Vec<(u64, usize)> {
-    let staying = items.iter().filter(|item| item.take.begins == NEVER);
-    let mut staying = sorted(staying, |item| item.put.ends).into_iter().peekable();
+fn overtaken(items: &[Item], empties: &[Action]) -> Deadlines {
     let taken = items.iter().filter(|item| !item.take.is_open());
-    let passes = taken.map(|item| (item.put.begins, item.take.ends));
-    let passes = passes.chain(empties.iter().map(|empty| (empty.begins, empty.ends)));
-    let mut blockers = Vec::new();
-    for (begins, ends) in sorted(passes, |(_, ends)| *ends) {
-        while let Some(item) = staying.next_if(|item| item.put.ends < begins) {
-            blockers.push((ends, item.index));
-        }
-    }
-    blockers
+    let passes = taken.map(|item| (item.put.begins, item.take.ends, 1));
+    let empties = empties.iter().map(|empty| (empty.begins, empty.ends, 1));
+    passed(items, |_| 0, passes.chain(empties))
 }
 
 #[cfg(test)]

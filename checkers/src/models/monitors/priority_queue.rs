@@ -39,7 +39,9 @@ use histories::Value;
 use rustc_hash::FxHashSet;
 
 use super::NEVER;
-use super::container::{Action, Conflict, Container, Item, Judged, Order, Phase};
+use super::container::{
+    Action, Conflict, Conflicts, Container, Deadlines, Item, Judged, Order, Phase, passed,
+};
 use crate::model::{Interval, Monitored, Moves};
 use covered::Covered;
 
@@ -53,7 +55,21 @@ pub(crate) fn decide<Op>(
     let initial: Vec<Value> = initial.iter().copied().map(Value::Int).collect();
     let mut queue = Container::of(&initial, history, moves);
     queue.values.sort_by_cached_key(|ops| ops.value.as_int());
-    queue.decide(|items| judge(items, &queue))
+    let deadlines = |items: &[Item]| outranked(items, &queue.empties);
+    queue.decide(deadlines, |items| judge(items, &queue))
+}
+
+/// Returns the items without a pop that block others, with their deadlines. Such an item must be
+/// gone before a later pop of a larger number returns, and before a later empty pop does.
+fn outranked(items: &[Item], empties: &[Action]) -> Deadlines {
+    // The items are in ascending order, and those of one number that have a pop come first.
+    let popped = items.iter().filter(|item| !item.take.is_open());
+    let passes = popped.map(|item| {
+        let pushed = if item.is_repeated { 0 } else { item.put.begins };
+        (item.take.begins.max(pushed), item.take.ends, item.index)
+    });
+    let empties = empties.iter().map(|it| (it.begins, it.ends, usize::MAX));
+    passed(items, |item| item.index, passes.chain(empties))
 }
 
 fn judge(items: &[Item], queue: &Container) -> Judged {
@@ -62,17 +78,17 @@ fn judge(items: &[Item], queue: &Container) -> Judged {
         covers: Vec::new(),
         order: Order::default(),
     };
+    let mut conflicts = Conflicts::default();
     for number in items.chunk_by(|one, other| one.put.value == other.put.value) {
-        sweep.place(number)?;
+        sweep.place(number).or_else(|it| conflicts.add(it))?;
     }
     for empty in &queue.empties {
-        let gap = sweep.covered.free(empty.begins);
-        if gap >= empty.ends {
-            return Err(sweep.blame(empty));
+        match sweep.covered.free(empty.begins) {
+            gap if gap < empty.ends => sweep.order.place(empty, gap, Phase::Empty),
+            _ => conflicts.add(sweep.blame(empty))?,
         }
-        sweep.order.place(empty, gap, Phase::Empty);
     }
-    Ok(sweep.order)
+    conflicts.finish().map(|()| sweep.order)
 }
 
 /// The gaps `begins..ends` in which an element is certainly present.
@@ -82,7 +98,6 @@ struct Cover<'a> {
     /// The items that have its push and its pop. They differ only if the number is repeated.
     pushed: &'a Item,
     popped: &'a Item,
-    is_repeated: bool,
 }
 
 /// The operations on the numbers so far.
@@ -105,7 +120,7 @@ impl<'a> Sweep<'a> {
             None => (NEVER, NEVER),
         };
         let pops: Vec<Window> = items.iter().map(pop).collect();
-        let pairs = pair(&pushes, &pops).map_err(|pop| self.blame_pop(&items[pop], items))?;
+        let pairs = pair(&pushes, &pops).map_err(|pop| self.blame_pop(&items[pop]))?;
         // If a taker may remove one element of this number, that may be any of them.
         let unknown = items.iter().filter(|item| item.take.call.is_none());
         let vanish = unknown.map(|item| item.take.begins).min().unwrap_or(NEVER);
@@ -123,7 +138,6 @@ impl<'a> Sweep<'a> {
                     ends,
                     pushed,
                     popped,
-                    is_repeated: items.len() > 1,
                 });
             }
             self.order.place(&popped.take, gap, Phase::Before);
@@ -131,13 +145,13 @@ impl<'a> Sweep<'a> {
         Ok(())
     }
 
-    /// Blames the pop of `item`, which found no push. `items` are those of its number.
-    fn blame_pop(&self, item: &Item, items: &[Item]) -> Conflict {
+    /// Blames the pop of `item`, which found no push.
+    fn blame_pop(&self, item: &Item) -> Conflict {
         let mut conflict = self.blame(&Action {
             ends: item.take.ends.min(item.deadline),
             ..item.take
         });
-        conflict.calls.take_if(|_| items.len() > 1);
+        conflict.calls.take_if(|_| item.is_repeated);
         if item.deadline != NEVER && conflict.blockers.is_empty() {
             // A taker that begins earlier may find a free gap.
             conflict.blockers.push((item.take.begins, item.index));
@@ -168,7 +182,7 @@ impl<'a> Sweep<'a> {
             .iter()
             .flat_map(|it| [it.pushed.put.call, it.popped.take.call]);
         let calls = calls.chain([pop.call]).flatten().collect();
-        let is_certain = !causes.iter().any(|cover| cover.is_repeated);
+        let is_certain = !causes.iter().any(|cover| cover.pushed.is_repeated);
         // Takers must remove the elements that are present when the pop begins, or else the first.
         causes.retain(|cover| cover.popped.needs_taker() && cover.begins < pop.ends);
         causes.sort_unstable_by_key(|cover| cover.begins);

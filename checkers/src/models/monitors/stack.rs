@@ -30,9 +30,11 @@ use std::collections::BTreeSet;
 
 use histories::Value;
 
-use super::container::{Action, Conflict, Container, Item, Judged, Order, Phase};
+use super::container::{
+    Action, Conflict, Conflicts, Container, Deadlines, Item, Judged, Order, Phase, passed,
+};
 use super::cores::Cores;
-use super::sorted;
+use super::{NEVER, sorted};
 use crate::model::{Interval, Monitored, Moves};
 
 /// Decides the history of a stack that starts with `initial`, bottom first. Returns `None` if a
@@ -43,11 +45,39 @@ pub(crate) fn decide<Op>(
     moves: impl Fn(&Op) -> Option<Moves>,
 ) -> Option<Monitored> {
     let stack = Container::of(initial, history, moves);
-    stack.decide_unique(|items| judge(items, &stack.empties))
+    let deadlines = |items: &[Item]| buried(items, &stack.empties);
+    stack.decide_unique(deadlines, |items| judge(items, &stack.empties))
+}
+
+/// Returns the items without a pop that block others, with their deadlines. If such an item is
+/// pushed during a stretch of popped items, it lies on the one that covers the stretch, and must be
+/// gone before that is popped. It must also be gone before a later empty pop returns.
+fn buried(items: &[Item], empties: &[Action]) -> Deadlines {
+    let empties = empties.iter().map(|empty| (empty.begins, empty.ends, 1));
+    let mut deadlines = passed(items, |_| 0, empties);
+    let popped = items.iter().filter(|it| !it.take.is_open() && has_core(it));
+    let stretches = nest(&sorted(popped, |item| item.put.ends)).unwrap_or_default();
+    let mut stretches = stretches.into_iter().peekable();
+    // The end and the deadline of the stretches that have begun, the outermost first.
+    let mut around: Vec<(u64, u64)> = Vec::new();
+    let staying = items.iter().filter(|item| item.needs_taker());
+    for item in sorted(staying, |item| item.put.begins) {
+        while let Some(stretch) = stretches.next_if(|it| it.begins <= item.put.begins) {
+            around.truncate(around.partition_point(|(ends, _)| stretch.ends <= *ends));
+            let outer = around.last().map_or(NEVER, |(_, deadline)| *deadline);
+            around.push((stretch.ends, stretch.deadline.min(outer)));
+        }
+        let inside = &around[..around.partition_point(|(ends, _)| item.put.ends <= *ends)];
+        deadlines.extend(inside.last().map(|(_, deadline)| (*deadline, item.index)));
+    }
+    deadlines
+}
+
+fn has_core(item: &&Item) -> bool {
+    item.put.ends < item.take.begins
 }
 
 fn judge(items: &[Item], empties: &[Action]) -> Judged {
-    let has_core = |item: &&Item| item.put.ends < item.take.begins;
     let (mut lasting, brief): (Vec<&Item>, Vec<&Item>) = items.iter().partition(has_core);
     lasting.sort_unstable_by_key(|item| item.put.ends);
     let mut order = Order::default();
@@ -58,18 +88,29 @@ fn judge(items: &[Item], empties: &[Action]) -> Judged {
         order.place(&item.take, gap, Phase::After);
     }
     let nested = nest(&lasting)?;
-    for &(item, begins, _) in &nested {
-        order.place(&item.put, begins - 1, Phase::After);
+    for stretch in &nested {
+        order.place(&stretch.outer.put, stretch.begins - 1, Phase::After);
     }
-    for &(item, _, ends) in nested.iter().rev() {
-        order.place(&item.take, ends, Phase::Before);
+    for stretch in nested.iter().rev() {
+        order.place(&stretch.outer.take, stretch.ends, Phase::Before);
     }
     Ok(order)
 }
 
-/// Repeatedly removes an item that covers the first stretch, and returns each with the gaps of its
-/// stretch. The items must have cores, and be sorted by their starts.
-fn nest<'a>(items: &[&'a Item]) -> Result<Vec<(&'a Item, u64, u64)>, Conflict> {
+/// The gaps `begins..ends`, which cores cover.
+struct Stretch<'a> {
+    begins: u64,
+    ends: u64,
+    /// The item that is chosen to be present throughout.
+    outer: &'a Item,
+    /// The last end of the pop of any item that could be chosen.
+    deadline: u64,
+}
+
+/// Repeatedly removes an item that covers the first stretch, and returns these stretches. The items
+/// must have cores, and be sorted by their starts.
+fn nest<'a>(items: &[&'a Item]) -> Result<Vec<Stretch<'a>>, Conflict> {
+    let mut conflicts = Conflicts::default();
     let mut core_ends = MaxTree::of(items.iter().map(|item| item.take.begins));
     let upcoming = sorted(0..items.len(), |&at| items[at].put.begins);
     let mut upcoming = upcoming.into_iter().peekable();
@@ -86,21 +127,34 @@ fn nest<'a>(items: &[&'a Item]) -> Result<Vec<(&'a Item, u64, u64)>, Conflict> {
         while let Some(at) = upcoming.next_if(|&at| items[at].put.begins < begins) {
             begun.insert(at);
         }
-        let covers = |&at: &usize| items[at].put.ends < ends && ends <= items[at].take.ends;
-        let Some(outer) = begun.iter().copied().find(covers) else {
-            let left = (first..items.len()).filter(|&at| core_ends.get(at) > 0);
-            let left = left.map(|at| items[at]);
-            let stretch: Vec<&Item> = left.take_while(|item| item.put.ends < ends).collect();
-            return Err(Conflict {
-                calls: Some(contradiction(&stretch, begins, ends)),
-                blockers: blockers(&stretch, begins),
+        begun.retain(|&at| core_ends.get(at) > 0);
+        let candidates = begun.iter().filter(|&&at| items[at].put.ends < ends);
+        let deadline = candidates.clone().map(|&at| items[at].take.ends).max();
+        let deadline = deadline.unwrap_or(0);
+        if let Some(at) = candidates.copied().find(|&at| ends <= items[at].take.ends) {
+            core_ends.clear(at);
+            nested.push(Stretch {
+                begins,
+                ends,
+                outer: items[at],
+                deadline,
             });
-        };
-        begun.remove(&outer);
-        core_ends.clear(outer);
-        nested.push((items[outer], begins, ends));
+            continue;
+        }
+        let left = (first..items.len()).filter(|&at| core_ends.get(at) > 0);
+        let stretch = left.take_while(|&at| items[at].put.ends < ends);
+        let calls = conflicts.is_empty().then(|| {
+            let stretch: Vec<&Item> = stretch.clone().map(|at| items[at]).collect();
+            contradiction(&stretch, begins, ends)
+        });
+        // Go on without the blockers, to find those of the later stretches too.
+        let mut blockers = blockers(items, stretch, begins, deadline);
+        for (_, at) in &mut blockers {
+            core_ends.clear(std::mem::replace(at, items[*at].index));
+        }
+        conflicts.add(Conflict { calls, blockers })?;
     }
-    Ok(nested)
+    conflicts.finish().map(|()| nested)
 }
 
 /// Returns calls that prove that no item can be present throughout the stretch.
@@ -114,23 +168,42 @@ fn contradiction(stretch: &[&Item], begins: u64, ends: u64) -> Vec<usize> {
     calls.collect()
 }
 
-/// Returns the items without a known pop that block the best candidate for the outermost item. That
-/// is the one that can be present from `begins` on and can stay longest. Its pop is their deadline.
+/// Returns the items without a known pop, as indexes into `items`, that block the best candidate
+/// for the outermost item. That can be present from `begins` until `deadline`.
 ///
-/// Items with a known pop and connected cores must nest inside the candidate. So must every item
-/// that is pushed before those cores end.
-fn blockers(stretch: &[&Item], begins: u64) -> Vec<(u64, usize)> {
-    let candidates = stretch.iter().filter(|item| item.put.begins < begins);
-    let deadline = candidates.map(|item| item.take.ends).max().unwrap_or(0);
-    let (mut joined, mut blockers) = (begins, Vec::new());
-    for item in stretch {
-        if item.put.ends > joined {
+/// Items with connected cores must nest inside the candidate. If one with a known pop cannot, the
+/// items that connect it must be gone earlier.
+fn blockers(
+    items: &[&Item],
+    stretch: impl Iterator<Item = usize>,
+    begins: u64,
+    deadline: u64,
+) -> Deadlines {
+    // The cores of the items with a known pop cover `known`, and all cores reach up to `reach`.
+    let (mut known, mut reach) = (begins..begins, begins);
+    let (mut bridges, mut blockers) = (Vec::new(), Vec::new());
+    for at in stretch {
+        let Item { put, take, .. } = items[at];
+        if put.ends > reach {
             break;
-        } else if !item.needs_taker() {
-            joined = joined.max(item.take.begins);
-        } else if item.take.begins >= deadline {
-            blockers.push((deadline, item.index));
+        } else if put.ends > known.end {
+            known = put.ends..put.ends;
         }
+        match (take.begins < deadline, items[at].needs_taker()) {
+            (true, true) => bridges.push(at),
+            (true, false) => known.end = known.end.max(take.begins),
+            (false, true) => {
+                blockers.push((deadline, at));
+                continue;
+            }
+            (false, false) => {
+                let core = |at: &usize| items[*at].put.ends..items[*at].take.begins;
+                let bridges = bridges.iter().filter(|at| core(at).contains(&known.start));
+                blockers.extend(bridges.map(|&at| (known.start, at)));
+                break;
+            }
+        }
+        reach = reach.max(take.begins);
     }
     blockers
 }

@@ -1,9 +1,11 @@
 //! The monitor of stacks against the oracle.
 
+use std::cell::Cell;
+
 use histories::Value;
 
-use super::{MaxTree, decide};
-use crate::model::{Interval, Model};
+use super::{Container, MaxTree, decide};
+use crate::model::{Interval, Model, Monitored};
 use crate::models::{Stack, StackOp};
 use crate::testing::compare::{Comparison, compare, every, in_order, random, simulate_history};
 use crate::testing::{chance, random_intervals};
@@ -52,6 +54,15 @@ fn all_small_histories() {
     }
 }
 
+fn op(request: Option<Value>, found: Option<Value>, known: bool) -> StackOp {
+    match (request, found) {
+        (Some(value), _) => Push(value),
+        (None, _) if !known => PopAny,
+        (None, Some(value)) => Pop(value),
+        (None, None) => PopEmpty,
+    }
+}
+
 /// Simulates a stack that sometimes pops an element other than the top. `repeated` is the number of
 /// values to draw from, or 0 for unique values.
 fn simulate(seed: u64, unknown_percent: u64, repeated: u64) -> Comparison {
@@ -72,12 +83,6 @@ fn simulate(seed: u64, unknown_percent: u64, repeated: u64) -> Comparison {
     let initial = stack.initial(None);
     let mut held: Vec<Value> = initial.elements().cloned().collect();
     held.reverse();
-    let op = |request: Option<Value>, found: Option<Value>, known: bool| match (request, found) {
-        (Some(value), _) => Push(value),
-        (None, _) if !known => PopAny,
-        (None, Some(value)) => Pop(value),
-        (None, None) => PopEmpty,
-    };
     let history = simulate_history(
         &mut chance,
         requests,
@@ -140,4 +145,35 @@ fn the_first_number_above_a_bound_is_found() {
     tree.clear(2);
     assert_eq!((tree.first_above(5), tree.get(2)), (Some(4), 0));
     assert_eq!(MaxTree::of([].into_iter()).first_above(0), None);
+}
+
+/// Goal: hundreds of unknown pops are assigned in a few rounds. Method: count the calls of the judge
+/// on correct stacks.
+#[test]
+fn takers_are_assigned_in_a_few_rounds() {
+    for seed in 0..4 {
+        let (mut chance, mut held, mut next) = (chance(seed), Vec::new(), 0);
+        let requests = random_intervals(&mut chance, 6_000, 10, |chance| {
+            next += 1;
+            chance.chance(1, 2).then_some(Value::Int(next))
+        });
+        let apply = |_: &mut _, request: &Option<Value>| {
+            held.extend(request.clone());
+            request.is_none().then(|| held.pop())?
+        };
+        let history = simulate_history(&mut chance, requests, 50, apply, op);
+        let model = empty();
+        let stack = Container::of(&[], &history, |op| model.moves(op));
+        let rounds = Cell::new(0);
+        let verdict = stack.decide_unique(
+            |items| super::buried(items, &stack.empties),
+            |items| {
+                rounds.set(rounds.get() + 1);
+                super::judge(items, &stack.empties)
+            },
+        );
+        assert!(matches!(verdict, Some(Monitored::Ordered(_))), "{seed}");
+        assert_eq!(compare(&model, &history, verdict), Comparison::Linearizable);
+        assert!(stack.takers.len() > 100 && rounds.get() <= 6, "{rounds:?}");
+    }
 }
