@@ -177,6 +177,20 @@ pub trait Model: Send + Sync {
         vec![false; open.len()]
     }
 
+    /// Returns open calls, as indexes, that can all be dropped because an earlier open call can do
+    /// the same. Every prefix of the history must keep its verdict, from any state.
+    #[doc(hidden)]
+    fn redundant(&self, _history: &[Interval<&Self::Op>]) -> Vec<usize> {
+        Vec::new()
+    }
+
+    /// Returns whether `step` allows the operations in this order. A model whose steps copy a large
+    /// state can answer without the copies.
+    #[doc(hidden)]
+    fn allows(&self, _start: &Self::State, _ops: &[&Self::Op]) -> Option<bool> {
+        None
+    }
+
     /// Returns the possible states after `updates`, applied in any order to any earlier state, or
     /// `None` if there are too many. Any superset is correct.
     ///
@@ -233,8 +247,8 @@ pub trait Model: Send + Sync {
         None
     }
 
-    /// Returns pairs of calls such that, in every linearization, the second directly follows the
-    /// first and undoes it. Explanations omit such pairs where possible.
+    /// Returns pairs of calls in which the second undoes the first. A linearizable history must stay
+    /// so without any of these pairs. Explanations omit them where possible.
     #[doc(hidden)]
     fn round_trips(&self, _history: &[Interval<Self::Op>]) -> Vec<[usize; 2]> {
         Vec::new()

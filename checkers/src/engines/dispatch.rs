@@ -21,9 +21,10 @@ const CROSS_CHECK_NODES_MAX: u64 = 10_000;
 /// The additional budget when the register engines do the cross-check.
 const CROSS_CHECK_NODES_PER_CALL: u64 = 16;
 
-/// The budget of the general search before local refutation is tried.
-const SEARCH_NODES_PER_MOMENT: u64 = 64;
-const SEARCH_NODES_MIN: u64 = 1_000_000;
+/// Local refutation is tried when the general search gets no further in a turn. Each try that fails
+/// makes the turns longer.
+const SEARCH_TURN_NODES: u64 = 500_000;
+const SEARCH_TURN_GROWTH: u64 = 4;
 /// The length of the first turn when searches race on a hard register history.
 const HARD_TURN_NODES_PER_MOMENT: u64 = 4;
 /// The budget for estimating where a violation is.
@@ -320,35 +321,31 @@ fn agree<Op>(monitored: Monitored, second: Conclusion, history: &[Interval<Op>])
 /// Decides a part with the general search.
 fn search_alone<M: Model>(model: &M, part: &Part<M::Op>, budget: &Budget) -> Conclusion {
     let problem = part.problem(model, true);
-    let nodes = (problem.moments.len() as u64 * SEARCH_NODES_PER_MOMENT).max(SEARCH_NODES_MIN);
-    let (mut decision, mut nodes) =
-        search::decide(&problem, &budget.with_nodes(nodes.min(budget.nodes)));
-    if let Decision::Undecided {
-        limit: Exhausted::Nodes,
-        event,
-    } = decision
-        && nodes < budget.nodes
-    {
+    let mut search = search::search(&problem, LookAhead::On, budget);
+    let (mut turn, mut reached) = (SEARCH_TURN_NODES, None);
+    let decision = loop {
+        let event = match search.advance(turn.min(budget.nodes - search.nodes())) {
+            Decision::Undecided {
+                limit: Exhausted::Nodes,
+                event,
+            } if search.nodes() < budget.nodes => event,
+            decision => break decision,
+        };
+        if reached.replace(event) != Some(event) {
+            continue;
+        }
         // A violation near the point where the search is stuck may be easy to find once the earlier
         // history is dropped.
         if let Some(excised) = refuted_locally(&problem, event, budget) {
             return Conclusion::Violated(Violation {
                 excised: Some(excised),
-                nodes,
+                nodes: search.nodes(),
                 ..Violation::default()
             });
         }
-        let more;
-        (decision, more) = search::decide(&problem, budget);
-        nodes += more;
-        // The second search starts from scratch and may not get as far as the first.
-        if let Decision::Undecided { event: again, .. } = &mut decision {
-            *again = event.max(*again);
-        }
-    }
-    if let Decision::NotLinearizable { .. } = decision {
-        model.refuted(part.key.as_ref());
-    }
+        turn = turn.saturating_mul(SEARCH_TURN_GROWTH);
+    };
+    let nodes = search.nodes();
     match decision {
         Decision::Linearizable => Conclusion::Linearizable,
         Decision::NotLinearizable { event } => Conclusion::Violated(Violation {

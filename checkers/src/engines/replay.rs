@@ -25,7 +25,7 @@ pub(crate) fn replay<M: Model>(
     order: &[usize],
 ) -> Replayed {
     let mut placed = vec![false; history.len()];
-    let (mut state, mut began, mut copied) = (initial.clone(), 0, 0_usize);
+    let (mut ops, mut began) = (Vec::with_capacity(order.len()), 0);
     for &call in order {
         let Some(interval) = history.get(call).filter(|_| !placed[call]) else {
             return Replayed::DoesNot;
@@ -36,7 +36,23 @@ pub(crate) fn replay<M: Model>(
         if interval.ends.is_some_and(|ends| ends < began) {
             return Replayed::DoesNot;
         }
-        match model.step(&state, &interval.op) {
+        ops.push(&interval.op);
+    }
+    let mut all = placed.iter().zip(history);
+    if all.any(|(placed, interval)| !placed && interval.ends.is_some()) {
+        return Replayed::DoesNot;
+    }
+    match model.allows(initial, &ops) {
+        Some(true) => Replayed::Explains,
+        Some(false) => Replayed::DoesNot,
+        None => step_through(model, initial, &ops),
+    }
+}
+
+fn step_through<M: Model>(model: &M, initial: &M::State, ops: &[&M::Op]) -> Replayed {
+    let (mut state, mut copied) = (initial.clone(), 0_usize);
+    for op in ops {
+        match model.step(&state, op) {
             Some(next) => state = next,
             None => return Replayed::DoesNot,
         }
@@ -45,10 +61,5 @@ pub(crate) fn replay<M: Model>(
             return Replayed::TooLarge;
         }
     }
-    let all = placed.iter().zip(history);
-    let mut missing = all.filter(|(placed, interval)| !**placed && interval.ends.is_some());
-    match missing.next() {
-        Some(_) => Replayed::DoesNot,
-        None => Replayed::Explains,
-    }
+    Replayed::Explains
 }

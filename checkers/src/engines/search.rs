@@ -16,6 +16,7 @@ mod mask;
 mod outlook;
 mod problem;
 mod race;
+mod spare;
 mod stale;
 mod transitions;
 mod used;

@@ -184,6 +184,15 @@ methods! {
         let starts: Vec<M::State> = starts.iter().map(State::typed).cloned().collect();
         self.0.unobserved(&starts, &ops(completed), &ops(open))
     }
+    fn redundant(&self, history: &[Interval<&Op>]) -> Vec<usize> {
+        let typed = history.iter().map(|&Interval { op, begins, ends }| {
+            Interval { op: op.typed(), begins, ends }
+        });
+        self.0.redundant(&typed.collect::<Vec<_>>())
+    }
+    fn allows(&self, start: &State, sequence: &[&Op]) -> Option<bool> {
+        self.0.allows(start.typed(), &ops(sequence))
+    }
     fn states_after(&self, updates: &[&Op], rest: &[&Op]) -> Option<Vec<State>> {
         let states = self.0.states_after(&ops(updates), &ops(rest))?;
         Some(states.into_iter().map(State::new).collect())

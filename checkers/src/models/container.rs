@@ -64,7 +64,7 @@ mod tests {
     use histories::Value;
 
     use crate::model::Model;
-    use crate::models::{PriorityQueue, Stack};
+    use crate::models::{FifoQueue, PriorityQueue, Stack};
     use crate::testing::compare::{every, without_unobserved};
     use crate::testing::samples;
 
@@ -76,6 +76,30 @@ mod tests {
         let ops: Vec<_> = samples.iter().map(parse).collect();
         let judge = |history: &[_]| without_unobserved(model, history);
         every(count, &ops, |_| true, judge).assert_right();
+    }
+
+    /// Goal: a replay without copies allows what the steps do. Method: all short sequences.
+    #[test]
+    fn sequences_are_allowed_as_their_steps_are() {
+        fn compare(model: &impl Model, [put, take]: [&str; 2]) {
+            let samples = samples(&format!(
+                "{put} 1 -> nil; {put} 2 -> nil; {take} nil -> 1; {take} nil -> 2; \
+                 {take} nil -> nil; {take} nil -> ?"
+            ));
+            let parse = |sample| model.parse(sample).unwrap().unwrap();
+            let (ops, start): (Vec<_>, _) =
+                (samples.iter().map(parse).collect(), model.initial(None));
+            for number in 0..6_usize.pow(4) {
+                let ops = [1, 6, 36, 216].map(|unit| &ops[number / unit % 6]);
+                let end = (ops.iter()).try_fold(start.clone(), |state, op| model.step(&state, op));
+                assert_eq!(model.allows(&start, &ops), Some(end.is_some()), "{ops:?}");
+            }
+        }
+        let initial = Value::List(vec![Value::Int(2), Value::Int(1)]);
+        for initial in [None, Some(&initial)] {
+            compare(&FifoQueue::new(initial).unwrap(), ["enqueue", "dequeue"]);
+            compare(&PriorityQueue::new(initial).unwrap(), ["push", "pop"]);
+        }
     }
 
     /// Goal: dropping unobserved operations keeps the verdict, whichever element leaves first.

@@ -6,7 +6,7 @@ use super::descriptor::{Descriptor, FEWER_CLIENTS, Object};
 use super::initial::{InitialError, parse_initial};
 use super::owner::{self, Owner, Request};
 use crate::model::erased::Erased;
-use crate::model::{Model, ModelError, Recorded, key_of};
+use crate::model::{Interval, Model, ModelError, Recorded, key_of};
 
 pub(super) static FENCED_LOCK: Descriptor = Descriptor {
     name: "fenced-lock",
@@ -159,6 +159,11 @@ impl Model for FencedLock {
         owner::unobserved(completed, open, granted, may_hold)
     }
 
+    fn redundant(&self, history: &[Interval<&FencedLockOp>]) -> Vec<usize> {
+        let acquires = |op: &FencedLockOp| matches!(op, FencedLockOp::Acquire(_, None));
+        owner::redundant(history, owner_of, acquires)
+    }
+
     fn leaves(&self, op: &FencedLockOp, _among: &[&FencedLockOp]) -> Option<Fence> {
         let (holder, token) = match op {
             FencedLockOp::Acquire(owner, Some(token)) => (Some(owner.clone()), token),
@@ -196,6 +201,12 @@ impl Model for FencedLock {
             (Some(last), false) => format!("{holder}, the last token is {last}"),
         }
     }
+}
+
+fn owner_of(op: &FencedLockOp) -> Option<&Owner> {
+    use FencedLockOp::{Acquire, AcquireRefused, Release, ReleaseRefused};
+    let (Acquire(by, _) | Release(by, _) | AcquireRefused(by) | ReleaseRefused(by)) = op;
+    Some(by)
 }
 
 fn granted(op: &FencedLockOp) -> Option<(Request, &Owner)> {

@@ -1,5 +1,6 @@
 //! A queue, first in, first out.
 
+use std::collections::VecDeque;
 use std::slice;
 use std::sync::Arc;
 
@@ -107,6 +108,19 @@ impl Model for FifoQueue {
             FifoQueueOp::DequeueEmpty => state.is_empty().then(|| Arc::clone(state)),
             FifoQueueOp::DequeueUnknown => Some(without_front(state)),
         }
+    }
+
+    fn allows(&self, start: &Self::State, ops: &[&FifoQueueOp]) -> Option<bool> {
+        let mut queue: VecDeque<&Value> = start.iter().collect();
+        Some(ops.iter().all(|op| {
+            match op {
+                FifoQueueOp::Enqueue(value) => queue.push_back(value),
+                FifoQueueOp::Dequeue(value) => return queue.pop_front() == Some(value),
+                FifoQueueOp::DequeueEmpty => return queue.is_empty(),
+                FifoQueueOp::DequeueUnknown => _ = queue.pop_front(),
+            }
+            true
+        }))
     }
 
     fn is_observer(&self, op: &FifoQueueOp) -> bool {

@@ -89,6 +89,10 @@ impl Model for Mutex {
         owner::unobserved(completed, open, granted, |_| starts_held)
     }
 
+    fn redundant(&self, history: &[Interval<&MutexOp>]) -> Vec<usize> {
+        owner::redundant(history, owner_of, |op| matches!(op, MutexOp::Acquire(_)))
+    }
+
     fn states_after(&self, updates: &[&MutexOp], _rest: &[&MutexOp]) -> Option<Vec<Option<Owner>>> {
         let requests = updates.iter().filter_map(|op| granted(op));
         let holders =
@@ -97,7 +101,7 @@ impl Model for Mutex {
     }
 
     fn round_trips(&self, history: &[Interval<MutexOp>]) -> Vec<[usize; 2]> {
-        owner::round_trips(history, granted)
+        mutex::round_trips(history).unwrap_or_else(|| owner::round_trips(history, granted))
     }
 
     /// Views the lock as a register that stores its holder.
@@ -134,6 +138,13 @@ impl Model for Mutex {
 
     fn describe_state(&self, state: &Option<Owner>) -> String {
         owner::describe_holder(state.as_ref())
+    }
+}
+
+fn owner_of(op: &MutexOp) -> Option<&Owner> {
+    match op {
+        MutexOp::Acquire(by) | MutexOp::Release(by) | MutexOp::ReleaseRefused(by) => Some(by),
+        MutexOp::AcquireRefused => None,
     }
 }
 

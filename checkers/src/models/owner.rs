@@ -1,5 +1,6 @@
 //! Lock owners, and what the lock models share.
 
+use std::cmp::Reverse;
 use std::fmt;
 
 use histories::{Operation, Value};
@@ -171,6 +172,34 @@ pub(super) fn unobserved<Op>(
         None => true,
     };
     open.iter().map(is_unobserved).collect()
+}
+
+/// Implements `Model::redundant` for a lock. `owner` gives the owner that an operation depends on.
+///
+/// An open acquire is *final* if all other calls of its owner returned before it began. If it takes
+/// effect, the lock is held for ever, and it does not matter by whom. So the earliest final acquire
+/// can replace the others. `acquires` must accept only operations that differ in their owner alone.
+pub(super) fn redundant<Op>(
+    history: &[Interval<&Op>],
+    owner: fn(&Op) -> Option<&Owner>,
+    acquires: fn(&Op) -> bool,
+) -> Vec<usize> {
+    // For each owner, the number of open calls and the last return.
+    let mut owners: FxHashMap<Option<&Owner>, (usize, Option<u64>)> = FxHashMap::default();
+    for interval in history {
+        let (open, last) = owners.entry(owner(interval.op)).or_default();
+        *open += usize::from(interval.ends.is_none());
+        *last = interval.ends.max(*last);
+    }
+    let is_final = |call: &usize| {
+        let Interval { op, begins, ends } = history[*call];
+        let is_last = |&(open, last): &(usize, Option<u64>)| open == 1 && last < Some(begins);
+        ends.is_none() && acquires(op) && owners.get(&owner(op)).is_some_and(is_last)
+    };
+    let mut finals: Vec<usize> = (0..history.len()).filter(is_final).collect();
+    finals.sort_unstable_by_key(|call| Reverse(history[*call].begins));
+    finals.pop();
+    finals
 }
 
 /// Pairs each acquire with its owner's next operation, if that is a release and the owner's

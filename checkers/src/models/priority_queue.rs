@@ -1,5 +1,7 @@
 //! A priority queue: a pop removes the smallest element.
 
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
 use std::sync::Arc;
 
 use histories::{Operation, Value};
@@ -49,7 +51,7 @@ impl PriorityQueue {
         let expected = "a list of whole numbers";
         let parse = |list: &Value| list.as_list()?.iter().map(Value::as_int).collect();
         let mut numbers: Vec<i64> = parse_initial("priority-queue", initial, expected, parse)?;
-        sort_few(&mut numbers, |number| std::cmp::Reverse(*number));
+        sort_few(&mut numbers, |number| Reverse(*number));
         let initial = numbers.into();
         Ok(PriorityQueue { initial })
     }
@@ -102,6 +104,19 @@ impl Model for PriorityQueue {
             (PriorityQueueOp::PopEmpty | PriorityQueueOp::PopAny, []) => Some(Arc::clone(state)),
             (PriorityQueueOp::Pop(_), []) | (PriorityQueueOp::PopEmpty, [..]) => None,
         }
+    }
+
+    fn allows(&self, start: &Arc<[i64]>, ops: &[&PriorityQueueOp]) -> Option<bool> {
+        let mut queue: BinaryHeap<Reverse<i64>> = start.iter().copied().map(Reverse).collect();
+        Some(ops.iter().all(|op| {
+            match **op {
+                PriorityQueueOp::Push(number) => queue.push(Reverse(number)),
+                PriorityQueueOp::Pop(number) => return queue.pop() == Some(Reverse(number)),
+                PriorityQueueOp::PopEmpty => return queue.is_empty(),
+                PriorityQueueOp::PopAny => _ = queue.pop(),
+            }
+            true
+        }))
     }
 
     fn is_observer(&self, op: &PriorityQueueOp) -> bool {

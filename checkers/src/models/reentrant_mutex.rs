@@ -112,6 +112,11 @@ impl Model for ReentrantMutex {
         owner::unobserved(completed, open, granted, |_| starts_held)
     }
 
+    fn redundant(&self, history: &[Interval<&ReentrantMutexOp>]) -> Vec<usize> {
+        let acquires = |op: &ReentrantMutexOp| matches!(op, ReentrantMutexOp::Acquire(_));
+        owner::redundant(history, owner_of, acquires)
+    }
+
     /// The lock is free, or held by the owner of the last update. The hold count goes up to that
     /// owner's releases in `rest`, plus one to represent all counts that never reach zero.
     fn states_after(
@@ -162,6 +167,12 @@ impl Model for ReentrantMutex {
 fn hold(owner: &Owner, depth: u64) -> Option<Hold> {
     let owner = owner.clone();
     (depth > 0).then_some(Hold { owner, depth })
+}
+
+fn owner_of(op: &ReentrantMutexOp) -> Option<&Owner> {
+    use ReentrantMutexOp::{Acquire, AcquireRefused, Release, ReleaseRefused};
+    let (Acquire(by) | Release(by) | AcquireRefused(by) | ReleaseRefused(by)) = op;
+    Some(by)
 }
 
 fn granted(op: &ReentrantMutexOp) -> Option<(Request, &Owner)> {

@@ -1,20 +1,26 @@
 //! A depth-first search over configurations, which tries the most likely order first.
 //!
 //! The search remembers visited configurations. It finishes quickly if there are many
-//! linearizations, but must visit every configuration if there is none. It tracks the current path,
-//! so it can also return the linearization.
+//! linearizations, but must visit every configuration if there is none.
+//!
+//! Open calls are tried last, and the latest first. An old one has rarely taken effect just now,
+//! and trying them all at every dead end would take quadratic time. So a configuration is *parked*
+//! with its older open calls untried, until the search has been stuck for as long as a try takes.
 
 mod external;
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::collections::hash_map::Entry;
 use std::time::Duration;
 
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::outlook::Outlook;
+use super::spare::{NO_SPARE, Spare, SpareSets};
 use super::transitions::{StateId, Transitions};
-use super::window::{Open, Pending, Window};
-use super::{Decision, LookAhead, Mask, NONE_USED, Problem, Search, Timeline, Used, UsedSets};
+use super::window::{Pending, Window};
+use super::{Decision, LookAhead, Mask, Problem, Search, Timeline};
 use crate::limits::{Account, Budget, Exhausted};
 use crate::model::Model;
 
@@ -27,6 +33,13 @@ const OPEN_PER_NODE: u64 = 16;
 const STATE_BYTES_PER_NODE: usize = 16 << 10;
 /// How fast small states are freed. The search stops early enough to free them within the limit.
 const FREED_BYTES_PER_US: usize = 2_000;
+
+/// How many classes of open calls are tried before a configuration is parked.
+const OPEN_LATEST: usize = 16;
+/// A node is compared with this many of the latest that differ only in their spare calls.
+const RIVALS_MAX: usize = 32;
+/// The start of the trail.
+const TRAIL_START: u32 = u32::MAX;
 
 /// Decides whether the problem is linearizable. Also returns the nodes spent.
 pub(crate) fn decide<M: Model>(problem: &Problem<'_, M>, budget: &Budget) -> (Decision, u64) {
@@ -49,7 +62,7 @@ pub(crate) fn order<M: Model>(
     problem: &Problem<'_, M>,
     budget: &Budget,
 ) -> Result<Option<Vec<u32>>, Exhausted> {
-    let mut search = search(problem, LookAhead::On, budget);
+    let mut search = start(problem, LookAhead::On, Some(Vec::new()), budget);
     match search.advance(budget.nodes) {
         Decision::Linearizable => Ok(search.order()),
         Decision::NotLinearizable { .. } => Ok(None),
@@ -63,13 +76,22 @@ pub(crate) fn search<'s, M: Model>(
     ahead: LookAhead,
     budget: &Budget,
 ) -> Box<dyn Search + 's> {
+    start(problem, ahead, None, budget)
+}
+
+fn start<'s, M: Model>(
+    problem: &'s Problem<'_, M>,
+    ahead: LookAhead,
+    trail: Option<Trail>,
+    budget: &Budget,
+) -> Box<dyn Search + 's> {
     let (steps, starts) = Transitions::new(problem.model, &problem.classes, &problem.starts);
     let start = match problem.width {
         0..=64 => DepthSearch::<[u64; 1]>::start,
         65..=256 => DepthSearch::<[u64; 4]>::start,
         _ => DepthSearch::<Box<[u64]>>::start,
     };
-    start(&problem.timeline, steps, &starts, ahead, budget)
+    start(&problem.timeline, steps, &starts, ahead, trail, budget)
 }
 
 /// A configuration just before the moment at `position`, which is a return (or the end).
@@ -79,25 +101,35 @@ struct Node<K> {
     /// The slots of the pending calls that are placed. Calls that have returned always are.
     placed: K,
     state: StateId,
-    /// Open calls that are placed.
-    used: Used,
+    /// The open calls that have begun and are not placed, as indexes into [`Window::open`].
+    spare: Spare,
 }
 
-/// A node to be visited, and how it is reached.
+/// Placed calls, each with the index of the one before it.
+type Trail = Vec<(u32, u32)>;
+
+/// Work to do on a node.
 #[derive(Debug)]
 struct Step<K> {
     node: Node<K>,
-    /// How many calls the order has before this step.
-    before: u32,
-    /// The call that this step places.
-    places: Option<u32>,
+    task: Task,
+    /// The index in the trail of the call that the node placed last.
+    last: u32,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Task {
+    /// Try the calls that will return.
+    Visit,
+    LatestOpen,
+    OlderOpen,
 }
 
 /// The search, resumable between turns.
 struct DepthSearch<'p, K> {
     timeline: &'p Timeline,
     transitions: Transitions<'p>,
-    used: UsedSets,
+    spare: SpareSets,
     /// How many moments `window` and `outlook` have passed.
     position: usize,
     window: Window,
@@ -106,11 +138,21 @@ struct DepthSearch<'p, K> {
     /// For each position, including the end, the first return at or after it.
     next_returns: Vec<u32>,
     stack: Vec<Step<K>>,
-    seen: FxHashSet<Node<K>>,
-    spent: external::Spent<K>,
-    /// The calls placed on the way to the node visited last.
-    order: Vec<u32>,
+    /// The parked steps. The last is the furthest, and among those the first to be parked.
+    parked: BTreeMap<(u32, Reverse<u64>), Step<K>>,
+    /// The spare calls of the best node so far with this position, placed calls and state.
+    best: FxHashMap<(u32, K, StateId), Spare>,
+    /// The nodes that were neither better nor worse than the best.
+    others: FxHashSet<Node<K>>,
+    /// The spare calls of the latest of those.
+    rivals: FxHashMap<(u32, K, StateId), Vec<Spare>>,
+    /// `None` unless the order is wanted.
+    trail: Option<Trail>,
+    /// [`Step::last`] of the node in hand.
+    last: u32,
     furthest: usize,
+    /// The nodes spent when the search reached `furthest`.
+    nodes_at_furthest: u64,
     budget: Budget,
     account: Account,
     nodes: u64,
@@ -121,14 +163,17 @@ struct DepthSearch<'p, K> {
 impl<K: Mask> Search for DepthSearch<'_, K> {
     fn advance(&mut self, nodes: u64) -> Decision {
         let turn = self.nodes.saturating_add(nodes);
-        while let Some(step) = self.stack.pop() {
-            self.order.truncate(step.before as usize);
-            self.order.extend(step.places);
-            if step.node.position as usize >= self.timeline.moments.len() {
+        while let Some(Step { node, task, last }) = self.next_step() {
+            self.last = last;
+            if node.position as usize >= self.timeline.moments.len() {
                 return Decision::Linearizable;
             }
             let before = self.transitions.state_bytes();
-            self.visit(step.node);
+            self.seek(node.position as usize);
+            match task {
+                Task::Visit => self.visit(node),
+                Task::LatestOpen | Task::OlderOpen => self.push_open(node, task),
+            }
             let built = (self.transitions.state_bytes() - before) / STATE_BYTES_PER_NODE;
             if let Err(limit) = self.count(1 + built as u64, turn) {
                 let event = self.furthest;
@@ -148,7 +193,12 @@ impl<K: Mask> Search for DepthSearch<'_, K> {
     }
 
     fn order(&self) -> Option<Vec<u32>> {
-        Some(self.order.clone())
+        let trail = self.trail.as_ref()?;
+        let entry = |at: u32| trail.get(at as usize);
+        let backward = std::iter::successors(entry(self.last), |(_, before)| entry(*before));
+        let mut order: Vec<u32> = backward.map(|(call, _)| *call).collect();
+        order.reverse();
+        Some(order)
     }
 }
 
@@ -158,6 +208,7 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
         transitions: Transitions<'p>,
         starts: &[StateId],
         ahead: LookAhead,
+        trail: Option<Trail>,
         budget: &Budget,
     ) -> Box<dyn Search + 'p> {
         let mut next_returns: Vec<u32> = (0..=timeline.moments.len() as u32).collect();
@@ -167,19 +218,24 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
             }
         }
         let facts = timeline.facts.as_ref().filter(|_| ahead == LookAhead::On);
+        let window = Window::new(timeline);
         let mut search = DepthSearch {
             timeline,
             transitions,
-            used: UsedSets::default(),
+            spare: SpareSets::new(window.open.len()),
             position: 0,
-            window: Window::default(),
-            outlook: facts.map(|facts| Outlook::new(facts, &timeline.calls)),
+            outlook: facts.map(|facts| Outlook::new(facts, &timeline.calls, &window.open)),
+            window,
             next_returns,
             stack: Vec::new(),
-            seen: FxHashSet::default(),
-            spent: external::Spent::default(),
-            order: Vec::new(),
+            parked: BTreeMap::new(),
+            best: FxHashMap::default(),
+            others: FxHashSet::default(),
+            rivals: FxHashMap::default(),
+            trail,
+            last: TRAIL_START,
             furthest: 0,
+            nodes_at_furthest: 0,
             budget: budget.clone(),
             account: Account::new(budget),
             nodes: 0,
@@ -187,19 +243,29 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
         };
         for &state in starts {
             let node = Node {
-                position: search.next_returns[0],
+                position: 0,
                 placed: K::empty(timeline.width),
                 state,
-                used: NONE_USED,
+                spare: NO_SPARE,
             };
-            search.push(node, None);
+            search.push_at_next_return(node, None);
         }
         Box::new(search)
     }
 
+    /// Takes the furthest step. Parked ones wait until the search is stuck.
+    fn next_step(&mut self) -> Option<Step<K>> {
+        let is_stuck = self.nodes - self.nodes_at_furthest > self.window.open.len() as u64;
+        if let Some(parked) = self.parked.last_entry()
+            && (self.stack.last()).is_none_or(|top| is_stuck && top.node.position < parked.key().0)
+        {
+            return Some(parked.remove());
+        }
+        self.stack.pop()
+    }
+
     /// Pushes the node's successors, with the most promising on top.
     fn visit(&mut self, mut node: Node<K>) {
-        self.seek(node.position as usize);
         if self.transitions.is_external {
             self.foresee(&node);
         }
@@ -213,7 +279,7 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
             if !node.placed.has(pending.slot) && self.transitions.allows(node.state, pending.class)
             {
                 node.placed.flip(pending.slot);
-                self.order.push(pending.call);
+                self.last = extended(&mut self.trail, self.last, Some(pending.call));
             }
         }
         if node.placed.has(slot) {
@@ -221,7 +287,10 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
             return;
         }
         let goal = self.transitions.step(node.state, class);
-        self.push_open(&node, class);
+        if node.spare != NO_SPARE {
+            let (node, task, last) = (node.clone(), Task::LatestOpen, self.last);
+            self.stack.push(Step { node, task, last });
+        }
         self.push_updates(&node, class);
         if let Some(state) = goal {
             node.state = state;
@@ -234,7 +303,9 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
 
     /// Moves the window and the outlook to where exactly `position` moments have passed.
     fn seek(&mut self, position: usize) {
-        self.furthest = self.furthest.max(position);
+        if position > self.furthest {
+            (self.furthest, self.nodes_at_furthest) = (position, self.nodes);
+        }
         while self.position != position {
             let forward = self.position < position;
             let moment = self.timeline.moments[self.position - usize::from(!forward)];
@@ -250,25 +321,45 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
         }
     }
 
-    /// Tries the earliest unused open call of each class.
-    fn push_open(&mut self, node: &Node<K>, returning: u32) {
-        for at in (0..self.window.open.len()).rev() {
-            let Open { class, ref calls } = self.window.open[at];
+    /// Tries the earliest unused open call of the latest classes, or of the others.
+    fn push_open(&mut self, node: Node<K>, task: Task) {
+        let returning = self.timeline.moments[self.position].call;
+        let returning = self.timeline.calls[returning as usize].class;
+        let spare = self.spare.descending(node.spare);
+        let mut spare: Vec<(u32, u32)> = match task {
+            Task::OlderOpen => spare.skip(OPEN_LATEST).collect(),
+            _ => spare.take(OPEN_LATEST + 1).collect(),
+        };
+        let has_older = task == Task::LatestOpen && spare.len() > OPEN_LATEST;
+        spare.truncate(spare.len() - usize::from(has_older));
+        self.nodes += spare.len() as u64 / OPEN_PER_NODE;
+        self.work += spare.len() as u64 / OPEN_PER_NODE;
+        if self.transitions.is_external && task == Task::OlderOpen {
+            let classes = self.classes_of(spare.iter().copied());
+            self.transitions.foresee(&[node.state], &classes);
+        }
+        for (place, count) in spare.into_iter().rev() {
+            let open = &self.window.open[place as usize];
+            let (class, call) = (open.class, open.next(count));
             // R2: an equal call that must return goes first.
             let is_placed = |pending: &Pending| node.placed.has(pending.slot);
-            if let Some(&call) = calls.get(self.used.count(node.used, class) as usize)
-                && class != returning
+            if class != returning
                 && self.window.updates_of(class).all(is_placed)
                 && let Some(state) = self.transitions.step(node.state, class)
                 && state != node.state
             {
                 let mut next = node.clone();
                 next.state = state;
-                next.used = self.used.plus_one(node.used, class, |_| false);
+                next.spare = self.spare.changed(node.spare, place, -1);
                 if !self.is_doomed(class, &next) {
                     self.push(next, Some(call));
                 }
             }
+        }
+        if has_older {
+            let (task, last) = (Task::OlderOpen, self.last);
+            let rank = (node.position, Reverse(self.nodes));
+            self.parked.insert(rank, Step { node, task, last });
         }
     }
 
@@ -306,43 +397,71 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
                 placed.flip(pending.slot);
             }
         }
-        let used = |open: &Open| self.used.count(node.used, open.class) as usize;
-        let has_more = |open: &Open| used(open) < open.calls.len();
-        outlook.is_doomed(class, &self.window, |call| !placed.has(call.slot), has_more)
+        let is_spare = |place: u32| self.spare.count(node.spare, place) > 0;
+        outlook.is_doomed(class, &self.window, |call| !placed.has(call.slot), is_spare)
     }
 
     /// Pushes `node` after the return of the call in `slot`, which it has placed.
     fn push_return(&mut self, mut node: Node<K>, slot: u32, places: Option<u32>) {
         node.placed.flip(slot);
-        node.position = self.next_returns[node.position as usize + 1];
+        node.position += 1;
+        self.push_at_next_return(node, places);
+    }
+
+    /// Moves `node` past the invocations before the next return, and pushes it.
+    fn push_at_next_return(&mut self, mut node: Node<K>, places: Option<u32>) {
+        let next = self.next_returns[node.position as usize];
+        for moment in &self.timeline.moments[node.position as usize..next as usize] {
+            let call = self.timeline.calls[moment.call as usize];
+            if let Some(place) = self.window.place_of(call) {
+                node.spare = self.spare.changed(node.spare, place, 1);
+            }
+        }
+        node.position = next;
         self.push(node, places);
     }
 
     /// Pushes `node`, reached by placing the call `places`, unless it was seen before.
     fn push(&mut self, node: Node<K>, places: Option<u32>) {
-        if self.transitions.is_external && self.is_wasteful(&node) {
-            return;
+        if self.is_new(&node) {
+            let (task, last) = (Task::Visit, extended(&mut self.trail, self.last, places));
+            self.stack.push(Step { node, task, last });
         }
-        if self.seen.insert(node.clone()) {
-            let before = self.order.len() as u32;
-            self.stack.push(Step {
-                node,
-                before,
-                places,
-            });
+    }
+
+    /// Records the node. R3: it counts as seen if one like it had all its spare calls.
+    fn is_new(&mut self, node: &Node<K>) -> bool {
+        let alike = (node.position, node.placed.clone(), node.state);
+        match self.best.entry(alike) {
+            Entry::Occupied(best) if self.spare.includes(*best.get(), node.spare) => false,
+            Entry::Occupied(best) if !self.spare.includes(node.spare, *best.get()) => {
+                let rivals = self.rivals.entry(best.key().clone()).or_default();
+                let is_new = !rivals.iter().any(|&it| self.spare.includes(it, node.spare))
+                    && self.others.insert(node.clone());
+                if is_new {
+                    rivals.truncate(RIVALS_MAX - 1);
+                    rivals.insert(0, node.spare);
+                }
+                is_new
+            }
+            entry => {
+                entry.insert_entry(node.spare);
+                true
+            }
         }
     }
 
     /// Counts the nodes of one visit, and enforces the limits and the end of the turn.
     fn count(&mut self, nodes: u64, turn: u64) -> Result<(), Exhausted> {
         self.nodes += nodes;
-        self.work += nodes + self.window.open.len() as u64 / OPEN_PER_NODE;
+        self.work += nodes;
         if self.work >= NODES_PER_CHECK {
             self.work = 0;
             let node_bytes = size_of::<Step<K>>() + K::heap_bytes(self.timeline.width);
-            let nodes = (self.seen.capacity() + self.stack.capacity() + 2 * self.spent.capacity())
-                * node_bytes;
-            let bytes = nodes + self.transitions.bytes() + self.used.bytes;
+            let seen = self.best.capacity() + self.others.capacity() + 2 * self.rivals.capacity();
+            let nodes = (seen + self.stack.capacity() + 2 * self.parked.len()) * node_bytes;
+            let trail = self.trail.as_ref().map_or(0, |it| size_of_val(&it[..]));
+            let bytes = nodes + trail + self.transitions.bytes() + self.spare.bytes();
             self.account.set(bytes as u64);
             let freeing_us = self.transitions.state_bytes() / FREED_BYTES_PER_US;
             self.budget
@@ -353,4 +472,13 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
             false => Err(Exhausted::Nodes),
         }
     }
+}
+
+/// Returns the index in the trail of `call` placed after the one at `last`.
+fn extended(trail: &mut Option<Trail>, last: u32, call: Option<u32>) -> u32 {
+    let (Some(trail), Some(call)) = (trail, call) else {
+        return last;
+    };
+    trail.push((call, last));
+    trail.len() as u32 - 1
 }

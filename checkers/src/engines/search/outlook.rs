@@ -3,6 +3,8 @@
 //! A configuration cannot be completed if some call must still read a destroyed fact and no
 //! remaining call writes it.
 
+use rustc_hash::FxHashMap;
+
 use super::Call;
 use super::facts::{Fact, Facts};
 use super::window::{Open, Pending, Window};
@@ -14,6 +16,8 @@ pub(super) struct Outlook<'p> {
     counts: Vec<Counts>,
     /// For each location, the facts that must still be read and that no future call writes.
     scarce: Vec<Vec<Fact>>,
+    /// The open updates that write each fact, as indexes into [`Window::open`].
+    open_sources: FxHashMap<Fact, Vec<u32>>,
     /// The number of the latest call of [`Outlook::is_doomed`]. Older marks need no clearing.
     round: u64,
 }
@@ -34,13 +38,19 @@ struct Counts {
 
 impl<'p> Outlook<'p> {
     /// Creates the outlook at the start of the history.
-    pub(super) fn new(facts: &'p Facts, calls: &[Call]) -> Self {
+    pub(super) fn new(facts: &'p Facts, calls: &[Call], open: &[Open]) -> Self {
         let mut outlook = Outlook {
             facts,
             counts: vec![Counts::default(); facts.places.len()],
             scarce: vec![Vec::new(); facts.places_len()],
+            open_sources: FxHashMap::default(),
             round: 0,
         };
+        for (place, open) in (0..).zip(open) {
+            for &fact in &facts.leaves[open.class as usize] {
+                outlook.open_sources.entry(fact).or_default().push(place);
+            }
+        }
         for &call in calls {
             outlook.shift(call, false, 1);
             outlook.shift(call, true, 1);
@@ -86,13 +96,14 @@ impl<'p> Outlook<'p> {
     }
 
     /// Returns whether the call just placed, of `class`, destroyed a needed fact that cannot be
-    /// restored. `is_left` tells the unplaced calls, and `has_more` the classes with unused calls.
+    /// restored. `is_left` tells the unplaced calls, and `is_spare` the indexes into
+    /// [`Window::open`] that have unused calls.
     pub(super) fn is_doomed(
         &mut self,
         class: u32,
         window: &Window,
         is_left: impl Fn(&Pending) -> bool,
-        has_more: impl Fn(&Open) -> bool,
+        is_spare: impl Fn(u32) -> bool,
     ) -> bool {
         let facts = self.facts;
         let left = &facts.leaves[class as usize];
@@ -109,14 +120,15 @@ impl<'p> Outlook<'p> {
         for &fact in pending.clone().flat_map(|class| &facts.finds[class]) {
             counts[fact as usize].found_in = round;
         }
-        let open = window.open.iter().filter(|open| has_more(open));
-        let writers = pending.chain(open.map(|open| open.class as usize));
-        for &fact in writers.flat_map(|class| &facts.leaves[class]) {
+        for &fact in pending.flat_map(|class| &facts.leaves[class]) {
             counts[fact as usize].left_in = round;
         }
-        gone.any(|&fact| {
-            let counts = counts[fact as usize];
-            (counts.finders > 0 || counts.found_in == round) && counts.left_in != round
+        gone.any(|fact| {
+            let counts = counts[*fact as usize];
+            let open = || self.open_sources.get(fact).into_iter().flatten();
+            (counts.finders > 0 || counts.found_in == round)
+                && counts.left_in != round
+                && !open().any(|&place| is_spare(place))
         })
     }
 }

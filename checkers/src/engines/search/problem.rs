@@ -344,6 +344,9 @@ impl<'m, M: Model> Problem<'m, M> {
             .iter()
             .map(|call| !call.open || stays[call.class as usize])
             .collect();
+        for call in self.model.redundant(&self.intervals_of(|op| op)) {
+            keep[call] = false;
+        }
         drop_surplus(self, &mut keep);
         self.drop_late(&mut keep);
         let timeline = &mut self.timeline;
@@ -365,18 +368,16 @@ impl<'m, M: Model> Problem<'m, M> {
 
     /// Converts the calls to intervals for the oracle.
     pub(crate) fn intervals(&self) -> Vec<Interval<M::Op>> {
-        let mut intervals: Vec<Interval<M::Op>> = self
-            .calls
-            .iter()
-            .map(|call| {
-                let op = self.classes[call.class as usize].clone();
-                Interval {
-                    op,
-                    begins: 0,
-                    ends: None,
-                }
-            })
-            .collect();
+        self.intervals_of(M::Op::clone)
+    }
+
+    fn intervals_of<'p, Op>(&'p self, op: impl Fn(&'p M::Op) -> Op) -> Vec<Interval<Op>> {
+        let interval = |call: &Call| Interval {
+            op: op(&self.classes[call.class as usize]),
+            begins: 0,
+            ends: None,
+        };
+        let mut intervals: Vec<Interval<Op>> = self.calls.iter().map(interval).collect();
         for (position, moment) in self.moments.iter().enumerate() {
             let interval = &mut intervals[moment.call as usize];
             match moment.returns {

@@ -1,5 +1,7 @@
 //! Compares the search with the oracle.
 
+mod open;
+
 use rayon::prelude::*;
 use seeds::Stream;
 

@@ -1,6 +1,6 @@
 //! Tracks the pending calls as the search moves forward and backward through the history.
 
-use super::Timeline;
+use super::{Call, Timeline};
 
 /// A pending call that will return.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -12,11 +12,20 @@ pub(super) struct Pending {
     pub call: u32,
 }
 
-/// The open calls of one class that have begun, in invocation order.
+/// The open updates of one class, in invocation order.
 #[derive(Debug)]
 pub(super) struct Open {
     pub class: u32,
-    pub calls: Vec<u32>,
+    calls: Vec<u32>,
+    /// How many of them have begun.
+    begun: usize,
+}
+
+impl Open {
+    /// Returns the earliest call that is unused, if `spare` of the begun ones are.
+    pub(super) fn next(&self, spare: u32) -> u32 {
+        self.calls[self.begun - spare as usize]
+    }
 }
 
 /// The calls that are pending at one moment.
@@ -25,26 +34,52 @@ pub(super) struct Window {
     /// Updates, by class, then deadline.
     pub updates: Vec<Pending>,
     pub observers: Vec<Pending>,
-    /// Open calls, by class in order of first appearance. A class may be empty after going back.
+    /// All open updates, by class in order of first appearance.
     pub open: Vec<Open>,
     /// The index in `open` of each class.
     places: Vec<Option<u32>>,
 }
 
 impl Window {
+    /// Creates the window before the first moment.
+    pub(super) fn new(timeline: &Timeline) -> Self {
+        let mut window = Window {
+            places: vec![None; timeline.observers.len()],
+            ..Window::default()
+        };
+        for moment in &timeline.moments {
+            let Call { class, open, .. } = timeline.calls[moment.call as usize];
+            if open && !timeline.observers[class as usize] {
+                let place = *window.places[class as usize].get_or_insert_with(|| {
+                    let (calls, begun) = (Vec::new(), 0);
+                    window.open.push(Open {
+                        class,
+                        calls,
+                        begun,
+                    });
+                    window.open.len() as u32 - 1
+                });
+                window.open[place as usize].calls.push(moment.call);
+            }
+        }
+        window
+    }
+
+    /// Returns the index in `open` of an open update.
+    pub(super) fn place_of(&self, call: Call) -> Option<u32> {
+        call.open.then(|| self.places[call.class as usize])?
+    }
+
     /// Adds a call that is not in the window, or removes one that is.
     pub(super) fn flip(&mut self, timeline: &Timeline, call: u32) {
-        let class = timeline.calls[call as usize].class;
-        if timeline.calls[call as usize].open {
-            self.places.resize(timeline.observers.len(), None);
-            let place = *self.places[class as usize].get_or_insert_with(|| {
-                let calls = Vec::new();
-                self.open.push(Open { class, calls });
-                self.open.len() as u32 - 1
-            });
-            let calls = &mut self.open[place as usize].calls;
-            if calls.pop_if(|last| *last == call).is_none() {
-                calls.push(call);
+        let Call { class, open, .. } = timeline.calls[call as usize];
+        if open {
+            if let Some(place) = self.places[class as usize] {
+                let Open { calls, begun, .. } = &mut self.open[place as usize];
+                match calls.get(*begun) == Some(&call) {
+                    true => *begun += 1,
+                    false => *begun -= 1,
+                }
             }
             return;
         }

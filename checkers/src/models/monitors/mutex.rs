@@ -15,11 +15,12 @@
 //! when the lock is free. Holds are disjoint, so a window that is not inside one has such an
 //! instant. The check takes `O(n log n)`.
 //!
-//! The monitor does not apply if:
+//! The monitor does not apply if an owner has concurrent operations. In two cases it decides only
+//! some histories:
 //!
-//! - an owner has concurrent operations,
-//! - an owner has both open acquires *and* open releases, which together could split a hold, or
-//! - an acquire or a release was refused.
+//! - An unused open release and an unused open acquire of one owner can together *split* a hold. A
+//!   contradiction counts only if it needs no such hold.
+//! - Refusals are ignored, so a history with one can only be refuted.
 //!
 //! An open acquire is ignored if its owner never released the lock afterwards.
 
@@ -32,20 +33,49 @@ use crate::models::{MutexOp, Owner};
 /// Decides the history of a lock that starts free.
 pub(crate) fn decide(history: &[Interval<MutexOp>]) -> Option<Monitored> {
     let owners = by_owner(history)?;
-    let found = contradiction(&owners);
-    Some(found.map_or(Monitored::Linearizable, violated))
+    match contradiction(&owners, |_| true) {
+        None => (!has_refusal(history)).then_some(Monitored::Linearizable),
+        Some(_) => contradiction(&owners, |pair| !pair.may_split).map(violated),
+    }
 }
 
-/// Returns conflicting calls, if there are any.
-fn contradiction(owners: &[OwnerOps]) -> Option<Vec<usize>> {
+/// Implements `Model::round_trips`, if the monitor applies and nothing was refused.
+///
+/// Between a completed acquire and the next completed release, the owner has only open operations,
+/// which can be left out with them. A pair with an open operation can be left out if no earlier hold
+/// can be split: the owner's earlier open operations are then used just as they are paired here.
+pub(crate) fn round_trips(history: &[Interval<MutexOp>]) -> Option<Vec<[usize; 2]>> {
+    let mut trips = Vec::new();
+    for owner in by_owner(history).filter(|_| !has_refusal(history))? {
+        let mut may_split = false;
+        for pair in owner.pairs().0 {
+            let calls = [pair.acquire.call, pair.release.call];
+            let is_completed = pair.acquire.ends != NEVER && pair.release.ends != NEVER;
+            may_split |= pair.may_split;
+            if is_completed || (!may_split && pair.release.begins != NEVER) {
+                trips.push(calls);
+            }
+        }
+    }
+    trips.sort_unstable_by_key(|[acquire, release]| *acquire.max(release));
+    Some(trips)
+}
+
+fn has_refusal(history: &[Interval<MutexOp>]) -> bool {
+    let mut completed = history.iter().filter(|interval| interval.ends.is_some());
+    completed.any(|it| matches!(it.op, MutexOp::AcquireRefused | MutexOp::ReleaseRefused(_)))
+}
+
+/// Returns conflicting calls, if there are any. Only the pairs that are `wanted` count.
+fn contradiction(owners: &[OwnerOps], wanted: fn(&Pair) -> bool) -> Option<Vec<usize>> {
     let (mut holds, mut windows) = (Vec::new(), Vec::new());
     for owner in owners {
-        let turns = match owner.alternating() {
-            Ok(turns) => turns,
-            Err(turn) => return Some(owner.out_of_turn(&turn)),
-        };
-        for pair in turns.chunks_exact(2) {
-            let (acquire, release) = (pair[0], pair[1]);
+        let (pairs, misfit) = owner.pairs();
+        if let Some(turn) = misfit {
+            return Some(owner.out_of_turn(&turn));
+        }
+        for pair in pairs.into_iter().filter(wanted) {
+            let (acquire, release) = (pair.acquire, pair.release);
             let (list, begins, ends) = match acquire.ends < release.begins {
                 true => (&mut holds, acquire.ends, release.begins),
                 false => {
@@ -85,10 +115,17 @@ struct Turn {
     call: usize,
 }
 
+/// An acquire and the release that follows it.
+struct Pair {
+    acquire: Turn,
+    release: Turn,
+    /// Whether open operations can free the lock in between.
+    may_split: bool,
+}
+
 /// The operations of one owner, sorted by start time.
 struct OwnerOps {
     ended: Vec<Turn>,
-    /// Either acquires or releases.
     open: Vec<Turn>,
 }
 
@@ -99,10 +136,7 @@ fn by_owner(history: &[Interval<MutexOp>]) -> Option<Vec<OwnerOps>> {
         let (owner, acquires) = match &interval.op {
             MutexOp::Acquire(owner) => (owner, true),
             MutexOp::Release(owner) => (owner, false),
-            MutexOp::AcquireRefused | MutexOp::ReleaseRefused(_) => match interval.ends {
-                Some(_) => return None,
-                None => continue,
-            },
+            MutexOp::AcquireRefused | MutexOp::ReleaseRefused(_) => continue,
         };
         owners.entry(owner).or_default().push(Turn {
             begins: interval.begins,
@@ -124,33 +158,51 @@ impl OwnerOps {
         let last_release = ended.iter().rfind(|turn| !turn.acquires);
         let needed = last_release.map_or(0, |turn| turn.ends);
         open.retain(|turn| !turn.acquires || turn.begins < needed);
-        let are_alike = open.iter().all(|turn| turn.acquires == open[0].acquires);
         let are_sequential = ended.is_sorted_by(|one, next| one.ends <= next.begins);
-        (are_alike && are_sequential).then_some(OwnerOps { ended, open })
+        are_sequential.then_some(OwnerOps { ended, open })
     }
 
-    /// Returns acquires and releases in turn: the completed ones, the open ones needed between
-    /// them, and a final release. Fails with the first operation that cannot alternate.
-    fn alternating(&self) -> Result<Vec<Turn>, Turn> {
-        let mut open = self.open.iter().copied();
-        let mut turns: Vec<Turn> = Vec::new();
+    /// Pairs the completed operations, with the open ones needed between them and a final release.
+    /// Stops at the first operation that cannot alternate, and returns it too.
+    fn pairs(&self) -> (Vec<Pair>, Option<Turn>) {
+        let of_kind = |acquires: bool| self.open.iter().filter(move |it| it.acquires == acquires);
+        let [mut releases, mut acquires] = [false, true].map(|it| of_kind(it).copied().peekable());
+        let (mut pairs, mut held) = (Vec::new(), None);
+        let mut pair = |acquire, release, may_split| {
+            pairs.push(Pair {
+                acquire,
+                release,
+                may_split,
+            });
+        };
         for &turn in &self.ended {
-            let is_held = turns.last().is_some_and(|last| last.acquires);
-            if turn.acquires == is_held {
-                let fits = |other: &Turn| other.acquires != is_held && other.begins < turn.ends;
-                turns.push(open.next().filter(fits).ok_or(turn)?);
+            let fits = |open: &Turn| open.begins < turn.ends;
+            match (held.take(), turn.acquires) {
+                (None, true) => {}
+                (Some(acquire), false) => {
+                    let spare = [releases.peek(), acquires.peek()];
+                    pair(acquire, turn, spare.iter().all(|it| it.is_some_and(fits)));
+                }
+                (Some(acquire), true) => match releases.next_if(fits) {
+                    Some(release) => pair(acquire, release, false),
+                    None => return (pairs, Some(turn)),
+                },
+                (None, false) => match acquires.next_if(fits) {
+                    Some(acquire) => pair(acquire, turn, false),
+                    None => return (pairs, Some(turn)),
+                },
             }
-            turns.push(turn);
+            held = turn.acquires.then_some(turn);
         }
-        if let Some(&last) = turns.last().filter(|last| last.acquires) {
+        if let Some(last) = held {
             let never = Turn {
                 begins: NEVER,
                 ends: NEVER,
                 ..last
             };
-            turns.push(open.find(|turn| !turn.acquires).unwrap_or(never));
+            pair(last, releases.next().unwrap_or(never), false);
         }
-        Ok(turns)
+        (pairs, None)
     }
 
     /// Returns the calls that completed by `time` and that `wanted` accepts.

@@ -238,3 +238,26 @@ fn only_the_conflicting_calls_are_blamed() {
         assert_eq!(judge(&history), Comparison::Violated);
     }
 }
+
+/// Goal: leaving out round trips keeps a history linearizable, also those with an open operation.
+/// Method: leave out each alone, and all together.
+#[test]
+fn round_trips_can_be_left_out() {
+    let holds = |history: &[_]| oracle::is_linearizable(&mutex(), &None, history, u64::MAX);
+    let mut with_open = 0;
+    for seed in 0..SEEDS {
+        let history = simulated(&mut chance(seed));
+        let trips = mutex().round_trips(&history);
+        if holds(&history) != Some(true) {
+            continue;
+        }
+        for out in trips.chunks(1).chain([&trips[..]]) {
+            let left = (0..history.len()).filter(|call| !out.as_flattened().contains(call));
+            let left: Vec<_> = left.map(|call| history[call].clone()).collect();
+            assert_eq!(holds(&left), Some(true), "{out:?} {history:#?}");
+        }
+        let calls = trips.as_flattened().iter();
+        with_open += calls.filter(|call| history[**call].ends.is_none()).count();
+    }
+    assert!(with_open > 500, "{with_open}");
+}
