@@ -164,6 +164,21 @@ fn the_go_example_agrees_with_the_built_in_model() {
         ["--model", "kv", "--initial", "\"\""],
     );
     agrees(folder.path(), text(&program), fs, &kv);
+
+    for (found, code) in [("a", 0), ("", 1)] {
+        let record = |call: u64, op: u64, key, argument, result| {
+            let input = json!({"Op": op, "Key": key, "Value": argument});
+            let output = json!({"Value": result});
+            json!({"ClientId": 0, "Call": call, "Return": call + 1, "Input": input, "Output": output})
+        };
+        let records = [
+            record(0, 1, "x", "a", ""),
+            record(2, 1, "y", "b", ""),
+            record(4, 0, "x", "", found),
+        ];
+        let history = written(folder.path(), records.into_iter());
+        check(&history, text(&program), &[]).expect(code);
+    }
 }
 
 #[test]

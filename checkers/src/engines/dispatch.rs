@@ -346,6 +346,9 @@ fn search_alone<M: Model>(model: &M, part: &Part<M::Op>, budget: &Budget) -> Con
         turn = turn.saturating_mul(SEARCH_TURN_GROWTH);
     };
     let nodes = search.nodes();
+    if let Decision::NotLinearizable { .. } = decision {
+        model.refuted(part.key.as_ref());
+    }
     match decision {
         Decision::Linearizable => Conclusion::Linearizable,
         Decision::NotLinearizable { event } => Conclusion::Violated(Violation {
