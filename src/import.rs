@@ -12,6 +12,7 @@ pub(crate) mod options;
 mod program;
 pub(crate) mod records;
 mod settings;
+mod polls;
 
 use basics::{Error, Result};
 use checkers::results::{Check, Report};

@@ -25,6 +25,7 @@ mod formats;
 pub mod fuzz;
 mod history;
 mod json;
+mod kafka;
 mod numbers;
 mod operations;
 mod pairing;
@@ -54,6 +55,7 @@ pub use {
         write_binary, write_jsonl,
     },
     history::{FailedCas, Header, RunInfo},
+    kafka::{REBALANCE_LOG, SEEK_TO_BEGINNING},
     operations::{OperationIter, PackedOperation, Place, Turn, Turns},
     position::Position,
     recorder::{

@@ -7,7 +7,7 @@ use basics::{Error, Result, nearest};
 use histories::{FailedCas, Format, History, Tuples};
 
 use super::options::{CheckOptions, FailedCasArg, KeysArg};
-use super::{jepsen, records};
+use super::{jepsen, polls, records};
 use crate::store::history_in;
 
 /// A recorded history, and how to read it.
@@ -37,6 +37,11 @@ impl Source<'_> {
     /// Fails if the history is unreadable or malformed. The message names the file and line.
     pub fn read(&self) -> Result<(History, Form)> {
         let (mut history, format) = records::open(self)?;
+        if history.has_blank_polls()
+            && let Some(note) = polls::complete(&mut history, &history_file(self.file)?)
+        {
+            (self.remark)(format!("{}: {note}", self.file.display()));
+        }
         for note in history.notes() {
             (self.remark)(format!("{}: {note}", self.file.display()));
         }

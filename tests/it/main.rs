@@ -25,6 +25,7 @@ mod hosts_disturbed;
 mod input;
 mod interruptions;
 mod jepsen_checks;
+mod kafka;
 mod kills;
 mod known;
 mod library;

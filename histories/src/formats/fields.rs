@@ -11,6 +11,7 @@ use crate::events::Events;
 use crate::formats::foreign::{self, PresentFields};
 use crate::history::History;
 use crate::position::{Annotation, Position};
+use crate::kafka::{self, REBALANCE_LOG, SEEK_TO_BEGINNING};
 use crate::value::Value;
 
 /// Names of unknown fields are no longer collected once there are this many.
@@ -52,6 +53,8 @@ pub(crate) struct Fields {
     pub value_is_keyword: bool,
     /// What the value's EDN had in it.
     pub marks: Marks,
+    /// The fields that are appended to the value, with their names.
+    pub appended: Vec<(Value, Value)>,
     /// The names of unknown fields.
     pub unknown: Vec<String>,
     /// The first field that was set twice, as its format writes it.
@@ -73,6 +76,7 @@ impl Fields {
             "value" => &mut self.value,
             "node" if !matches!(value, Value::List(_) | Value::Map(_)) => &mut self.node,
             "error" => &mut self.error,
+            REBALANCE_LOG | SEEK_TO_BEGINNING => return self.appended.push((name.into(), value)),
             "path" if value.as_text().is_none() => &mut self.path,
             "position" if is_position(&value) => &mut self.position,
             "as_of" if is_position(&value) => &mut self.as_of,
@@ -327,6 +331,7 @@ impl HistoryBuilder {
         self.timed = Some(time_ns.is_some());
         let index = index.unwrap_or(position);
         let mut value = fields.value.take().unwrap_or_default();
+        kafka::append_fields(&mut value, std::mem::take(&mut fields.appended));
         let mut error = fields.error.take().filter(|error| !error.is_nil());
         // Jepsen's clients used to put the reason where the result would be: `:timed-out`.
         let unsuccessful = matches!(kind, EventType::Fail | EventType::Info);

@@ -1,0 +1,71 @@
+//! A stored run of Maelstrom's Kafka workload gets one verdict in all its forms.
+
+use std::fs;
+use std::path::Path;
+
+use crate::support::{Output, store, text, whitewater};
+
+/// The events before the final poll ends: process, type, name, value and a further field.
+const EVENTS: [(u8, &str, &str, &str, &str); 9] = [
+    (0, "invoke", "send", r#"[[:send "4" 1]]"#, ""),
+    (0, "ok", "send", r#"[[:send "4" [0 1]]]"#, ""),
+    (0, "invoke", "send", r#"[[:send "4" 2]]"#, ""),
+    (0, "ok", "send", r#"[[:send "4" [3 2]]]"#, ""),
+    (0, "invoke", "crash", "nil", ""),
+    (0, "info", "crash", "nil", ""),
+    (1, "invoke", "assign", "[4]", ":seek-to-beginning? true"),
+    (1, "ok", "assign", "[4]", ":seek-to-beginning? true"),
+    (1, "invoke", "poll", "[[:poll]]", ":poll-ms 1000"),
+];
+
+/// Writes a run as Maelstrom 0.2.3 does: only the text has what the final poll returned.
+fn write_run(folder: &Path, polled: &str) {
+    let (mut edn, mut log) = (String::new(), String::new());
+    for (process, kind, f, value, field) in EVENTS {
+        edn += &format!("{{:process {process}, :type :{kind}, :f :{f}, :value {value} {field}}}\n");
+        log += &format!("{process}\t:{kind}\t:{f}\t{value}\n");
+    }
+    edn += "{:process 1, :type :ok, :f :poll, :value [[:poll]], :poll-ms 1000}\n";
+    log += &format!("1\t:ok\t:poll\t[[:poll {{\"4\" [{polled}]}}]]\n");
+    fs::write(folder.join("history.edn"), edn).unwrap();
+    fs::write(folder.join("history.txt"), log).unwrap();
+}
+
+fn check(file: &Path) -> Output {
+    whitewater(&["check", text(file), "--check", "kafka"])
+}
+
+#[test]
+fn every_form_of_a_run_has_its_verdict() {
+    for (polled, code, word) in [
+        ("[0 1] [3 2]", 0, "VALID"),
+        ("[3 2]", 1, "lost-write (1)"),
+        ("[0 1]", 1, "unseen (1)"),
+    ] {
+        let (run, other) = (store(), store());
+        write_run(run.path(), polled);
+        let edn = run.path().join("history.edn");
+        let copies = ["h.jsonl", "h.bin", "h.edn", "h.log"].map(|name| other.path().join(name));
+        for copy in &copies {
+            whitewater(&["convert", text(&edn), text(copy)]).expect(0);
+        }
+        let files = [run.path().to_owned(), edn, run.path().join("history.txt")];
+        for file in files.iter().chain(&copies) {
+            check(file).expect(code).says(&[word]);
+        }
+    }
+}
+
+#[test]
+fn polls_without_results_are_not_taken_for_empty() {
+    let run = store();
+    write_run(run.path(), "[0 1] [3 2]");
+    let log = run.path().join("history.txt");
+    let lacks = ["lacks the result of 1 successful poll", "history.txt"];
+    // The text of another run is of no use.
+    let other = fs::read_to_string(&log).unwrap().replace("\n1\t", "\n2\t");
+    fs::write(&log, other).unwrap();
+    check(run.path()).expect(3).says(&lacks);
+    fs::remove_file(log).unwrap();
+    check(run.path()).expect(3).says(&lacks);
+}
