@@ -9,10 +9,10 @@ pub(crate) mod input;
 mod jepsen;
 mod misreadings;
 pub(crate) mod options;
+mod polls;
 mod program;
 pub(crate) mod records;
 mod settings;
-mod polls;
 
 use basics::{Error, Result};
 use checkers::results::{Check, Report};

@@ -226,10 +226,11 @@ pub(crate) fn has_steps(value: &Value) -> bool {
     !steps.is_empty() && steps.iter().all(is_known)
 }
 
-/// Returns true if `value` looks like a transaction step: `[f key value]`.
+/// Returns true if `value` looks like a transaction step: `[f key value]`, or Kafka's `[:poll]`.
 fn is_step(value: &Value) -> bool {
     let step = value.as_list().unwrap_or_default();
-    step.len() >= 2 && step[0].as_text().is_some()
+    let f = step.first().and_then(Value::as_text);
+    f.is_some_and(|f| step.len() >= 2 || f == "poll")
 }
 
 /// What an event's value adds to its operation.

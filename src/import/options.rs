@@ -79,6 +79,10 @@ pub struct CheckOptions {
     /// The accounts that a read of a bank may show, e.g. 0,1,2 [default: any]
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     pub accounts: Vec<String>,
+    /// Let the check kafka order sends by their offsets too, and allow cycles, as Jepsen's
+    /// `:ww-deps` does
+    #[arg(long)]
+    pub ww_deps: bool,
     /// How to read records of whole operations.
     #[command(flatten)]
     pub records: RecordOptions,
@@ -107,6 +111,7 @@ impl Default for CheckOptions {
             negative_balances: false,
             total_amount: None,
             accounts: Vec::new(),
+            ww_deps: false,
             records: RecordOptions::default(),
             limits: LimitArgs::default(),
         }

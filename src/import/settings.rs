@@ -14,6 +14,7 @@ use crate::plan::criteria::Criteria;
 /// Fails if no check would use an option, because the verdict would promise too much.
 pub fn apply(options: &CheckOptions, criteria: &mut Criteria) -> Result<()> {
     let has_set_full = criteria.analyses.contains(&Analysis::SetFull);
+    let has_kafka = criteria.analyses.contains(&Analysis::Kafka);
     let of_bank = criteria.has_check_of(Object::Bank);
     let banks = "the check bank or bank-totals";
     for (option, is_given, is_used, needed) in [
@@ -36,6 +37,7 @@ pub fn apply(options: &CheckOptions, criteria: &mut Criteria) -> Result<()> {
             banks,
         ),
         ("accounts", !options.accounts.is_empty(), of_bank, banks),
+        ("ww-deps", options.ww_deps, has_kafka, "the check kafka"),
     ] {
         if is_given && !is_used {
             return Err(Error::usage(format!(
@@ -45,6 +47,7 @@ pub fn apply(options: &CheckOptions, criteria: &mut Criteria) -> Result<()> {
     }
     criteria.linearizable |= options.linearizable;
     criteria.negative_balances |= options.negative_balances;
+    criteria.ww_deps |= options.ww_deps;
     criteria.total_amount = options.total_amount.or(criteria.total_amount);
     if !options.accounts.is_empty() {
         criteria.accounts.clone_from(&options.accounts);

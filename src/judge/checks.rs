@@ -169,6 +169,7 @@ impl<'a> Search<'a> {
         context.negative_balances = criteria.negative_balances;
         context.total_amount = criteria.total_amount;
         context.accounts = &criteria.accounts;
+        context.ww_deps = criteria.ww_deps;
         context
     }
 }

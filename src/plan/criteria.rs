@@ -34,6 +34,8 @@ pub struct Criteria {
     pub total_amount: Option<i64>,
     /// The names of a bank's accounts. Empty if they are not known.
     pub accounts: Vec<String>,
+    /// Whether the check `kafka` orders sends by their offsets too, and allows cycles.
+    pub ww_deps: bool,
 }
 
 impl Criteria {

@@ -69,3 +69,16 @@ fn polls_without_results_are_not_taken_for_empty() {
     fs::remove_file(log).unwrap();
     check(run.path()).expect(3).says(&lacks);
 }
+
+#[test]
+fn a_cycle_is_allowed_only_with_ww_deps() {
+    let run = store();
+    let file = run.path().join("history.txt");
+    let cycle = "0 :invoke :txn [[:send 1 7] [:poll]]\n\
+                 1 :invoke :txn [[:send 2 8] [:poll]]\n\
+                 0 :ok :txn [[:send 1 [0 7]] [:poll {2 [[0 8]]}]]\n\
+                 1 :ok :txn [[:send 2 [0 8]] [:poll {1 [[0 7]]}]]\n";
+    fs::write(&file, cycle).unwrap();
+    check(&file).expect(1).says(&["G1c", "--ww-deps"]);
+    whitewater(&["check", text(&file), "--check", "kafka", "--ww-deps"]).expect(0);
+}

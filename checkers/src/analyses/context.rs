@@ -32,6 +32,8 @@ pub struct AnalysisContext<'a> {
     pub total_amount: Option<i64>,
     /// The names of a bank's accounts. Empty if they are not known.
     pub accounts: &'a [String],
+    /// Whether the check `kafka` orders sends by their offsets too, and allows cycles.
+    pub ww_deps: bool,
 }
 
 impl<'a> AnalysisContext<'a> {
@@ -49,6 +51,7 @@ impl<'a> AnalysisContext<'a> {
             negative_balances: false,
             total_amount: None,
             accounts: &[],
+            ww_deps: false,
         }
     }
 }

@@ -50,7 +50,8 @@ pub(super) static KAFKA: Descriptor = Descriptor {
 
 fn check(operations: &Operations<'_>, context: &AnalysisContext<'_>) -> Check {
     let budget = Budget::new(context.limits, context.cancel);
-    judge(&unpack(operations), context.settled_index, false, &budget)
+    let ops = unpack(operations);
+    judge(&ops, context.settled_index, context.ww_deps, &budget)
 }
 
 /// Keeps the values of all completions. A transaction that did not succeed still tells what it
@@ -88,7 +89,13 @@ fn judge(ops: &[Op], settled_index: Option<u64>, ww_deps: bool, budget: &Budget)
             cycles::judge(ops, &logs, ww_deps, budget, &mut tally);
         }
     }
-    tally.finish_about("logs")
+    let has_forbidden_cycles = tally.count("G1c") > 0 && !ww_deps;
+    let mut check = tally.finish_about("logs");
+    let other = "Jepsen allows G1c in a test with :ww-deps (--ww-deps gives that reading)";
+    check
+        .details
+        .extend(has_forbidden_cycles.then(|| other.to_owned()));
+    check
 }
 
 #[cfg(test)]

@@ -10,8 +10,8 @@ use crate::event::{Event, EventType, Process};
 use crate::events::Events;
 use crate::formats::foreign::{self, PresentFields};
 use crate::history::History;
-use crate::position::{Annotation, Position};
 use crate::kafka::{self, REBALANCE_LOG, SEEK_TO_BEGINNING};
+use crate::position::{Annotation, Position};
 use crate::value::Value;
 
 /// Names of unknown fields are no longer collected once there are this many.
