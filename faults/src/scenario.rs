@@ -131,8 +131,8 @@ scenarios! {
         load Any, aim LaggardNeeded;
     /// Figure 8 of the Raft paper: entries of an old term reach a majority and are replaced.
     Figure8 = "figure-8", logs::figure_8,
-        with [Partition] and [Delay, RateLimit], nodes 3..=ANY, weight 2,
-        load Any, aim OldLeaderReturned;
+        with [Partition] and [Delay, RateLimit], nodes 3..=ANY, weight 3,
+        load Log, aim OldLeaderReturned;
     /// A paused leader wakes up cut off, after its successor took writes.
     PausedLeader = "paused-leader", reads::paused_leader,
         with [Pause] and [Partition], nodes 3..=ANY, weight 2,
@@ -156,15 +156,15 @@ scenarios! {
     /// The followers' disks are slow, the power fails, and the leader stays away.
     SlowDisks = "slow-disks", disks::slow_disks,
         with [SlowFsync] and [PowerLoss], nodes 3..=ANY, weight 2,
-        load Writes, aim UnsyncedLost;
+        load Log, aim UnsyncedLost;
     /// Syncs fail, and the nodes restart.
     FailedSync = "failed-sync", disks::failed_sync,
         with [Kill, PowerLoss] and [IoError], nodes 3..=ANY, weight 2,
-        load Writes, aim SyncFailed;
+        load Log, aim SyncFailed;
     /// A follower's writes are torn while it catches up, and then it leads.
     TornLog = "torn-log", disks::torn_log,
         with [TornWrite] and [Partition], nodes 3..=ANY, weight 2,
-        load Writes, aim WriteTorn;
+        load Log, aim WriteTorn;
     /// A minority restarts on damaged files, and is left with nodes that lag.
     DamagedLog = "damaged-log", disks::damaged_log,
         with [BitFlip] and [Kill, Partition], nodes 3..=ANY, weight 2,
@@ -216,7 +216,7 @@ scenarios! {
     /// The leader's disk is slow, its power fails, and the followers that have its entries stay away.
     SlowLeaderDisk = "slow-leader-disk", disks::slow_leader_disk,
         with [SlowFsync] and [PowerLoss, Partition], nodes 3..=ANY, weight 2,
-        load Writes, aim UnsyncedLost;
+        load Log, aim UnsyncedLost;
     /// Nodes crash at file operations while they serve and take snapshots.
     CrashInService = "crash-in-service", files::crash_in_service,
         with [CrashPoint] and [], nodes 3..=ANY, weight 5,

@@ -91,34 +91,37 @@ pub(super) fn lagging_follower(script: &mut Script<'_>, by: Kind) {
 }
 
 pub(super) fn figure_8(script: &mut Script<'_>, _: Kind) {
-    let nodes = script.aliases();
-    let (first, rival) = (&nodes[0], &nodes[1]);
     // The first leader has entries that no other node has.
-    let star = script.favour(rival);
-    script.sleep(0.1..=0.2);
+    let first = &script.aliases()[0];
     let first_isolation = script.isolate(first);
-    // So has the rival, of a later term. Slow packets leave time to cut it off before they arrive.
-    let late_ms = script.time_ms(0.25..=0.4);
-    let rival_slow = script.delay(Role::One, Direction::Out, late_ms, slice::from_ref(rival));
-    script.leads(rival);
+    // So has its rival, of a later term. Slow packets leave time to cut it off before they arrive.
+    let slow = script.slow_links(0.2..=0.3);
+    script.elected();
+    let rival = &script.aliases()[0];
     let rival_isolation = script.isolate(rival);
-    script.end(star);
-    // The first leads again, and its old entries trickle out: some ten small messages in an election timeout.
+    script.end_each(slow);
+    // The first leads again. Its slow packets leave time to narrow its links before it replicates.
     let star = script.favour(first);
+    let late_ms = script.time_ms(0.15..=0.25);
+    script.delay(Role::One, Direction::Out, late_ms, slice::from_ref(first));
+    script.end(first_isolation);
+    script.elected();
+    // Without pre-votes, the others spoil several of its elections.
+    script.leads(first);
+    // Its old entries trickle out, some ten small messages in an election timeout, and its new one comes last.
     let trickle = RateLimit {
         direction: Direction::Out,
         kbit_per_s: (12_000 / script.time_ms(0.6..=1.4)).max(1),
         ..RateLimit::default()
     };
     script.begin(Action::RateLimit(trickle), slice::from_ref(first));
-    script.end(first_isolation);
-    script.elected();
-    script.sleep(0.3..=1.0);
+    // One round trip finds where the logs part, and the next brings the first entries.
+    script.sleep_ms(2 * late_ms);
+    script.sleep(0.3..=1.2);
     script.isolate(first);
     script.end(star);
     // The rival replaces them.
     script.favour(rival);
-    script.end(rival_slow);
     script.end(rival_isolation);
     script.leads(rival);
     script.writes(1..=3);

@@ -63,6 +63,8 @@ pub enum Load {
     Any,
     /// Many writes on many keys: logs grow, snapshots are taken, and a lost write is not soon overwritten.
     Writes,
+    /// Many writes, and rare snapshots, because a snapshot repairs a log.
+    Log,
     /// Many clients on few keys, so that one of them asks the wrong node for a key that has changed.
     Reads,
     /// Many clients that write as fast as they can.

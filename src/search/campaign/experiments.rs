@@ -238,9 +238,7 @@ impl Experiments {
             false => self.plays.due(plan, &mut self.decks.stream),
         };
         let load = plays::load_of(&due);
-        if load == Load::Writes {
-            settings::snapshot_often(plan, &definition, &self.base.system.options);
-        }
+        settings::space_snapshots(plan, load, &definition, &self.base.system.options);
         let near = due.first().and_then(|first| self.plays.near(*first));
         let near = near.filter(|_| self.decks.stream.chance(1, 2));
         if let Some(near) = near {

@@ -50,6 +50,14 @@ impl Needs {
         let writing = self
             .snapshot_writes
             .map(|it| it.saturating_mul(1_200) / self.election_ms);
+        // Clients soon give up on a node that is away, or all of them would wait for it.
+        let writes = |rates| Cards {
+            rates,
+            timeouts_ms: &[500],
+            clients: &[20, 40],
+            keys: &[20, 100],
+            read_percent: &[Some(15)],
+        };
         match self.load {
             Load::Reads => Cards {
                 rates: [30, 60, 150].iter().map(per_s).collect(),
@@ -58,14 +66,8 @@ impl Needs {
                 read_percent: &[None, Some(75)],
                 ..any
             },
-            // Clients soon give up on a node that is away, or all of them would wait for it.
-            Load::Writes => Cards {
-                rates: vec![writing.unwrap_or(most).clamp(least, most)],
-                timeouts_ms: &[500],
-                clients: &[20, 40],
-                keys: &[20, 100],
-                read_percent: &[Some(15)],
-            },
+            Load::Writes => writes(vec![writing.unwrap_or(most).clamp(least, most)]),
+            Load::Log => writes(vec![least, 2 * least]),
             Load::Dense => Cards {
                 rates: vec![0],
                 clients: &[50],
@@ -112,9 +114,10 @@ pub(super) fn vary_system(
     }
 }
 
-/// Chooses the shortest interval of snapshots that `[vary]` lists, unless the user typed one.
-pub(super) fn snapshot_often(
+/// Chooses the interval of snapshots that the load needs from `[vary]`, unless the user typed one.
+pub(super) fn space_snapshots(
     plan: &mut Plan,
+    load: Load,
     definition: &Definition,
     typed: &BTreeMap<String, String>,
 ) {
@@ -124,8 +127,13 @@ pub(super) fn snapshot_often(
     {
         let listed = definition.vary.options.get(option).into_iter().flatten();
         let intervals = listed.filter_map(|it| it.parse::<u64>().ok().filter(|it| *it > 0));
-        if let Some(least) = intervals.min() {
-            *drawn = least.to_string();
+        let needed = match load {
+            Load::Writes => intervals.min(),
+            Load::Log => intervals.max(),
+            _ => None,
+        };
+        if let Some(needed) = needed {
+            *drawn = needed.to_string();
         }
     }
 }

@@ -80,6 +80,7 @@ fn a_run_has_the_load_that_its_scenarios_need() {
         match Vec::from_iter(loads)[..] {
             [] | [Load::Any] => {}
             [Load::Writes] => assert!(load.rate_per_s >= 150 && interval == "20"),
+            [Load::Log] => assert!(load.rate_per_s >= 150 && interval == "100000"),
             [Load::Reads] => assert!(load.clients >= 20 && load.keys <= 4),
             [Load::Dense] => assert_eq!((load.clients, load.rate_per_s), (50, 0)),
             ref mixed => panic!("{mixed:?}"),
