@@ -5,6 +5,7 @@
 
 use crate::formats::{Format, binary, edn_lines, jsonl, read, window, write_binary, write_jsonl};
 use crate::history::History;
+use crate::records::{self, Layout, Mapping};
 
 /// Parses `bytes` in `format` and exercises the resulting history, if any.
 ///
@@ -52,6 +53,36 @@ pub fn survive(format: Format, bytes: &[u8]) {
         // Format detection must not panic, whatever it returns.
         let _ = crate::formats::detect(&bytes);
     }
+}
+
+/// Parses `bytes` in `layout` under several mappings, and exercises the resulting histories.
+///
+/// # Panics
+///
+/// As [`survive`].
+pub fn survive_layout(layout: Layout, bytes: &[u8]) {
+    let mut lenient = Mapping {
+        initial: Some("".into()),
+        ..Mapping::default()
+    };
+    if layout != Layout::Polysi {
+        let rules = lenient
+            .status("*=unknown")
+            .and(lenient.field("ignore=Input.1"));
+        rules.expect("the rules are well-formed");
+    }
+    let whole = Mapping {
+        is_whole: true,
+        ..Mapping::default()
+    };
+    for mapping in [Mapping::default(), lenient, whole] {
+        match records::read("h", bytes, layout, &mapping) {
+            Ok(history) => exercise(&history),
+            Err(error) => assert!(error.to_string().starts_with("h:"), "{error}"),
+        }
+    }
+    // Detection must not panic, whatever it returns.
+    let _ = read("h", bytes, None);
 }
 
 /// Exercises validation, the views and round trips through every format.
@@ -124,46 +155,52 @@ mod tests {
         }
     }
 
-    /// Runs the fuzz checks on each target's corpus and on seeded mutations of it.
+    /// Returns the files of a target's corpus.
+    fn corpus(name: &str) -> Vec<Vec<u8>> {
+        let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("../fuzz/corpus");
+        let folder = fs::read_dir(corpus.join(name.replace('-', "_"))).expect(name);
+        Vec::from_iter(folder.map(|file| fs::read(file.unwrap().path()).unwrap()))
+    }
+
+    /// Runs the fuzz checks on a target's corpus and on seeded mutations of it.
+    fn try_mutations(name: &str, survive: impl Fn(&[u8])) {
+        for bytes in corpus(name) {
+            survive(&bytes);
+            let mut rng = SplitMix64(bytes.len() as u64);
+            for _ in 0..ROUNDS {
+                let mut bytes = bytes.clone();
+                mutate(&mut bytes, &mut rng);
+                survive(&bytes);
+            }
+        }
+    }
+
     #[test]
     #[ignore = "slow"]
     fn the_corpus_and_its_mutations() {
-        let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("../fuzz/corpus");
         for format in Format::ALL {
-            let folder = corpus.join(format.name().replace('-', "_"));
-            let mut files: Vec<_> = fs::read_dir(&folder)
-                .unwrap_or_else(|error| panic!("{}: {error}", folder.display()))
-                .map(|file| file.unwrap().path())
-                .collect();
-            files.sort();
-            assert!(files.len() >= 2, "{}", folder.display());
-            for file in files {
-                let bytes = fs::read(&file).unwrap();
-                survive(format, &bytes);
-                let mut rng = SplitMix64(bytes.len() as u64);
-                for _ in 0..ROUNDS {
-                    let mut bytes = bytes.clone();
-                    mutate(&mut bytes, &mut rng);
-                    survive(format, &bytes);
-                }
-            }
+            try_mutations(format.name(), |bytes| survive(format, bytes));
+        }
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_corpus_of_layouts_and_its_mutations() {
+        for &layout in Layout::ALL {
+            try_mutations(layout.name(), |bytes| survive_layout(layout, bytes));
         }
     }
 
     /// Each corpus includes valid histories, not only rejected inputs.
     #[test]
     fn the_corpus_is_read() {
-        let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("../fuzz/corpus");
-        for format in Format::ALL {
-            let folder = corpus.join(format.name().replace('-', "_"));
-            let files = fs::read_dir(&folder)
-                .unwrap()
-                .map(|file| file.unwrap().path());
-            let read = files.filter(|file| {
-                let history = read("h", &fs::read(file).unwrap(), Some(format));
-                history.is_ok_and(|history| history.events.len() >= 2)
+        let formats = Format::ALL.map(|format| (format.name(), Some(format)));
+        let layouts = Layout::ALL.iter().map(|layout| (layout.name(), None));
+        for (name, format) in formats.into_iter().chain(layouts) {
+            let read = corpus(name).into_iter().filter(|bytes| {
+                read("h", bytes, format).is_ok_and(|history| history.events.len() >= 2)
             });
-            assert!(read.count() >= 2, "{format}");
+            assert!(read.count() >= 2, "{name}");
         }
     }
 }

@@ -40,6 +40,7 @@ mod network;
 mod nights;
 mod online;
 mod processes;
+mod records;
 mod replicas;
 mod report;
 mod runs;

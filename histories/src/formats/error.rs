@@ -142,7 +142,8 @@ impl fmt::Display for ReadErrorKind {
             ReadErrorKind::Empty => f.write_str("is empty: expected a history"),
             ReadErrorKind::Unrecognised => f.write_str(
                 "is in no known format of histories \
-                 (hint: name one of jsonl, binary, jepsen-log, edn, elle-json and porcupine-kv)",
+                 (hint: name one of jsonl, binary, jepsen-log, edn, elle-json, porcupine-kv, \
+                 json-records, csv and polysi)",
             ),
             ReadErrorKind::Compressed { program } => {
                 write!(f, "is compressed (hint: {program} | whitewater check - …)")

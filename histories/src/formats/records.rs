@@ -14,9 +14,12 @@ mod mapping;
 mod names;
 mod outcomes;
 mod roles;
+mod successes;
 mod table;
 mod timeline;
 mod times;
+mod unwritten;
+mod whole;
 
 use std::borrow::Cow;
 use std::path::Path;

@@ -279,7 +279,8 @@ fn format_detection() {
         (
             b"\x7fELF\0\0",
             Err("history: is in no known format of histories \
-                 (hint: name one of jsonl, binary, jepsen-log, edn, elle-json and porcupine-kv)"),
+                 (hint: name one of jsonl, binary, jepsen-log, edn, elle-json, porcupine-kv, \
+                 json-records, csv and polysi)"),
         ),
         (b"\xff\xfe{\0\"\0", Ok(Format::Jsonl)),
     ];

@@ -7,6 +7,7 @@ use super::mapping::Mapping;
 use super::names::{Role, Scope, is_in, plain};
 use super::outcomes::{self, Meaning, word_of};
 use super::roles::Record;
+use super::successes::has_ok_in_output;
 use crate::tuples::QUERIES;
 use crate::value::Value;
 
@@ -231,7 +232,12 @@ impl<'m> Calls<'m> {
         let made = version.filter(|it| !is_zero(it));
         let expected = record.value(Role::ExpectedVersion)?;
         let next = expected.and_then(|it| Some(Value::Int(it.as_int()?.checked_add(1)?)));
-        let swapped = flag(Role::Swapped)?.or(result.and_then(|it| match it {
+        let swapped = if f == "cas" {
+            flag(Role::Swapped)?
+        } else {
+            None
+        };
+        let swapped = swapped.or(result.and_then(|it| match it {
             Value::Bool(swapped) => Some(*swapped),
             _ => None,
         }));
@@ -261,7 +267,7 @@ impl<'m> Calls<'m> {
             ("txn", _) => result.unwrap_or(argument).clone(),
             _ => {
                 let is_void = is_in(WRITES, f) || is_in("delete release", f);
-                let is_void = is_void || (f == "cas" && meaning.is_some());
+                let is_void = is_void || (f == "cas" && has_ok_in_output(record));
                 let is_unset = |it: &&Value| is_void && is_zero(it) && **it != false.into();
                 result
                     .filter(|it| !is_unset(it))

@@ -72,6 +72,11 @@ fn is_wrapper(text: &str, mapping: &Mapping) -> bool {
     false
 }
 
+/// Returns true if lines cannot tell the records apart, so that their numbers must.
+pub(super) fn is_one_line(text: &str) -> bool {
+    !text.trim_end().contains('\n')
+}
+
 fn take(scanner: &mut Scanner<'_>, byte: u8) -> bool {
     skip_space(scanner);
     scanner.take(byte)
@@ -96,6 +101,7 @@ pub(super) fn read(
     let mut reader = Reader {
         scanner: Scanner::lenient(text),
         lines: Lines::new(text.as_bytes()),
+        count: is_one_line(text).then_some(0),
         add,
     };
     let mut others = Vec::new();
@@ -124,6 +130,8 @@ pub(super) fn read(
 struct Reader<'a, 'f> {
     scanner: Scanner<'a>,
     lines: Lines<'a>,
+    /// The number of records so far, if they are all on one line.
+    count: Option<u32>,
     add: &'f mut dyn FnMut(Row<'_>) -> Result<(), String>,
 }
 
@@ -139,12 +147,16 @@ impl Reader<'_, '_> {
         }
         let line = self.lines.at(self.scanner.offset());
         let record = &next_value(&mut self.scanner).map_err(|it| self.failed(&it))?;
+        self.count = self.count.map(|count| count.saturating_add(1));
         let row = Row {
             record,
-            line,
+            line: self.count.unwrap_or(line),
             trimmed: None,
         };
-        (self.add)(row).map_err(|what| malformed_at(line, what))
+        (self.add)(row).map_err(|what| match self.count {
+            Some(count @ 2..) => malformed_at(line, format!("record {count}: {what}")),
+            _ => malformed_at(line, what),
+        })
     }
 
     /// Reads items between commas, and the bracket that closes them.

@@ -20,9 +20,9 @@ pub struct Mapping {
     /// Times of return that stand for none, as they are written.
     pub no_return: Vec<String>,
     /// Each role with its path. An empty path says that no field has the role.
-    pub(super) fields: Vec<(Role, String)>,
-    pub(super) operations: Vec<(String, String)>,
-    pub(super) statuses: Vec<(String, Meaning)>,
+    pub(crate) fields: Vec<(Role, String)>,
+    pub(crate) operations: Vec<(String, String)>,
+    pub(crate) statuses: Vec<(String, Meaning)>,
 }
 
 impl Mapping {

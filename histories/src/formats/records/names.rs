@@ -16,7 +16,7 @@ use super::outcomes;
     strum::VariantNames,
 )]
 #[strum(serialize_all = "kebab-case")]
-pub(super) enum Role {
+pub(crate) enum Role {
     Client,
     Call,
     Return,

@@ -11,7 +11,7 @@ use crate::value::Value;
 /// What a status says. Of several, the last in this order counts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, strum::EnumString)]
 #[strum(serialize_all = "kebab-case")]
-pub(super) enum Meaning {
+pub(crate) enum Meaning {
     Ok,
     /// It did not take effect, and never will.
     Fail,
@@ -52,8 +52,9 @@ pub(super) fn is_word(text: &str) -> bool {
 
 /// Returns true if a result looks more like a status or a placeholder than like a value.
 pub(super) fn is_like_status(text: &str) -> bool {
-    let is_placeholder = is_in("- ? n/a na (nil) err error failed", &text.to_lowercase());
-    text.len() <= 64 && (is_word(text) || is_placeholder)
+    const BYTES_MAX: usize = 64;
+    let is_placeholder = || is_in("- ? n/a na (nil) err error failed", &text.to_lowercase());
+    text.len() <= BYTES_MAX && (is_word(text) || is_placeholder())
 }
 
 /// Returns the text of a value, without quotes.
@@ -112,6 +113,8 @@ pub(super) struct Said {
 pub(super) fn said(record: &Record<'_>, f: &str, mapping: &Mapping) -> Said {
     let mut said = Said::default();
     let (mut puzzle, mut success, mut is_mismatch) = (None, None, false);
+    let mut errors = record.outcomes.iter().filter(|it| it.0 == Role::Error);
+    let has_reason = errors.any(|it| word_in(it.0, it.1).is_some());
     for &(role, field) in &record.outcomes {
         let Some(word) = word_in(role, field) else {
             continue;
@@ -126,6 +129,12 @@ pub(super) fn said(record: &Record<'_>, f: &str, mapping: &Mapping) -> Said {
         }
         match meaning {
             Some(Meaning::Ok) => success = Some(field),
+            // Without a reason, this is also how a harness says that it found another value.
+            Some(Meaning::Fail)
+                if f == "cas" && !has_reason && given(mapping, f, &word).is_none() =>
+            {
+                puzzle = Some((field, word));
+            }
             Some(meaning) => said.meaning = said.meaning.max(Some(meaning)),
             None if is_refusal && f == "cas" => is_mismatch = true,
             None if is_refusal && is_only_for_cas(record) => {}
@@ -145,11 +154,11 @@ pub(super) fn said(record: &Record<'_>, f: &str, mapping: &Mapping) -> Said {
         (None, Some(_), _) if any.is_some() => said.meaning = any.map(|it| it.1),
         (None, Some((field, word)), _) => {
             let rule = match &*word {
-                "" | "true" | "false" => format!("{f}:{word}"),
+                "" | "true" | "false" | "fail" => format!("{f}:{word}"),
                 word => word.to_owned(),
             };
             said.doubt = Some(format!(
-                "the {f} has {word:?} in {field}, which does not tell whether it took effect (hint: \
+                "the {f} has {word:?} in {field}, which does not tell what happened (hint: \
                  --status '{rule}=MEANING' with ok, fail, unknown, missing or mismatch; --status \
                  '*=unknown' for all such words; or --field ignore={field})"
             ));

@@ -146,7 +146,9 @@ impl<'m> Roles<'m> {
     pub fn missed(&self) -> Option<String> {
         let mut fields = self.mapping.fields.iter().zip(&self.are_found);
         let ((role, path), _) = fields.find(|((role, path), is_found)| {
-            !**is_found && !path.is_empty() && *role != Role::Ignore
+            // A run may have no errors. Then no field is left that could be the one meant.
+            let is_unused = *role == Role::Error && self.unknown.is_empty();
+            !**is_found && !path.is_empty() && *role != Role::Ignore && !is_unused
         })?;
         Some(format!("--field {role}={path}: no record has this field"))
     }

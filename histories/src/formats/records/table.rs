@@ -1,25 +1,22 @@
 //! Makes an operation of each record, and refuses a history whose fields could be misread.
 
-use std::collections::{HashMap, HashSet};
-use std::ptr;
+use std::collections::HashSet;
 
 use super::calls::{Calls, Sign};
 use super::mapping::Mapping;
 use super::names::{self, Role};
 use super::outcomes::{self, Meaning, Said, word_of};
 use super::roles::{Field, Record, Roles};
-use super::timeline::{Entry, Timeline};
+use super::successes::{Successes, lacks_success};
+use super::timeline::{Entry, Place, Timeline};
 use super::times::{self, Clock, Kind, Time};
-use super::{Layout, Origin, Text, csv, json, malformed, malformed_at};
+use super::{Layout, Origin, Text, csv, json, malformed, malformed_at, unwritten, whole};
 use crate::event::EventType;
 use crate::events::Packed;
 use crate::formats::error::ReadError;
 use crate::history::History;
 use crate::tuples::QUERIES;
 use crate::value::Value;
-
-/// The name of every operation that has its whole input as the argument.
-const WHOLE: &str = "call";
 
 /// A record, as a file has it.
 pub(super) struct Row<'a> {
@@ -28,9 +25,6 @@ pub(super) struct Row<'a> {
     /// For a table: the cells that lost spaces, although its header has no padding.
     pub trimmed: Option<&'a [Value]>,
 }
-
-/// A file's number, and a line.
-type Place = (u32, u32);
 
 /// The operations of all files so far.
 pub(super) struct Table<'m> {
@@ -41,24 +35,10 @@ pub(super) struct Table<'m> {
     timeline: Timeline,
     /// The names of the first time of call and of the last other time. They may give the unit.
     time_names: Vec<String>,
-    /// For each name of an operation: the ways in which its records say that they succeeded.
-    successes: HashMap<String, Successes>,
-    /// For each result that looks like a status: where it is first, and the message.
-    odd_results: HashMap<Packed, (Place, String)>,
+    successes: Successes,
     has_keys: bool,
     has_returns: bool,
 }
-
-/// Go leaves out a flag that is false. So if some records have one, those without it are in doubt.
-#[derive(Default)]
-struct Successes {
-    /// The name of a flag or status that said so.
-    named: Vec<(Role, String)>,
-    /// For a flag of success, a status and a flag of a swap: the first success without it.
-    lacking: [Option<Place>; 3],
-}
-
-const SIGNS_OF_SUCCESS: [Role; 3] = [Role::Ok, Role::Status, Role::Swapped];
 
 impl<'m> Table<'m> {
     /// Reads the files as one history.
@@ -94,8 +74,7 @@ impl<'m> Table<'m> {
             clock: Clock::default(),
             timeline: Timeline::default(),
             time_names: Vec::new(),
-            successes: HashMap::new(),
-            odd_results: HashMap::new(),
+            successes: Successes::default(),
             has_keys: false,
             has_returns: false,
         };
@@ -211,58 +190,14 @@ impl<'m> Table<'m> {
         is_answered: bool,
         entry: &mut Entry,
     ) -> Result<(), String> {
-        let is_mapped = |role| self.mapping.path(role).is_some();
-        let is_beside = |role| record.has(role) && !is_mapped(role);
-        let is_mixed = !is_mapped(Role::Input) && (is_beside(Role::Op) || is_beside(Role::Key));
-        let is_flat = !record.has(Role::Input) || is_mixed;
-        let mut said = outcomes::said(record, WHOLE, self.mapping);
-        let (input, output) = if is_flat {
-            let frame = [Role::Client, Role::Call, Role::Return].map(|it| record.value(it));
-            let is_frame = |value| {
-                frame
-                    .iter()
-                    .flatten()
-                    .flatten()
-                    .any(|it| ptr::eq(*it, value))
-            };
-            let Value::Map(members) = row.record else {
-                return Ok(());
-            };
-            let rest = members.iter().filter(|(_, value)| !is_frame(value));
-            // The model sees the status, and knows better what it means.
-            said.doubt = None;
-            let rest = self
-                .timeline
-                .events
-                .pack(&Value::Map(rest.cloned().collect()));
-            (rest, rest)
-        } else {
-            said.doubt = said.doubt.or((said.meaning == Some(Meaning::Negative)).then(|| {
-                "the status beside the output would not reach the model (hint: --field input= passes \
-                 on the whole record)".to_owned()
-            }));
-            let [input, output] = [Role::Input, Role::Output].map(|it| record.value(it));
-            let mut pack =
-                |value: Option<&Value>| self.timeline.events.pack(value.unwrap_or(&Value::Nil));
-            (pack(input?), pack(output?))
-        };
-        if is_flat && said.meaning == Some(Meaning::Fail) && self.mapping.statuses.is_empty() {
-            said.meaning = None;
-        }
+        let (parts, said) = whole::read(row.record, record, self.mapping)?;
         self.end(entry, said, is_answered)?;
-        let key = record
-            .value(Role::Key)
-            .ok()
-            .flatten()
-            .filter(|_| self.mapping.path(Role::Key).is_some());
-        entry.key = self.timeline.events.pack(key.unwrap_or(&Value::Nil));
-        entry.f = self.timeline.events.symbols.intern(WHOLE);
-        entry.input = input;
-        entry.output = if entry.kind == EventType::Ok {
-            output
-        } else {
-            Packed::NIL
-        };
+        let events = &mut self.timeline.events;
+        [entry.key, entry.input, entry.output] = parts.map(|part| events.pack(&part));
+        entry.f = events.symbols.intern(whole::NAME);
+        if entry.kind != EventType::Ok {
+            entry.output = Packed::NIL;
+        }
         Ok(())
     }
 
@@ -329,20 +264,9 @@ impl<'m> Table<'m> {
                 _ => self.calls.result(record, (f, &argument), meaning)?,
             };
             entry.output = self.timeline.events.pack(&result);
-            let odd = result
-                .as_text()
-                .filter(|it| QUERIES.contains(&f) && outcomes::is_like_status(it));
-            if let Some(word) = odd.filter(|_| self.mapping.path(Role::Result).is_none()) {
-                self.odd_results.entry(entry.output).or_insert_with(|| {
-                    (place, format!(
-                        "the {f} returned {word:?}, which nothing wrote and which may be a status \
-                         (hint: --status '{word}=MEANING' with unknown, fail or missing; --field \
-                         status=NAME for a field of statuses; --field result=NAME if it is a value)"
-                    ))
-                });
-            }
             if told.is_none() && meaning != Some(Meaning::Negative) && result != false.into() {
-                self.note_success(record, f, place, result.is_nil() && meaning.is_none());
+                self.successes
+                    .note(record, f, place, result.is_nil() && meaning.is_none());
             }
         }
         let key = record.value(Role::Key)?;
@@ -351,46 +275,6 @@ impl<'m> Table<'m> {
         entry.key = events.pack(key.unwrap_or(&Value::Nil));
         (entry.f, entry.input) = (events.symbols.intern(name), events.pack(&argument));
         Ok(())
-    }
-
-    /// Remembers by which fields an operation counts as a success. `is_silent` if there are none.
-    fn note_success(&mut self, record: &Record<'_>, f: &str, place: Place, is_silent: bool) {
-        if !self.successes.contains_key(f) {
-            self.successes.insert(f.to_owned(), Successes::default());
-        }
-        let Some(successes) = self.successes.get_mut(f) else {
-            return;
-        };
-        for (role, lacking) in SIGNS_OF_SUCCESS.into_iter().zip(&mut successes.lacking) {
-            let name = match field_of(record, role) {
-                Some(field) => Some(field.name),
-                None => {
-                    lacking.get_or_insert(place);
-                    (f == "cas" && is_silent && role == Role::Swapped).then_some("")
-                }
-            };
-            if let Some(name) = name.filter(|_| !successes.named.iter().any(|it| it.0 == role)) {
-                successes.named.push((role, name.to_owned()));
-            }
-        }
-    }
-
-    /// Returns the first success that lacks a field which others of its name have.
-    fn doubtful_success(&self) -> Option<(Place, String)> {
-        let doubts = self.successes.iter().flat_map(|(f, successes)| {
-            successes.named.iter().filter_map(move |(role, name)| {
-                let at = SIGNS_OF_SUCCESS.iter().position(|it| it == role)?;
-                let what = match &**name {
-                    "" => "does not say whether it swapped".to_owned(),
-                    name => format!("lacks the field {name}, by which others say that they succeeded"),
-                };
-                Some((successes.lacking[at]?, format!(
-                    "the {f} {what} (hint: --status '{f}:=MEANING' with ok, fail, unknown, missing \
-                     or mismatch)"
-                )))
-            })
-        });
-        doubts.min()
     }
 
     /// Returns what is in doubt about the fields of the history as a whole.
@@ -443,15 +327,12 @@ impl<'m> Table<'m> {
         if let Some(doubt) = self.doubt() {
             return Err((None, doubt));
         }
-        for entry in &self.timeline.entries {
-            if !self.odd_results.is_empty() {
-                let pair = self.timeline.events.list(entry.input);
-                self.odd_results
-                    .remove(&pair.and_then(|it| it.get(1)).unwrap_or(entry.input));
-            }
-        }
-        let odd_result = self.odd_results.values().min().cloned();
-        if let Some((place, what)) = odd_result.or_else(|| self.doubtful_success()) {
+        let is_table = texts.iter().any(|it| it.layout == Layout::Csv);
+        let is_mapped = self.mapping.path(Role::Result).is_some();
+        let odd_result = (!is_mapped)
+            .then(|| unwritten::doubt(&self.timeline, is_table))
+            .flatten();
+        if let Some((place, what)) = odd_result.or_else(|| self.successes.doubt()) {
             return Err((Some(place), what));
         }
         let is_in_seconds = self.clock.kind != Some(Kind::Number) || self.clock.has_fractions;
@@ -473,29 +354,11 @@ impl<'m> Table<'m> {
                     .to_owned(),
             );
         }
+        if texts.iter().any(|it| json::is_one_line(it.content())) && history.events.len() > 2 {
+            let note = "in a file of one line, each record counts as a line";
+            assumptions.push(note.to_owned());
+        }
         origin.has_versions = has(Sign::Versions);
         Ok((history, origin))
-    }
-}
-
-fn field_of<'a>(record: &Record<'a>, role: Role) -> Option<Field<'a>> {
-    let shared = record
-        .outcomes
-        .iter()
-        .find(|it| it.0 == role)
-        .map(|it| it.1);
-    shared.or(record.get(role).ok().flatten())
-}
-
-/// Returns true if a record lacks the field by which its operation would say that it succeeded.
-fn lacks_success(record: &Record<'_>, f: &str) -> bool {
-    let lacks = |role| field_of(record, role).is_none();
-    match f {
-        "cas" => {
-            let has_flag = matches!(record.value(Role::Result), Ok(Some(Value::Bool(_))));
-            let is_reply = |it: Field<'_>| it.scope == names::Scope::Output;
-            !has_flag && lacks(Role::Swapped) && !field_of(record, Role::Ok).is_some_and(is_reply)
-        }
-        _ => lacks(Role::Ok) && lacks(Role::Status),
     }
 }

@@ -12,6 +12,9 @@ use crate::value::Value;
 /// Times stop growing here, which leaves room to keep later ones apart.
 const TIME_NS_MAX: u64 = u64::MAX / 4;
 
+/// A file's number, and a line.
+pub(super) type Place = (u32, u32);
+
 /// An operation. Its names and values are in the tables of [`Timeline::events`].
 pub(super) struct Entry {
     pub call: Time,
@@ -109,7 +112,7 @@ impl Timeline {
         files: usize,
         unit_ns: u64,
         clock: &Clock,
-    ) -> Result<(History, Origin), (Option<(u32, u32)>, String)> {
+    ) -> Result<(History, Origin), (Option<Place>, String)> {
         // At one time, calls come before returns: such operations are concurrent.
         let turns = (0_u32..).zip(&self.entries);
         let turns = turns.flat_map(|(at, it)| [(it.call, false, at), (it.end, true, at)]);
@@ -208,7 +211,7 @@ impl Timeline {
         &mut self,
         is_unnamed: bool,
         is_split: bool,
-    ) -> Result<(), (Option<(u32, u32)>, String)> {
+    ) -> Result<(), (Option<Place>, String)> {
         let names = ["acquire", "release"].map(|f| self.events.symbol(f));
         for entry in &mut self.entries {
             if !names.contains(&Some(entry.f)) || !entry.input.is_nil() {

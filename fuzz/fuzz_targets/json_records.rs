@@ -1,0 +1,7 @@
+//! Fuzzes the `json-records` history reader.
+
+#![no_main]
+
+libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
+    histories::fuzz::survive_layout(histories::records::Layout::JsonRecords, bytes);
+});

@@ -1,0 +1,76 @@
+//! Finds operations that only seem to have succeeded. Go can leave out a flag that is false, so if
+//! some records of an operation have one, those without it are in doubt.
+
+use std::collections::HashMap;
+
+use super::names::{Role, Scope};
+use super::roles::{Field, Record};
+use super::timeline::Place;
+use crate::value::Value;
+
+/// The roles by which a record can say that it succeeded.
+const ROLES: [Role; 3] = [Role::Ok, Role::Status, Role::Swapped];
+
+/// How the successes of each name of an operation use each of the [`ROLES`].
+#[derive(Default)]
+pub(super) struct Successes(HashMap<String, [Usage; ROLES.len()]>);
+
+#[derive(Default)]
+struct Usage {
+    /// What is wrong with a success that lacks the role.
+    demand: Option<String>,
+    /// The first success that lacks it.
+    lacking: Option<Place>,
+}
+
+impl Successes {
+    /// Notes an operation that counts as a success. It `is_silent` if it has no status or result.
+    pub fn note(&mut self, record: &Record<'_>, f: &str, place: Place, is_silent: bool) {
+        let usages = self.0.entry(f.to_owned()).or_default();
+        for (role, usage) in ROLES.into_iter().zip(usages) {
+            if let Some(field) = field_of(record, role) {
+                usage.demand.get_or_insert_with(|| {
+                    format!("lacks the field {field}, by which others say that they succeeded")
+                });
+                continue;
+            }
+            usage.lacking.get_or_insert(place);
+            if f == "cas" && is_silent && role == Role::Swapped {
+                let demand = || "does not say whether it swapped".to_owned();
+                usage.demand.get_or_insert_with(demand);
+            }
+        }
+    }
+
+    /// Returns the first success that is in doubt, with the message.
+    pub fn doubt(&self) -> Option<(Place, String)> {
+        let usages = self
+            .0
+            .iter()
+            .flat_map(|(f, all)| all.iter().map(move |it| (f, it)));
+        let doubts = usages.filter_map(|(f, it)| Some((it.lacking?, f, it.demand.as_ref()?)));
+        let (place, f, demand) = doubts.min()?;
+        let hint = format!("--status '{f}:=MEANING' with ok, fail, unknown, missing or mismatch");
+        Some((place, format!("the {f} {demand} (hint: {hint})")))
+    }
+}
+
+fn field_of<'a>(record: &Record<'a>, role: Role) -> Option<Field<'a>> {
+    let shared = record.outcomes.iter().find(|it| it.0 == role);
+    shared.map(|it| it.1).or(record.get(role).ok().flatten())
+}
+
+/// Returns true if the record's output has a flag of success.
+pub(super) fn has_ok_in_output(record: &Record<'_>) -> bool {
+    field_of(record, Role::Ok).is_some_and(|it| it.scope == Scope::Output)
+}
+
+/// Returns true if a record lacks the field by which its operation would say that it succeeded.
+pub(super) fn lacks_success(record: &Record<'_>, f: &str) -> bool {
+    let lacks = |role| field_of(record, role).is_none();
+    let has_flag = matches!(record.value(Role::Result), Ok(Some(Value::Bool(_))));
+    match f {
+        "cas" => !has_flag && lacks(Role::Swapped) && !has_ok_in_output(record),
+        _ => lacks(Role::Ok) && lacks(Role::Status),
+    }
+}

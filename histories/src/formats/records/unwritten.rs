@@ -1,0 +1,57 @@
+//! Finds results that nothing wrote, and for which the file is more likely to blame than the system.
+
+use std::cell::LazyCell;
+use std::collections::{HashMap, HashSet};
+
+use super::names::plain;
+use super::outcomes::{is_like_status, word_of};
+use super::timeline::{Entry, Place, Timeline};
+use crate::events::Packed;
+use crate::tuples::QUERIES;
+
+const IF_A_VALUE: &str = "--field result=NAME if it is a value as it stands";
+
+/// Returns the first such result, with the message. In a table, the format of a column may have
+/// changed how a value is spelled.
+pub(super) fn doubt(timeline: &Timeline, is_table: bool) -> Option<(Place, String)> {
+    let (events, entries) = (&timeline.events, &timeline.entries);
+    let stored = |entry: &Entry| {
+        let new_value = events.list(entry.input).and_then(|pair| pair.get(1));
+        new_value.unwrap_or(entry.input)
+    };
+    let written = LazyCell::new(|| HashSet::<Packed>::from_iter(entries.iter().map(stored)));
+    let letters = |value| String::from_iter(plain(&word_of(&events.value_of(value))));
+    let by_letters = LazyCell::new(|| {
+        let values = entries.iter().map(stored).filter(|it| !it.is_nil());
+        HashMap::<_, _>::from_iter(values.map(|value| (letters(value), value)))
+    });
+    // The result of appends is no single value that was written.
+    let may_be_respelled = is_table && events.symbol("append").is_none();
+    entries.iter().find_map(|entry| {
+        let (f, text) = (events.symbol_name(entry.f), events.text(entry.output));
+        let status = text.filter(|it| is_like_status(it));
+        let is_result = QUERIES.contains(&f) && !entry.output.is_nil();
+        if !is_result || (status.is_none() && !may_be_respelled) || written.contains(&entry.output)
+        {
+            return None;
+        }
+        let cause = match status {
+            Some(word) => format!(
+                "may be a status (hint: --status '{word}=MEANING' with unknown, fail or missing; \
+                 --field status=NAME for a field of statuses; {IF_A_VALUE})"
+            ),
+            None => {
+                let twin = *by_letters.get(&letters(entry.output))?;
+                text.or(events.text(twin))?;
+                format!(
+                    "may be {} in another format (hint: give all columns of values one format; \
+                     {IF_A_VALUE})",
+                    events.value_of(twin)
+                )
+            }
+        };
+        let result = events.value_of(entry.output);
+        let what = format!("the {f} returned {result}, which nothing wrote and which {cause}");
+        Some(((entry.file, entry.line), what))
+    })
+}

@@ -1,0 +1,63 @@
+//! Keeps the input and output of a record as they are, for a model that knows them.
+
+use std::borrow::Cow;
+use std::ptr;
+
+use super::mapping::Mapping;
+use super::names::Role;
+use super::outcomes::{self, Meaning, Said};
+use super::roles::Record;
+use crate::value::Value;
+
+/// The name of every such operation.
+pub(super) const NAME: &str = "call";
+
+/// Returns the key, the input and the output of a record, and what it says of its outcome.
+pub(super) fn read<'a>(
+    fields: &Value,
+    record: &Record<'a>,
+    mapping: &Mapping,
+) -> Result<([Cow<'a, Value>; 3], Said), String> {
+    let part = |role| {
+        let value = record.value(role)?;
+        Ok::<_, String>(value.map_or_else(Cow::default, Cow::Borrowed))
+    };
+    let is_mapped = |role| mapping.path(role).is_some();
+    let is_beside = |role| record.has(role) && !is_mapped(role);
+    let is_mixed = !is_mapped(Role::Input) && (is_beside(Role::Op) || is_beside(Role::Key));
+    let key = if is_mapped(Role::Key) {
+        part(Role::Key)?
+    } else {
+        Cow::default()
+    };
+    let mut said = outcomes::said(record, NAME, mapping);
+    if record.has(Role::Input) && !is_mixed {
+        if said.meaning == Some(Meaning::Negative) {
+            let what = "the status beside the output would not reach the model";
+            said.doubt = Some(format!(
+                "{what} (hint: --field input= passes on the whole record)"
+            ));
+        }
+        return Ok(([key, part(Role::Input)?, part(Role::Output)?], said));
+    }
+    // The model sees the status, and knows better what it means.
+    said.doubt = None;
+    if said.meaning == Some(Meaning::Fail) && mapping.statuses.is_empty() {
+        said.meaning = None;
+    }
+    let frame = [Role::Client, Role::Call, Role::Return].map(|role| record.value(role));
+    let is_frame = |value| {
+        frame
+            .iter()
+            .flatten()
+            .flatten()
+            .any(|it| ptr::eq(*it, value))
+    };
+    let members = match fields {
+        Value::Map(members) => &members[..],
+        _ => &[],
+    };
+    let rest = members.iter().filter(|(_, value)| !is_frame(value));
+    let rest = Value::Map(rest.cloned().collect());
+    Ok(([key, Cow::Owned(rest.clone()), Cow::Owned(rest)], said))
+}
