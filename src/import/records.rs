@@ -19,6 +19,9 @@ const HEADING: &str = "Records of whole operations (docs/records.md)";
 /// The endings of the files in a folder that hold records.
 const ENDINGS: [&str; 5] = ["json", "jsonl", "ndjson", "csv", "tsv"];
 
+/// A folder with one of these is a run that lacks its history. Its other files are no records.
+const RUN_FILES: [&str; 3] = ["plan.toml", "verdict.json", "jepsen.log"];
+
 /// The details of a verdict give the places of at most this many operations.
 const PLACES_MAX: usize = 20;
 
@@ -139,6 +142,9 @@ fn files(source: &Source<'_>) -> Result<Vec<PathBuf>> {
 }
 
 fn files_in(folder: &Path) -> Vec<PathBuf> {
+    if RUN_FILES.iter().any(|name| folder.join(name).exists()) {
+        return Vec::new();
+    }
     let has_records = |file: &PathBuf| {
         let name = file
             .file_name()

@@ -320,7 +320,7 @@ impl<'m> Table<'m> {
         doubts.into_iter().flatten().next()
     }
 
-    fn finish(mut self, texts: &[Text<'_>]) -> Result<(History, Origin), (Option<Place>, String)> {
+    fn finish(self, texts: &[Text<'_>]) -> Result<(History, Origin), (Option<Place>, String)> {
         if self.timeline.entries.is_empty() {
             return Err((None, "has no operations".to_owned()));
         }
