@@ -4,15 +4,17 @@ pub(crate) mod arguments;
 mod balances;
 mod choice;
 mod dialects;
-mod inference;
 pub(crate) mod input;
-mod jepsen;
-mod misreadings;
 pub(crate) mod options;
 mod polls;
 mod program;
+mod readings;
 pub(crate) mod records;
+mod rows;
 mod settings;
+pub(crate) mod store;
+
+use std::mem::take;
 
 use basics::{Error, Result};
 use checkers::results::{Check, Report};
@@ -23,9 +25,11 @@ use crate::judge::judgement::{Judged, judge};
 use crate::judge::parts;
 use crate::plan::criteria::Criteria;
 use crate::report::text;
+use choice::Choice;
 use input::{Form, Source, history_file};
 use options::{CheckOptions, KeysArg, NilReadsArg};
 
+const BY_LINE: &str = "the file has no indexes, so operations are named by their lines";
 const TORN: &str = "the last line is torn and left out, as after a sudden end of the run";
 
 /// A recorded history with its verdict.
@@ -53,14 +57,13 @@ impl Checked {
     }
 }
 
-/// A history that is adapted to its criteria.
-pub(crate) struct Prepared {
-    pub history: History,
-    pub criteria: Criteria,
-    form: Form,
-    origin: Option<std::sync::Arc<histories::records::Origin>>,
-    /// What was assumed on the way.
-    notes: Vec<String>,
+/// Whom the numbers of operations are for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Numbers {
+    /// Someone who looks them up in the file.
+    AsInFile,
+    /// A certificate, which must stay valid if the file is laid out anew or converted.
+    AsRead,
 }
 
 /// Reduces the limits by what reading the history took.
@@ -74,39 +77,38 @@ impl Source<'_> {
         }
         match self.check_in_parts(left, cancel)? {
             Some(checked) => Ok(checked),
-            None => self.check_whole(left, cancel),
+            None => self.check_whole(Numbers::AsInFile, left, cancel),
         }
     }
 
-    /// Reads the whole history and determines its criteria.
-    pub(crate) fn prepare(&self) -> Result<Prepared> {
+    /// Reads the whole history, and adapts it to the criteria that it chooses.
+    pub(crate) fn prepare(&self, numbers: Numbers) -> Result<(History, Choice)> {
         let (mut history, form) = self.read()?;
         let origin = history.origin();
-        let (criteria, notes) = choice::resolve(self, &mut history, form)?;
-        records::require(&history, origin.as_deref(), &criteria)
+        let is_by_line = numbers == Numbers::AsInFile && history.number_as_in_file();
+        let mut choice = choice::resolve(self, &mut history, form)?;
+        records::require(&history, origin.as_deref(), &choice.criteria)
             .map_err(|why| why.within(self.file.display()))?;
+        (choice.origin, choice.is_by_line) = (origin, is_by_line);
         if history.torn {
             (self.remark)(TORN.to_owned());
         }
-        Ok(Prepared {
-            history,
-            criteria,
-            form,
-            origin,
-            notes,
-        })
+        Ok((history, choice))
     }
 
     /// Judges the history in one piece.
-    pub(crate) fn check_whole(&self, left: Left<'_>, cancel: &Cancel) -> Result<Checked> {
+    pub(crate) fn check_whole(
+        &self,
+        numbers: Numbers,
+        left: Left<'_>,
+        cancel: &Cancel,
+    ) -> Result<Checked> {
         let options = self.options;
-        let Prepared {
-            history,
-            criteria,
-            form,
-            origin,
-            mut notes,
-        } = self.prepare()?;
+        let (history, mut choice) = self.prepare(numbers)?;
+        let (criteria, mut notes) = (choice.criteria.clone(), take(&mut choice.notes));
+        // A violation must not be announced while another reading may excuse it.
+        let unheard = (!choice.readings.is_empty()).then(Cancel::new);
+        let cancel = unheard.as_ref().unwrap_or(cancel);
         let limits = left(Limits {
             all: options.all,
             ..options.limits.limits()
@@ -118,20 +120,29 @@ impl Source<'_> {
                 None => error,
             }
         })?;
-        if form.tuples == Tuples::Surely {
+        let report = &mut judged.report;
+        if choice.had_tuples {
             notes.extend(arguments::without_key(&history, &arguments::REMOVALS));
-            require_keyed_reads(options, &history, &mut judged.report);
+            require_keyed_reads(options, &history, report);
         }
-        notes.extend(
-            origin
-                .iter()
-                .flat_map(|it| records::details(it, &history, &judged.report)),
-        );
-        let doubt = misreadings::doubt(options, &history, &criteria, judged.report.verdict);
+        if let Some(origin) = &choice.origin {
+            notes.extend(records::details(origin, &history, report));
+        }
         if !options.numbers_by_value {
-            note_number_format(&history, &criteria, &mut judged.report);
+            note_number_format(&history, &criteria, report);
         }
-        qualify(&mut judged.report, doubt.into_iter().chain(notes).collect());
+        let verdict_by = |other: &Criteria| {
+            let judged = judge(&history, other, &left(limits), cancel).ok()?;
+            Some(judged.report.verdict)
+        };
+        notes.extend(readings::review(report, &history, &choice, verdict_by));
+        if history.header.run.is_none() && report.verdict == Verdict::Invalid {
+            let own = options.workload.as_deref().filter(|_| choice.row.is_none());
+            notes.extend(own.and_then(readings::namesake));
+        }
+        let is_by_line = choice.is_by_line && report.verdict != Verdict::Valid;
+        notes.extend(is_by_line.then(|| BY_LINE.to_owned()));
+        qualify(report, notes);
         Ok(Checked {
             history,
             criteria,
@@ -156,10 +167,10 @@ impl Source<'_> {
         };
         let is_foreign = parts.outline().header.run.is_none();
         // The criteria of a store follow from all its operations, and dialects are adapted as a whole.
-        if is_foreign && self.file.is_dir() {
+        let asked = choice::asked(options, parts.outline())?;
+        let (Some((asked, None)), None) = (asked, self.test(parts.outline())) else {
             return Ok(None);
-        }
-        let (asked, _) = choice::criteria(self, parts.outline())?;
+        };
         if !asked.is_by_key() || (is_foreign && dialects::may_apply(&asked)) {
             return Ok(None);
         }
@@ -171,16 +182,14 @@ impl Source<'_> {
             tuples: Tuples::No,
             is_respelled: false,
         };
-        let (criteria, _) = choice::resolve(self, &mut parts.outline().clone(), form)?;
+        let criteria = choice::resolve(self, &mut parts.outline().clone(), form)?.criteria;
         let decided = parts::Decided::default();
-        let (history, mut judged) =
+        let (history, judged) =
             parts::judge_parts(parts, &decided, &criteria, &left(limits), cancel)
                 .map_err(Error::usage)?;
         if is_foreign {
             arguments::require(&history, &criteria)
                 .map_err(|why| why.within(self.file.display()))?;
-            let doubt = misreadings::doubt(options, &history, &criteria, judged.report.verdict);
-            qualify(&mut judged.report, Vec::from_iter(doubt));
         }
         Ok(Some(Checked {
             history,
@@ -195,14 +204,7 @@ fn require_keyed_reads(options: &CheckOptions, history: &History, report: &mut R
     if !matches!(options.nil_reads, NilReadsArg::Any)
         && let Some(why) = arguments::without_key(history, &arguments::READS)
     {
-        let mut checks = std::mem::take(&mut report.checks);
-        checks.push(Check::unknown("keys", why));
-        *report = Report::new(
-            report.operations,
-            report.keys,
-            checks,
-            report.counterexample.take(),
-        );
+        readings::add(report, Check::unknown("keys", why));
     }
 }
 

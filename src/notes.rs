@@ -19,7 +19,7 @@ pub(crate) mod watch;
 
 use std::borrow::Borrow;
 
-use histories::{Event, Recorder, Value};
+use histories::{Event, EventType, History, Process, Recorder, Value};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -35,6 +35,25 @@ pub(crate) trait Note: Serialize + DeserializeOwned {
         if let Err(error) = recorder.note(Self::NAME, histories::to_value(self)) {
             tracing::debug!(note = Self::NAME, %error, "not recorded");
         }
+    }
+
+    /// Adds the note to a history that was read, after its last event.
+    fn append_to(&self, history: &mut History) {
+        let last = history.events.last();
+        let (index, time_ns) = last.map_or((0, 0), |it| (it.index, it.time_ns));
+        history.events.push(Event {
+            index: index.saturating_add(1),
+            // A history without times has its indexes in their place.
+            time_ns: time_ns.saturating_add(u64::from(time_ns == index)),
+            process: Process::Nemesis,
+            kind: EventType::Info,
+            f: Self::NAME.into(),
+            key: None,
+            value: histories::to_value(self),
+            node: None,
+            error: None,
+            path: Vec::new(),
+        });
     }
 
     /// Returns the notes of this kind among nemesis events, in order.

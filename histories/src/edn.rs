@@ -42,6 +42,11 @@ pub fn parse_value(text: &str) -> Result<Value, EdnError> {
     }
 }
 
+/// Parses the value that `text` begins with, as in a log.
+pub fn first_value(text: &str) -> Option<Value> {
+    Reader::new(text).value().ok()
+}
+
 /// A recursive-descent EDN parser.
 #[derive(Clone)]
 pub(crate) struct Reader<'a> {

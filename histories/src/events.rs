@@ -27,6 +27,7 @@ pub(crate) use steps::Steps;
 pub(crate) use values::Values;
 
 use crate::event::{Event, EventType, Process};
+use crate::naming::Naming;
 use crate::position::{Annotation, Position};
 use crate::value::Value;
 
@@ -80,6 +81,8 @@ pub struct Events {
     pub(crate) lacks_invocations: bool,
     /// What is known of the files, if they list whole operations.
     pub(crate) origin: Option<Arc<crate::records::Origin>>,
+    /// What the file calls its events, where that differs from `indexes`.
+    pub(crate) naming: Naming,
     /// Explicit invocation and completion pairs. If `None`, events are paired by process.
     pub(crate) pairs: Option<Vec<[u32; 2]>>,
 }
@@ -387,6 +390,11 @@ impl Events {
     pub(crate) fn number_from(&mut self, first: u64) {
         self.indexes = Steps::default();
         self.indexes.count_from(first, self.len());
+    }
+
+    /// Returns true if the events have real times rather than copies of their indexes.
+    pub(crate) fn is_timed(&self) -> bool {
+        (0..self.len()).any(|at| self.times[at] != self.index(at))
     }
 
     /// Sets each event's time to its index.

@@ -357,6 +357,7 @@ pub fn detect(bytes: &[u8]) -> Result<Format, ReadError> {
         }
         Some(b'[') if begins(element, b"{]#^;") => Ok(Format::Edn),
         Some(_) if jepsen_log::is_log(start, DETECTION_LINES_MAX) => Ok(Format::JepsenLog),
+        Some(_) if jepsen_log::is_of_test(start) => Ok(Format::JepsenLog),
         Some(_) if start.starts_with(b"JEPSEN") => {
             let what = "is in Jepsen's binary format (hint: name the history.edn beside it)";
             Err(ReadErrorKind::Malformed(what.to_owned()).nowhere())

@@ -26,6 +26,7 @@ pub mod fuzz;
 mod history;
 mod json;
 mod kafka;
+mod naming;
 mod numbers;
 mod operations;
 mod pairing;

@@ -114,6 +114,12 @@ impl History {
         self.events = History::with_finals(operations, &finals).events;
     }
 
+    /// Marks as final the operations whose invocations have these indexes, and keeps only the
+    /// clients' events.
+    pub fn mark_finals(&mut self, finals: &HashSet<u64>) {
+        self.events = History::with_finals(&self.operations().to_vec(), finals).events;
+    }
+
     fn with_finals(operations: &[Operation], finals: &HashSet<u64>) -> History {
         let points = operations
             .iter()

@@ -4,6 +4,7 @@ use crate::drains::{DEQUEUE, DRAIN};
 use crate::event::{EventType, Process};
 use crate::events::{Events, NEMESIS, Packed};
 use crate::history::History;
+use crate::operations::CAS;
 use crate::value::Value;
 
 /// Operations that take no argument besides the key, and whose value is their result.
@@ -33,9 +34,8 @@ pub enum Tuples {
     Perhaps,
     /// They must be tuples. No event has a key, every argument is a two-element list or nil, and
     /// some operation has no other use for such a list: a query with `[key nil]`, a keyed
-    /// transaction, a lock with `[key nil]`. Every `cas` has `[key [expected new]]`, whole reads
-    /// include the key unless they ask for several, and no operation without an argument has a
-    /// result.
+    /// transaction, a lock with `[key nil]`. Every `cas` has `[key [expected new]]` or
+    /// `[key expected new]`, and no operation without an argument has a result.
     Surely,
 }
 
@@ -54,8 +54,6 @@ impl History {
     pub fn tuples(&self) -> Tuples {
         let events = &self.events;
         let (mut surely, mut has_proof, mut any, mut has_nil) = (true, false, false, false);
-        // Whether the queries name more than one key.
-        let (mut first_key, mut has_keys) = (None, false);
         for position in 0..events.len() {
             if events.process(position) == Process::Nemesis {
                 continue;
@@ -72,7 +70,7 @@ impl History {
                 has_nil = true;
                 continue;
             }
-            let Some([key, value]) = tuple(events, events.values[position]) else {
+            let Some([key, value]) = tuple(events, position) else {
                 return Tuples::No;
             };
             // This is a two-step transaction, whatever the operation's name.
@@ -89,7 +87,6 @@ impl History {
                 "cas" => surely &= value.as_list().is_some_and(|pair| pair.len() == 2),
                 _ if QUERIES.contains(&name) => {
                     has_proof = true;
-                    has_keys |= *first_key.get_or_insert_with(|| key.clone()) != key;
                     surely &= value.is_nil() || value.as_list() == Some(&[]);
                 }
                 _ => {}
@@ -105,10 +102,7 @@ impl History {
         }
         // `contains [key element]` is answered with `[key true]`.
         has_proof |= answers.contains(&Answer::Keyed);
-        // With one key, reads without it could also be those of a set of pairs that lost them all.
-        let is_doubtful =
-            !has_keys && self.answers_are_bare(&answers) && answers.contains(&Answer::List);
-        match surely && has_proof && !is_doubtful {
+        match surely && has_proof {
             true => Tuples::Surely,
             false => Tuples::Perhaps,
         }
@@ -146,7 +140,7 @@ impl History {
             }
             // Such a result is a list of two tuples.
             let is_unasked = matches!(answer, Answer::Unasked(_));
-            let pair = tuple(&self.events, value);
+            let pair = tuple(&self.events, position);
             match pair.filter(|[first, _]| !is_unasked || first.as_list().is_none()) {
                 Some([first, second]) if key.is_nil() => {
                     let second = self.events.pack(&second);
@@ -182,7 +176,7 @@ impl History {
         let events = &self.events;
         let has = |answer: Answer| answers.contains(&answer);
         let is_plain_list = |position: usize| {
-            let pair = tuple(events, events.values[position]);
+            let pair = tuple(events, position);
             pair.is_none_or(|[_, second]| second.as_list().is_none())
         };
         let mut pairs = (0..).zip(answers);
@@ -285,10 +279,14 @@ fn answers(events: &Events) -> Vec<Answer> {
     answers.collect()
 }
 
-/// Returns the elements of a two-element list.
-fn tuple(events: &Events, packed: Packed) -> Option<[Value; 2]> {
-    match events.value_of(packed) {
-        Value::List(values) => values.try_into().ok(),
-        _ => None,
+/// Returns the key and the value of an event, if it has a pair or a `cas` has `[key expected new]`.
+fn tuple(events: &Events, position: usize) -> Option<[Value; 2]> {
+    let Value::List(mut values) = events.value_of(events.values[position]) else {
+        return None;
+    };
+    if values.len() == 3 && events.symbol_name(events.fs[position]) == CAS {
+        let pair = values.split_off(1);
+        values.push(Value::List(pair));
     }
+    values.try_into().ok()
 }

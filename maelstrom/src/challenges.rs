@@ -12,6 +12,7 @@ mod unique_ids;
 use basics::Result;
 use faults::Name;
 use histories::Value;
+use workloads::foreign::Row;
 use workloads::{
     Context, Generator, Invocation, KeyRing, Options, TransactionOptions, Values, Workload,
 };
@@ -43,14 +44,13 @@ type SetUp = fn(&[Name], Topology, &mut Client) -> Result<()>;
 /// A Maelstrom workload and the requests that implement it.
 #[derive(Debug)]
 pub struct Challenge {
-    name: &'static str,
-    checks: &'static [&'static str],
-    operations: &'static [&'static str],
+    /// Its name, its operations and what judges them.
+    row: &'static Row,
     /// The operations that change nothing.
     reads: &'static [&'static str],
     /// Whether the workload is eventually consistent, and needs a pause before the final reads.
     pub settles: bool,
-    /// The workload whose model, transactions and final reads of keys it shares. Without one, each
+    /// The workload whose transactions and final reads of keys it shares. Without one, each
     /// generator draws its own final reads.
     based_on: Option<&'static dyn Workload>,
     /// The default number of keys in use.
@@ -65,7 +65,9 @@ pub struct Challenge {
 impl Challenge {
     /// Returns the workload with this name.
     pub fn by_name(name: &str) -> Option<&'static Challenge> {
-        ALL.iter().copied().find(|challenge| challenge.name == name)
+        ALL.iter()
+            .copied()
+            .find(|challenge| challenge.name() == name)
     }
 
     /// Sends the messages that precede the first operation, such as the topology.
@@ -85,15 +87,15 @@ impl Challenge {
 
 impl Workload for Challenge {
     fn name(&self) -> &'static str {
-        self.name
+        self.row.names[0]
     }
 
     fn model(&self) -> Option<&'static str> {
-        self.based_on?.model()
+        self.row.model.map(|model| model.as_str())
     }
 
     fn checks(&self) -> &'static [&'static str] {
-        self.checks
+        self.row.live_names()
     }
 
     fn read(&self) -> Option<&'static str> {
@@ -105,7 +107,7 @@ impl Workload for Challenge {
     }
 
     fn operations(&self) -> Vec<&'static str> {
-        self.operations.to_vec()
+        self.row.operations.to_vec()
     }
 
     fn defaults(&self) -> Options {

@@ -14,9 +14,9 @@ use serde::Serialize;
 use super::bounds::Bounds;
 use super::{complain, print, print_json, print_verdict, remark, undecided};
 use crate::exit::Exit;
-use crate::import::Checked;
 use crate::import::input::{Source, history_file};
 use crate::import::options::CheckOptions;
+use crate::import::{Checked, Numbers};
 use crate::judge::certificates::{self, WriteError};
 use crate::judge::violations::Violations;
 use crate::options::OutputArgs;
@@ -64,19 +64,14 @@ pub fn check(args: &CheckArgs) -> Result<Exit> {
         remark: &remark,
     };
     if let Some(certificate) = &args.verify {
-        let prepared = source.prepare();
+        let prepared = source.prepare(Numbers::AsRead);
         bounds.end();
-        let prepared = ManuallyDrop::new(prepared?);
-        return verify(
-            args,
-            certificate,
-            &prepared.history,
-            model_of(&prepared.criteria)?,
-        );
+        let (history, choice) = &*ManuallyDrop::new(prepared?);
+        return verify(args, certificate, history, model_of(&choice.criteria)?);
     }
     let left = |limits| bounds.left(limits);
     let checked = match args.certificate {
-        Some(_) => source.check_whole(&left, &bounds.cancel),
+        Some(_) => source.check_whole(Numbers::AsRead, &left, &bounds.cancel),
         None => source.check(&left, &bounds.cancel),
     };
     bounds.end();

@@ -16,7 +16,9 @@ use crate::import::arguments::require_invocations;
 use crate::import::input::{Source, format_named};
 use crate::import::options::{CheckOptions, FailedCasArg, KeysArg};
 use crate::import::records::RecordOptions;
+use crate::import::store::Test;
 use crate::interrupt::{ENDED_BY_SIGNAL, Interrupt};
+use crate::notes::Note;
 use crate::plan::criteria::Criteria;
 
 /// The options of `convert`.
@@ -86,10 +88,18 @@ pub fn convert(args: &ConvertArgs) -> Result<Exit> {
         options: &options,
         remark: &remark,
     };
-    let (history, _) = source.read()?;
+    let (mut history, _) = source.read()?;
     // OUT would have invocations, and no longer show that their arguments are made up.
     require_invocations(&history, &Criteria::default())
         .map_err(|why| why.within(args.input.display()))?;
+    // OUT is in no store, and must be judged alike.
+    let is_noted = Test::last(history.events.nemesis()).is_some();
+    if let Some(test) = source
+        .test(&history)
+        .filter(|it| !is_noted && *it != Test::default())
+    {
+        test.append_to(&mut history);
+    }
     write(&history, format, output, args.force)?;
     let left_out = histories::left_out(&history, format);
     if !left_out.is_empty() {

@@ -10,7 +10,7 @@ use histories::{EventType, History, Operation, Outcome, Process, Value};
 use crate::plan::criteria::Criteria;
 
 /// The operations that store their argument.
-pub const WRITES: [&str; 8] = [
+const WRITES: [&str; 8] = [
     "add",
     "append",
     "broadcast",
@@ -38,7 +38,7 @@ pub fn require(history: &History, criteria: &Criteria) -> Result<()> {
 }
 
 /// Describes the first of these operations that has a value only in its completion.
-pub fn named_late(history: &History, criteria: &Criteria, names: &[&str]) -> Option<Error> {
+fn named_late(history: &History, criteria: &Criteria, names: &[&str]) -> Option<Error> {
     let events = &history.events;
     let names: Vec<_> = names.iter().filter_map(|f| events.symbol(f)).collect();
     let is_blank = |at: usize| {
@@ -46,7 +46,11 @@ pub fn named_late(history: &History, criteria: &Criteria, names: &[&str]) -> Opt
             && events.values()[at].is_nil()
             && names.contains(&events.fs()[at])
     };
-    (0..events.len()).find(|at| is_blank(*at))?;
+    // The cheapest test comes first, because most histories end here.
+    let mut rows = events.fs().iter().zip(events.values()).zip(events.kinds());
+    rows.find(|((f, value), kind)| {
+        value.is_nil() && **kind == EventType::Invoke && names.contains(f)
+    })?;
     let operations = history.operations();
     let late = (0..operations.len()).find_map(|number| {
         let (invoked, ended) = operations.positions(number);
@@ -172,7 +176,7 @@ pub fn without_key(history: &History, names: &[&str]) -> Option<String> {
 }
 
 /// Returns true if a completion's value says no more than whether the operation was done.
-pub fn is_acknowledgement(value: &Value) -> bool {
+fn is_acknowledgement(value: &Value) -> bool {
     match value {
         Value::Nil | Value::Bool(_) => true,
         Value::Text(text) => text.eq_ignore_ascii_case("ok"),
@@ -181,7 +185,7 @@ pub fn is_acknowledgement(value: &Value) -> bool {
 }
 
 /// Names an operation by its line.
-pub fn located(operation: &Operation) -> String {
+fn located(operation: &Operation) -> String {
     match operation.line {
         Some(line) => format!("line {line}: {}", operation.f),
         None => format!("event {}: {}", operation.invoked.index, operation.f),

@@ -49,6 +49,8 @@ fn rest_to_judge(history: &History, criteria: &mut Criteria) -> Option<(Value, H
     if all.iter().any(|one| one.key != all[0].key) {
         return None;
     }
+    let may_owe = criteria.negative_balances;
+    let total = |read: &Operation| total(read, may_owe);
     let reads = || {
         all.iter()
             .filter(|one| &*one.f == "read" && one.outcome == Outcome::Ok)
@@ -63,12 +65,15 @@ fn rest_to_judge(history: &History, criteria: &mut Criteria) -> Option<(Value, H
     if !criteria.analyses.is_empty() && (totals_differ || !all.iter().any(is_later)) {
         return None;
     }
-    let rest = starting_at(first, &all, false);
+    let rest = starting_at(first, &all, false, may_owe);
     let mut model = ModelOptions::new(ModelKind::Bank).with_initial(Some(first.output.clone()));
     model.negative_balances = criteria.negative_balances;
     // Stale reads make the search much wider, and most histories have none.
     if criteria.model.is_none() && !is_linearizable(&rest, &model) {
-        return Some((first.output.clone(), starting_at(first, &all, true)));
+        return Some((
+            first.output.clone(),
+            starting_at(first, &all, true, may_owe),
+        ));
     }
     criteria.model.get_or_insert(model);
     Some((first.output.clone(), rest))
@@ -88,7 +93,8 @@ fn is_linearizable(history: &History, model: &ModelOptions) -> bool {
 ///
 /// A transfer that began before that read ended may be part of those balances, so its outcome
 /// becomes unknown. If `may_be_stale`, a later read may lack it too, so it may also be undone.
-fn starting_at(first: &Operation, all: &[Operation], may_be_stale: bool) -> History {
+fn starting_at(first: &Operation, all: &[Operation], may_be_stale: bool, may_owe: bool) -> History {
+    let total = |read: &Operation| total(read, may_owe);
     let mut operations = Vec::with_capacity(all.len());
     for mut one in all.iter().cloned() {
         let is_early = !precedes(first, &one) && one.outcome != Outcome::Fail;
@@ -114,12 +120,12 @@ fn precedes(one: &Operation, other: &Operation) -> bool {
     (one.ended).is_some_and(|end| end.time_ns < other.invoked.time_ns)
 }
 
-/// Returns the sum of a read's balances, unless one is negative or no number.
-fn total(read: &Operation) -> Option<i64> {
+/// Returns the sum of a read's balances, unless one is no number or an overdraft.
+fn total(read: &Operation, may_owe: bool) -> Option<i64> {
     let Value::Map(accounts) = &read.output else {
         return None;
     };
-    let held = |held: &Value| held.as_int().filter(|held| *held >= 0);
+    let held = |held: &Value| held.as_int().filter(|held| *held >= 0 || may_owe);
     let mut accounts = accounts.iter();
     accounts.try_fold(0_i64, |sum, (_, it)| sum.checked_add(held(it)?))
 }

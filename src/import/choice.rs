@@ -1,5 +1,6 @@
-//! Turns the options of `check` and what a history says of itself into criteria.
+//! Turns the options of `check` and what a history or its store says into criteria.
 
+use std::fmt::Display;
 use std::str::FromStr;
 
 use basics::{Error, Named, Result};
@@ -8,11 +9,14 @@ use checkers::models::{ModelKind, ModelOptions};
 use checkers::{Consistency, NilReads};
 use histories::{Format, History, Outcome, Tuples, Value};
 use workloads::Workload;
+use workloads::foreign::{self, Habit, Row};
 
-use super::options::{KeysArg, NilReadsArg};
-use super::{balances, dialects, inference};
-use crate::import::arguments;
-use crate::import::input::{Form, Source, history_file, suggest};
+use super::input::{Form, Source, suggest};
+use super::options::{CheckOptions, NilReadsArg};
+use super::readings::{self, Reading};
+use super::store::Test;
+use super::{arguments, balances, dialects, rows, settings};
+use crate::notes::{Note, setup};
 use crate::plan::criteria::Criteria;
 use crate::plan::named_models::bounds;
 
@@ -24,15 +28,42 @@ const PAIRS: &str =
 
 const SEQUENTIAL: &str = "without invocations, the operations are taken to run one after the other";
 
-/// Applies the options to the criteria, and adapts the history to them. Returns the criteria, and
-/// notes on all that was assumed.
-pub fn resolve(
-    source: &Source<'_>,
-    history: &mut History,
-    form: Form,
-) -> Result<(Criteria, Vec<String>)> {
-    let (file, options) = (source.file.display(), source.options);
-    let (mut criteria, explanation) = criteria(source, history)?;
+/// How a history is to be judged.
+#[derive(Default)]
+pub struct Choice {
+    pub criteria: Criteria,
+    /// All that was assumed.
+    pub notes: Vec<String>,
+    /// What its store says, if it has one.
+    pub test: Option<Test>,
+    /// The foreign workload, if the criteria are those of one.
+    pub row: Option<&'static Row>,
+    /// Whether the store chose it, and not the user.
+    pub is_stores: bool,
+    pub readings: Vec<Reading>,
+    pub had_tuples: bool,
+    /// Whether operations are named by their lines.
+    pub is_by_line: bool,
+    pub origin: Option<std::sync::Arc<histories::records::Origin>>,
+}
+
+/// Chooses the criteria, and adapts the history to them.
+pub fn resolve(source: &Source<'_>, history: &mut History, form: Form) -> Result<Choice> {
+    let (file, options, test) = (source.file.display(), source.options, source.test(history));
+    let (mut rows, mut notes) = (Vec::new(), Vec::new());
+    let (mut criteria, row) = match (asked(options, history)?, &test) {
+        (Some(asked), _) => asked,
+        (None, None) => return Err(unsaid(source)),
+        (None, Some(test)) => {
+            let told_by;
+            (rows, told_by) = rows::of(test, history).map_err(|why| why.within(&file))?;
+            notes.push(format!("judged as {}, as told by {told_by}", rows[0]));
+            (of_row(rows[0])?, Some(rows[0]))
+        }
+    };
+    if let Some(test) = &test {
+        rows::apply_options(test, row, &mut criteria);
+    }
     let models = options
         .consistency_models
         .iter()
@@ -46,7 +77,7 @@ pub fn resolve(
             "--consistency-model does nothing without the check list-append or rw-register",
         ));
     }
-    super::settings::apply(options, &mut criteria)?;
+    settings::apply(options, &mut criteria)?;
     if let Some(initial) = options.initial.as_deref().map(initial_value).transpose()? {
         criteria.initial = Some(match options.numbers_by_value {
             true => initial.with_unified_numbers(),
@@ -62,15 +93,14 @@ pub fn resolve(
         ));
     }
     let is_sequential = !history.has_invocations();
-    let mut notes = Vec::new();
     if history.header.run.is_none() {
         arguments::require(history, &criteria).map_err(|why| why.within(&file))?;
-        let origin = dialects::Origin {
-            is_stored: source.file.is_dir(),
-            had_tuples: form.tuples == Tuples::Surely,
-            may_have_tuples: options.keys == KeysArg::Auto,
-        };
-        notes = dialects::adapt(history, &criteria, origin).map_err(|why| why.within(&file))?;
+        // Which reads are final is a fact of the store, also if the user names the check.
+        let is_final = |it: &_| matches!(it, Analysis::FinalCounter | Analysis::EventualSet);
+        let has_finals = test.is_some() && criteria.analyses.iter().any(is_final);
+        let habit = row.map_or(has_finals.then_some(Habit::FinalReads), |row| row.habit);
+        let adapted = dialects::adapt(history, &criteria, habit, options, form.tuples);
+        notes.extend(adapted.map_err(|why| why.within(&file))?);
         // Only Whitewater's own histories start with the bank workload's balances.
         if options.initial.is_none() && criteria.is_of_bank() {
             notes.extend(balances::infer(history, &mut criteria));
@@ -99,14 +129,40 @@ pub fn resolve(
             NilReadsArg::Any => NilReads::Any,
         };
     }
+    let mut readings = Vec::new();
+    if let Some(test) = &test {
+        let mut is_promised = !criteria.consistency.is_empty();
+        if criteria.has_transactions() && !is_promised {
+            let models = rows::consistency(test, row).map_err(|why| why.within(&file))?;
+            is_promised = !models.is_empty();
+            notes.extend(is_promised.then(|| format!("the test asks for {}", models.join(", "))));
+            setup::Consistency {
+                models,
+                promised_while: None,
+            }
+            .append_to(history);
+        }
+        if let (Some(_), Ok(wanted)) = (row, test.option("availability").concat().parse()) {
+            setup::Availability { wanted }.append_to(history);
+        }
+        readings = readings::open(&rows, test, &criteria, is_promised);
+    }
     for note in &notes {
         (source.remark)(format!("{file}: {note}"));
     }
-    // These were printed when they were found.
-    notes.splice(..0, explanation);
+    // The reader has printed these.
     notes.extend((form.tuples == Tuples::Perhaps).then(|| PAIRS.to_owned()));
     notes.extend(is_sequential.then(|| SEQUENTIAL.to_owned()));
-    Ok((criteria, notes))
+    Ok(Choice {
+        criteria,
+        notes,
+        row,
+        is_stores: !rows.is_empty(),
+        readings,
+        test,
+        had_tuples: form.tuples == Tuples::Surely,
+        ..Choice::default()
+    })
 }
 
 /// Returns true if the history's values are pieces of text, even those that look like numbers.
@@ -114,75 +170,92 @@ pub fn joins_texts(history: &History, criteria: &Criteria) -> bool {
     criteria.has_model(ModelKind::Kv) && history.events.symbol("append").is_some()
 }
 
-/// Returns the requested criteria, or else infers them from the header or the Jepsen store. Those
-/// of a store come with an explanation.
-pub fn criteria(source: &Source<'_>, history: &History) -> Result<(Criteria, Option<String>)> {
-    let options = source.options;
+/// Returns the criteria that the options or the header of a run name, with the foreign workload
+/// that they are from.
+pub fn asked(
+    options: &CheckOptions,
+    history: &History,
+) -> Result<Option<(Criteria, Option<&'static Row>)>> {
     if let Some(name) = &options.workload {
-        return Ok((of_workload(name, history)?, None));
+        // Our `append` has one list and the operations `append` and `read`. Jepsen's has transactions.
+        let is_jepsens = name == "append" && history.events.symbol("txn").is_some();
+        return match (workloads::kinds::find(name), foreign::find(name)) {
+            (Some(own), _) if !is_jepsens => {
+                let criteria = Criteria::of_workload(name, own.model().unwrap_or_default())?;
+                Ok(Some((criteria, None)))
+            }
+            (_, Some(row)) => Ok(Some((of_row(row)?, Some(row)))),
+            _ => Err(unknown_workload(name)),
+        };
     }
-    let checks = options.checks.iter().map(|name| match jepsens(name) {
-        Some(check) => Ok(check),
-        None => Analysis::from_str(name).map_err(|error| suggest(&error, name, Analysis::names())),
-    });
-    let model = options.model.as_deref().map(model).transpose()?;
+    let check = |name: &String| match foreign::find(&format!("jepsen/{name}")) {
+        Some(Row {
+            checks: [check], ..
+        }) if Analysis::from_str(name).is_err() => Ok(*check),
+        _ => Analysis::from_str(name).map_err(|error| misnamed(&error, name, Analysis::names())),
+    };
+    let model = |name| {
+        ModelKind::from_str(name).map_err(|error| misnamed(&error, name, ModelKind::names()))
+    };
     let asked = Criteria {
-        model: model.map(ModelOptions::new),
-        analyses: checks.collect::<Result<_, _>>()?,
+        model: (options.model.as_deref().map(model).transpose()?).map(ModelOptions::new),
+        analyses: options.checks.iter().map(check).collect::<Result<_>>()?,
         ..Criteria::default()
     };
-    match &history.header.run {
-        _ if asked != Criteria::default() => Ok((asked, None)),
-        Some(run) => Ok((
-            Criteria::of_run(&run.system, &run.workload, &run.model)?,
-            None,
-        )),
-        None if source.file.is_dir() => {
-            let file = history_file(source.file)?;
-            let (criteria, explanation) = inference::criteria(&file, history, options)?;
-            (source.remark)(format!("{}: {explanation}", file.display()));
-            Ok((criteria, Some(explanation)))
-        }
-        None => Err(Error::usage(format!(
-            "{} does not say which model to check",
-            source.file.display()
-        ))
-        .with_hint(format!(
-            "--model with one of {}; or --workload, or --check",
-            Vec::from_iter(ModelKind::names()).join(", ")
-        ))),
+    let criteria = match &history.header.run {
+        _ if asked != Criteria::default() => Some(asked),
+        Some(run) => Some(Criteria::of_run(&run.system, &run.workload, &run.model)?),
+        None => None,
+    };
+    Ok(criteria.map(|criteria| (criteria, None)))
+}
+
+fn of_row(row: &Row) -> Result<Criteria> {
+    let mut criteria = Criteria::default();
+    criteria.judge_as(row);
+    match row.is_judged() {
+        true => Ok(criteria),
+        false => Err(
+            Error::usage(format!("Whitewater lacks the checker of {row}"))
+                .with_hint("--model, --check or --model-program, if you know what the test asks"),
+        ),
     }
 }
 
-fn of_workload(name: &str, history: &History) -> Result<Criteria> {
-    let own = workloads::kinds::named(name);
-    // Our `append` has one list and the operations `append` and `read`. Jepsen's has transactions.
-    let is_own = own.is_ok() && history.events.symbol("txn").is_none();
-    if let Some(check) = jepsens(name).filter(|_| !is_own) {
-        return Ok(Criteria {
-            analyses: vec![check],
-            ..Criteria::default()
-        });
-    }
-    let own = own?;
-    Criteria::of_workload(own.name(), own.model().unwrap_or_default())
+fn unsaid(source: &Source<'_>) -> Error {
+    let file = source.file.display();
+    let models = Vec::from_iter(ModelKind::names()).join(", ");
+    Error::usage(format!("{file} does not say which model to check")).with_hint(format!(
+        "--model with one of {models}; or --workload, or --check"
+    ))
 }
 
-/// Finds a check by Jepsen's name for it or for its workload.
-fn jepsens(name: &str) -> Option<Analysis> {
-    Analysis::ALL
-        .iter()
-        .copied()
-        .find(|it| it.aliases().contains(&name))
+fn unknown_workload(name: &str) -> Error {
+    let rows = foreign::ALL.iter().filter(|row| row.is_judged());
+    let own = workloads::kinds::names().into_iter().map(str::to_owned);
+    let names = Vec::from_iter(own.chain(rows.clone().map(Row::to_string)));
+    let error = format!(
+        "unknown workload `{name}`, expected one of {}",
+        names.join(", ")
+    );
+    let known = names.iter().map(String::as_str);
+    misnamed(&error, name, known.chain(rows.map(|row| row.names[0])))
 }
 
-fn model(name: &str) -> Result<ModelKind> {
-    ModelKind::from_str(name).map_err(|error| {
-        match Analysis::from_str(name).is_ok() || jepsens(name).is_some() {
-            true => Error::usage(error).with_hint(format!("--check {name}")),
-            false => suggest(&error, name, ModelKind::names()),
+/// Points to the option that knows a name, or else to the name that it is a slip for.
+fn misnamed<'a>(error: &impl Display, name: &str, known: impl Iterator<Item = &'a str>) -> Error {
+    let option = match name {
+        _ if Analysis::from_str(name).is_ok() => "check",
+        _ if ModelKind::from_str(name).is_ok() => "model",
+        _ if foreign::find(name).is_some() => "workload",
+        // `or-set` is no slip for `set`, nor for `g-set`.
+        _ => {
+            let is_variant = |it: &str| name.contains(&format!("{it}-")) || name.ends_with(it);
+            let is_near = |it: &&str| it.get(..1) == name.get(..1) && !is_variant(it);
+            return suggest(error, name, known.filter(is_near));
         }
-    })
+    };
+    Error::usage(error).with_hint(format!("--{option} {name}"))
 }
 
 /// Parses a consistency model, also under the other names that Elle has for it.

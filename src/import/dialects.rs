@@ -7,32 +7,22 @@ use basics::{Error, Result};
 use checkers::analyses::Analysis;
 use checkers::models::ModelKind;
 use checkers::models::Object;
-use histories::{History, Operation, Outcome, Process, Value};
+use histories::{FailedCas, History, Operation, Outcome, Process, Tuples, Value};
+use workloads::foreign::Habit;
 
+use super::options::{CheckOptions, KeysArg};
 use crate::plan::criteria::Criteria;
 use crate::units::amount;
 
 /// What clients answer to a dequeue from an empty queue.
-pub const EMPTY: [&str; 2] = ["empty", "exhausted"];
+const EMPTY: [&str; 2] = ["empty", "exhausted"];
 
 /// Rewrites some operations, and returns their number.
 type Change = fn(&mut [Operation]) -> usize;
 
-/// What is known of a history besides its operations.
-#[derive(Debug, Clone, Copy)]
-pub struct Origin {
-    /// It was found in Jepsen's store.
-    pub is_stored: bool,
-    /// Its keys were taken from tuples.
-    pub had_tuples: bool,
-    /// The user has not said where its keys are.
-    pub may_have_tuples: bool,
-}
-
 /// Returns true if a file outside a store may need changes for these criteria.
 pub fn may_apply(criteria: &Criteria) -> bool {
-    let objects = [Object::Bank, Object::Echo, Object::Queue, Object::Set];
-    objects.into_iter().any(|it| criteria.is_of(it))
+    !changes(criteria, None, false, true).is_empty()
 }
 
 /// Adapts a foreign history to its criteria, and returns a note for each change.
@@ -40,13 +30,37 @@ pub fn may_apply(criteria: &Criteria) -> bool {
 /// # Errors
 ///
 /// Fails if a check would blame the system for what the history does not say.
-pub fn adapt(history: &mut History, criteria: &Criteria, origin: Origin) -> Result<Vec<String>> {
+pub fn adapt(
+    history: &mut History,
+    criteria: &Criteria,
+    habit: Option<Habit>,
+    options: &CheckOptions,
+    tuples: Tuples,
+) -> Result<Vec<String>> {
     require_values(history)?;
     require_lists(history, criteria)?;
-    let changes = changes(history, criteria, origin);
-    let has = |check: Analysis| criteria.analyses.contains(&check);
-    if changes.is_empty() && !has(Analysis::EventualSet) {
-        return Ok(Vec::new());
+    let had_tuples = tuples == Tuples::Surely;
+    let mut notes = Vec::new();
+    if habit == Some(Habit::FinalReads) && history.operations().finals().next().is_none() {
+        history.mark_finals(&last_reads(history));
+        notes.push("no read is marked as final, so the last one of each client is".to_owned());
+    }
+    if habit == Some(Habit::ErrorsObserve) {
+        if tuples == Tuples::Perhaps {
+            history.split_tuples().map_err(Error::usage)?;
+        }
+        if options.failed_cas.is_none() {
+            history.failed_cas = FailedCas::Observed;
+        }
+    }
+    let mut changes = changes(criteria, habit, had_tuples, options.keys == KeysArg::Auto);
+    // Unpacking a long history takes as long as the model's check.
+    let has = |text: &&str| history.events.find(&Value::from(*text)).is_some();
+    if criteria.has_model(ModelKind::FifoQueue) && criteria.analyses.is_empty() {
+        changes.retain(|_| EMPTY.iter().any(has));
+    }
+    if changes.is_empty() && !criteria.has_check_of(Object::Set) {
+        return Ok(notes);
     }
     let mut operations = history.operations().to_vec();
     if criteria.has_check_of(Object::Set) {
@@ -58,75 +72,46 @@ pub fn adapt(history: &mut History, criteria: &Criteria, origin: Origin) -> Resu
     if criteria.is_of_bank() {
         require_numbered_accounts(&operations)?;
     }
-    let is_by_object = origin.had_tuples && matches!(criteria.initial, Some(Value::Map(_)));
+    let is_by_object = had_tuples && matches!(criteria.initial, Some(Value::Map(_)));
     if criteria.has_transactions() && is_by_object && has_several_keys(&operations) {
         return Err(Error::usage(
             "with independent keys, --initial is one value for all objects",
         ));
     }
-    let mut notes = Vec::new();
+    let before = notes.len();
     for (change, note) in changes {
         if let count @ 1.. = change(&mut operations) {
             notes.push(format!("{note} ({})", amount(count as u64, "operation")));
         }
     }
-    if !notes.is_empty() {
+    if notes.len() > before {
         history.replace_operations(&operations);
     }
     Ok(notes)
 }
 
-/// Returns the changes that the history may need, each with its note.
-fn changes(history: &History, criteria: &Criteria, origin: Origin) -> Vec<(Change, &'static str)> {
-    let events = &history.events;
-    let has = |check: Analysis| criteria.analyses.contains(&check);
-    let model = criteria.model.as_ref().map(|model| model.kind);
-    let has_empties = || {
-        EMPTY
-            .iter()
-            .any(|it| events.find(&Value::from(*it)).is_some())
-    };
-    let rows: [(bool, Change, &str); 7] = [
-        (
-            criteria.has_transactions() && origin.had_tuples,
-            separate_objects,
-            "transactions of different keys share no objects",
-        ),
-        (
-            criteria.is_of_bank(),
-            number_accounts,
-            "a list of balances has the accounts 0, 1, 2 …",
-        ),
-        (
-            criteria.has_check_of(Object::Echo),
-            unwrap_echoes,
-            "the field echo of a reply is its result",
-        ),
-        (
-            criteria.has_check_of(Object::Queue)
-                || (model == Some(ModelKind::FifoQueue) && has_empties()),
-            read_empties,
-            "a dequeue of :empty or :exhausted found the queue empty",
-        ),
-        (
-            // Any other criterion needs the earlier reads.
-            origin.is_stored && model.is_none() && criteria.analyses == [Analysis::FinalCounter],
-            keep_last_reads,
-            "only a process's last read of a key is final, and earlier reads are not judged",
-        ),
-        (
-            origin.may_have_tuples && criteria.is_of(Object::Set),
-            take_keys_of_sets,
-            "adds and results are tuples [key value]: the keys are taken from them",
-        ),
-        (
-            has(Analysis::Set) && !has(Analysis::EventualSet),
-            match model {
-                None => doubt_unread_adds::<false>,
-                Some(_) => doubt_unread_adds::<true>,
-            },
-            "adds after the last read are not judged, and count as of unknown outcome",
-        ),
+/// Returns the changes that a history may need, each with its note.
+#[rustfmt::skip]
+fn changes(criteria: &Criteria, habit: Option<Habit>, had_tuples: bool, may_have_tuples: bool)
+    -> Vec<(Change, &'static str)> {
+    let is_set_alone = criteria.model.is_none() && criteria.analyses == [Analysis::Set];
+    let rows: [(bool, Change, &str); 9] = [
+        (habit == Some(Habit::ErrorsObserve), observe_errors,
+            "the errors for a missing key and another value say what the node found"),
+        (habit == Some(Habit::ZeroIsMissing), blank_zeros,
+            "a read of 0 is taken as a missing key: the protocol has `null` for that"),
+        (habit == Some(Habit::AnyoneReleases), share_owner,
+            "as in Knossos, any process may release the lock"),
+        (criteria.has_transactions() && had_tuples, separate_objects,
+            "transactions of different keys share no objects"),
+        (criteria.is_of_bank(), number_accounts, "a list of balances has the accounts 0, 1, 2 …"),
+        (criteria.is_of(Object::Echo), unwrap_echoes, "the field echo of a reply is its result"),
+        (criteria.is_of(Object::Queue), read_empties,
+            "a dequeue of :empty or :exhausted found the queue empty"),
+        (may_have_tuples && criteria.is_of(Object::Set), take_keys_of_sets,
+            "adds and results are tuples [key value]: the keys are taken from them"),
+        (is_set_alone, doubt_unread_adds,
+            "adds after the last read are not judged, and count as of unknown outcome"),
     ];
     let rows = rows.into_iter().filter(|(applies, ..)| *applies);
     rows.map(|(_, change, note)| (change, note)).collect()
@@ -307,65 +292,99 @@ fn replace_results(
     count
 }
 
-/// Maelstrom lets the nodes settle, and then reads once more with each process. A read that merely
-/// follows the last add may still be stale.
-fn keep_last_reads(operations: &mut [Operation]) -> usize {
-    let (mut goes_on, mut count) = (HashSet::new(), 0);
-    for one in operations.iter_mut().rev() {
-        let is_read = is_ok(one, "read");
-        let supersedes = is_read || &*one.f == "add";
-        if supersedes && !goes_on.insert((one.process, one.key.clone())) && is_read {
-            doubt(one);
-            count += 1;
+/// Maelstrom lets the nodes settle, and then reads once more with each client. Returns the indexes
+/// of those reads, which only `history.edn` marks.
+fn last_reads(history: &History) -> HashSet<u64> {
+    let operations = history.operations();
+    let (mut clients, mut keys_done, mut next_index) = (HashSet::new(), HashSet::new(), 0);
+    let latest = (0..operations.len()).rev().map(|it| operations.packed(it));
+    let finals = latest.filter(|one| {
+        // After an unknown outcome, the client goes on as another process.
+        let has_ended = one.ended.is_some_and(|end| end.index < next_index);
+        next_index = next_index.max(one.invoked.index);
+        let is_retired = one.outcome == Outcome::Info && has_ended;
+        let is_read = operations.symbol_name(one.f) == "read" && !is_retired;
+        if !is_read || !clients.insert((one.process, one.key)) {
+            keys_done.insert(one.key);
         }
+        !keys_done.contains(&one.key)
+    });
+    finals.map(|one| one.invoked.index).collect()
+}
+
+/// A read that is refused like this found nothing. A `cas` that failed without an error found
+/// another value, unless `--failed-cas` says otherwise.
+fn observe_errors(operations: &mut [Operation]) -> usize {
+    let mut count = 0;
+    for one in operations
+        .iter_mut()
+        .filter(|it| it.outcome == Outcome::Fail)
+    {
+        let error = one.error.as_deref().unwrap_or_default();
+        let name = error
+            .split(['[', ':', '"', ' ', ']'])
+            .find(|it| !it.is_empty());
+        match (&*one.f, name) {
+            ("read", Some("key-does-not-exist" | "20")) => one.outcome = Outcome::Ok,
+            ("cas", Some("key-does-not-exist" | "20" | "precondition-failed" | "22")) => {}
+            ("cas", None) => {
+                one.error = Some("failed".into());
+                continue;
+            }
+            _ => continue,
+        }
+        (one.error, count) = (None, count + 1);
     }
     count
 }
 
-/// Jepsen's `set-full` reads all along, and need not end with a read. No read can show the adds
-/// after the last one. If `ORDERED`, an add stays certain if one that began after it was read.
-fn doubt_unread_adds<const ORDERED: bool>(operations: &mut [Operation]) -> usize {
-    // By key: the number of reads, and the index after which an acknowledgement binds no read.
-    let mut keys: HashMap<&Option<Value>, (usize, u64)> = HashMap::new();
-    let reads = || operations.iter().filter(|one| is_ok(one, "read"));
-    for read in reads() {
-        let (count, last) = keys.entry(&read.key).or_default();
-        (*count, *last) = (*count + 1, read.invoked.index);
-    }
-    let is_late = |add: &Operation, keys: &HashMap<&Option<Value>, (usize, u64)>| {
-        let (count, last) = keys.get(&add.key).copied().unwrap_or_default();
-        // A single read is meant to be the final one.
-        is_ok(add, "add") && count > 1 && add.ended.is_some_and(|end| end.index > last)
-    };
-    // The test did try a final read, so it meant all adds to be judged.
-    let is_failed_final = |one: &Operation| {
-        let last = keys.get(&one.key).map(|(_, last)| *last);
-        &*one.f == "read" && one.outcome != Outcome::Ok && Some(one.invoked.index) > last
-    };
-    if operations.iter().any(is_failed_final) || !operations.iter().any(|one| is_late(one, &keys)) {
+fn blank_zeros(operations: &mut [Operation]) -> usize {
+    let is_zero = |step: &Value| matches!(step.as_list(), Some([_, _, Value::Int(0)]));
+    let has_zero = |steps: &Value| steps.as_list().is_some_and(|it| it.iter().any(is_zero));
+    if operations.iter().any(|one| has_zero(&one.input)) {
         return 0;
     }
-    let found = reads().flat_map(|read| {
-        let elements = read.output.as_list().unwrap_or_default();
-        elements.iter().map(|element| (&read.key, element))
-    });
-    let found: HashSet<(&Option<Value>, &Value)> = found.collect();
-    let is_found = |one: &Operation| found.contains(&(&one.key, &one.input));
-    for add in operations.iter().filter(|one| ORDERED && is_found(one)) {
-        let (_, last) = keys.entry(&add.key).or_default();
-        *last = add.invoked.index.max(*last);
-    }
-    let unread = operations
-        .iter()
-        .map(|one| is_late(one, &keys) && !is_found(one));
-    let unread: Vec<bool> = unread.collect();
-    // With no add left to judge, the check itself says that none was read.
-    let mut all = operations.iter().zip(&unread);
-    if !all.any(|(one, is_unread)| is_ok(one, "add") && !is_unread) {
+    replace_results(operations, "txn", |one| {
+        let steps = one.output.as_list().filter(|_| has_zero(&one.output))?;
+        let steps = steps.iter().map(|step| match step.as_list() {
+            Some([f, key, Value::Int(0)]) => Value::List(vec![f.clone(), key.clone(), Value::Nil]),
+            _ => step.clone(),
+        });
+        Some(Value::List(steps.collect()))
+    })
+}
+
+/// Gives all operations on a lock one owner, unless they name theirs.
+fn share_owner(operations: &mut [Operation]) -> usize {
+    if operations.iter().any(|one| !one.input.is_nil()) {
         return 0;
     }
-    let unread = operations.iter_mut().zip(unread).filter(|(_, is)| *is);
-    unread.map(|(one, _)| doubt(one)).count()
+    operations
+        .iter_mut()
+        .for_each(|one| one.input = "anyone".into());
+    operations.len()
+}
+
+/// A test that reads all along need not end with a read, and no read can show the adds after the
+/// last one. A single read is meant to be final, and so is a last one that did not succeed.
+fn doubt_unread_adds(operations: &mut [Operation]) -> usize {
+    // By key: the number of reads, and the last one.
+    let mut keys = HashMap::new();
+    let reads = operations.iter().filter(|one| &*one.f == "read");
+    for read in reads {
+        let count = keys.get(&read.key).map_or(0, |(count, _)| *count);
+        keys.insert(&read.key, (count + 1, read));
+    }
+    let is_late = |add: &Operation| match (keys.get(&add.key), add.ended) {
+        (Some((2.., last)), Some(end)) if is_ok(add, "add") && end.index > last.invoked.index => {
+            let found = last.output.as_list().unwrap_or_default();
+            is_ok(last, "read") && !found.contains(&add.input)
+        }
+        _ => false,
+    };
+    let late = Vec::from_iter((0..operations.len()).filter(|at| is_late(&operations[*at])));
+    late.iter().for_each(|at| doubt(&mut operations[*at]));
+    late.len()
 }
 
 fn is_ok(operation: &Operation, f: &str) -> bool {
@@ -375,35 +394,4 @@ fn is_ok(operation: &Operation, f: &str) -> bool {
 /// Gives an operation an unknown outcome.
 pub fn doubt(operation: &mut Operation) {
     (operation.outcome, operation.output) = (Outcome::Info, Value::Nil);
-}
-
-#[cfg(test)]
-mod tests {
-    use checkers::models::ModelOptions;
-
-    use super::*;
-
-    /// A history that is judged in parts is not adapted.
-    #[test]
-    fn may_apply_covers_every_change_of_a_file() {
-        let text = b"{:process 0, :type :ok, :f :dequeue, :value :empty}";
-        let history = histories::read("h", text, None).expect("one operation");
-        let origin = Origin {
-            is_stored: false,
-            had_tuples: false,
-            may_have_tuples: true,
-        };
-        let checks = Analysis::ALL.iter().map(|&check| Criteria {
-            analyses: vec![check],
-            ..Criteria::default()
-        });
-        let models = ModelKind::ALL.iter().map(|&kind| Criteria {
-            model: Some(ModelOptions::new(kind)),
-            ..Criteria::default()
-        });
-        for criteria in &Vec::from_iter(checks.chain(models)) {
-            let has_changes = !changes(&history, criteria, origin).is_empty();
-            assert_eq!(may_apply(criteria), has_changes, "{criteria:?}");
-        }
-    }
 }

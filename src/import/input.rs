@@ -7,7 +7,9 @@ use basics::{Error, Result, nearest};
 use histories::{FailedCas, Format, History, Tuples};
 
 use super::options::{CheckOptions, FailedCasArg, KeysArg};
-use super::{jepsen, polls, records};
+use super::store::{self, Test};
+use super::{polls, records};
+use crate::notes::Note;
 use crate::store::history_in;
 
 /// A recorded history, and how to read it.
@@ -55,6 +57,10 @@ impl Source<'_> {
         match self.options.failed_cas {
             Some(FailedCasArg::Observed) => history.failed_cas = FailedCas::Observed,
             Some(FailedCasArg::NoEffect) => history.failed_cas = FailedCas::NoEffect,
+            // A store's files must agree, and Knossos learns nothing from a failure.
+            None if format == Format::JepsenLog && self.test(&history).is_some() => {
+                history.failed_cas = FailedCas::NoEffect;
+            }
             None => {}
         }
         let is_respelled = self.options.numbers_by_value && history.has_unusual_numbers();
@@ -68,6 +74,22 @@ impl Source<'_> {
             is_respelled,
         };
         Ok((history, form))
+    }
+
+    /// Returns what Jepsen's store says of the history, if it is in one or was converted from one.
+    pub fn test(&self, history: &History) -> Option<Test> {
+        let noted = Test::last(history.events.nemesis()).and_then(|noted| noted.ok());
+        let is_stored = |file: &PathBuf| self.file.is_dir() || store::is_history(file);
+        let stored = || {
+            Some(Test::around(
+                &history_file(self.file).ok().filter(is_stored)?,
+            ))
+        };
+        history
+            .header
+            .run
+            .is_none()
+            .then(|| noted.or_else(stored))?
     }
 
     /// Extracts the keys from the values if they are tuples.
@@ -153,11 +175,25 @@ pub fn history_file(file: &Path) -> Result<PathBuf> {
         ))
         .with_hint("name the folder that it is in"));
     }
-    if !file.is_dir() {
-        return Ok(file.to_owned());
-    }
     let ours = Some(history_in(file)).filter(|history| history.exists());
-    ours.or_else(|| jepsen::history_in(file)).ok_or_else(|| {
+    let found = match file.is_dir() {
+        true => ours.or_else(|| store::history_in(file)),
+        false => Some(file.to_owned()),
+    };
+    let is_empty = |file: &Path| {
+        file.metadata()
+            .is_ok_and(|it| it.is_file() && it.len() == 0)
+    };
+    if let Some(found) = found
+        .as_ref()
+        .filter(|it| store::is_history(it) && is_empty(it))
+    {
+        let found = found.display();
+        return Err(Error::usage(format!(
+            "{found}: is empty: the run has no operations"
+        )));
+    }
+    found.ok_or_else(|| {
         Error::usage(format!(
             "{}: is a folder with no history in it",
             file.display()
@@ -165,7 +201,7 @@ pub fn history_file(file: &Path) -> Result<PathBuf> {
         .with_hint(format!(
             "a run folder has history.jsonl or history.bin, one of Jepsen's store {}; else name \
              the file",
-            jepsen::FILES.join(", ")
+            store::FILES.join(", ")
         ))
     })
 }

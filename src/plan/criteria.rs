@@ -6,7 +6,7 @@ use checkers::analyses::Analysis;
 use checkers::models::Object;
 use checkers::models::{ModelKind, ModelOptions};
 use histories::Value;
-use workloads::Workload;
+use workloads::foreign::{self, Row};
 
 use crate::plan::for_maelstrom::SYSTEM;
 use crate::plan::format::Plan;
@@ -121,14 +121,23 @@ impl Criteria {
         if system != SYSTEM {
             return Criteria::of_workload(workload, model);
         }
-        let workload = maelstrom::Challenge::by_name(workload);
-        let names = workload.map_or(&[][..], |workload| workload.checks());
-        let analyses: Result<Vec<Analysis>, _> = names.iter().map(|name| name.parse()).collect();
+        let row = foreign::find(&format!("maelstrom/{workload}"));
         Ok(Criteria {
             model: model_named(model)?.map(ModelOptions::new),
-            analyses: analyses?,
+            analyses: row.map_or(&[][..], |row| row.live).to_vec(),
             ..Criteria::default()
         })
+    }
+
+    /// Takes the model and the checks of another tool's workload, and keeps the settings.
+    pub(crate) fn judge_as(&mut self, row: &Row) {
+        let live = row.live.iter().filter(|it| !row.checks.contains(it));
+        self.analyses = row.checks.iter().chain(live).copied().collect();
+        self.model = row.model.map(|kind| {
+            let mut model = self.model.take().unwrap_or_else(|| ModelOptions::new(kind));
+            model.kind = kind;
+            model
+        });
     }
 
     /// Returns the criteria for a plan.
@@ -158,6 +167,8 @@ fn model_named(name: &str) -> Result<Option<ModelKind>> {
 
 #[cfg(test)]
 mod tests {
+    use workloads::Workload;
+
     use super::*;
 
     #[test]

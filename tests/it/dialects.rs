@@ -7,7 +7,7 @@ use crate::support::{store, text, whitewater};
 /// Writes entries as EDN. `f argument -> result` is a whole operation of process 0, `f argument`
 /// one that returns its argument, and `process :type f value` one event. More fields may follow a
 /// value.
-fn edn(entries: &str) -> String {
+pub fn edn(entries: &str) -> String {
     let event = |process: &str, kind: &str, f: &str, value: &str| {
         format!("{{:process {process}, :type {kind}, :f :{f}, :value {value}}}\n")
     };
@@ -37,7 +37,7 @@ fn check(rows: &[(&str, &str, i32, &str)]) {
     }
 }
 
-const SKEW: &str = "0 :invoke txn [[:r 1 nil] [:append 2 1]]; 1 :invoke txn [[:r 2 nil] [:append 1 1]]; \
+pub const SKEW: &str = "0 :invoke txn [[:r 1 nil] [:append 2 1]]; 1 :invoke txn [[:r 2 nil] [:append 1 1]]; \
                     0 :ok txn [[:r 1 nil] [:append 2 1]]; 1 :ok txn [[:r 2 nil] [:append 1 1]]; \
                     txn [[:r 1 nil] [:r 2 nil]] -> [[:r 1 [1]] [:r 2 [1]]]";
 
@@ -82,7 +82,7 @@ fn transactions() {
         (&own, "--check list-append --initial {1,[]}", 2, "one value"),
         (&own, "--workload append", 0, "list-append"),
         (&own, "--model list-append", 2, "--check list-append"),
-        (steps, "--workload long-fork", 0, "snapshot-isolation"),
+        (steps, "--workload long-fork", 0, "forks 0"),
         (steps, "--model multi-register", 0, "VALID"),
         (SKEW, "--check append --consistency-model PL-SI", 0, "VALID"),
     ]);
@@ -96,10 +96,11 @@ fn sets_queues_and_others() {
     let empty = "enqueue 1; dequeue nil -> 1; dequeue nil -> :empty";
     let echo = "echo \"a\" -> {:type \"echo_ok\", :echo \"a\"}";
     let ids = "generate [7 nil] -> [7 1]; generate [8 nil] -> [8 1]";
+    let flat = "write [7 1]; cas [7 1 2]; read [7 nil] -> [7 2]";
     let numbers = "read [1 nil] -> [1.0 0.0]; write [1 1]";
     check(&[
-        (full, "--check set-full", 0, "after the last read"),
-        (full, "--workload set", 0, "after the last read"),
+        (full, "--check set", 0, "after the last read"),
+        (full, "--workload set-full", 0, "never read 1"),
         (
             "add 1; read nil -> [1]; add 2",
             "--check set",
@@ -137,6 +138,7 @@ fn sets_queues_and_others() {
             1,
             "changed",
         ),
+        (flat, "--model cas-register", 0, "VALID"),
         (ids, "--check unique-ids", 0, "VALID"),
         (
             numbers,
@@ -208,7 +210,7 @@ fn a_guess_changes_no_verdict() {
     check(&[
         (&unanswered, "--check set", 3, "unchecked"),
         (early, "--check set --check eventual-set", 3, "UNKNOWN"),
-        (unread, "--check set", 3, "unchecked"),
+        (unread, "--check set", 3, "no add was acknowledged"),
         (finals, "--check final-counter", 1, "found 7"),
         (pairs, "--model register", 2, "--keys tuple"),
         (pairs, "--model register --keys field", 1, "stale read"),
@@ -243,7 +245,7 @@ fn arguments_only_in_the_completion() {
             "increment nil -> 5; read nil -> 5",
             "--check counter",
             1,
-            late,
+            "too high",
         ),
         (counts, "--check counter", 0, "VALID"),
         ("add nil -> :a; read nil -> [:a]", "--check set", 2, late),
@@ -266,7 +268,7 @@ fn arguments_only_in_the_completion() {
             &format!("{steps}[2 1]]]"),
             "--check list-append",
             1,
-            "no steps",
+            "never written",
         ),
         (
             &format!("{steps}[2]]]"),
@@ -274,7 +276,7 @@ fn arguments_only_in_the_completion() {
             3,
             "UNKNOWN",
         ),
-        (owners, "--check lock", 1, late),
+        (owners, "--check lock", 1, "INVALID"),
         ("add nil -> 1; read nil -> 1", "--check counter", 0, "VALID"),
     ]);
 }
@@ -298,9 +300,9 @@ fn locks_without_invocations() {
         (&held(["1", "2"], ":a"), fenced, 2, "whose lock"),
         (&held([":a", ":b"], "nil"), "--model mutex", 2, "whose lock"),
         (&held(["2", "1"], "2"), "--model mutex", 0, "VALID"),
-        (&held(["2", "1"], "2"), "--check lock", 1, "or its token"),
+        (&held(["2", "1"], "2"), "--check lock", 1, "not larger"),
         (refused, fenced, 0, "VALID"),
-        (owners, "--check lock", 1, "or its token"),
+        (owners, "--check lock", 1, "not larger"),
     ]);
 }
 
@@ -381,15 +383,14 @@ fn appended_texts_are_no_numbers() {
 fn reads_that_omit_the_key() {
     let set = |read: &str| format!("add [7 1]; add [7 2]; read {read}");
     let (asked, unasked) = (set("[7 nil] -> [1 2]"), set("nil -> [1 2]"));
-    let either = "--keys tuple if those are tuples";
     let log = "append [7 1]; append [8 2]; read nil -> [7 [1]]; read nil -> [8 [2]]";
     let queue = "enqueue [7 1]; dequeue nil -> 1";
     let register = "write [7 1]; read nil -> 1";
     check(&[
-        (&asked, "--check set", 1, either),
+        (&asked, "--check set", 0, "keys are taken"),
         (&asked, "--check set --keys tuple", 0, "VALID"),
-        (&unasked, "--check set", 1, either),
-        (&unasked, "--model set", 1, either),
+        (&unasked, "--check set", 1, "INVALID"),
+        (&unasked, "--model set", 1, "INVALID"),
         (&unasked, "--check set --keys tuple", 0, "VALID"),
         (&unasked, "--model set --keys tuple", 0, "VALID"),
         (&unasked, "--check set --keys field", 1, "lost (2)"),
@@ -412,11 +413,11 @@ fn reads_that_omit_the_key() {
             0,
             "VALID",
         ),
-        (log, "--check log", 1, either),
+        (log, "--check log", 1, "INVALID"),
         (log, "--check log --keys tuple", 0, "VALID"),
-        (queue, "--check queue", 1, either),
+        (queue, "--check queue", 1, "INVALID"),
         (queue, "--model fifo-queue --keys tuple", 0, "VALID"),
-        (register, "--model register", 1, either),
+        (register, "--model register", 1, "INVALID"),
         (register, "--model register --keys tuple", 0, "VALID"),
         (register, "--model register --initial 1", 1, "INVALID"),
     ]);
@@ -443,7 +444,7 @@ fn blanks_and_capitals() {
     let deleted = "get nil -> \"\"; put \"a\"; delete nil; get nil -> \"\"";
     let routed = "write 1, :Key 1; read nil, :Key 2";
     check(&[
-        (deleted, "--model kv", 1, "record nil for a missing key"),
+        (deleted, "--model kv", 1, "--initial nil"),
         (deleted, "--model kv --initial \"\"", 1, "INVALID"),
         (routed, "--model register", 2, "rename it to key"),
         ("write 1, :key 1, :Key 2", "--model register", 0, "VALID"),
@@ -462,7 +463,7 @@ fn final_reads_of_a_stored_counter() {
         (stale, &["--check", "counter"], 1),
         (stale, &["--model", "counter"], 1),
         (keyed, &[], 1),
-        (failed, &[], 1),
+        (failed, &[], 3),
     ] {
         let folder = store();
         fs::write(folder.path().join("history.edn"), edn(entries)).unwrap();
@@ -486,7 +487,7 @@ fn the_report_has_what_a_verdict_rests_on() {
         (&*bank, &["--check", "bank"][..], "judged from that read"),
         (set, &["--check", "set"], "after the last read"),
         (blank, &["--model", "kv"], "--initial nil"),
-        ("read nil -> 0; write 0", &[], "--initial 0"),
+        ("write 0", &[], "jepsen/register"),
     ] {
         fs::write(&file, edn(entries)).unwrap();
         let args = ["check", text(folder.path()), "--report", text(&report)];
@@ -515,79 +516,4 @@ fn values_and_missing_keys() {
         fs::write(&file, history).unwrap();
         whitewater(&["check", text(&file), "--model", "kv"]).expect(code);
     }
-}
-
-/// A row has the test's name, its log, its operations, the exit code and expected words.
-#[test]
-fn names_and_logs_of_stored_tests() {
-    let stale = "txn [[:append 1 1]]; 1 :invoke txn [[:r 1 nil]]; 1 :ok txn [[:r 1 nil]]; \
-                 2 :invoke txn [[:r 1 nil]]; 2 :ok txn [[:r 1 [1]]]";
-    let twice = "acquire nil; acquire nil; release nil; release nil";
-    let counted = "add 1; read nil -> 0; read nil -> 1";
-    let zero = "read nil -> 0; write 0";
-    let written = "txn [[:write 1 1]]; 1 :invoke txn [[:read 1 nil]]; 1 :ok txn [[:read 1 nil]]; \
-                   txn [[:read 1 nil]] -> [[:read 1 1]]";
-    let logged = " :consistency-models [:read-committed],\n";
-    let rows = [
-        ("pg append read committed", "", SKEW, 0, "read-committed"),
-        ("yb si.append", "", SKEW, 0, "snapshot-isolation"),
-        ("append serializable (Strong-SI)", "", SKEW, 2, "has both"),
-        ("db 5.0-rc.1 append", "", stale, 1, "strict-serializable"),
-        ("pg serializable", "", written, 0, "rw-register"),
-        ("pg", logged, written, 0, "the test's log"),
-        ("dirtyread", "", zero, 2, "do not determine"),
-        ("db", "", "launch 1", 2, "no model or check fits"),
-        ("a strict serializable", "", stale, 1, "strict-serializable"),
-        ("a strong-serializable", "", stale, 1, "strict-serializable"),
-        ("txn-list-append", logged, SKEW, 0, "read-committed"),
-        (
-            "txn",
-            ":expected-consistency-model :prefix}",
-            SKEW,
-            2,
-            "expects prefix",
-        ),
-        ("g-counter", "", counted, 0, "final-counter"),
-        ("counter", "", counted, 1, "too low"),
-        ("reentrant-lock", "", twice, 0, "reentrant-mutex"),
-        ("non-reentrant-lock", "", twice, 1, "--model mutex"),
-        ("semaphore", "", twice, 2, "do not determine"),
-        ("pg2 register", "", zero, 0, "--initial 0"),
-        ("register", "", "read nil; read nil -> 0", 1, "INVALID"),
-        (
-            "total-queue",
-            "",
-            "enqueue 1; drain nil -> [1]",
-            0,
-            "unordered-queue",
-        ),
-        (
-            "broadcast",
-            "",
-            "broadcast 1; read nil -> [1]",
-            0,
-            "--check set",
-        ),
-        ("db", "", "put \"a\"; get nil -> \"a\"", 0, "--model kv"),
-    ];
-    for (name, log, entries, code, words) in rows {
-        let folder = store();
-        // No `latest` is left, and an earlier run was killed before it wrote anything.
-        let test = folder.path().join(name);
-        fs::create_dir_all(test.join("20260102T030404.000Z")).unwrap();
-        let run = test.join("20260102T030405.000Z");
-        fs::create_dir_all(&run).unwrap();
-        fs::write(run.join("history.edn"), "").unwrap();
-        fs::write(run.join("history.txt"), edn(entries)).unwrap();
-        fs::write(run.join("jepsen.log"), log).unwrap();
-        whitewater(&["check", text(folder.path())])
-            .expect(code)
-            .says(&[words]);
-    }
-    let folder = store();
-    let link = folder.path().join("latest");
-    std::os::unix::fs::symlink("elsewhere", &link).unwrap();
-    whitewater(&["check", text(&link)])
-        .expect(2)
-        .says(&["is a link to elsewhere"]);
 }

@@ -50,6 +50,7 @@ mod sql;
 mod stores;
 mod support;
 mod systems;
+mod table;
 mod upgrades;
 mod workloads;
 mod zoo;

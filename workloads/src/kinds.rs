@@ -20,7 +20,7 @@ pub(crate) mod unique_ids;
 pub(crate) mod watch;
 
 use basics::{Error, Result};
-pub(crate) use descriptor::Described;
+pub(crate) use descriptor::{Described, names_of};
 pub use descriptor::{Draws, Reads, WorkloadKind};
 use parking_lot::RwLock;
 #[doc(hidden)]
@@ -116,7 +116,15 @@ pub fn find(name: &str) -> Option<&'static WorkloadKind> {
 /// Fails with the known names, and suggests the nearest.
 #[doc(hidden)]
 pub fn named(name: &str) -> Result<&'static WorkloadKind> {
-    find(name).ok_or_else(|| Error::unknown("workload", name, names()))
+    find(name).ok_or_else(|| match crate::foreign::find(name) {
+        // The nearest of our names would be another check.
+        Some(row) => Error::usage(format!(
+            "unknown workload `{name}`, expected one of {}",
+            names().join(", ")
+        ))
+        .with_hint(format!("`check --workload {row}` judges its histories")),
+        None => Error::unknown("workload", name, names()),
+    })
 }
 
 fn built_in(name: &str) -> Option<&'static WorkloadKind> {

@@ -13,6 +13,8 @@ mod client;
 pub mod clients;
 mod compat;
 mod data;
+#[doc(hidden)]
+pub mod foreign;
 mod generators;
 mod keys;
 pub mod kinds;

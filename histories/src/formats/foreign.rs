@@ -5,9 +5,10 @@
 
 use crate::drains::{DEQUEUE, DRAIN};
 use crate::event::{Event, EventType, Process};
-use crate::events::Events;
+use crate::events::{Events, Steps};
 use crate::formats::{ReadError, ReadErrorKind};
 use crate::history::History;
+use crate::naming::Naming;
 use crate::position::Annotation;
 use crate::tuples::{QUERIES, has_steps};
 use crate::validate::Contradiction;
@@ -35,6 +36,9 @@ pub(crate) fn repair_and_validate(
     present: PresentFields,
 ) -> Result<(), ReadError> {
     let mut notes = Vec::new();
+    if !present.indexes {
+        history.events.naming = Naming::Lines;
+    }
     while let Err(found) = history.validate() {
         let events = &mut history.events;
         let note = match &found.contradiction {
@@ -132,8 +136,9 @@ fn sort_by_index(events: &mut Events) -> String {
     order.sort_by_key(|at| events.index(*at));
     let repeats = |pair: &[usize]| events.index(pair[0]) == events.index(pair[1]);
     if order.windows(2).any(repeats) {
-        let timed = is_timed(events);
+        let timed = events.is_timed();
         events.number_from(0);
+        events.naming = Naming::Lines;
         if !timed {
             events.count_as_time();
         }
@@ -150,11 +155,6 @@ fn sort_by_index(events: &mut Events) -> String {
 
 fn is_by_index(events: &Events) -> bool {
     (1..events.len()).all(|at| events.index(at - 1) < events.index(at))
-}
-
-/// Returns true if the events have real times rather than copies of their indexes.
-fn is_timed(events: &Events) -> bool {
-    (0..events.len()).any(|at| events.times[at] != events.index(at))
 }
 
 /// Assigns processes to overlapping operations that have none. A completion matches the only open
@@ -214,16 +214,17 @@ fn add_invocations(events: &mut Events) -> Option<String> {
     if (0..events.len()).any(|at| is_client(at) && events.kinds[at] == EventType::Invoke) {
         return None;
     }
-    let timed = is_timed(events);
+    let timed = events.is_timed();
     let are_pairs = (0..events.len()).filter(|at| is_client(*at)).all(|at| {
         let value = events.value_of(events.values[at]);
         matches!(value.as_list(), Some([key, _]) if key.as_list().is_none())
     });
     let has_tokens = has_tokens(events);
-    let mut whole = Events::new();
+    let (mut whole, mut indexes) = (Events::new(), Steps::default());
     for (position, event) in events.iter().enumerate() {
         let line = events.line(position).unwrap_or(0);
         let mut push = |event: Event, annotation: Annotation| {
+            indexes.push(event.index);
             let index = whole.len() as u64;
             let time_ns = match (timed, whole.times.last()) {
                 (false, _) => index,
@@ -257,6 +258,10 @@ fn add_invocations(events: &mut Events) -> Option<String> {
         |at: usize| whole.values[at].is_nil() && whole.process(at) != Process::Nemesis;
     whole.may_hide_keys = are_pairs && (0..whole.len()).any(lacks_argument);
     whole.lacks_invocations = true;
+    whole.naming = match events.naming {
+        Naming::Lines => Naming::Lines,
+        _ => Naming::Completions(indexes),
+    };
     *events = whole;
     let note = "no operation has an invocation: each completion is read as an operation of its own, \
                 one after the other";

@@ -67,8 +67,8 @@ pub(super) fn read(source: impl Read) -> Result<History, ReadError> {
         Ok(())
     })?;
     if operations == 0 {
-        let what = "expected lines of operations, such as `INFO  jepsen.util - 0\\t:invoke\\t:read\
-                    \\tnil`, found none";
+        let what = "has no operations: expected lines such as `INFO  jepsen.util - 0\\t:invoke\\t\
+                    :read\\tnil`";
         return Err(ReadErrorKind::Malformed(what.to_owned()).nowhere());
     }
     let mut history = builder.finish()?;
@@ -89,6 +89,12 @@ fn plain(line: &str) -> Cow<'_, str> {
     }
     let (head, tail) = line.split_at(line.find('"').unwrap_or(line.len()));
     Cow::Owned(head.replace(|c| lookalike(c) == Some(' '), " ") + tail)
+}
+
+/// Returns true if the text starts as the log of a test does, even of one without operations.
+pub(crate) fn is_of_test(bytes: &[u8]) -> bool {
+    let line = bytes.split(|byte| *byte == b'\n').next();
+    String::from_utf8_lossy(line.unwrap_or_default()).contains(" jepsen.")
 }
 
 /// Returns true if one of the first `lines_max` lines is an operation.
@@ -148,6 +154,10 @@ fn operation_start(line: &str, may_be_quoted: impl Fn(&str, &str) -> bool) -> Op
         let is_tabbed = tab_follows(it) || tab_follows(it + 1);
         is_type(word(it + 1)) && (is_tabbed || (is_process(word(it)) && is_placed))
     });
+    // Jepsen logs this if a client returns nil. The operation stays open.
+    if [word(first), word(first + 1)] == ["nil"; 2] {
+        return None;
+    }
     // A line without a known type may be a damaged operation.
     let has_fields = is_name(first + 1) && is_name(first + 2) && !word(first + 3).is_empty();
     let is_damaged = match logger {

@@ -3,6 +3,7 @@
 use histories::Value;
 use serde_json::json;
 use workloads::Invocation;
+use workloads::foreign::of_maelstrom;
 
 use super::Challenge;
 use super::keyless::{operation, with_reads};
@@ -10,9 +11,7 @@ use crate::client::CallError;
 use crate::session::{Session, int, json_of};
 
 pub(super) const G_COUNTER: Challenge = Challenge {
-    name: "g-counter",
-    checks: &["final-counter"],
-    operations: &["add", "read"],
+    row: of_maelstrom("g-counter"),
     reads: &["read"],
     settles: true,
     based_on: None,
@@ -28,9 +27,7 @@ pub(super) const G_COUNTER: Challenge = Challenge {
 };
 
 pub(super) const PN_COUNTER: Challenge = Challenge {
-    name: "pn-counter",
-    checks: &["final-counter"],
-    operations: &["add", "read"],
+    row: of_maelstrom("pn-counter"),
     reads: &["read"],
     settles: true,
     based_on: None,

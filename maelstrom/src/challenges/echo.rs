@@ -3,6 +3,7 @@
 use histories::Value;
 use serde_json::json;
 use workloads::Invocation;
+use workloads::foreign::of_maelstrom;
 
 use super::Challenge;
 use super::keyless::{operation, updates};
@@ -10,9 +11,7 @@ use crate::client::CallError;
 use crate::session::{Session, json_of, value_of};
 
 pub(super) const ECHO: Challenge = Challenge {
-    name: "echo",
-    checks: &["echo"],
-    operations: &["echo"],
+    row: of_maelstrom("echo"),
     reads: &[],
     settles: false,
     based_on: None,

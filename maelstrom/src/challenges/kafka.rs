@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use histories::Value;
 use seeds::{Purpose, Stream};
 use serde_json::{Value as Json, json};
+use workloads::foreign::of_maelstrom;
 use workloads::{Context, Generator, Invocation, Outcome};
 
 use super::Challenge;
@@ -25,9 +26,7 @@ const POLLED_MAX: usize = 5;
 const FINAL_POLLS_MAX: usize = 100_000;
 
 pub(super) const KAFKA: Challenge = Challenge {
-    name: "kafka",
-    checks: &["kafka"],
-    operations: &["send", "poll", "commit", "list"],
+    row: of_maelstrom("kafka"),
     reads: &["poll", "list"],
     settles: true,
     based_on: None,

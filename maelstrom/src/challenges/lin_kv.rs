@@ -5,6 +5,7 @@
 
 use histories::Value;
 use serde_json::{Value as Json, json};
+use workloads::foreign::of_maelstrom;
 use workloads::kinds::REGISTER;
 use workloads::{Context, Generator, Invocation, Outcome, Workload};
 
@@ -14,9 +15,7 @@ use crate::errors::{KEY_DOES_NOT_EXIST, PRECONDITION_FAILED};
 use crate::session::{Session, json_of, value_of};
 
 pub(super) const LIN_KV: Challenge = Challenge {
-    name: "lin-kv",
-    checks: &[],
-    operations: &["read", "write", "cas"],
+    row: of_maelstrom("lin-kv"),
     reads: &["read"],
     settles: false,
     based_on: Some(&REGISTER),

@@ -5,6 +5,7 @@ use faults::Name;
 use histories::Value;
 use serde_json::{Map, Value as Json, json};
 use workloads::Invocation;
+use workloads::foreign::of_maelstrom;
 
 use super::Challenge;
 use super::keyless::{operation, with_reads};
@@ -16,9 +17,7 @@ use crate::topology::Topology;
 const TOPOLOGY_LIMIT_MS: u64 = 10_000;
 
 pub(super) const BROADCAST: Challenge = Challenge {
-    name: "broadcast",
-    checks: &["set", "eventual-set"],
-    operations: &["broadcast", "read"],
+    row: of_maelstrom("broadcast"),
     reads: &["read"],
     settles: true,
     based_on: None,
@@ -34,9 +33,7 @@ pub(super) const BROADCAST: Challenge = Challenge {
 };
 
 pub(super) const G_SET: Challenge = Challenge {
-    name: "g-set",
-    checks: &["set", "eventual-set"],
-    operations: &["add", "read"],
+    row: of_maelstrom("g-set"),
     reads: &["read"],
     settles: true,
     based_on: None,

@@ -5,6 +5,7 @@
 
 use histories::Value;
 use serde_json::{Value as Json, json};
+use workloads::foreign::of_maelstrom;
 use workloads::{Invocation, Workload, kinds};
 
 use super::Challenge;
@@ -13,9 +14,7 @@ use crate::session::{Session, json_of, value_of};
 use crate::stats::Remark;
 
 pub(super) const LIST_APPEND: Challenge = Challenge {
-    name: "txn-list-append",
-    checks: &["list-append"],
-    operations: &["txn"],
+    row: of_maelstrom("txn-list-append"),
     reads: &[],
     settles: false,
     based_on: Some(&kinds::LIST_APPEND),
@@ -27,9 +26,7 @@ pub(super) const LIST_APPEND: Challenge = Challenge {
 };
 
 pub(super) const RW_REGISTER: Challenge = Challenge {
-    name: "txn-rw-register",
-    checks: &["rw-register"],
-    operations: &["txn"],
+    row: of_maelstrom("txn-rw-register"),
     reads: &[],
     settles: false,
     based_on: Some(&kinds::RW_REGISTER),

@@ -3,6 +3,7 @@
 use histories::Value;
 use serde_json::json;
 use workloads::Invocation;
+use workloads::foreign::of_maelstrom;
 
 use super::Challenge;
 use super::keyless::{operation, updates};
@@ -10,9 +11,7 @@ use crate::client::CallError;
 use crate::session::{Session, value_of};
 
 pub(super) const UNIQUE_IDS: Challenge = Challenge {
-    name: "unique-ids",
-    checks: &["unique-ids"],
-    operations: &["generate"],
+    row: of_maelstrom("unique-ids"),
     reads: &[],
     settles: false,
     based_on: None,

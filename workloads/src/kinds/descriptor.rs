@@ -174,14 +174,7 @@ impl<T: Described> Workload for T {
     }
 
     fn checks(&self) -> &'static [&'static str] {
-        // The signature wants a list that lives for ever, so each distinct one is leaked once.
-        static LISTS: Mutex<BTreeSet<&[&str]>> = Mutex::new(BTreeSet::new());
-        let names: Vec<_> = self.kind().checks.iter().map(|it| it.as_str()).collect();
-        let mut lists = LISTS.lock();
-        let list = lists.get(&names[..]).copied();
-        let list = list.unwrap_or_else(|| names.leak());
-        lists.insert(list);
-        list
+        names_of(self.kind().checks)
     }
 
     fn initial(&self) -> Option<Value> {
@@ -279,4 +272,16 @@ impl<T: Described> Workload for T {
         let found_more = matches!(outcome, Outcome::Ok(value) if !value.is_nil());
         found_more && matches!(self.kind().reads, Reads::Draining(_))
     }
+}
+
+/// Returns the names of checks as [`Workload::checks`] wants them: in a list that lives for ever.
+/// Each distinct list is leaked once.
+pub(crate) fn names_of(checks: &[Analysis]) -> &'static [&'static str] {
+    static LISTS: Mutex<BTreeSet<&[&str]>> = Mutex::new(BTreeSet::new());
+    let names: Vec<_> = checks.iter().map(|it| it.as_str()).collect();
+    let mut lists = LISTS.lock();
+    let list = lists.get(&names[..]).copied();
+    let list = list.unwrap_or_else(|| names.leak());
+    lists.insert(list);
+    list
 }
