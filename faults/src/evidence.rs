@@ -5,13 +5,14 @@
 
 mod losses;
 
-use histories::{Value, from_value};
+use histories::{FaultSpan, Value, from_value};
 use serde::Deserialize;
 
 pub use losses::{Losses, NameChange};
 
 use crate::aim::Shape;
-use crate::target::{DiskOperation, FileAccess, Name};
+use crate::kinds::common::members::Reported;
+use crate::target::{DiskOperation, FileAccess, Name, Part};
 
 /// The recorded parameters of a fault, with the choices that were made when it began.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
@@ -28,6 +29,8 @@ pub struct Parameters {
     /// The operation at which a disk failed.
     #[serde(deserialize_with = "histories::or_default")]
     pub operation: Option<DiskOperation>,
+    /// Whether a change of members kept its nodes as learners.
+    pub learner: bool,
 }
 
 impl Parameters {
@@ -35,6 +38,15 @@ impl Parameters {
     pub fn of(recorded: &Value) -> Self {
         from_value(recorded).unwrap_or_default()
     }
+}
+
+/// Returns whether a fault made learners, and the cluster agreed at its end to let them vote again.
+pub fn has_promoted(fault: &FaultSpan) -> bool {
+    let is_voter = |node: &Name| {
+        let report = fault.heal_evidence.get(node).and_then(Reported::of);
+        report.is_some_and(|it| it.confirms(node, Part::Voter))
+    };
+    Parameters::of(&fault.parameters).learner && fault.targets.iter().all(is_voter)
 }
 
 /// What a disk rule did to one node, reported when the rule is lifted.

@@ -11,6 +11,9 @@ pub const LIMIT_MIN_MS: u64 = 10_000;
 /// TCP and most libraries double their wait after each failed attempt to reach a peer. So they may
 /// need as long to reconnect as the peer was away, up to this long.
 pub const BACK_OFF_MAX_MS: u64 = 120_000;
+/// If a cluster still serves this long after it has agreed to a promotion, every majority has a node
+/// that knows of it. Some libraries count a change only once they hear that it is committed.
+pub const PROMOTION_KNOWN_MS: u64 = 1_000;
 
 /// Returns the default limit for a cluster of this many nodes, in milliseconds.
 pub fn limit_ms(election_ms: u64, nodes: usize) -> u64 {

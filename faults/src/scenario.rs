@@ -257,6 +257,14 @@ scenarios! {
     ReplacedNode = "replaced-node", members::replaced_node,
         with [Replace] and [], nodes 3..=ANY, weight 3,
         load Writes, aim NodeReplaced;
+    /// A minority loses its votes, and is cut off with a leader that may still count them.
+    ForgottenChange = "forgotten-change", members::forgotten_change,
+        with [MemberChange] and [Partition], nodes 5..=ANY, weight 2,
+        load Writes, aim MembersChanged;
+    /// A learner is promoted while it is away, and the next election needs its vote.
+    UnheardPromotion = "unheard-promotion", members::unheard_promotion,
+        with [MemberChange] and [Partition], nodes 3..=ANY, weight 2,
+        load Any, aim LaggardNeeded;
 }
 
 impl Scenario {

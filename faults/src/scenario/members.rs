@@ -6,6 +6,7 @@ use super::script::{Begun, Script};
 use crate::aim::{Role, Shape};
 use crate::kinds::common::members::WAIT_MS_MAX;
 use crate::kinds::{Action, Kind, MemberChange, Replace};
+use crate::liveness::PROMOTION_KNOWN_MS;
 use crate::target::Name;
 
 /// Removes or demotes a voter, and waits up to `timeouts` election timeouts for the commit.
@@ -33,33 +34,69 @@ fn even_membership(script: &mut Script<'_>) -> Vec<Name> {
     nodes
 }
 
-/// Takes the votes of the largest minority. Returns the nodes with the followers that still vote first:
-/// they are a majority of the new members, and all others are one of the old.
-fn shrunk_membership(script: &mut Script<'_>) -> Vec<Name> {
-    let (mut nodes, count) = (script.aliases(), script.minority());
-    let learner = !script.one_in(3);
-    for node in &nodes[1..=count] {
-        remove_voter(script, node, learner, 4.0);
-    }
-    nodes.rotate_left(count + 1);
-    nodes
-}
-
 pub(super) fn lost_vote(script: &mut Script<'_>, _: Kind) {
-    let nodes = match script.minority() > 1 && script.one_in(3) {
-        true => shrunk_membership(script),
-        false => {
-            let nodes = even_membership(script);
-            let (place, learner) =
-                script.pick([(0, false), (0, false), (1, true), (1, true), (1, false)]);
-            remove_voter(script, &nodes[place], learner, 4.0);
-            nodes
-        }
-    };
+    let nodes = even_membership(script);
+    let (place, learner) = script.pick([(0, false), (0, false), (1, true), (1, true), (1, false)]);
+    remove_voter(script, &nodes[place], learner, 4.0);
     script.writes(1..=3);
     script.cut(Shape::Halves, &nodes);
     script.elected();
     script.serve();
+}
+
+/// A node may learn the members from an entry, a snapshot or its own disk. One that still counts the old
+/// ones has a majority in the nodes without a vote, and the other voters are a majority of the new ones.
+pub(super) fn forgotten_change(script: &mut Script<'_>, _: Kind) {
+    let nodes = script.aliases();
+    let (demoted, followers) = nodes[1..].split_at(script.minority());
+    let is_away = script.one_in(2);
+    let suspect = if is_away { &followers[0] } else { &nodes[0] };
+    let away = is_away.then(|| script.isolate(suspect));
+    let learner = !script.one_in(4);
+    for node in demoted {
+        remove_voter(script, node, learner, 4.0);
+    }
+    let restarts = script.has(Kind::Kill) && script.one_in(2);
+    match is_away || restarts && script.one_in(2) {
+        true => script.compaction(),
+        false => script.writes(1..=3),
+    }
+    if let Some(away) = away {
+        script.end(away);
+        script.sleep(2.0..=3.0);
+    }
+    if restarts {
+        script.bounce(Kind::Kill, Role::One, slice::from_ref(suspect));
+        script.must_serve();
+    }
+    if is_away || restarts {
+        script.make_leader(suspect);
+    }
+    let others = nodes[..1].iter().chain(followers);
+    let others = Vec::from_iter(others.filter(|it| *it != suspect).cloned());
+    script.cut(Shape::Halves, &others);
+    script.elected();
+    script.serve();
+}
+
+/// A learner must vote, since it may be the last to hear that it has become a voter.
+pub(super) fn unheard_promotion(script: &mut Script<'_>, _: Kind) {
+    let nodes = script.aliases();
+    let demotion = remove_voter(script, &nodes[1], true, 4.0);
+    script.writes(2..=5);
+    // It has learned of its demotion by then.
+    script.sleep(0.3..=0.5);
+    let isolation = script.isolate(&nodes[1]);
+    script.end(demotion);
+    // Outages are measured in steps, so the check of liveness needs some more time.
+    script.sleep_ms(PROMOTION_KNOWN_MS * 3 / 2);
+    script.writes(1..=3);
+    let by = script.kill_or_cut();
+    for other in nodes.iter().skip(2).take(script.minority() - 1) {
+        script.take_out(by, other);
+    }
+    script.depose(by);
+    script.end(isolation);
 }
 
 pub(super) fn overlapping_changes(script: &mut Script<'_>, _: Kind) {

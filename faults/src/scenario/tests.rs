@@ -115,9 +115,9 @@ fn every_scenario_is_a_valid_schedule_that_ends_even_on_a_dead_cluster() {
 
 #[test]
 fn a_scenario_uses_no_kind_that_the_run_leaves_out() {
-    let nodes = Fake::new(4).nodes();
     for &scenario in Scenario::ALL {
         let pattern = scenario.pattern();
+        let nodes = Fake::new(4.max(*pattern.nodes.start())).nodes();
         for with in pattern.with_one_of {
             let kinds: BTreeMap<Kind, u32> = pattern
                 .needs

@@ -96,6 +96,25 @@ fn other_troubles_excuse_the_majority_as_long_as_they_matter() {
 }
 
 #[test]
+fn a_promoted_learner_counts_once_the_cluster_has_served_with_it() {
+    for (is_learner, has_agreed, since_ms, expected) in [
+        (true, true, 2_000, Invalid),
+        (true, true, 500, Valid),
+        (true, false, 2_000, Valid),
+        (false, true, 2_000, Valid),
+    ] {
+        let change = fault(9, "member-change :n2", &format!(":learner {is_learner}"));
+        let report = format!("{{:agreed {has_agreed} :members [:n1 :n2 :n3] :learners []}}");
+        let heal = format!(
+            "member-change {{:id 9 :phase :heal :targets [] :evidence {{:n2 {report}}}}}\nwait 2000\n"
+        );
+        let outage = outage(15, BOTH, 0).replace(":since_ms 0", &format!(":since_ms {since_ms}"));
+        let steps = [&*change, &heal, &fault(1, "kill :n3", ""), &outage];
+        assert_eq!(judged("", &steps), expected, "{change}{heal}{since_ms}");
+    }
+}
+
+#[test]
 fn each_node_must_have_been_asked_after_a_limit_that_stalls_lengthen() {
     let heal = "kill {:id 1 :phase :heal :targets []}\n".to_owned();
     let lost = "cut-short :lost\n".to_owned();

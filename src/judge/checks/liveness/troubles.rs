@@ -1,7 +1,8 @@
 //! Tells what a run's faults and exits did to its links. In doubt, it takes the worse.
 
-use faults::evidence::Parameters;
+use faults::evidence::{Parameters, has_promoted};
 use faults::kinds::{Family, Kind, Processes};
+use faults::liveness::PROMOTION_KNOWN_MS;
 use faults::target::{CLIENTS, Name};
 use histories::{FaultSpan, Point, from_value};
 use serde::Deserialize;
@@ -11,7 +12,7 @@ use super::{NS_PER_MS, in_ms};
 use crate::judge::record::Record;
 use crate::notes::incidents::NodeExit;
 use crate::notes::roles::Role;
-use crate::notes::watch::Checkpoint;
+use crate::notes::watch::{Checkpoint, Outage};
 
 /// Roles are polled, so a node that is gone may seem to answer for this long.
 const ROLE_LAG_MS: u64 = 1_000;
@@ -77,8 +78,7 @@ impl Troubles<'_> {
             self.add(all, from_ms, to_ms, Effect::Noise);
         }
         if kind.needs_membership() {
-            let agreed_ms = self.checkpoints_ms.iter().find(|it| **it >= to_ms);
-            let agreed_ms = agreed_ms.copied().unwrap_or(u64::MAX);
+            let agreed_ms = self.agreed_ms(fault, to_ms);
             self.add(Vec::new(), from_ms, agreed_ms, Effect::Members);
         }
         let parameters = Parameters::of(&fault.parameters);
@@ -109,6 +109,20 @@ impl Troubles<'_> {
             (Processes::Untouched, _) => self.add(links, from_ms, to_ms, Effect::Noise),
             _ => (fault.targets.iter()).for_each(|node| self.add_restart(node, from_ms, to_ms)),
         }
+    }
+
+    /// Returns when every majority could elect a leader again, after a change that was undone at `to_ms`.
+    fn agreed_ms(&self, change: &FaultSpan, to_ms: u64) -> u64 {
+        let known_ms = to_ms.saturating_add(PROMOTION_KNOWN_MS);
+        let mut outages = self.record.notes::<Outage>();
+        let has_served = !outages.any(|it| {
+            in_ms(it.time_ns) >= to_ms && it.ok().is_none_or(|it| it.since_ms < known_ms)
+        });
+        // A removed node need not answer the others, as a learner must.
+        let known_ms = (has_promoted(change) && has_served).then_some(known_ms);
+        let checkpoints = self.checkpoints_ms.iter().copied();
+        let times = checkpoints.filter(|it| *it >= to_ms).chain(known_ms);
+        times.min().unwrap_or(u64::MAX)
     }
 
     /// Adds the time in which a node may have been gone. It ends when the node answers again.
