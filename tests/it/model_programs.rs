@@ -290,7 +290,10 @@ fn a_program_that_misbehaves_gives_an_error_and_no_verdict() {
     let history = write_and_read(folder.path(), 1);
     for (statements, expected) in rows {
         let program = altered(folder.path(), statements);
-        let output = check(&history, &program, &["--check-time", "30s"]).expect(4);
+        // Only the program that hangs may be taken for silent, however busy the machine is.
+        let hangs = statements.contains("sleep");
+        let time = if hangs { "30s" } else { "10m" };
+        let output = check(&history, &program, &["--check-time", time]).expect(4);
         assert_eq!(output.says(&[expected, "question: {"]).stdout, "");
         assert_nothing_left(folder.path());
     }
@@ -354,7 +357,8 @@ fn run(from: &Path, store: &Path, more: &[&str]) -> Output {
     let options = "run --plain --nodes 3 --faults none --seed 1 --rate 300 --time 60s --store";
     let mut run = command(&Vec::from_iter(options.split(' ')));
     run.args([text(store), "--model-program", "python3 model.py"]);
-    run.args(more).current_dir(from);
+    // On a busy machine, timeouts would leave the live check too many unknown outcomes.
+    run.args(["--timeout", "10s"]).args(more).current_dir(from);
     Running::start(run).finish()
 }
 

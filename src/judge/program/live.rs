@@ -3,12 +3,12 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use basics::Result;
+use basics::{Error, Result};
 use checkers::live::{Live, LiveLimits};
 use histories::{Event, EventType, Operation, Outcome, Process};
 
 use super::model::Asked;
-use super::session::Session;
+use super::session::{Session, Stop};
 
 /// Keeps a session ahead of the events that a live check gets.
 pub(in crate::judge) struct LiveProgram {
@@ -61,8 +61,13 @@ impl LiveProgram {
 
     /// Requires that the session has not stopped, without which the check's findings mean nothing.
     pub fn require_answers(&self) -> Result<()> {
-        self.session
-            .stopped()
-            .map_or(Ok(()), |it| Err(it.to_error()))
+        match self.session.stopped() {
+            None => Ok(()),
+            Some(Stop::Failed(error)) => Err(error.clone()),
+            Some(Stop::Memory) => Err(Error::failed("the model program has too many answers")),
+            Some(Stop::Time | Stop::Cancelled) => Err(Error::failed(
+                "the model program had not caught up when the run ended",
+            )),
+        }
     }
 }
