@@ -462,7 +462,7 @@ impl Events {
     }
 
     /// Appends an event's slot, type, name, key and value. [`Events::stamp`] must follow.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn push_row(
         &mut self,
         slot: u32,

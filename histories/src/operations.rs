@@ -269,7 +269,7 @@ impl<'a> Operations<'a> {
     /// # Panics
     ///
     /// Panics if `number` is out of bounds.
-    #[inline]
+    #[inline(always)]
     pub fn outcome(&self, number: usize) -> (Outcome, Packed) {
         let (invoked, ended) = self.positions(number);
         match ended {
@@ -414,7 +414,7 @@ impl<'a> Operations<'a> {
     }
 
     /// Derives the outcome and result from the completion at `ended`.
-    #[inline]
+    #[inline(always)]
     fn result(&self, invoked: usize, ended: usize) -> (Outcome, Packed) {
         let value = self.events.values[ended];
         let cas = Some(self.events.fs[invoked]) == self.cas;

@@ -12,12 +12,21 @@ pub(crate) struct Steps {
 }
 
 impl Steps {
+    #[inline(always)]
     pub fn push(&mut self, number: u64) {
+        if self.len >= 2 && self.listed.is_empty() && number == self.even(self.len) {
+            self.len += 1;
+        } else {
+            self.push_other(number);
+        }
+    }
+
+    /// Adds one of the first two numbers, or one that breaks or follows a break of the spacing.
+    fn push_other(&mut self, number: u64) {
         if self.listed.is_empty() {
             match self.len {
                 0 => self.first = number,
                 1 => self.step = number.wrapping_sub(self.first),
-                _ if number == self.even(self.len) => {}
                 _ => {
                     self.listed = (0..self.len).map(|at| self.even(at)).collect();
                     self.listed.push(number);

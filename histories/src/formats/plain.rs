@@ -118,19 +118,19 @@ fn place(short: u64) -> usize {
 }
 
 impl InternCache {
-    #[inline]
+    #[inline(always)]
     fn symbol(&mut self, text: Text<'_>, events: &mut Events) -> Option<Symbol> {
         look_up(&mut self.names, text, |name| events.symbols.intern(name))
     }
 
-    #[inline]
+    #[inline(always)]
     fn value(&mut self, text: Text<'_>, events: &mut Events) -> Option<Packed> {
         look_up(&mut self.texts, text, |text| events.table.pack_text(text))
     }
 }
 
 /// Looks `text` up in the cache, and interns it on a miss.
-#[inline]
+#[inline(always)]
 fn look_up<T: Copy>(
     cache: &mut [(u64, T); CACHE_SLOTS],
     text: Text<'_>,

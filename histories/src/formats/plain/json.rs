@@ -16,15 +16,61 @@ pub(super) fn event(
     events: &mut Events,
     cache: &mut InternCache,
 ) -> Option<PlainEvent> {
-    let mut event = PlainEvent::new();
-    let mut seen = 0;
     line.expect(b'{')?;
-    loop {
-        let field = name(line)?;
-        if seen & field != 0 {
+    let mut object = Object {
+        line,
+        events,
+        cache,
+        event: PlainEvent::new(),
+        seen: 0,
+        is_closed: false,
+    };
+    // Fields in the usual order take a straight path, without two indirect jumps for each.
+    object.if_next(b"\"index\":", INDEX)?;
+    object.if_next(b"\"time\":", TIME)?;
+    object.if_next(b"\"process\":", PROCESS)?;
+    object.if_next(b"\"type\":", TYPE)?;
+    object.if_next(b"\"f\":", F)?;
+    object.if_next(b"\"key\":", KEY)?;
+    object.if_next(b"\"value\":", VALUE)?;
+    while !object.is_closed {
+        let field = name(object.line)?;
+        object.member(field)?;
+    }
+    (object.seen & REQUIRED == REQUIRED).then_some(())?;
+    object.line.end()?;
+    Some(object.event)
+}
+
+/// The object of a line, as far as it is read.
+struct Object<'a, 't> {
+    line: &'a mut Line<'t>,
+    events: &'a mut Events,
+    cache: &'a mut InternCache,
+    event: PlainEvent,
+    seen: u16,
+    is_closed: bool,
+}
+
+impl Object<'_, '_> {
+    /// Reads the next member if it has this name.
+    #[inline(always)]
+    fn if_next(&mut self, name: &[u8], field: u16) -> Option<()> {
+        match !self.is_closed && self.line.constant(name).is_some() {
+            true => self.member(field),
+            false => Some(()),
+        }
+    }
+
+    /// Reads the value of a field, and the comma or brace after it.
+    #[inline(always)]
+    fn member(&mut self, field: u16) -> Option<()> {
+        let (line, events, cache) = (&mut *self.line, &mut *self.events, &mut *self.cache);
+        let event = &mut self.event;
+        if self.seen & field != 0 {
             return None;
         }
-        seen |= field;
+        self.seen |= field;
         line.spaces();
         match field {
             INDEX => event.index = Some(line.natural()?),
@@ -44,13 +90,11 @@ pub(super) fn event(
         line.spaces();
         match line.next()? {
             b',' => line.spaces(),
-            b'}' => break,
+            b'}' => self.is_closed = true,
             _ => return None,
         }
+        Some(())
     }
-    (seen & REQUIRED == REQUIRED).then_some(())?;
-    line.end()?;
-    Some(event)
 }
 
 /// Parses a quoted field name and its colon, and returns the field's flag.
@@ -120,11 +164,22 @@ fn path(line: &mut Line<'_>, events: &mut Events, cache: &mut InternCache) -> Op
     }
 }
 
-#[inline]
+#[inline(always)]
 fn value(line: &mut Line<'_>, events: &mut Events, cache: &mut InternCache) -> Option<Packed> {
     match line.peek()? {
         b'"' => cache.value(line.text()?, events),
         b'-' | b'0'..=b'9' => Packed::from_int(line.whole()?),
+        _ => rarer_value(line, events, cache),
+    }
+}
+
+/// Parses a value that is neither a string nor a number.
+fn rarer_value(
+    line: &mut Line<'_>,
+    events: &mut Events,
+    cache: &mut InternCache,
+) -> Option<Packed> {
+    match line.peek()? {
         b'n' => line.constant(b"null").map(|()| Packed::NIL),
         b't' | b'f' => truth(line).map(Packed::from_bool),
         b'[' | b'{' => {

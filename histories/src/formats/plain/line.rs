@@ -97,7 +97,7 @@ impl<'a> Line<'a> {
         Some((word.wrapping_mul(10_000 << 32 | 1) >> 32, count))
     }
 
-    #[inline]
+    #[inline(always)]
     pub fn whole(&mut self) -> Option<i64> {
         let negative = self.take(b'-');
         let number = self.natural()?.cast_signed();
@@ -105,6 +105,7 @@ impl<'a> Line<'a> {
     }
 
     /// Consumes `word` if it is next.
+    #[inline(always)]
     pub fn constant(&mut self, word: &[u8]) -> Option<()> {
         let rest = self.text.get(self.at..)?;
         rest.starts_with(word).then(|| self.at += word.len())
