@@ -33,7 +33,7 @@ use crate::engines::search::{self, Decision, Problem};
 use crate::engines::subject::Subject;
 use crate::engines::{oracle, registers};
 use crate::explain::words::{disagreement, name_of, violated};
-use crate::limits::{Budget, Cancel, Limits};
+use crate::limits::Budget;
 use crate::model::Model;
 use crate::results::{Check, CoreOperation, Counterexample};
 
@@ -50,11 +50,9 @@ pub(crate) fn explain<M: Model>(
     operations: &Operations<'_>,
     subject: &Subject<M::Op>,
     violation: &Violation,
-    limits: &Limits,
-    cancel: &Cancel,
+    budget: &Budget,
 ) -> (Check, Option<Counterexample>) {
-    let budget = Budget::new(limits, cancel);
-    let (shrunk, event) = find_core(model, operations, subject, violation, &budget);
+    let (shrunk, event) = find_core(model, operations, subject, violation, budget);
     let (core, key) = (&shrunk.core, subject.key());
     let has_order = ask_oracle(core);
     let by_search = || search::decide(core, &budget.with_nodes(ORACLE_NODES_MAX).for_cross_check());
@@ -66,7 +64,7 @@ pub(crate) fn explain<M: Model>(
         );
         return (disagreement(reason), None);
     }
-    let needed = context::listed(core, &budget);
+    let needed = context::listed(core, budget);
     let (listed, summary) = sums::abridged(core, &needed).unzip();
     let listed = listed.as_ref().unwrap_or(&needed);
     let last = core.moments.last().map(|moment| moment.call as usize);
@@ -81,7 +79,7 @@ pub(crate) fn explain<M: Model>(
     });
     let is_abridged = summary.is_some();
     let (pattern, explanation) =
-        reasons::reasons(core, &needed, summary, operations, subject, &budget);
+        reasons::reasons(core, &needed, summary, operations, subject, budget);
     let counterexample = Counterexample {
         pattern,
         key: key.filter(|key| !key.is_nil()).cloned(),

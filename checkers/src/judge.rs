@@ -7,13 +7,13 @@ use basics::Named;
 use histories::Operations;
 use rustc_hash::FxHashSet;
 
-use crate::engines::dispatch::{self, Conclusion};
+use crate::engines::dispatch::{self, Conclusion, Violation};
 use crate::engines::subject::Subject;
 use crate::engines::witness::{self, Log, LogOrder};
 use crate::engines::{columns, normalise};
 use crate::explain;
 use crate::explain::weaker;
-use crate::explain::words::{NAME, disagreement, name_of};
+use crate::explain::words::{CUT_SHORT, NAME, disagreement, name_of};
 use crate::limits::{Budget, Cancel, Exhausted, Limits};
 use crate::model::erased::Erased;
 use crate::model::{Model, ModelError};
@@ -27,6 +27,16 @@ const UNDECIDED_SHOWN_MAX: usize = 10;
 /// The weaker guarantees get what the explanation leaves of the first time, but at least the second.
 const AFTER_VERDICT_MS: u64 = 1_800;
 const GUARANTEES_MS_MIN: u64 = 360;
+/// However quick the verdict was, a refinement of the counterexample and the weaker guarantees get
+/// this many steps.
+const EXPLANATION_STEPS_MIN: u64 = 50_000;
+const GUARANTEES_STEPS_MIN: u64 = 10_000;
+/// The register engines get through this many operations or nodes in the time of one step.
+const REGISTER_WORK_PER_STEP: u64 = 16;
+/// The nodes that each of several parts gets before any part gets more. They suffice for all but
+/// hard parts.
+const FIRST_NODES_PER_MOMENT: u64 = 64;
+const FIRST_NODES_MIN: u64 = 100_000;
 
 /// The result of a linearizability check.
 #[derive(Debug, Clone, PartialEq)]
@@ -158,14 +168,26 @@ fn judge<M: Model>(
         judgement.check = disagreement(format!("{key}{who} contradict each other"));
     } else if let Some((part, violation)) = violated.next() {
         let verdict_at = Instant::now();
+        // The counterexample and the guarantees share the steps that the verdict took.
+        let steps = steps_of_verdict(operations, part, violation) / 2;
+        let share = |left: &Limits, least: u64| match limits.all {
+            true => Budget::new(left, cancel),
+            false => Budget::new(left, cancel).allowing(steps.max(least)),
+        };
         let left = limits.after_verdict(begin, limits.time_ms / 10);
+        let budget = share(&left, EXPLANATION_STEPS_MIN);
         (judgement.check, judgement.counterexample) =
-            explain::explain(model, operations, part, violation, &left, cancel);
+            explain::explain(model, operations, part, violation, &budget);
         if let Some(found) = &mut judgement.counterexample {
+            if budget.has_cut() {
+                let details = &mut judgement.check.details;
+                details.push(format!("the explanation was {CUT_SHORT}"));
+            }
             let mut left = limits.after_verdict(begin, 0);
             let own_ms = AFTER_VERDICT_MS.saturating_sub(verdict_at.elapsed().as_millis() as u64);
             left.time_ms = left.time_ms.min(own_ms.max(GUARANTEES_MS_MIN));
-            found.guarantees = weaker::guarantees(model, operations, part, &left, cancel);
+            let budget = share(&left, GUARANTEES_STEPS_MIN);
+            found.guarantees = weaker::guarantees(model, operations, part, &budget);
         }
         // The other violated keys get no counterexample.
         let others = violated.map(|(part, _)| name_of(part.key()) + "not linearizable either");
@@ -175,6 +197,19 @@ fn judge<M: Model>(
     }
     judgement.check.details.extend(misfit(&decided));
     judgement
+}
+
+/// Estimates the steps that it took to find a violation. Every operation was parsed and decided.
+fn steps_of_verdict<Op>(
+    operations: &Operations<'_>,
+    part: &Subject<Op>,
+    violation: &Violation,
+) -> u64 {
+    let operations = operations.len() as u64;
+    match part {
+        Subject::Register(_) => (operations + violation.nodes) / REGISTER_WORK_PER_STEP,
+        Subject::Part(_) => 2 * operations + violation.nodes,
+    }
 }
 
 /// The result for one part.
@@ -187,6 +222,8 @@ struct Decided<'p, Op> {
 
 /// Decides the parts in parallel, largest first. Stops at the first violation unless `limits.all`
 /// is set. The results are in the order of the parts.
+///
+/// Hard parts wait for a second round, so that they cannot hide a plain violation in another.
 fn decide_all<'p, M: Model>(
     model: &M,
     operations: &Operations<'_>,
@@ -194,19 +231,23 @@ fn decide_all<'p, M: Model>(
     limits: &Limits,
     budget: &Budget,
 ) -> Vec<Decided<'p, M::Op>> {
-    let alone = parts.len() == 1 && limits.threads != 1;
     let log = Log::of(operations);
     let has_positions = operations.events().log_positions().next().is_some();
-    let decide = |subject: &Subject<M::Op>| {
+    let decide = |subject: &'p Subject<M::Op>, nodes: u64| {
+        let decided = |conclusion, witness| Decided {
+            part: subject,
+            conclusion,
+            witness,
+        };
         if let Err(limit) = budget.check() {
-            return (Conclusion::Undecided { limit, event: 0 }, LogOrder::Absent);
+            return decided(Conclusion::Undecided { limit, event: 0 }, LogOrder::Absent);
         }
         // The order of the system's log spares the engines their search.
         let part = has_positions.then(|| subject.part(model, operations));
         let witness = part.map(|part| witness::of(model, operations, &log, &part, budget));
         let conclusion = match witness {
             Some(LogOrder::Explains) => Conclusion::Linearizable,
-            _ => dispatch::decide(model, operations, subject, budget, alone),
+            _ => dispatch::decide(model, operations, subject, &budget.with_nodes(nodes)),
         };
         if let Conclusion::Violated(_) = conclusion {
             budget.cancel.note_violation();
@@ -214,15 +255,28 @@ fn decide_all<'p, M: Model>(
                 budget.stop();
             }
         }
-        (conclusion, witness.unwrap_or(LogOrder::Absent))
+        decided(conclusion, witness.unwrap_or(LogOrder::Absent))
     };
-    let found = limits.in_parallel(parts, Subject::operations, decide);
-    let decided = |(part, (conclusion, witness))| Decided {
-        part,
-        conclusion,
-        witness,
+    let first_nodes = |subject: &Subject<M::Op>| match parts.len() {
+        1 => u64::MAX,
+        _ => (subject.moments().len() as u64 * FIRST_NODES_PER_MOMENT).max(FIRST_NODES_MIN),
     };
-    parts.iter().zip(found).map(decided).collect()
+    let first = |subject| decide(subject, first_nodes(subject));
+    let mut decided = limits.in_parallel(parts, Subject::operations, first);
+    let is_hard = |it: &&mut Decided<'_, M::Op>| match it.conclusion {
+        Conclusion::Undecided {
+            limit: Exhausted::Nodes | Exhausted::Memory,
+            ..
+        } => parts.len() > 1,
+        _ => false,
+    };
+    let hard: Vec<_> = decided.iter_mut().filter(is_hard).collect();
+    let waiting: Vec<_> = hard.iter().map(|it| it.part).collect();
+    let again = limits.in_parallel(&waiting, |it| it.operations(), |it| decide(it, u64::MAX));
+    for (first, again) in hard.into_iter().zip(again) {
+        *first = again;
+    }
+    decided
 }
 
 /// Returns a note about parts where the log order did not fit but no violation was found.

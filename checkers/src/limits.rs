@@ -1,7 +1,7 @@
 //! Resource limits and cancellation for checks.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 /// Work that a verdict does not need gets this fraction of the limits.
@@ -19,7 +19,8 @@ pub struct Limits {
     pub memory_bytes: u64,
     /// The number of keys searched in parallel. 0 means one per processor.
     pub threads: usize,
-    /// Whether to find every non-linearizable key instead of stopping at the first.
+    /// Whether to find every non-linearizable key instead of stopping at the first, and to explain
+    /// the violation in full even if that takes longer than the verdict did.
     pub all: bool,
 }
 
@@ -37,11 +38,11 @@ impl Limits {
 
     /// Maps the parts on the allowed number of threads. The largest begin first, so that none is
     /// left to run alone at the end.
-    pub(crate) fn in_parallel<P: Sync, R: Send>(
+    pub(crate) fn in_parallel<'p, P: Sync, R: Send>(
         &self,
-        parts: &[P],
+        parts: &'p [P],
         size: fn(&P) -> usize,
-        work: impl Fn(&P) -> R + Sync,
+        work: impl Fn(&'p P) -> R + Sync,
     ) -> Vec<R> {
         let mut order: Vec<usize> = (0..parts.len()).collect();
         order.sort_by_key(|&part| std::cmp::Reverse(size(&parts[part])));
@@ -51,8 +52,8 @@ impl Limits {
             own.map(|&part| (part, work(&parts[part]))).collect()
         };
         let pool = rayon::ThreadPoolBuilder::new().num_threads(self.threads);
-        // Use the current thread if there is only one part or the pool cannot be created.
-        let mut results = match (parts.len() > 1).then(|| pool.build()) {
+        // Use the current thread if there is only one part or thread, or no pool can be created.
+        let mut results = match (parts.len() > 1 && self.threads != 1).then(|| pool.build()) {
             Some(Ok(pool)) => pool.broadcast(|_| worker()).into_iter().flatten().collect(),
             Some(Err(_)) | None => worker(),
         };
@@ -80,7 +81,7 @@ pub struct Cancel(Arc<Flags>);
 #[derive(Debug, Default)]
 struct Flags {
     cancelled: AtomicBool,
-    violated: AtomicBool,
+    violated_at: OnceLock<Instant>,
 }
 
 impl Cancel {
@@ -102,12 +103,17 @@ impl Cancel {
     /// Records that a check has found a violation. The linearizability check does so before it
     /// explains one, for a caller that cannot wait for the explanation.
     pub fn note_violation(&self) {
-        self.0.violated.store(true, Ordering::Relaxed);
+        self.0.violated_at.get_or_init(Instant::now);
     }
 
     /// Returns whether a violation was noted.
     pub fn has_violation(&self) -> bool {
-        self.0.violated.load(Ordering::Relaxed)
+        self.violated_at().is_some()
+    }
+
+    /// Returns when the first violation was noted.
+    pub fn violated_at(&self) -> Option<Instant> {
+        self.0.violated_at.get().copied()
     }
 }
 
@@ -133,6 +139,19 @@ pub(crate) struct Budget {
     pub(crate) cancel: Cancel,
     /// Set when another key was found in violation.
     stop: Cancel,
+    allowance: Option<Arc<Allowance>>,
+    /// The steps taken so far, if this is the budget of a refinement.
+    steps: Option<Arc<AtomicU64>>,
+}
+
+/// The limit for each *refinement*: work that only improves the explanation of a violation.
+///
+/// It is in steps, so that a history is always explained in the same way. A step is a node of the
+/// general search, or a call that a model's own algorithm reads: roughly a microsecond.
+#[derive(Debug)]
+struct Allowance {
+    steps: u64,
+    has_cut: AtomicBool,
 }
 
 impl Budget {
@@ -156,7 +175,48 @@ impl Budget {
             held_bytes: Arc::default(),
             cancel: Cancel::new(),
             stop: Cancel::new(),
+            allowance: None,
+            steps: None,
         }
+    }
+
+    /// Allows each refinement this many steps.
+    pub(crate) fn allowing(self, steps: u64) -> Self {
+        let has_cut = AtomicBool::new(false);
+        Budget {
+            allowance: Some(Arc::new(Allowance { steps, has_cut })),
+            ..self
+        }
+    }
+
+    /// Returns the budget for a refinement. Within a refinement, it is that of the outer one.
+    pub(crate) fn for_refinement(&self) -> Self {
+        Budget {
+            steps: Some(self.steps.clone().unwrap_or_default()),
+            ..self.clone()
+        }
+    }
+
+    /// Counts steps, if they belong to a refinement.
+    pub(crate) fn spend(&self, steps: usize) {
+        if let Some(taken) = &self.steps {
+            taken.fetch_add(steps as u64, Ordering::Relaxed);
+        }
+    }
+
+    /// Returns whether this refinement has used up its steps. The caller must then end it.
+    pub(crate) fn is_spent(&self) -> bool {
+        let (Some(allowance), Some(taken)) = (&self.allowance, &self.steps) else {
+            return false;
+        };
+        let is_spent = taken.load(Ordering::Relaxed) > allowance.steps;
+        allowance.has_cut.fetch_or(is_spent, Ordering::Relaxed);
+        is_spent
+    }
+
+    /// Returns whether any refinement was cut short for lack of steps.
+    pub(crate) fn has_cut(&self) -> bool {
+        (self.allowance.iter()).any(|it| it.has_cut.load(Ordering::Relaxed))
     }
 
     /// Returns a copy with the given node limit.
@@ -205,10 +265,8 @@ impl Budget {
         if self.held_bytes.load(Ordering::Relaxed) > self.memory_bytes {
             return Err(Exhausted::Memory);
         }
-        if self
-            .deadline
-            .is_some_and(|deadline| Instant::now() + stopping >= deadline)
-        {
+        let is_late = |deadline| Instant::now() + stopping >= deadline;
+        if self.is_spent() || self.deadline.is_some_and(is_late) {
             return Err(Exhausted::Time);
         }
         Ok(())

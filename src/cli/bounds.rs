@@ -1,6 +1,7 @@
 //! Enforces a check's limits when its engines cannot: while the history is read, and during long
 //! steps between the engines' deadline checks. A failed allocation stops the check in the same way.
-//! A violation that was found by then is reported without its explanation.
+//! A violation that was found by then is reported without its explanation. If the explanation of
+//! a violation takes a while, the same watchdog announces the violation at once.
 
 use std::fs;
 use std::panic;
@@ -18,7 +19,7 @@ use crate::exit::Exit;
 use crate::judge::judgement::Judged;
 use crate::options::LimitArgs;
 use crate::report::json::{self, Document};
-use crate::report::text;
+use crate::report::{progress, text};
 use crate::units::ms;
 
 /// The interval for polling the clock and memory use.
@@ -29,6 +30,8 @@ const RESERVE_PARTS: u32 = 10;
 /// The grace period after the time limit. With a short limit, the reserve is too small for the steps
 /// that never read the clock.
 const GRACE: Duration = Duration::from_millis(200);
+/// A violation is announced unless the report follows within this time.
+const UNANNOUNCED: Duration = Duration::from_millis(50);
 
 /// The kernel's labels for the memory in use, and for the address space in use.
 const RESIDENT: &str = "VmRSS:";
@@ -85,7 +88,7 @@ impl Bounds {
             activity: "reading the history",
             is_over: false,
         }));
-        if time.is_some() || memory_kib.is_some() {
+        if time.is_some() || memory_kib.is_some() || !(json || progress::is_quiet()) {
             let (watch, cancel) = (Arc::clone(&watch), cancel.clone());
             let watchdog = move || enforce_limits(&watch, memory_kib, &cancel, json);
             // If the thread fails to start, the engines still enforce their limits.
@@ -146,12 +149,17 @@ fn report_missing_signal_stacks() {
 
 /// Exits the process if the check exceeds a limit.
 fn enforce_limits(watch: &Mutex<Watch>, memory_kib: Option<u64>, cancel: &Cancel, json: bool) {
+    let mut may_announce = !json;
     loop {
         thread::sleep(PERIOD);
         // Hold the lock until exit, so that nothing else is printed.
         let watch = watch.lock();
         if watch.is_over {
             return;
+        }
+        if may_announce && (cancel.violated_at()).is_some_and(|at| at.elapsed() > UNANNOUNCED) {
+            progress::inform("whitewater: a violation was found; its explanation follows");
+            may_announce = false;
         }
         let activity = watch.activity;
         let why = if watch

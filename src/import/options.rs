@@ -43,7 +43,8 @@ pub struct CheckOptions {
     /// writes-follow-reads [default: the run's model, otherwise strict-serializable]
     #[arg(long = "consistency-model", value_name = "MODEL")]
     pub consistency_models: Vec<String>,
-    /// Report every key that is not linearizable instead of stopping at the first
+    /// Report every key that is not linearizable instead of stopping at the first, and explain the
+    /// violation in full even if that takes longer than the verdict
     #[arg(long)]
     pub all: bool,
     /// The file's format: auto, jsonl, binary, jepsen-log, edn, elle-json, porcupine-kv,

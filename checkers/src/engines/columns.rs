@@ -91,11 +91,22 @@ impl Growing {
     /// [Widens](widen) the ties. Returns whether that changed the order of the calls.
     fn widen_ties(&mut self, operations: &Operations<'_>) -> bool {
         let (sources, history) = (&mut self.part.sources, &mut self.part.history);
-        let mut moved = false;
+        let mut is_reordered = false;
         for tie in self.ties.drain(..) {
-            moved |= widen(&mut history.moments[tie], operations, |call| sources[call]);
+            let tied = &mut history.moments[tie.clone()];
+            if !widen(tied, operations, |call| sources[call]) {
+                continue;
+            }
+            is_reordered |= !tied.iter().filter(|it| *it & 1 == 0).is_sorted();
+            for (position, moment) in (tie.start as u32..).zip(&*tied) {
+                let call = &mut history.calls[(moment >> 1) as usize];
+                match moment & 1 {
+                    0 => call.begins = position,
+                    _ => call.returns = position,
+                }
+            }
         }
-        if !moved {
+        if !is_reordered {
             return false;
         }
         let moments = std::mem::take(&mut history.moments);
@@ -103,7 +114,7 @@ impl Growing {
             RegisterHistory::from_moments(moments, |at| history.calls[at].access, 0);
         *history = widened;
         *sources = old.iter().map(|&call| sources[call as usize]).collect();
-        !old.is_sorted()
+        true
     }
 }
 
@@ -306,6 +317,7 @@ impl<'a> Numbers<'a> {
         }
     }
 
+    #[inline(always)]
     fn of(&mut self, value: Packed) -> u32 {
         let small = value
             .as_int()

@@ -92,13 +92,12 @@ impl Excised {
     }
 }
 
-/// Decides a part. If `in_parallel` is set, engines may run in parallel.
+/// Decides a part.
 pub(crate) fn decide<M: Model>(
     model: &M,
     operations: &Operations<'_>,
     subject: &Subject<M::Op>,
     budget: &Budget,
-    in_parallel: bool,
 ) -> Conclusion {
     let history = match subject {
         Subject::Part(part) => part.intervals(),
@@ -133,7 +132,7 @@ pub(crate) fn decide<M: Model>(
         let nodes = CROSS_CHECK_NODES_MAX + history.len() as u64 * CROSS_CHECK_NODES_PER_CALL;
         let share = monitored.as_ref().map(|_| cross_check(nodes));
         let budget = share.as_ref().unwrap_or(budget);
-        by_registers(model, operations, subject, registers, budget, in_parallel)
+        by_registers(model, operations, subject, registers, budget)
     });
     let by_search = |budget: &Budget| search_alone(model, &subject.part(model, operations), budget);
     let monitored = match by_registers {
@@ -208,7 +207,7 @@ fn refuted_quickly<M: Model>(model: &M, part: &Part<M::Op>, budget: &Budget) -> 
         (Some(Monitored::Violated(calls)), _) => (calls, true),
         (Some(Monitored::ViolatedAt(call)), _) => (vec![call], false),
         (None, Some(view)) if !view.looks_ahead => {
-            let (opinion, nodes) = registers::decide(&part.registers(&view), budget, false);
+            let (opinion, nodes) = registers::decide(&part.registers(&view), budget);
             let Opinion::Violated(hint) = opinion else {
                 return None;
             };
@@ -237,14 +236,13 @@ fn by_registers<M: Model>(
     subject: &Subject<M::Op>,
     registers: InRegisters<'_>,
     budget: &Budget,
-    in_parallel: bool,
 ) -> Option<Conclusion> {
     let InRegisters {
         history,
         looks_ahead,
         allows_more,
     } = registers;
-    let (opinion, nodes) = registers::decide(&history, budget, in_parallel);
+    let (opinion, nodes) = registers::decide(&history, budget);
     let violated = |hint| {
         Conclusion::Violated(Violation {
             hint,
@@ -264,9 +262,7 @@ fn by_registers<M: Model>(
             return repaired.then_some(Conclusion::Linearizable);
         }
         Opinion::Linearizable => Conclusion::Linearizable,
-        Opinion::Disagreement => {
-            Conclusion::Disagreement("the zones and the set of configurations")
-        }
+        Opinion::Disagreement => Conclusion::Disagreement("the zones and their cross-check"),
         Opinion::Undecided(Exhausted::Nodes, reached) if nodes < budget.nodes => {
             // A hard history: alternate the depth-first search with a widening beam search.
             let part = subject.part(model, operations);

@@ -90,11 +90,13 @@ impl<M: Model> Explainer<'_, '_, M> {
                 false => changed.decide_without_search(budget) == Some(Decision::Linearizable),
             }
         };
+        // Only the search for a change can be cut short, not the tests of one that was found.
+        let searching = budget.for_refinement();
         let attempt = |changes: &[Change], window: &Option<Problem<'_, M>>, may_search| {
             let time_ms = [MONITOR_TIME_MS, SEARCH_TIME_MS][usize::from(may_search)];
             let (window, left) = (
                 window.as_ref().unwrap_or(&prefix),
-                budget.within_ms(time_ms),
+                searching.within_ms(time_ms),
             );
             let mut changes = changes.iter().copied().take_while(|_| left.check().is_ok());
             let found = changes.find(|&it| fits(window, Some(it), may_search, &left))?;

@@ -97,7 +97,7 @@ fn contradictions<M: Model>(
     let recorded = core.calls.iter();
     let (writers, knows_all_writers) = match is_sum {
         true => (Vec::new(), false),
-        false => writers(core, operations, key),
+        false => writers(core, operations, subject),
     };
     let explainer = Explainer {
         core,
@@ -463,9 +463,9 @@ impl<M: Model> Explainer<'_, '_, M> {
 fn writers<M: Model>(
     core: &Problem<'_, M>,
     operations: &Operations<'_>,
-    key: Option<&Value>,
+    subject: &Subject<M::Op>,
 ) -> (Vec<Writer>, bool) {
-    let model = core.model;
+    let (model, key) = (core.model, subject.key());
     // Go through the calls, because `core.classes` covers the whole history.
     let class = |call: &Call| &core.classes[call.class as usize];
     let observed = core
@@ -473,6 +473,16 @@ fn writers<M: Model>(
         .iter()
         .filter_map(|call| model.observed(class(call)));
     let observed: FxHashSet<Value> = observed.collect();
+    let in_core: FxHashSet<u32> = core.calls.iter().map(|call| call.source).collect();
+    // An update of a plain register has its value in its argument, so few need to be parsed.
+    let may_matter = |source: &u32| {
+        let Subject::Register(_) = subject else {
+            return true;
+        };
+        let input = operations.value_of(operations.packed(*source as usize).input);
+        let mut values = input.as_list().unwrap_or_default().iter().chain([&input]);
+        values.any(|value| observed.contains(value)) || in_core.contains(source)
+    };
     let mut knows_all = true;
     let of = |source: u32| {
         let mut operation = operations.get(source as usize);
@@ -489,8 +499,7 @@ fn writers<M: Model>(
         let value = model.written(&op);
         knows_all &= value.is_some();
         let value = value?;
-        let in_core = || core.calls.iter().any(|call| call.source == source);
-        if !observed.contains(&value) && !in_core() {
+        if !observed.contains(&value) && !in_core.contains(&source) {
             return None;
         }
         Some(Writer {
@@ -502,7 +511,10 @@ fn writers<M: Model>(
             value,
         })
     };
-    let writers = (0..operations.len() as u32).filter_map(of).collect();
+    let writers = (0..operations.len() as u32)
+        .filter(may_matter)
+        .filter_map(of)
+        .collect();
     (writers, knows_all)
 }
 

@@ -109,7 +109,7 @@ fn violated<M: Model>(
     budget: &Budget,
 ) -> Result<Option<Violated<M::Op>>, Exhausted> {
     let subject = Subject::Part(part);
-    match dispatch::decide(model, operations, &subject, budget, false) {
+    match dispatch::decide(model, operations, &subject, budget) {
         Conclusion::Violated(violation) => Ok(Some((subject, violation))),
         Conclusion::Undecided { limit, .. } => Err(limit),
         Conclusion::Linearizable | Conclusion::Disagreement(_) => Ok(None),

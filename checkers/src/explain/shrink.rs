@@ -95,6 +95,9 @@ impl<'m, M: Model> Smallest<'m, M> {
         if self.best.as_ref().is_none_or(is_better) {
             self.best = Some(core);
         }
+        if self.is_short() {
+            self.budget = self.budget.for_refinement();
+        }
     }
 
     /// Makes an attempt that does its own shrinking. Returns whether it gave a core.

@@ -146,7 +146,7 @@ fn cores_of<M: Model>(model: &M, count: usize, ops: impl Fn(&mut Stream) -> Vec<
             let none = recorded.operations();
             let limits = Limits::default();
             let budget = Budget::new(&limits, &Cancel::new());
-            let conclusion = dispatch::decide(model, &none, &subject, &budget, false);
+            let conclusion = dispatch::decide(model, &none, &subject, &budget);
             let Conclusion::Violated(violation) = conclusion else {
                 return 0;
             };

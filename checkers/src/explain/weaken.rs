@@ -48,7 +48,11 @@ impl<M: Model> Problem<'_, M> {
     /// Decides linearizability. A violation's event ends a non-linearizable prefix.
     pub(super) fn decide(&self, budget: &Budget) -> Decision {
         let decision = self.decide_without_search(budget);
-        decision.unwrap_or_else(|| search::decide(self, budget).0)
+        decision.unwrap_or_else(|| {
+            let (decision, nodes) = search::decide(self, budget);
+            budget.spend(nodes as usize);
+            decision
+        })
     }
 
     /// Returns a non-linearizable prefix, or `None` if the history is linearizable.
@@ -73,7 +77,9 @@ impl<M: Model> Problem<'_, M> {
         let mut latest = 0;
         for start in &self.starts {
             let by_view = self.by_view(start, &intervals, budget);
-            match by_view.or_else(|| self.by_hints(start, &intervals, budget))? {
+            let decision = by_view.or_else(|| self.by_hints(start, &intervals, budget));
+            budget.spend(intervals.len());
+            match decision? {
                 Decision::NotLinearizable { event } => latest = latest.max(event),
                 decision => return Some(decision),
             }
@@ -92,7 +98,7 @@ impl<M: Model> Problem<'_, M> {
         let history = RegisterHistory::from_view(&view, intervals);
         // A view that looks ahead says nothing about its prefixes.
         if view.looks_ahead {
-            match registers::decide(&history, budget, false).0 {
+            match registers::decide(&history, budget).0 {
                 Opinion::Linearizable => {}
                 Opinion::Violated(_) => return Some(self.violated_at(None)),
                 Opinion::Undecided(..) | Opinion::Disagreement => return None,

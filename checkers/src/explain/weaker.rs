@@ -53,7 +53,7 @@ use histories::{Operations, PackedOperation};
 use crate::engines::normalise::Part;
 use crate::engines::registers::RegisterHistory;
 use crate::engines::subject::Subject;
-use crate::limits::{Budget, Cancel, Limits};
+use crate::limits::Budget;
 use crate::model::Model;
 use crate::results::{Finding, Guarantee, Guarantees, StaleRead, Staleness, Standing};
 use Guarantee::{
@@ -68,20 +68,21 @@ use stale::Stale;
 
 /// Total time limit for checking the weaker guarantees.
 const TIME_MS_MAX: u64 = 2_000;
+/// The check of a register's guarantee reads this many calls in the time of one step.
+const CALLS_PER_STEP: usize = 16;
 
 /// Determines which guarantees hold for a part.
 pub(crate) fn guarantees<M: Model>(
     model: &M,
     operations: &Operations<'_>,
     subject: &Subject<M::Op>,
-    limits: &Limits,
-    cancel: &Cancel,
+    budget: &Budget,
 ) -> Option<Guarantees> {
     let checks = Checks {
         model,
         operations,
         subject,
-        budget: Budget::new(limits, cancel).within_ms(TIME_MS_MAX),
+        budget: budget.for_refinement().within_ms(TIME_MS_MAX),
     };
     // A lock has a register view, but no operation reads it.
     let is_read = (0..subject.operations() as u32).any(|member| checks.has_seen(member));
@@ -102,7 +103,7 @@ pub(crate) fn guarantees<M: Model>(
 
 /// Runs the checks of one part and puts their answers into words.
 ///
-/// Sequential consistency is listed first but checked last, because it may use up the time limit.
+/// Sequential consistency is listed first but checked last, because it may use up the budget.
 struct Checks<'a, M: Model> {
     model: &'a M,
     operations: &'a Operations<'a>,
@@ -116,10 +117,20 @@ impl<M: Model> Checks<'_, M> {
         let facts = Facts::new(history, process, |member| self.has_seen(member));
         let (regular, stale) = regular::check(&facts);
         let mut answers = vec![(RegularRegister, regular)];
+        let pass = history.calls.len() / CALLS_PER_STEP;
+        self.budget.spend(pass);
+        let if_affordable = |check: &dyn Fn() -> Answer| {
+            self.budget.spend(pass);
+            match self.budget.is_spent() {
+                true => Answer::cut_short(),
+                false => check(),
+            }
+        };
         for guarantee in [MonotonicReads, ReadYourWrites, WritesFollowReads] {
-            answers.push((guarantee, sessions::check(&facts, guarantee, &self.budget)));
+            let check = || sessions::check(&facts, guarantee, &self.budget);
+            answers.push((guarantee, if_affordable(&check)));
         }
-        let order = sequential::check(&facts, &self.budget);
+        let order = if_affordable(&|| sequential::check(&facts, &self.budget));
         answers.insert(0, (SequentialConsistency, order));
         (answers, stale)
     }

@@ -7,6 +7,8 @@ use crate::results::Check;
 
 /// The check's name.
 pub(crate) const NAME: &str = "linearizability";
+/// Says that work after the verdict used up its steps.
+pub(crate) const CUT_SHORT: &str = "cut short to save time (`check --all` takes longer)";
 
 /// Returns the prefix for messages about one part.
 pub(crate) fn name_of(key: Option<&Value>) -> String {

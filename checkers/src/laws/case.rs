@@ -207,7 +207,7 @@ impl<'a, M: Model> Case<'a, M> {
         let subject = Subject::Part(Part::of_intervals(self.group.key.clone(), &intervals));
         let nothing = History::default();
         let budget = Budget::new(&Limits::default(), &Cancel::new());
-        match dispatch::decide(self.model, &nothing.operations(), &subject, &budget, false) {
+        match dispatch::decide(self.model, &nothing.operations(), &subject, &budget) {
             Conclusion::Linearizable => require(self.has_order, || "the check finds no violation"),
             Conclusion::Violated(_) if !self.has_order => HELD,
             Conclusion::Violated(_) => broken("the check finds a violation where there is none"),

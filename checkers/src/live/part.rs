@@ -290,7 +290,7 @@ fn is_violated(
     let parts = normalise::parts(model, &operations).map_err(|_| LiveLimit::Defect)?;
     let mut result = Ok(false);
     for part in parts {
-        result = match dispatch::decide(model, &operations, &Subject::Part(part), budget, false) {
+        result = match dispatch::decide(model, &operations, &Subject::Part(part), budget) {
             Conclusion::Linearizable => continue,
             Conclusion::Violated(_) => return Ok(true),
             Conclusion::Disagreement(_) => Err(LiveLimit::Defect),

@@ -1,9 +1,8 @@
 //! Runs the register engines and compares their results.
 //!
-//! The configuration set engine always runs. The zone engine also runs if values are unique.
-//! Otherwise a single pass looks for reads of values that no call can have written.
-
-use std::{panic, thread};
+//! If values are unique, the zone engine decides. Its order is replayed, and its violation is
+//! cross-checked by the configuration set engine. Otherwise that engine decides, after a single pass
+//! has looked for reads of values that no call can have written.
 
 use super::overwrite;
 use super::unwritten::unwritten;
@@ -13,8 +12,6 @@ use crate::engines::search::{Decision, LookAhead};
 use crate::limits::{Budget, Exhausted};
 use crate::model::Access;
 
-/// Above this many calls, the engines may run on two threads.
-const CALLS_ALONE_MAX: usize = 20_000;
 /// The initial budget of the configuration set engine. It suffices for all but hard histories.
 const SET_NODES_PER_MOMENT: u64 = 64;
 const SET_NODES_MIN: u64 = 100_000;
@@ -47,40 +44,52 @@ pub(crate) enum Opinion {
     Disagreement,
 }
 
-/// Returns the result and the nodes spent. If `in_parallel` is set, engines may run in parallel.
-pub(crate) fn decide(
-    history: &RegisterHistory,
-    budget: &Budget,
-    in_parallel: bool,
-) -> (Opinion, u64) {
+/// Returns the result and the nodes spent.
+pub(crate) fn decide(history: &RegisterHistory, budget: &Budget) -> (Opinion, u64) {
+    if let Some(order) = zones::order(history) {
+        return match is_linearization(history, &order) {
+            true => (Opinion::Linearizable, 0),
+            false => (Opinion::Disagreement, 0),
+        };
+    }
     let first = match has_open_cas(history) {
         true => share(history, 0, SET_NODES_HARD, budget),
         false => share(history, SET_NODES_PER_MOMENT, SET_NODES_MIN, budget),
     };
     let out_of_thin_air = || unwritten(history).map(|call| Zones::Violated { calls: vec![call] });
-    let by_zones = || zones::decide(history).or_else(out_of_thin_air);
-    let by_set = |budget: &Budget| overwrite::decide(history, LookAhead::On, budget);
-    let together = (in_parallel && history.calls.len() > CALLS_ALONE_MAX).then(|| {
-        thread::scope(|scope| {
-            let zones = thread::Builder::new().spawn_scoped(scope, by_zones).ok()?;
-            let set = by_set(&first);
-            let zones = zones.join();
-            Some((zones.unwrap_or_else(|it| panic::resume_unwind(it)), set))
-        })
-    });
-    let (zones, (set, nodes)) = together.flatten().unwrap_or_else(|| match by_zones() {
-        None => (None, by_set(&first)),
-        zones => (zones, by_set(&first.for_cross_check())),
-    });
+    let zones = zones::decide(history).or_else(out_of_thin_air);
+    let budget = match zones {
+        None => first,
+        Some(_) => first.for_cross_check(),
+    };
+    let (set, nodes) = overwrite::decide(history, LookAhead::On, &budget);
     let opinion = match (zones, set) {
-        (Some(Zones::Linearizable), Decision::NotLinearizable { .. })
-        | (Some(Zones::Violated { .. }), Decision::Linearizable) => Opinion::Disagreement,
-        (Some(Zones::Linearizable), _) | (None, Decision::Linearizable) => Opinion::Linearizable,
+        // The zones have given no order.
+        (Some(Zones::Linearizable), _) | (Some(_), Decision::Linearizable) => Opinion::Disagreement,
+        (None, Decision::Linearizable) => Opinion::Linearizable,
         (Some(Zones::Violated { calls }), _) => Opinion::Violated(Some(calls)),
         (None, Decision::NotLinearizable { .. }) => Opinion::Violated(None),
         (None, Decision::Undecided { limit, event }) => Opinion::Undecided(limit, event),
     };
     (opinion, nodes)
+}
+
+/// Returns whether `order` has every completed call, has no call twice, respects real time and
+/// explains every result.
+fn is_linearization(history: &RegisterHistory, order: &[u32]) -> bool {
+    let mut placed = vec![false; history.calls.len()];
+    let (mut value, mut began) = (0, 0);
+    for &number in order {
+        let call = history.calls[number as usize];
+        began = call.begins.max(began);
+        let is_repeated = std::mem::replace(&mut placed[number as usize], true);
+        if is_repeated || call.returns < began || !call.access.accepts(value) {
+            return false;
+        }
+        value = call.access.leaves().unwrap_or(value);
+    }
+    let mut calls = history.calls.iter().zip(placed);
+    calls.all(|(call, is_placed)| is_placed || call.returns == OPEN)
 }
 
 /// Returns a linearization as call numbers, if one is found within the budget.
@@ -132,5 +141,47 @@ pub(crate) fn shortest_bad_prefix(history: &RegisterHistory, budget: &Budget) ->
     match overwrite::decide(history, LookAhead::Off, &budget).0 {
         Decision::NotLinearizable { event } => Some(event),
         Decision::Linearizable | Decision::Undecided { .. } => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engines::replay::{Replayed, replay};
+    use crate::model::numbered::Numbered;
+    use crate::testing::{chance, random_intervals};
+
+    /// Goal: only a linearization passes as one. Method: compare with the model's replay on every
+    /// sequence of up to three calls, in random histories of three.
+    #[test]
+    fn an_order_is_accepted_only_if_the_model_accepts_it() {
+        let mut accepted = 0;
+        for seed in 0..500 {
+            let intervals = random_intervals(&mut chance(seed), 3, 2, |chance| {
+                let (a, b) = (chance.below(2) as u32, chance.below(2) as u32);
+                let all = [
+                    Access::Write(a),
+                    Access::Read(a),
+                    Access::Cas(a, b),
+                    Access::Not(a),
+                ];
+                all[chance.below(4) as usize]
+            });
+            let (history, sources) = RegisterHistory::from_intervals(&intervals, 2);
+            for digits in 0..64_u32 {
+                let calls = [digits & 3, digits >> 2 & 3, digits >> 4].into_iter();
+                let order: Vec<u32> = calls.filter(|call| *call < 3).collect();
+                let named = order.iter().map(|call| sources[*call as usize] as usize);
+                let truth = replay(&Numbered, &0, &intervals, &Vec::from_iter(named));
+                let is_accepted = is_linearization(&history, &order);
+                assert_eq!(
+                    is_accepted,
+                    truth == Replayed::Explains,
+                    "{seed}: {order:?}"
+                );
+                accepted += u32::from(is_accepted);
+            }
+        }
+        assert!(accepted > 100, "{accepted}");
     }
 }

@@ -75,7 +75,8 @@ pub(crate) fn order(history: &RegisterHistory) -> Option<Vec<u32>> {
     let mut firsts = Vec::new();
     for first in (0..history.values).filter(|&value| clusters.is_first(value)) {
         let (from, to) = zone(&clusters, first, |_| {}).ok()?;
-        firsts.extend((to != NEVER).then_some((from, first)));
+        // One number sorts faster than a pair.
+        firsts.extend((to != NEVER).then_some(u64::from(from) << 32 | u64::from(first)));
     }
     firsts.sort_unstable();
     let reads = (0..)
@@ -90,7 +91,7 @@ pub(crate) fn order(history: &RegisterHistory) -> Option<Vec<u32>> {
     let mut order = Vec::with_capacity(history.calls.len());
     for value in firsts
         .into_iter()
-        .flat_map(|(_, first)| clusters.block(first))
+        .flat_map(|first| clusters.block(first as u32))
     {
         order.extend(clusters.call_at(clusters.of_value(value).write_begins));
         let reads = std::mem::replace(&mut room[value as usize], order.len());

@@ -226,6 +226,8 @@ impl<'m, M: Model> Problem<'m, M> {
             .filter(|moment| moment.returns)
             .filter_map(move |&Moment { call, .. }| {
                 let op = &self.classes[self.calls[call as usize].class as usize];
+                // Most calls fail the first test, which takes no pass over the history.
+                self.model.leaves(op, &[op])?;
                 let left = self.model.leaves(op, &among)?;
                 let fits = |start: &M::State| self.model.step(start, op).as_ref() == Some(&left);
                 let mut starts = [left.clone(), self.initial.clone()].into_iter();

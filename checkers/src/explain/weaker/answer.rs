@@ -1,5 +1,7 @@
 //! What the check of one guarantee returns, before it is put into words.
 
+use crate::explain::words::CUT_SHORT;
+
 /// The result of a check. Operations are identified by their numbers in the part.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Answer {
@@ -11,6 +13,10 @@ pub(super) enum Answer {
 impl Answer {
     pub(super) fn out_of_time() -> Self {
         Answer::Undecided("its time limit was reached".to_owned())
+    }
+
+    pub(super) fn cut_short() -> Self {
+        Answer::Undecided(CUT_SHORT.to_owned())
     }
 }
 

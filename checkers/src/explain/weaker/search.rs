@@ -16,6 +16,9 @@ const STEPS_MAX_REACHED: &str = "limit of 100,000 steps reached";
 const REMEMBERED_BYTES_MAX: usize = 64 << 20;
 /// The number of steps between budget checks.
 const STEPS_PER_CHECK: u64 = 64;
+/// A move counts as one more step of the budget for this many processes, or bytes of state.
+const PROCESSES_PER_STEP: usize = 16;
+const STATE_BYTES_PER_STEP: usize = 1 << 10;
 
 /// The input of a search.
 pub(super) struct Search<'a, M: Model, A> {
@@ -70,11 +73,16 @@ impl<M: Model, A: Fn(&M::Op) -> Option<Access<u32>>> Search<'_, M, A> {
             if steps > STEPS_MAX {
                 return Answer::Undecided(STEPS_MAX_REACHED.to_owned());
             }
+            let size = self.model.state_bytes(&node.state);
+            budget.spend(1 + node.places.len() / PROCESSES_PER_STEP + size / STATE_BYTES_PER_STEP);
+            if budget.is_spent() {
+                return Answer::cut_short();
+            }
             if steps % STEPS_PER_CHECK == 0 && budget.check().is_err() {
                 return Answer::out_of_time();
             }
             if seen.insert(Rc::clone(&node)) {
-                bytes += self.model.state_bytes(&node.state) + size_of_val(&*node.places);
+                bytes += size + size_of_val(&*node.places);
                 // The table and the stack take about as much again.
                 if bytes > REMEMBERED_BYTES_MAX || 2 * bytes as u64 > budget.memory_bytes {
                     return Answer::Undecided("limit of memory reached".to_owned());

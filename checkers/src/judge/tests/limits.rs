@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::limits::Account;
-use crate::results::Pattern;
+use crate::results::{Pattern, Standing};
 
 /// Builds concurrent swaps from 0 to 1, 1 to 2 and so on, which end in another order. The last one
 /// replaces the same value as the one before it.
@@ -69,4 +69,61 @@ fn a_cross_check_stops_before_the_memory_is_used_up() {
     account.set(500);
     assert_eq!(budget.check(), Ok(()));
     assert_eq!(budget.for_cross_check().check(), Err(Exhausted::Memory));
+}
+
+/// Goal: a hard key does not hide a plain violation in a smaller one. Method: use one thread, and
+/// see that the hard key is cancelled before it reaches any limit.
+#[test]
+fn a_hard_key_waits_for_the_others() {
+    let history = History::from_operations(&operations(&(hard("hard") + "1 r@bad 7 500 501")));
+    let (operations, model) = (
+        history.operations(),
+        Kv::new(None, NilReads::Observe).unwrap(),
+    );
+    let parts = normalise::parts(&model, &operations).unwrap();
+    let parts: Vec<_> = parts.into_iter().map(Subject::Part).collect();
+    let limits = Limits {
+        threads: 1,
+        ..Limits::default()
+    };
+    let budget = Budget::new(&limits, &Cancel::new());
+    let decided = decide_all(&model, &operations, &parts, &limits, &budget);
+    let [hard, bad] = [0, 1].map(|part| &decided[part].conclusion);
+    assert!(matches!(bad, Conclusion::Violated(_)), "{bad:?}");
+    let Conclusion::Undecided { limit, .. } = hard else {
+        panic!("{hard:?}");
+    };
+    assert_eq!(*limit, Exhausted::Cancelled);
+}
+
+/// Goal: a search that would outlast the verdict says that it was cut short, and `all` finishes it.
+/// Method: no order explains the read, and refuting all of them takes some 20,000 steps.
+#[test]
+fn weaker_guarantees_are_cut_short_unless_all_is_asked_for() {
+    let add = |n: u64| format!("{} add 1 -> nil @{} {};", n % 5, 2 * n, 2 * n + 1);
+    let row = (0..20).map(add).collect::<String>() + "9 read nil -> 99 @100 101";
+    let sequential = |all| {
+        let limits = Limits {
+            all,
+            ..Limits::default()
+        };
+        let options = ModelOptions::new(ModelKind::Counter);
+        let judgement = judge_within(&options, &samples(&row), &limits, &Cancel::new());
+        let found = judgement.unwrap().counterexample.unwrap();
+        found.guarantees.unwrap().findings.remove(0)
+    };
+    assert_eq!(sequential(false).reason.as_deref(), Some(CUT_SHORT));
+    assert_eq!(sequential(true).standing, Standing::Broken);
+}
+
+#[test]
+fn only_a_refinement_runs_out_of_steps() {
+    let budget = Budget::of_memory(1_000).allowing(10);
+    let refinement = budget.for_refinement();
+    budget.spend(99);
+    refinement.spend(10);
+    assert_eq!((refinement.check(), budget.has_cut()), (Ok(()), false));
+    refinement.for_refinement().spend(1);
+    assert!(refinement.check().is_err() && budget.has_cut());
+    assert_eq!(budget.for_refinement().check(), Ok(()));
 }
