@@ -1,17 +1,31 @@
 //! Measures the time and memory of verdicts and counterexamples: `cargo bench --bench checker`.
 //!
 //! Each row generates and checks a seeded history in its own process. Engines and full checks run
-//! on one thread, and report the median of several runs. The end-to-end command uses all CPUs, as
-//! it does for a user, and is compared with `grep -c foo` on the same file. Add `-- WORD` to run
-//! only the rows whose name contains that word.
+//! on one thread, and report the median of several runs. With `--features peer`, the crate
+//! `porcupine-rs` judges every history too, and all rows are repeated at sizes that it can finish.
+//! The end-to-end command uses all CPUs, as it does for a user, and is compared with `grep -c foo`
+//! on the same file. Add `-- WORD` to run only the rows whose name contains that word.
 
+mod measure;
+#[cfg(feature = "peer")]
+mod peer;
 mod rows;
 mod simulate;
+mod table;
 mod whole;
 
-use std::process::{Command, ExitCode};
+use std::process::{Command, ExitCode, Stdio};
 
 use hugepages::HugePages;
+
+use measure::Measured;
+use rows::ROWS;
+
+/// The rows run at their own size, and then with these numbers of operations.
+const SMALLER: &[usize] = match cfg!(feature = "peer") {
+    true => &[10_000, 1_000],
+    false => &[],
+};
 
 /// The same allocator as the `whitewater` command.
 #[global_allocator]
@@ -24,23 +38,27 @@ fn main() -> ExitCode {
         .map(String::as_str)
         .filter(|arg| !arg.starts_with("--"))
         .collect();
-    if let ["row", number] = words[..]
-        && let Some(row) = number
-            .parse()
-            .ok()
-            .and_then(|number: usize| rows::ROWS.get(number))
+    if let ["row", number, operations] = words[..]
+        && let (Ok(number), Ok(operations)) = (number.parse::<usize>(), operations.parse())
     {
-        println!("{}", rows::measure(row));
+        let measured = measure::measure(&ROWS[number], operations);
+        println!("{}", serde_json::json!(measured));
         return ExitCode::SUCCESS;
     }
     let wanted = |name: &str| words.iter().all(|word| name.contains(word));
-    println!("{}", rows::TITLE);
-    for (number, row) in rows::ROWS.iter().enumerate() {
-        if wanted(row.name) && !in_own_process(number) {
-            eprintln!("{}: failed", row.name);
-            return ExitCode::FAILURE;
+    let mut all = Vec::new();
+    for size in [None].into_iter().chain(SMALLER.iter().copied().map(Some)) {
+        println!("{}", table::title(size));
+        for (number, row) in ROWS.iter().enumerate().filter(|(_, row)| wanted(row.name)) {
+            let Some(measured) = in_own_process(number, size.unwrap_or(row.load.operations)) else {
+                eprintln!("{}: failed", row.name);
+                return ExitCode::FAILURE;
+            };
+            println!("{}", table::line(row, &measured));
+            all.push(measured);
         }
     }
+    println!("{}", table::summary(&all));
     if wanted(whole::NAME)
         && let Err(error) = whole::measure()
     {
@@ -50,13 +68,11 @@ fn main() -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// Runs a row in a child process to isolate its memory use. Returns true on success.
-fn in_own_process(number: usize) -> bool {
-    let Ok(program) = std::env::current_exe() else {
-        return false;
-    };
-    let status = Command::new(program)
-        .args(["row", &number.to_string()])
-        .status();
-    status.is_ok_and(|status| status.success())
+/// Runs a row in a child process, which isolates its memory use and ends a peer that gave no answer.
+fn in_own_process(number: usize, operations: usize) -> Option<Measured> {
+    let output = Command::new(std::env::current_exe().ok()?)
+        .args(["row", &number.to_string(), &operations.to_string()])
+        .stderr(Stdio::inherit())
+        .output();
+    serde_json::from_slice(&output.ok()?.stdout).ok()
 }

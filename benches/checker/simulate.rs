@@ -45,7 +45,8 @@ pub struct Load {
     /// The updates per 10,000 with an unknown outcome. Half of them take effect, late. If the load
     /// has `cas` operations, only those are affected.
     pub unknown_per_10_000: u64,
-    /// Injects one read of a long-overwritten value after this percentage of the operations.
+    /// Injects one read of a long-overwritten value after this percentage of the operations. In a
+    /// store or a queue, it repeats the first value that was found.
     pub stale_percent: Option<u64>,
 }
 
@@ -84,6 +85,7 @@ pub fn simulate(load: &Load) -> History {
         state: State::default(),
         stale_is_due: load.stale_percent.is_some(),
         seen: vec![Value::Nil; load.clients],
+        first_found: None,
     };
     if let Object::Kv { keys } = load.object {
         simulation.state.keys = vec![None; keys as usize];
@@ -106,6 +108,8 @@ struct Simulation<'a> {
     stale_is_due: bool,
     /// The last value that each client read.
     seen: Vec<Value>,
+    /// The key and the result of the first `get` or `dequeue` that found a value.
+    first_found: Option<(Option<Value>, Value)>,
 }
 
 impl Simulation<'_> {
@@ -270,6 +274,18 @@ impl Simulation<'_> {
         if due && self.stale_is_due && operation.f == "read" {
             operation.output = Value::Int(MARK);
             self.stale_is_due = false;
+        }
+        if self.stale_is_due && matches!(operation.f, "get" | "dequeue") {
+            match &self.first_found {
+                None if !operation.output.is_nil() => {
+                    self.first_found = Some((operation.key.clone(), operation.output.clone()));
+                }
+                Some((key, found)) if due && *key == operation.key => {
+                    operation.output = found.clone();
+                    self.stale_is_due = false;
+                }
+                _ => {}
+            }
         }
         if operation.unknown {
             self.record(time_ns, client, &operation, EventType::Info);

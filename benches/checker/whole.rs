@@ -47,7 +47,7 @@ pub fn measure() -> io::Result<()> {
     let mb = |path: &Path| File::open(path).and_then(|file| Ok(file.metadata()?.len() / 1_000_000));
     println!(
         "{NAME}: {:.0} ms for {} MB of JSON lines (target 350; {:.1} times grep -c foo, {:.0} ms; \
-         target 4.0), {:.0} ms for {} MB of binary (target 150)",
+         target 2.0), {:.0} ms for {} MB of binary (target 150)",
         ms(jsonl),
         mb(&lines)?,
         jsonl.as_secs_f64() / grep.as_secs_f64(),
