@@ -28,9 +28,10 @@ const UNDECIDED_SHOWN_MAX: usize = 10;
 const AFTER_VERDICT_MS: u64 = 1_800;
 const GUARANTEES_MS_MIN: u64 = 360;
 /// However quick the verdict was, a refinement of the counterexample and the weaker guarantees get
-/// this many steps.
+/// this many steps. A plain register's are cheaper, so it gets more.
 const EXPLANATION_STEPS_MIN: u64 = 50_000;
 const GUARANTEES_STEPS_MIN: u64 = 10_000;
+const REGISTER_GUARANTEES_STEPS_MIN: u64 = 50_000;
 /// The register engines get through this many operations or nodes in the time of one step.
 const REGISTER_WORK_PER_STEP: u64 = 16;
 /// The nodes that each of several parts gets before any part gets more. They suffice for all but
@@ -186,7 +187,10 @@ fn judge<M: Model>(
             let mut left = limits.after_verdict(begin, 0);
             let own_ms = AFTER_VERDICT_MS.saturating_sub(verdict_at.elapsed().as_millis() as u64);
             left.time_ms = left.time_ms.min(own_ms.max(GUARANTEES_MS_MIN));
-            let budget = share(&left, GUARANTEES_STEPS_MIN);
+            let budget = match part {
+                Subject::Register(_) => share(&left, REGISTER_GUARANTEES_STEPS_MIN),
+                Subject::Part(_) => share(&left, GUARANTEES_STEPS_MIN),
+            };
             found.guarantees = weaker::guarantees(model, operations, part, &budget);
         }
         // The other violated keys get no counterexample.

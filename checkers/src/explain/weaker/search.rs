@@ -16,9 +16,10 @@ const STEPS_MAX_REACHED: &str = "limit of 100,000 steps reached";
 const REMEMBERED_BYTES_MAX: usize = 64 << 20;
 /// The number of steps between budget checks.
 const STEPS_PER_CHECK: u64 = 64;
-/// A move counts as one more step of the budget for this many processes, or bytes of state.
+/// A move asks every process. This many count as one more step of the budget, with a state of up to
+/// this size.
 const PROCESSES_PER_STEP: usize = 16;
-const STATE_BYTES_PER_STEP: usize = 1 << 10;
+const STATE_BYTES: usize = 256;
 
 /// The input of a search.
 pub(super) struct Search<'a, M: Model, A> {
@@ -74,7 +75,7 @@ impl<M: Model, A: Fn(&M::Op) -> Option<Access<u32>>> Search<'_, M, A> {
                 return Answer::Undecided(STEPS_MAX_REACHED.to_owned());
             }
             let size = self.model.state_bytes(&node.state);
-            budget.spend(1 + node.places.len() / PROCESSES_PER_STEP + size / STATE_BYTES_PER_STEP);
+            budget.spend(1 + node.places.len() * (1 + size / STATE_BYTES) / PROCESSES_PER_STEP);
             if budget.is_spent() {
                 return Answer::cut_short();
             }

@@ -97,7 +97,7 @@ fn a_hard_key_waits_for_the_others() {
 }
 
 /// Goal: a search that would outlast the verdict says that it was cut short, and `all` finishes it.
-/// Method: no order explains the read, and refuting all of them takes some 20,000 steps.
+/// Method: no order explains the read, and refuting all of them takes 12,500 steps.
 #[test]
 fn weaker_guarantees_are_cut_short_unless_all_is_asked_for() {
     let add = |n: u64| format!("{} add 1 -> nil @{} {};", n % 5, 2 * n, 2 * n + 1);
