@@ -38,6 +38,9 @@ const REGISTER_WORK_PER_STEP: u64 = 16;
 /// hard parts.
 const FIRST_NODES_PER_MOMENT: u64 = 64;
 const FIRST_NODES_MIN: u64 = 100_000;
+/// Among this many parts, such as the elements of a set, starting the engines takes most of the time.
+const MANY_PARTS: usize = 100;
+const TINY_CALLS_MAX: usize = 8;
 
 /// The result of a linearizability check.
 #[derive(Debug, Clone, PartialEq)]
@@ -251,6 +254,9 @@ fn decide_all<'p, M: Model>(
         let witness = part.map(|part| witness::of(model, operations, &log, &part, budget));
         let conclusion = match witness {
             Some(LogOrder::Explains) => Conclusion::Linearizable,
+            _ if parts.len() >= MANY_PARTS && fits_as_invoked(model, subject) => {
+                Conclusion::Linearizable
+            }
             _ => dispatch::decide(model, operations, subject, &budget.with_nodes(nodes)),
         };
         if let Conclusion::Violated(_) = conclusion {
@@ -281,6 +287,18 @@ fn decide_all<'p, M: Model>(
         *first = again;
     }
     decided
+}
+
+/// Returns whether a tiny part is legal in the order of its invocations, which respects real time.
+fn fits_as_invoked<M: Model>(model: &M, subject: &Subject<M::Op>) -> bool {
+    match subject {
+        Subject::Part(part) if part.members.len() <= TINY_CALLS_MAX => {
+            let mut ops = part.members.iter().map(|member| &member.op);
+            let initial = model.initial(part.key.as_ref());
+            (ops.try_fold(initial, |state, op| model.step(&state, op))).is_some()
+        }
+        _ => false,
+    }
 }
 
 /// Returns a note about parts where the log order did not fit but no violation was found.

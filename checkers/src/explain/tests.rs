@@ -244,7 +244,7 @@ fn a_core_with_an_order_is_a_disagreement() {
             (reads == 1).then_some(true)
         );
         let (check, counterexample) =
-            super::explain(&model, &operations, &subject, &violation, &limits, &none);
+            super::explain(&model, &operations, &subject, &violation, &budget);
         assert_eq!(check.verdict, crate::results::Verdict::Unknown);
         assert!(check.reason.unwrap().contains("disagree"));
         assert_eq!(counterexample, None);

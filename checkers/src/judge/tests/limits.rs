@@ -1,6 +1,8 @@
 //! Work that a verdict does not need stays within the limits, and cannot lose the verdict.
 
 use super::*;
+use crate::explain::words::CUT_SHORT;
+use crate::judge::MANY_PARTS;
 use crate::limits::Account;
 use crate::results::{Pattern, Standing};
 
@@ -126,4 +128,21 @@ fn only_a_refinement_runs_out_of_steps() {
     refinement.for_refinement().spend(1);
     assert!(refinement.check().is_err() && budget.has_cut());
     assert_eq!(budget.for_refinement().check(), Ok(()));
+}
+
+/// Goal: among many tiny parts, the order of the invocations proves only what it should.
+#[test]
+fn a_tiny_part_among_many_gets_its_own_verdict() {
+    let good: String = (0..MANY_PARTS)
+        .map(|key| format!("0 w@{key} 1 {0} {0};", 2 * key))
+        .collect();
+    for (last, expected) in [
+        ("1 w@k 1 500 501; 2 r@k 1 502 503", Valid),
+        ("1 r@k 1 500 503; 2 w@k 1 501 502", Valid),
+        ("1 r@k 1 500 501; 2 w@k 1 502 503", Invalid),
+        ("1 w@k 1 500 501; 2 r@k 2 502 503", Invalid),
+    ] {
+        let judgement = judge(&ModelOptions::new(ModelKind::Kv), &(good.clone() + last));
+        assert_eq!(judgement.check.verdict, expected, "{last}");
+    }
 }
