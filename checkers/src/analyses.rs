@@ -115,11 +115,6 @@ registry! {
 }
 
 impl Analysis {
-    /// Returns Jepsen's names for the analysis, where they differ.
-    pub fn aliases(self) -> &'static [&'static str] {
-        self.descriptor().aliases
-    }
-
     /// Returns what the analysis's operations act on.
     pub fn object(self) -> Object {
         self.descriptor().object

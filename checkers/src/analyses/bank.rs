@@ -19,7 +19,6 @@ use crate::results::{Check, Pattern, Verdict};
 
 pub(super) static BANK: Descriptor = Descriptor {
     name: "bank",
-    aliases: &[],
     check: |operations, context| check(&ops(operations), context),
     object: Object::Bank,
     is_of_transactions: false,

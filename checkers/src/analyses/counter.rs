@@ -18,7 +18,6 @@ use crate::words::amount;
 
 pub(super) static COUNTER: Descriptor = Descriptor {
     name: "counter",
-    aliases: &[],
     check: |operations, context| check(&mut ops(operations), context.initial),
     object: Object::Counter,
     is_of_transactions: false,
@@ -31,7 +30,6 @@ pub(super) static COUNTER: Descriptor = Descriptor {
 
 pub(super) static FINAL_COUNTER: Descriptor = Descriptor {
     name: "final-counter",
-    aliases: &[],
     check: |operations, context| check_final(operations, context, false),
     object: Object::Counter,
     is_of_transactions: false,

@@ -13,8 +13,6 @@ pub(crate) type Patterns = &'static [(&'static str, Pattern)];
 pub(crate) struct Descriptor {
     /// The name on the command line and in reports.
     pub name: &'static str,
-    /// Jepsen's names for it, where they differ.
-    pub aliases: &'static [&'static str],
     pub check: fn(&Operations<'_>, &AnalysisContext<'_>) -> Check,
     pub object: Object,
     /// Whether it checks transactions against consistency models.

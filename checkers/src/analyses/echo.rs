@@ -10,7 +10,6 @@ use crate::results::Check;
 
 pub(super) static ECHO: Descriptor = Descriptor {
     name: "echo",
-    aliases: &[],
     check: |operations, _| check(&ops(operations), false),
     object: Object::Echo,
     is_of_transactions: false,

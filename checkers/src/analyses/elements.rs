@@ -25,7 +25,6 @@ use crate::words::amount;
 
 pub(super) static SET: Descriptor = Descriptor {
     name: "set",
-    aliases: &[],
     check: |operations, _| check(&mut ops(operations), false),
     object: Object::Set,
     is_of_transactions: false,
@@ -38,7 +37,6 @@ pub(super) static SET: Descriptor = Descriptor {
 
 pub(super) static LOG: Descriptor = Descriptor {
     name: "log",
-    aliases: &[],
     check: |operations, _| check(&mut ops(operations), true),
     object: Object::List,
     is_of_transactions: false,

@@ -18,7 +18,6 @@ use crate::results::{Check, Pattern};
 
 pub(super) static EVENTUAL_SET: Descriptor = Descriptor {
     name: "eventual-set",
-    aliases: &[],
     check: |operations, context| check(&ops(operations), &Finals::of(operations, context)),
     object: Object::Set,
     is_of_transactions: false,

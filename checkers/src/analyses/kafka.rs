@@ -29,7 +29,6 @@ use record::Form;
 
 pub(super) static KAFKA: Descriptor = Descriptor {
     name: "kafka",
-    aliases: &[],
     check,
     object: Object::Other,
     is_of_transactions: false,

@@ -22,7 +22,6 @@ use crate::results::{Check, Pattern};
 
 pub(super) static LEADER_ELECTION: Descriptor = Descriptor {
     name: "leader-election",
-    aliases: &[],
     check: |operations, _| check(&ops(operations)),
     object: Object::Other,
     is_of_transactions: false,

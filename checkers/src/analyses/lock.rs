@@ -18,7 +18,6 @@ use crate::results::{Check, Pattern};
 
 pub(super) static LOCK: Descriptor = Descriptor {
     name: "lock",
-    aliases: &[],
     check: |operations, context| check(&ops(operations), context.initial.and_then(Value::as_int)),
     object: Object::Lock,
     is_of_transactions: false,

@@ -27,7 +27,6 @@ use words::{BACK, MOVED, SHARED};
 
 pub(super) static POSITIONS: Descriptor = Descriptor {
     name: "positions",
-    aliases: &[],
     check,
     object: Object::Other,
     is_of_transactions: false,

@@ -23,7 +23,6 @@ use crate::words::amount;
 
 pub(super) static QUEUE: Descriptor = Descriptor {
     name: "queue",
-    aliases: &[],
     check: |operations, _| check(&mut ops(operations), true),
     object: Object::Queue,
     is_of_transactions: false,
@@ -36,7 +35,6 @@ pub(super) static QUEUE: Descriptor = Descriptor {
 
 pub(super) static UNORDERED_QUEUE: Descriptor = Descriptor {
     name: "unordered-queue",
-    aliases: &[],
     check: |operations, _| check(&mut ops(operations), false),
     object: Object::Queue,
     is_of_transactions: false,

@@ -54,7 +54,6 @@ use versions::Versions;
 
 pub(super) static LIST_APPEND: Descriptor = Descriptor {
     name: "list-append",
-    aliases: &["append"],
     check: |operations, context| check(operations, Objects::Lists, context),
     object: Object::List,
     is_of_transactions: true,
@@ -67,7 +66,6 @@ pub(super) static LIST_APPEND: Descriptor = Descriptor {
 
 pub(super) static RW_REGISTER: Descriptor = Descriptor {
     name: "rw-register",
-    aliases: &["wr"],
     check: |operations, context| check(operations, Objects::Registers, context),
     object: Object::Register,
     is_of_transactions: true,

@@ -12,7 +12,6 @@ use crate::words::amount;
 
 pub(super) static UNIQUE_IDS: Descriptor = Descriptor {
     name: "unique-ids",
-    aliases: &[],
     check: |operations, _| check(&ops(operations)),
     object: Object::Other,
     is_of_transactions: false,

@@ -28,7 +28,6 @@ use crate::words::amount;
 
 pub(super) static WATCH: Descriptor = Descriptor {
     name: "watch",
-    aliases: &[],
     check: |operations, _| check(&ops(operations)),
     object: Object::Other,
     is_of_transactions: false,

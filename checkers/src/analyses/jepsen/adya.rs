@@ -12,7 +12,6 @@ use crate::results::Check;
 
 pub(in crate::analyses) static ADYA_G2: Descriptor = Descriptor {
     name: "adya-g2",
-    aliases: &[],
     check: |operations, _| check(&ops(operations)),
     object: Object::Other,
     is_of_transactions: false,

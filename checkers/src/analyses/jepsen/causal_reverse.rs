@@ -13,7 +13,6 @@ use crate::results::{Check, Pattern};
 
 pub(in crate::analyses) static CAUSAL_REVERSE: Descriptor = Descriptor {
     name: "causal-reverse",
-    aliases: &[],
     check: |operations, _| check(&ops(operations)),
     object: Object::Other,
     is_of_transactions: false,

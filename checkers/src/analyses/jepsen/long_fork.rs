@@ -17,7 +17,6 @@ use crate::results::{Check, Pattern};
 
 pub(in crate::analyses) static LONG_FORK: Descriptor = Descriptor {
     name: "long-fork",
-    aliases: &[],
     check: |operations, _| check(&ops(operations)),
     object: Object::Other,
     is_of_transactions: false,

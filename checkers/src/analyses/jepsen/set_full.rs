@@ -24,7 +24,6 @@ use crate::results::{Check, Pattern, Verdict};
 
 pub(in crate::analyses) static SET_FULL: Descriptor = Descriptor {
     name: "set-full",
-    aliases: &[],
     check: |operations, context| check(&ops(operations), context),
     object: Object::Set,
     is_of_transactions: false,
