@@ -201,7 +201,7 @@ fn every_documented_command_parses() {
     for document in documents.chain([root.join("README.md"), root.join("ARCHITECTURE.md")]) {
         for command in commands(&fs::read_to_string(&document).unwrap()) {
             shown += 1;
-            let args = ["whitewater"].into_iter().chain(command.split_whitespace());
+            let args = shlex::split(&format!("whitewater {command}")).expect(&command);
             let error = match Cli::try_parse_from(args) {
                 Ok(_) => continue,
                 Err(error) => error,

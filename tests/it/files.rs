@@ -160,26 +160,27 @@ fn folders_of_jepsens_store() {
         folder.path().join(name)
     };
     let register = "0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n";
-    let queue = "0\t:invoke\t:enqueue\t1\n0\t:ok\t:enqueue\t1\n";
     let named = test("etcd register", "history.txt", register);
     for folder in [named.clone(), named.join("latest")] {
         whitewater(&["check", text(&folder)])
             .expect(0)
-            .says(&["history.txt: judged by --model register"]);
+            .says(&["judged as jepsen/register"]);
     }
     let fork = "0\t:invoke\t:read\t[[:r 1 nil]]\n0\t:ok\t:read\t[[:r 1 nil]]\n\
                 0\t:invoke\t:write\t[[:w 1 1]]\n0\t:ok\t:write\t[[:w 1 1]]\n";
     let fork = whitewater(&["check", text(&test("long-fork", "history.txt", fork))]);
-    fork.says(&["judged by --check rw-register --consistency-model snapshot-isolation"]);
+    fork.says(&["judged as jepsen/long-fork"]);
+    // One of Jepsen's two checkers of queues asks that everything is delivered.
+    let queue = "0\t:invoke\t:enqueue\t1\n0\t:ok\t:enqueue\t1\n\
+                 0\t:invoke\t:enqueue\t2\n0\t:ok\t:enqueue\t2\n\
+                 0\t:invoke\t:dequeue\tnil\n0\t:ok\t:dequeue\t1\n";
+    whitewater(&["check", text(&test("rabbitmq", "jepsen.log", queue))])
+        .expect(3)
+        .says(&["--workload jepsen/queue"]);
     // Explicit options take precedence.
     whitewater(&["check", text(&named), "--model", "cas-register"]).expect(0);
     for (name, history, words) in [
-        ("etcd sequential", register, "--model register"),
-        (
-            "rabbitmq",
-            queue,
-            "--check unordered-queue, or --check queue",
-        ),
+        ("etcd sequential", register, "lacks the checker"),
         ("other", "0\t:invoke\t:jump\t1\n", "the operations jump"),
     ] {
         let folder = test(name, "jepsen.log", history);

@@ -338,8 +338,8 @@ fn answers_without_their_key() {
         "0 invoke read [0 nil]",
         "0 ok read [0 1 2]",
     ]);
-    // This could also be a set of pairs that lost all its elements.
-    assert_eq!(history.tuples(), Tuples::Perhaps);
+    // The read of a plain set would have no argument.
+    assert_eq!(history.tuples(), Tuples::Surely);
     history.split_tuples().expect("tuples");
     let operations = history.operations().to_vec();
     let outputs: Vec<String> = operations

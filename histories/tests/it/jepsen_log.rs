@@ -178,8 +178,8 @@ fn pasted_text() {
 
 #[test]
 fn a_log_without_operations_is_rejected() {
-    let message = "h: expected lines of operations, such as \
-                   `INFO  jepsen.util - 0\\t:invoke\\t:read\\tnil`, found none";
+    let message = "h: has no operations: expected lines such as \
+                   `INFO  jepsen.util - 0\\t:invoke\\t:read\\tnil`";
     refused("", Some(Format::JepsenLog), message);
     refused("INFO hello\n", Some(Format::JepsenLog), message);
 }

@@ -208,7 +208,7 @@ fn never_panics(bytes: &[u8]) -> Result<(), TestCaseError> {
                 );
                 prop_assert!(error.to_string().starts_with("h:"), "{}", error);
                 // In text, only errors about the whole file lack a line, such as an unknown format.
-                let nowhere = ["h: is ", "h: expected lines of operations"];
+                let nowhere = ["h: is ", "h: has no operations"];
                 let starts = |start: &&str| error.to_string().starts_with(*start);
                 prop_assert!(
                     error.line.is_some()
