@@ -3,6 +3,8 @@
 use std::borrow::Cow;
 use std::collections::HashSet;
 
+use basics::{Error, Result};
+
 use super::mapping::Mapping;
 use super::names::{Role, Scope, is_in, plain};
 use super::outcomes::{self, Meaning, word_of};
@@ -114,11 +116,11 @@ impl<'m> Calls<'m> {
     }
 
     /// Returns the name of the operation.
-    pub fn name(&mut self, record: &Record<'_>) -> Result<Cow<'m, str>, String> {
+    pub fn name(&mut self, record: &Record<'_>) -> Result<Cow<'m, str>> {
         let field = record.get(Role::Op)?.filter(|it| !it.value.is_nil());
         let word = field.map(|it| word_of(it.value));
         let Some(word) = word.or(record.tag.map(Cow::Borrowed)) else {
-            return Err("no field names the operation (hint: --field op=NAME)".to_owned());
+            return Err(Error::usage("no field names the operation").with_hint("--field op=NAME"));
         };
         let mut renamed = self.mapping.operations.iter();
         if let Some((_, name)) = renamed.find(|it| it.0.eq_ignore_ascii_case(&word)) {
@@ -147,20 +149,23 @@ impl<'m> Calls<'m> {
             FLAGS
         });
         name.map(Cow::Borrowed).ok_or_else(|| {
-            format!(
-                "{field} is {word}, which does not tell the operation (hint: name each code, as in \
-                 --op 0=put,1=get)"
-            )
+            Error::usage(format!(
+                "{field} is {word}, which does not tell the operation"
+            ))
+            .with_hint("name each code, as in --op 0=put,1=get")
         })
     }
 
     /// Returns the argument of the operation `f`.
-    pub fn argument(&mut self, record: &Record<'_>, f: &str) -> Result<Value, String> {
+    pub fn argument(&mut self, record: &Record<'_>, f: &str) -> Result<Value> {
         if let Some(field) = record.stranger {
-            return Err(format!(
-                "the field {field} is not known, and may bear on the {f} (hint: --field ROLE={field} \
-                 with a role such as key, argument, result, status or ignore; or --model-program)"
-            ));
+            return Err(Error::usage(format!(
+                "the field {field} is not known, and may bear on the {f}"
+            ))
+            .with_hint(format!(
+                "--field ROLE={field} with a role such as key, argument, result, status or \
+                 ignore; or --model-program"
+            )));
         }
         let is_query = QUERIES.contains(&f);
         let shared = record.value(Role::Value)?.filter(|_| !is_query);
@@ -198,10 +203,11 @@ impl<'m> Calls<'m> {
             .filter(|it| !is_zero(it));
         let argument = set.next();
         if set.any(|it| Some(it) != argument) || from.is_some_and(|it| !is_zero(it)) {
-            return Err(format!(
-                "the {f} has more than one argument (hint: --field ignore=NAME for the others, or \
-                 --op {f}=cas)"
-            ));
+            return Err(
+                Error::usage(format!("the {f} has more than one argument")).with_hint(format!(
+                    "--field ignore=NAME for the others, or --op {f}=cas"
+                )),
+            );
         }
         Ok(match argument.or(value).or(to).or(amount) {
             zero if is_in(WRITES, f) => self.written(record, zero),
@@ -216,11 +222,12 @@ impl<'m> Calls<'m> {
         record: &Record<'_>,
         (f, argument): (&str, &Value),
         meaning: Option<Meaning>,
-    ) -> Result<Value, String> {
+    ) -> Result<Value> {
         let flag = |role| match record.get(role)?.filter(|it| !it.value.is_nil()) {
-            Some(field) => outcomes::flag(field.value)
-                .map(Some)
-                .ok_or_else(|| format!("expected true or false in {field}, found {}", field.value)),
+            Some(field) => outcomes::flag(field.value).map(Some).ok_or_else(|| {
+                let found = field.value;
+                Error::usage(format!("expected true or false in {field}, found {found}"))
+            }),
             None => Ok(None),
         };
         let is_no = meaning == Some(Meaning::Negative);
@@ -278,12 +285,7 @@ impl<'m> Calls<'m> {
     }
 
     /// Returns what a query saw.
-    fn observed(
-        &mut self,
-        record: &Record<'_>,
-        f: &str,
-        found: Option<bool>,
-    ) -> Result<Value, String> {
+    fn observed(&mut self, record: &Record<'_>, f: &str, found: Option<bool>) -> Result<Value> {
         let own = record.get(Role::Result)?;
         let shared = record.get(Role::Value)?;
         let shared = shared.filter(|_| self.mapping.path(Role::Result).is_none());
@@ -296,10 +298,12 @@ impl<'m> Calls<'m> {
         if let Some(shared) = has_shared.filter(|it| Some(it.value) != own.map(|own| own.value)) {
             self.signs.insert(Sign::SharedResult);
             if let Some(own) = has_own {
-                return Err(format!(
-                    "both {own} and {shared} could be the result of the {f} (hint: --field \
-                     result={own}, or --field status={own} if it tells the outcome)"
-                ));
+                return Err(Error::usage(format!(
+                    "both {own} and {shared} could be the result of the {f}"
+                ))
+                .with_hint(format!(
+                    "--field result={own}, or --field status={own} if it tells the outcome"
+                )));
             }
         }
         let field = has_own
@@ -308,11 +312,11 @@ impl<'m> Calls<'m> {
         let field = field.or(shared).or(own);
         let value = match (found, field) {
             (Some(false), Some(field)) if is_set(field.value) && !is_placeholder(field.value) => {
-                return Err(format!(
-                    "the {f} found nothing, but {field} is {} (hint: --field ignore=NAME for the \
-                     field that does not count)",
+                return Err(Error::usage(format!(
+                    "the {f} found nothing, but {field} is {}",
                     field.value
-                ));
+                ))
+                .with_hint("--field ignore=NAME for the field that does not count"));
             }
             (Some(false), _) => Value::Nil,
             (Some(true), field) => match field.filter(|it| !it.value.is_nil()) {

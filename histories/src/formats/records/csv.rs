@@ -1,5 +1,6 @@
 //! Finds the records in a table, as programs write it and as spreadsheets save it.
 
+use basics::{Error, Result};
 use csv::{ReaderBuilder, StringRecord};
 
 use super::mapping::Mapping;
@@ -81,7 +82,7 @@ pub(super) fn has_header(text: &str, mapping: &Mapping) -> bool {
 pub(super) fn read(
     text: &str,
     mapping: &Mapping,
-    add: &mut dyn FnMut(Row<'_>) -> Result<(), String>,
+    add: &mut dyn FnMut(Row<'_>) -> Result<()>,
 ) -> Result<Vec<String>, ReadError> {
     let header = find_header(text, mapping).ok_or_else(|| no_header(text))?;
     let names = Vec::from_iter(header.names.iter().map(|it| bare(it).to_owned()));
@@ -94,10 +95,10 @@ pub(super) fn read(
         // The reader's position is before any empty lines.
         let rest = &text[header.end + rows.position().byte() as usize..];
         let line = lines.at(text.len() - rest.trim_start_matches(['\r', '\n']).len());
-        let refuse = |what| malformed_at(line, what);
+        let refuse = |what: Error| malformed_at(line, what);
         if !rows
             .read_record(&mut cells)
-            .map_err(|it| refuse(it.to_string()))?
+            .map_err(|it| refuse(Error::usage(it)))?
         {
             return Ok(names);
         }
@@ -125,11 +126,13 @@ pub(super) fn read(
                 // Data frames number their rows in a first column without a name.
                 None if at == 0 => {}
                 None => {
-                    return Err(refuse(format!(
-                        "cell {} is {cell:?}, and the header has no name for it (hint: a cell that \
-                         has the separator, such as a decimal comma, needs quotes)",
+                    let what = format!(
+                        "cell {} is {cell:?}, and the header has no name for it",
                         at + 1
-                    )));
+                    );
+                    let hint =
+                        "a cell that has the separator, such as a decimal comma, needs quotes";
+                    return Err(refuse(Error::usage(what).with_hint(hint)));
                 }
             }
         }
@@ -169,7 +172,7 @@ fn bare(cell: &str) -> &str {
 }
 
 /// Gives a cell its type.
-fn value_of(cell: &str, header: &Header) -> Result<Value, String> {
+fn value_of(cell: &str, header: &Header) -> Result<Value> {
     if cell.starts_with(['[', '{'])
         && let Ok(value) = json::parse(cell)
     {
@@ -177,7 +180,9 @@ fn value_of(cell: &str, header: &Header) -> Result<Value, String> {
     }
     let delimiters = || cell.bytes().filter(|it| *it == header.delimiter).count();
     if cell.contains('\n') && delimiters() + 1 >= header.names.len() {
-        return Err("a quote is not closed, so its cell takes in the next rows".to_owned());
+        return Err(Error::usage(
+            "a quote is not closed, so its cell takes in the next rows",
+        ));
     }
     times::require_unabridged(cell)?;
     // A column with gaps or a number format turns 1 into 1.0 or 1,00.

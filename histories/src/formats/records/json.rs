@@ -1,5 +1,7 @@
 //! Finds the records in JSON: a sequence of objects, arrays of them, or such arrays in one object.
 
+use basics::Result;
+
 use super::mapping::Mapping;
 use super::names::Role;
 use super::table::Row;
@@ -96,7 +98,7 @@ fn member_name(scanner: &mut Scanner<'_>) -> Result<Value, SyntaxError> {
 pub(super) fn read(
     text: &str,
     mapping: &Mapping,
-    add: &mut dyn FnMut(Row<'_>) -> Result<(), String>,
+    add: &mut dyn FnMut(Row<'_>) -> Result<()>,
 ) -> Result<Vec<String>, ReadError> {
     let mut reader = Reader {
         scanner: Scanner::lenient(text),
@@ -132,7 +134,7 @@ struct Reader<'a, 'f> {
     lines: Lines<'a>,
     /// The number of records so far, if they are all on one line.
     count: Option<u32>,
-    add: &'f mut dyn FnMut(Row<'_>) -> Result<(), String>,
+    add: &'f mut dyn FnMut(Row<'_>) -> Result<()>,
 }
 
 impl Reader<'_, '_> {
@@ -154,7 +156,7 @@ impl Reader<'_, '_> {
             trimmed: None,
         };
         (self.add)(row).map_err(|what| match self.count {
-            Some(count @ 2..) => malformed_at(line, format!("record {count}: {what}")),
+            Some(count @ 2..) => malformed_at(line, what.within(format!("record {count}"))),
             _ => malformed_at(line, what),
         })
     }

@@ -5,6 +5,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::{fmt, ptr};
 
+use basics::{Error, Result};
 use strum::EnumCount;
 
 use super::calls;
@@ -53,19 +54,22 @@ pub(super) struct Record<'a> {
 
 impl<'a> Record<'a> {
     /// Returns the field with this role. Fails if two could have it.
-    pub fn get(&self, role: Role) -> Result<Option<Field<'a>>, String> {
+    pub fn get(&self, role: Role) -> Result<Option<Field<'a>>> {
         let field = self.fields[role as usize];
         match (field, self.rivals.iter().find(|it| it.0 == role)) {
-            (Some(one), Some((_, other))) => Err(format!(
-                "both {one} and {other} could be the {role} (hint: --field {role}={one} or --field \
-                 {role}={other}; --field status=NAME for one that tells the outcome)"
-            )),
+            (Some(one), Some((_, other))) => Err(Error::usage(format!(
+                "both {one} and {other} could be the {role}"
+            ))
+            .with_hint(format!(
+                "--field {role}={one} or --field {role}={other}; --field status=NAME for one \
+                 that tells the outcome"
+            ))),
             _ => Ok(field),
         }
     }
 
     /// Returns the value with this role, unless it is absent or nil.
-    pub fn value(&self, role: Role) -> Result<Option<&'a Value>, String> {
+    pub fn value(&self, role: Role) -> Result<Option<&'a Value>> {
         let value = self.get(role)?.map(|field| field.value);
         Ok(value.filter(|value| !value.is_nil()))
     }

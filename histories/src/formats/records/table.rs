@@ -2,6 +2,8 @@
 
 use std::collections::HashSet;
 
+use basics::{Error, Result};
+
 use super::calls::{Calls, Sign};
 use super::mapping::Mapping;
 use super::names::{self, Role};
@@ -97,17 +99,17 @@ impl<'m> Table<'m> {
         Ok(table)
     }
 
-    fn add(&mut self, row: &Row<'_>, file: u32) -> Result<(), String> {
+    fn add(&mut self, row: &Row<'_>, file: u32) -> Result<()> {
         let record = self.roles.assign(row.record);
         let Some(call) = record
             .get(Role::Call)?
             .filter(|it| !times::is_unset(it.value))
         else {
-            let hint = match self.mapping.path(Role::Call) {
-                Some(path) => format!("in {path}"),
-                None => "(hint: --field call=NAME,return=NAME)".to_owned(),
-            };
-            return Err(format!("the record has no time of call {hint}"));
+            let error = "the record has no time of call";
+            return Err(match self.mapping.path(Role::Call) {
+                Some(path) => Error::usage(format!("{error} in {path}")),
+                None => Error::usage(error).with_hint("--field call=NAME,return=NAME"),
+            });
         };
         let is_given = |it: &Field<'_>| {
             self.mapping
@@ -138,11 +140,13 @@ impl<'m> Table<'m> {
                 let time = self.time(end, row)?;
                 if time < entry.call {
                     let written = word_of(end.value);
-                    return Err(format!(
-                        "the operation returns at {written}, before its call at {} (hint: \
-                         --no-return={written} if that stands for no return)",
+                    return Err(Error::usage(format!(
+                        "the operation returns at {written}, before its call at {}",
                         word_of(call.value)
-                    ));
+                    ))
+                    .with_hint(format!(
+                        "--no-return={written} if that stands for no return"
+                    )));
                 }
                 time
             }
@@ -165,16 +169,16 @@ impl<'m> Table<'m> {
         Ok(())
     }
 
-    fn time(&mut self, field: Field<'_>, row: &Row<'_>) -> Result<Time, String> {
+    fn time(&mut self, field: Field<'_>, row: &Row<'_>) -> Result<Time> {
         if !self.time_names.iter().take(2).any(|it| it == field.name) {
             let first = self.time_names.first();
             let units = first
                 .and_then(|it| names::unit_ns(it))
                 .zip(names::unit_ns(field.name));
             if let (Some(first), true) = (first, units.is_some_and(|(one, other)| one != other)) {
-                return Err(format!(
+                return Err(Error::usage(format!(
                     "the times {first} and {field} have different units"
-                ));
+                )));
             }
             self.time_names.truncate(1);
             self.time_names.push(field.name.to_owned());
@@ -189,7 +193,7 @@ impl<'m> Table<'m> {
         record: &Record<'_>,
         is_answered: bool,
         entry: &mut Entry,
-    ) -> Result<(), String> {
+    ) -> Result<()> {
         let (parts, said) = whole::read(row.record, record, self.mapping)?;
         self.end(entry, said, is_answered)?;
         let events = &mut self.timeline.events;
@@ -202,9 +206,9 @@ impl<'m> Table<'m> {
     }
 
     /// Sets the outcome.
-    fn end(&mut self, entry: &mut Entry, said: Said, is_answered: bool) -> Result<(), String> {
+    fn end(&mut self, entry: &mut Entry, said: Said, is_answered: bool) -> Result<()> {
         if let Some(doubt) = said.doubt.filter(|_| is_answered) {
-            return Err(doubt);
+            return Err(Error::usage(doubt));
         }
         entry.kind = match said.meaning {
             Some(Meaning::Fail) => EventType::Fail,
@@ -228,14 +232,14 @@ impl<'m> Table<'m> {
         record: &Record<'_>,
         is_answered: bool,
         entry: &mut Entry,
-    ) -> Result<(), String> {
+    ) -> Result<()> {
         let f = &*self.calls.name(record)?;
         let argument = self.calls.argument(record, f)?;
         if f == "append" && row.trimmed.is_some_and(|it| it.contains(&argument)) {
-            return Err(format!(
-                "the spaces around {argument} may be padding or part of the appended text (hint: \
-                 remove them, or record JSON)"
-            ));
+            return Err(Error::usage(format!(
+                "the spaces around {argument} may be padding or part of the appended text"
+            ))
+            .with_hint("remove them, or record JSON"));
         }
         let is_versioned = record.value(Role::ExpectedVersion)?.is_some();
         let name = if is_versioned && ["put", "write"].contains(&f) {

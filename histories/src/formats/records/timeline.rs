@@ -2,6 +2,8 @@
 
 use std::collections::HashMap;
 
+use basics::{Error, Result};
+
 use super::Origin;
 use super::times::{Clock, Time, UNIT};
 use crate::event::EventType;
@@ -59,12 +61,12 @@ struct Client {
 
 impl Timeline {
     /// Returns a successful operation of this client, for the caller to fill in.
-    pub fn entry(&mut self, client: Option<&Value>, file: u32, line: u32) -> Result<Entry, String> {
+    pub fn entry(&mut self, client: Option<&Value>, file: u32, line: u32) -> Result<Entry> {
         if self.entries.len() >= EVENTS_MAX / 2 {
-            return Err(format!(
+            return Err(Error::usage(format!(
                 "a history has at most {} operations",
                 EVENTS_MAX / 2
-            ));
+            )));
         }
         let id = client.map(|it| self.events.pack(it)).ok_or(file);
         let client = *self.places.entry(id).or_insert_with(|| {

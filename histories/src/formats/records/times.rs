@@ -2,6 +2,8 @@
 
 use std::time::UNIX_EPOCH;
 
+use basics::{Error, Result};
+
 use super::outcomes::word_of;
 use super::roles::Field;
 use crate::value::Value;
@@ -89,15 +91,16 @@ impl<'a> Decimal<'a> {
 }
 
 /// Fails for a number that a spreadsheet has cut short, such as `1.7E+18`.
-pub(super) fn require_unabridged(text: &str) -> Result<(), String> {
+pub(super) fn require_unabridged(text: &str) -> Result<()> {
     let is_abridged = |number: Decimal<'_>| {
         let digits = number.whole.len() + number.fraction.len();
         number.exponent + 1 >= ABRIDGED_DIGITS && digits <= SPREADSHEET_DIGITS
     };
     match text.contains("E+") || text.contains("e+") {
-        true if Decimal::parse(text).is_some_and(is_abridged) => Err(format!(
-            "{text} has lost digits, as when a spreadsheet saves a long number (hint: {AS_TEXT})"
-        )),
+        true if Decimal::parse(text).is_some_and(is_abridged) => Err(Error::usage(format!(
+            "{text} has lost digits, as when a spreadsheet saves a long number"
+        ))
+        .with_hint(AS_TEXT)),
         _ => Ok(()),
     }
 }
@@ -121,7 +124,7 @@ pub(super) fn is_unset(value: &Value) -> bool {
 
 impl Clock {
     /// Reads the time in a field. `line` is given for a table.
-    pub fn read(&mut self, field: Field<'_>, line: Option<u32>) -> Result<Time, String> {
+    pub fn read(&mut self, field: Field<'_>, line: Option<u32>) -> Result<Time> {
         let (time, kind) = match (field.value, line) {
             (Value::Int(number), None) => (Time::from(*number) * UNIT, Kind::Number),
             (value, _) => {
@@ -133,11 +136,11 @@ impl Clock {
         };
         match *self.kind.get_or_insert(kind) == kind {
             true => Ok(time),
-            false => Err(format!(
+            false => Err(Error::usage(format!(
                 "{field} is {}, which cannot be compared with the earlier times: all must be \
                  numbers, or all dates with a zone",
                 field.value
-            )),
+            ))),
         }
     }
 
@@ -233,22 +236,29 @@ fn date(text: &str) -> Option<(Time, Kind)> {
     ))
 }
 
-fn unreadable(field: Field<'_>, text: &str) -> String {
+fn unreadable(field: Field<'_>, text: &str) -> Error {
     let has_digits = text.starts_with(|it: char| it.is_ascii_digit());
     let is_grouped = text
         .chars()
         .all(|it| it.is_ascii_digit() || ".,' \u{a0}\u{202f}’".contains(it));
-    let cause = match has_digits {
-        true if is_grouped => "it has separators of thousands, or is too long (hint: save the times \
-                               as plain numbers)"
-            .to_owned(),
-        true if text.contains([':', '/']) => format!(
-            "it is a local date or time, as a spreadsheet saves them, and may have lost its zone and \
-             decimals (hint: {AS_TEXT})"
+    let (cause, hint) = match has_digits {
+        true if is_grouped => (
+            "it has separators of thousands, or is too long",
+            "save the times as plain numbers",
         ),
-        _ => "expected a number, or a date such as 2026-03-02T09:00:00.123Z (hint: --field call=NAME \
-              and --field return=NAME name the times; --no-return WORD if it stands for no return)"
-            .to_owned(),
+        true if text.contains([':', '/']) => (
+            "it is a local date or time, as a spreadsheet saves them, and may have lost its zone \
+             and decimals",
+            AS_TEXT,
+        ),
+        _ => (
+            "expected a number, or a date such as 2026-03-02T09:00:00.123Z",
+            "--field call=NAME and --field return=NAME name the times; --no-return WORD if it \
+             stands for no return",
+        ),
     };
-    format!("{field} is {text:?}, which is no exact time: {cause}")
+    Error::usage(format!(
+        "{field} is {text:?}, which is no exact time: {cause}"
+    ))
+    .with_hint(hint)
 }

@@ -3,6 +3,8 @@
 use std::borrow::Cow;
 use std::ptr;
 
+use basics::{Error, Result};
+
 use super::mapping::Mapping;
 use super::names::Role;
 use super::outcomes::{self, Meaning, Said};
@@ -17,10 +19,10 @@ pub(super) fn read<'a>(
     fields: &Value,
     record: &Record<'a>,
     mapping: &Mapping,
-) -> Result<([Cow<'a, Value>; 3], Said), String> {
+) -> Result<([Cow<'a, Value>; 3], Said)> {
     let part = |role| {
         let value = record.value(role)?;
-        Ok::<_, String>(value.map_or_else(Cow::default, Cow::Borrowed))
+        Ok::<_, Error>(value.map_or_else(Cow::default, Cow::Borrowed))
     };
     let is_mapped = |role| mapping.path(role).is_some();
     let is_beside = |role| record.has(role) && !is_mapped(role);
