@@ -45,7 +45,7 @@ impl Limits {
         work: impl Fn(&'p P) -> R + Sync,
     ) -> Vec<R> {
         let mut order: Vec<usize> = (0..parts.len()).collect();
-        order.sort_by_key(|&part| std::cmp::Reverse(size(&parts[part])));
+        order.sort_by_cached_key(|&part| std::cmp::Reverse(size(&parts[part])));
         let taken = AtomicUsize::new(0);
         let worker = || -> Vec<(usize, R)> {
             let own = std::iter::from_fn(|| order.get(taken.fetch_add(1, Ordering::Relaxed)));
@@ -53,12 +53,15 @@ impl Limits {
         };
         let pool = rayon::ThreadPoolBuilder::new().num_threads(self.threads);
         // Use the current thread if there is only one part or thread, or no pool can be created.
-        let mut results = match (parts.len() > 1 && self.threads != 1).then(|| pool.build()) {
-            Some(Ok(pool)) => pool.broadcast(|_| worker()).into_iter().flatten().collect(),
-            Some(Err(_)) | None => worker(),
+        let done = match (parts.len() > 1 && self.threads != 1).then(|| pool.build()) {
+            Some(Ok(pool)) => pool.broadcast(|_| worker()),
+            Some(Err(_)) | None => vec![worker()],
         };
-        results.sort_unstable_by_key(|(part, _)| *part);
-        results.into_iter().map(|(_, result)| result).collect()
+        let mut results = Vec::from_iter(parts.iter().map(|_| None));
+        for (part, result) in done.into_iter().flatten() {
+            results[part] = Some(result);
+        }
+        results.into_iter().flatten().collect()
     }
 }
 

@@ -8,7 +8,7 @@ use std::hash::Hash;
 use std::sync::Arc;
 
 use histories::{Operation, Operations, Outcome, Value};
-use indexmap::{IndexMap, IndexSet};
+use indexmap::IndexSet;
 use petgraph::unionfind::UnionFind;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
@@ -105,21 +105,27 @@ impl Keys {
         if self.is_whole {
             return vec![(None, items.into_iter().map(|(_, item)| item).collect())];
         }
-        let mut parts: IndexMap<u32, (Vec<Value>, Vec<T>), FxBuildHasher> = IndexMap::default();
+        // A set has a part for each element, so a part of one key allocates only its items.
+        let mut parts: Vec<(Option<Value>, Vec<T>)> = Vec::with_capacity(self.keys.len());
+        let mut others: FxHashMap<usize, Vec<Value>> = FxHashMap::default();
+        let mut place_of_root = vec![None; self.keys.len()];
         let mut places = Vec::with_capacity(self.keys.len());
         for (key, root) in self.keys.into_iter().zip(self.joined.into_labeling()) {
-            let part = parts.entry(root);
-            places.push(part.index());
-            part.or_default().0.push(key);
+            let place = *place_of_root[root as usize].get_or_insert(parts.len());
+            match place == parts.len() {
+                true => parts.push((Some(key), Vec::new())),
+                false => others.entry(place).or_default().push(key),
+            }
+            places.push(place);
+        }
+        for (place, others) in others {
+            let key = &mut parts[place].0;
+            *key = Some(Value::List(key.take().into_iter().chain(others).collect()));
         }
         for (number, item) in items {
             parts[places[number as usize]].1.push(item);
         }
-        let named = |(mut keys, items): (Vec<Value>, _)| match keys.len() {
-            1 => (keys.pop(), items),
-            _ => (Some(Value::List(keys)), items),
-        };
-        parts.into_values().map(named).collect()
+        parts
     }
 
     fn number(&mut self, key: Value) -> u32 {
@@ -294,14 +300,14 @@ impl<Op: Clone + Eq + Hash> Part<Op> {
     fn in_order(key: Option<Value>, members: Vec<Member<Op>>, operations: &Operations<'_>) -> Self {
         // The invocations are sorted already. Apart from the returns, they are one run to the sort.
         let mut stamped = Vec::with_capacity(2 * members.len());
-        let mut returns = Vec::with_capacity(members.len());
         for (number, member) in (0_u32..).zip(&members) {
-            let (_, invoked, ended) = operations.span(member.source as usize);
+            let (_, invoked, _) = operations.span(member.source as usize);
             stamped.push((invoked.point(), number << 1));
-            let ended = ended.filter(|_| !member.open);
-            returns.extend(ended.map(|ended| (ended.point(), number << 1 | 1)));
         }
-        stamped.extend(returns);
+        for (number, member) in (0_u32..).zip(&members).filter(|(_, it)| !it.open) {
+            let (.., ended) = operations.span(member.source as usize);
+            stamped.extend(ended.map(|ended| (ended.point(), number << 1 | 1)));
+        }
         stamped.sort_by_key(|(at, moment)| (at.index, moment & 1));
         let mut moments: Vec<u32> = stamped.iter().map(|(_, moment)| *moment).collect();
         let mut from = 0;

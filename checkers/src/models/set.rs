@@ -3,6 +3,7 @@
 mod op;
 
 use std::collections::BTreeSet;
+use std::slice;
 use std::sync::Arc;
 
 use histories::{Operation, Value};
@@ -71,17 +72,13 @@ impl Set {
 
     /// Returns `state` with the element's membership set to `is_in`.
     fn with(&self, state: &Arc<Vec<Element>>, element: &Element, is_in: bool) -> Arc<Vec<Element>> {
-        let mut next = Arc::clone(state);
-        match state.binary_search(element) {
-            Ok(place) if self.starts_in(element) == is_in => {
-                Arc::make_mut(&mut next).remove(place);
+        Arc::new(match state.binary_search(element) {
+            Ok(at) if self.starts_in(element) == is_in => [&state[..at], &state[at + 1..]].concat(),
+            Err(at) if self.starts_in(element) != is_in => {
+                [&state[..at], slice::from_ref(element), &state[at..]].concat()
             }
-            Err(place) if self.starts_in(element) != is_in => {
-                Arc::make_mut(&mut next).insert(place, element.clone());
-            }
-            Ok(_) | Err(_) => {}
-        }
-        next
+            Ok(_) | Err(_) => return Arc::clone(state),
+        })
     }
 
     /// Returns whether the set has exactly these elements.
