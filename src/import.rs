@@ -30,6 +30,8 @@ use input::{Form, Source, history_file};
 use options::{CheckOptions, KeysArg, NilReadsArg};
 
 const BY_LINE: &str = "the file has no indexes, so operations are named by their lines";
+const FROM_ZERO: &str =
+    "the history is invalid whether registers start as nil or as 0, and is explained from 0";
 const TORN: &str = "the last line is torn and left out, as after a sudden end of the run";
 
 /// A recorded history with its verdict.
@@ -105,7 +107,7 @@ impl Source<'_> {
     ) -> Result<Checked> {
         let options = self.options;
         let (history, mut choice) = self.prepare(numbers)?;
-        let (criteria, mut notes) = (choice.criteria.clone(), take(&mut choice.notes));
+        let (mut criteria, mut notes) = (choice.criteria.clone(), take(&mut choice.notes));
         // A violation must not be announced while another reading may excuse it.
         let unheard = (!choice.readings.is_empty()).then(Cancel::new);
         let cancel = unheard.as_ref().unwrap_or(cancel);
@@ -120,6 +122,13 @@ impl Source<'_> {
                 None => error,
             }
         })?;
+        if let Some(reading) = readings::from_zero(&judged.report, &choice.readings)
+            && let Ok(other) = judge(&history, &reading.criteria, &left(limits), cancel)
+            && other.report.verdict == Verdict::Invalid
+        {
+            notes.push(FROM_ZERO.to_owned());
+            (judged, criteria) = (other, reading.criteria.clone());
+        }
         let report = &mut judged.report;
         if choice.had_tuples {
             notes.extend(arguments::without_key(&history, &arguments::REMOVALS));

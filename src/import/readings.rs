@@ -12,6 +12,8 @@ use super::choice::Choice;
 use super::store::Test;
 use crate::plan::criteria::Criteria;
 
+const FROM_ZERO: &str = "--initial 0";
+
 /// Another way to judge a history, which its store does not rule out.
 pub struct Reading {
     /// The option that asks for it.
@@ -41,7 +43,7 @@ pub fn open(rows: &[&Row], test: &Test, criteria: &Criteria, is_promised: bool) 
         add(row.is_judged(), &option, false, &|it| it.judge_as(row));
     }
     let has_own_start = row.habit == Some(Habit::OwnStart) && criteria.initial.is_none();
-    add(has_own_start, "--initial 0", true, &|it| {
+    add(has_own_start, FROM_ZERO, true, &|it| {
         it.model = it
             .model
             .take()
@@ -62,6 +64,15 @@ pub fn open(rows: &[&Row], test: &Test, criteria: &Criteria, is_promised: bool) 
         it.linearizable = true
     });
     readings
+}
+
+/// Returns the reading in which registers start as 0, if the violation is only that 0 was read.
+pub fn from_zero<'a>(report: &Report, readings: &'a [Reading]) -> Option<&'a Reading> {
+    let [read] = &report.counterexample.as_ref()?.core[..] else {
+        return None;
+    };
+    let reading = readings.iter().find(|it| it.option == FROM_ZERO);
+    reading.filter(|_| read.operation.output == Value::Int(0))
 }
 
 /// Amends the report by the other readings, and returns notes on how they differ.
@@ -97,8 +108,8 @@ fn compare(
     let verdict = report.verdict;
     let mut readings = (readings.iter()).filter(|it| !it.is_excuse || verdict == Verdict::Invalid);
     let differing = readings.find_map(|reading| match judge(&reading.criteria)? {
-        // A workload that finds nothing to judge is not the one that was run.
-        Verdict::Unknown if !reading.is_excuse => None,
+        // A workload that finds nothing to judge has nothing against a valid history.
+        Verdict::Unknown if verdict == Verdict::Valid => None,
         other => (other != verdict).then_some((&reading.option, other)),
     });
     let Some((option, other)) = differing else {
@@ -118,14 +129,11 @@ fn compare(
 
 /// Asks of a stored run of Maelstrom what a live one must show to be valid.
 fn require_evidence(report: &mut Report, history: &History) {
-    // Kafka's clients crash on purpose, which never succeeds.
-    if history.events.symbol("crash").is_none() {
-        let (operations, run) = (history.operations(), RunInfo::default());
-        let check = assumptions(&operations, &[], Some(&run), Contention::InTurn);
-        if check.verdict != Verdict::Valid {
-            report.checks.retain(|it| it.name != check.name);
-            add(report, check);
-        }
+    let (operations, run) = (history.operations(), RunInfo::default());
+    let check = assumptions(&operations, &[], Some(&run), Contention::InTurn);
+    if check.verdict != Verdict::Valid {
+        report.checks.retain(|it| it.name != check.name);
+        add(report, check);
     }
 }
 
@@ -134,8 +142,9 @@ fn require_evidence(report: &mut Report, history: &History) {
 fn against_results(report: &mut Report, test: &Test, chosen: Option<&Row>) -> Vec<String> {
     let of_run = |name| format!("results.edn fails the run by its checker :{name}");
     let mut notes = Vec::from_iter(test.failed_by.iter().map(of_run));
+    let has_failed = test.passed == Some(false) || !test.failed_by.is_empty();
     match (report.verdict, test.passed, chosen) {
-        (Verdict::Valid, Some(false), Some(row)) => {
+        (Verdict::Valid, _, Some(row)) if has_failed => {
             let reason = "results.edn says invalid, but no violation was found here";
             let hint = format!("--workload {row} gives the verdict without results.edn");
             add(report, Check::unknown("reading", reason).with_hint(hint));
@@ -143,7 +152,10 @@ fn against_results(report: &mut Report, test: &Test, chosen: Option<&Row>) -> Ve
         (Verdict::Valid | Verdict::Unknown, Some(false), _) => {
             notes.push("results.edn disagrees: it says invalid".to_owned());
         }
-        (Verdict::Invalid | Verdict::Unknown, Some(true), _) => {
+        (Verdict::Invalid, Some(true), _) if has_failed => {
+            notes.push("results.edn disagrees: the workload's checker passed it".to_owned());
+        }
+        (Verdict::Invalid | Verdict::Unknown, Some(true), _) if !has_failed => {
             notes.push("results.edn disagrees: it says valid".to_owned());
         }
         _ => {}

@@ -169,15 +169,20 @@ pub fn is_history(file: &Path) -> bool {
 
 /// Finds the history in a run's folder, or that of the latest run of a test or a store.
 pub fn history_in(folder: &Path) -> Option<PathBuf> {
-    let linked = || LINKS.iter().find_map(|link| file_in(&folder.join(link)));
-    // Archives and copies often lose the links.
+    let linked = |test: &Path| LINKS.iter().find_map(|link| file_in(&test.join(link)));
+    // Archives and copies often lose the links, or keep nothing else.
     let newest = || {
         let tests = folders_in(folder).chain([folder.to_owned()]);
         let runs = tests.flat_map(|test| folders_in(&test));
         let runs = runs.filter(|run| is_timestamp(run));
         file_in(&runs.max_by_key(|run| name(run).to_owned())?)
     };
-    file_in(folder).or_else(linked).or_else(newest)
+    let only = || match &Vec::from_iter(folders_in(folder).filter_map(|it| linked(&it)))[..] {
+        [file] => Some(file.clone()),
+        _ => None,
+    };
+    let found = file_in(folder).or_else(|| linked(folder));
+    found.or_else(newest).or_else(only)
 }
 
 /// Returns the most detailed history of a run. A run that was killed leaves empty files.

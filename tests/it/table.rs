@@ -28,7 +28,7 @@ const IDS: [&str; 3] = ["generate nil -> 1; generate nil -> X", "2", "1"];
 #[rustfmt::skip]
 const PAIRS: &[(&str, [&str; 3])] = &[
     ("maelstrom/echo", ["echo \"a\" -> {:echo \"a\"}; 1 :invoke echo \"b\"; 1 X",
-        ":ok echo {:echo \"b\"}", ":info echo \"b\""]),
+        ":ok echo {:echo \"b\"}", ":fail echo \"b\""]),
     ("maelstrom/broadcast", ["broadcast 1; broadcast 2; 2 :invoke read nil; 2 :ok read nil; \
         read nil -> [1]; FINALS [1 2] X", "[2 1]", "[2]"]),
     ("maelstrom/g-set", ["add 1; add 2; read nil -> []; FINALS X [1 2]", "[2 1]", "[1]"]),
@@ -173,6 +173,10 @@ fn what_a_store_says_decides_and_nothing_is_guessed() {
     let unread = "broadcast 1; read nil -> [1]".to_owned()
         + &"; 0 :invoke broadcast 2; 0 :info broadcast 2".repeat(20)
         + "; read nil -> [1]";
+    let lost = |it| format!("; 0 :invoke send [[:send 1 {it}]]; 0 :info send [[:send 1 {it}]]");
+    let unsent = LOGS[0].replace('X', LOGS[1])
+        + "; 1 :invoke crash nil; 1 :info crash nil"
+        + &String::from_iter((0..30).map(lost));
     #[rustfmt::skip]
     let rows: &[(&str, &str, &str, &str, i32, &str)] = &[
         ("lin-kv", "", "", zero, 1, "maelstrom/lin-kv"),
@@ -183,7 +187,10 @@ fn what_a_store_says_decides_and_nothing_is_guessed() {
         ("etcd", "", passed, "write 1; read nil", 1, "--nil-reads any"),
         ("etcd", "", passed, "write 1; read nil", 1, "results.edn disagrees"),
         ("etcd", "", failed, "write 1; read nil -> 1", 3, "results.edn says invalid"),
-        ("etcd", "", stats, "write 1; read nil -> 1", 0, ":stats"),
+        ("etcd", "", stats, "write 1; read nil -> 1", 3, ":stats"),
+        ("zk register", "", failed, "read nil -> 0; write 1; write 2; read nil -> 1", 1, "stale read"),
+        ("etcd", "", passed, "1 :info sniff nil; write 1; read nil -> 1", 0, "jepsen/register"),
+        ("kafka", "", "", &unsent, 3, "assumptions"),
         ("txn-list-append", "", "", SKEW, 3, "--consistency-model"),
         ("txn-list-append", "", failed, SKEW, 1, "G2-item"),
         ("x", &command("-w txn-list-append"), "", SKEW, 1, "strict-serializable"),
@@ -207,6 +214,7 @@ fn what_a_store_says_decides_and_nothing_is_guessed() {
         ("broadcast", "", passed, lags, 1, "--check set-full"),
         ("broadcast", "", "", &unread, 3, "assumptions"),
         ("unique-ids", &command("--availability total"), "", refused, 1, "availability"),
+        ("db", "", "", "enqueue 1; enqueue 2", 3, "--workload jepsen/queue"),
         ("non-reentrant-lock", "", "", "acquire nil; acquire nil", 1, "jepsen/lock"),
         ("causal register", "", "", "write 1; read nil -> 1", 2, "lacks the checker"),
         ("db", "", "", "launch 1", 2, "no workload"),
@@ -225,6 +233,10 @@ fn a_run_is_found_by_its_links_and_its_keys() {
     let root = folder.path();
     let run = stored(root, "lin-kv", "read [1 nil] -> [1 0]", &[]);
     check(root, &[]).expect(1);
+    let copied = store();
+    let latest = stored(copied.path(), "lin-kv", "read [1 nil] -> [1 0]", &[]);
+    fs::rename(&latest, latest.with_file_name("latest")).unwrap();
+    check(copied.path(), &[]).expect(1);
     let key = run.join("independent/1");
     fs::create_dir_all(&key).unwrap();
     fs::write(key.join("history.edn"), edn("read nil -> 0")).unwrap();

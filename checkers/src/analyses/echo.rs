@@ -1,6 +1,6 @@
 //! Checks that every echo response equals its request.
 
-use histories::Value;
+use histories::{Outcome, Value};
 
 use super::descriptor::{Descriptor, Start};
 use super::op::{Op, ops};
@@ -26,7 +26,8 @@ pub(super) static EVERY_ECHO: Descriptor = Descriptor {
     ..ECHO
 };
 
-/// Checks `echo` operations. If `needs_answers`, one that is not acknowledged is a violation too.
+/// Checks `echo` operations. If `needs_answers`, one that failed is a violation too. Maelstrom
+/// passes over those that timed out.
 fn check(ops: &[Op], needs_answers: bool) -> Check {
     let (descriptor, own): (_, &[_]) = match needs_answers {
         true => (&EVERY_ECHO, &["unanswered"]),
@@ -42,7 +43,7 @@ fn check(ops: &[Op], needs_answers: bool) -> Check {
                 let text = || format!("{op} sent {} and got {}", op.input, op.output);
                 tally.violation("changed", &Value::Nil, text, &[op]);
             }
-        } else if op.is("echo") && needs_answers && op.ended.is_some() {
+        } else if op.is("echo") && needs_answers && op.outcome == Outcome::Fail {
             let text = || format!("{op} sent {} and got no echo", op.input);
             tally.violation("unanswered", &Value::Nil, text, &[op]);
         }

@@ -3,9 +3,11 @@
 //! A consistent history is validated once, like a native one. An inconsistent history is repaired
 //! only where its meaning is unambiguous, and each repair is added to its notes.
 
+use std::collections::HashSet;
+
 use crate::drains::{DEQUEUE, DRAIN};
 use crate::event::{Event, EventType, Process};
-use crate::events::{Events, Steps};
+use crate::events::{Events, NEMESIS, Steps};
 use crate::formats::{ReadError, ReadErrorKind};
 use crate::history::History;
 use crate::naming::Naming;
@@ -48,7 +50,9 @@ pub(crate) fn repair_and_validate(
             Contradiction::StillOpen { .. } => lift_drains(events),
             // New invocations would hide the order of the indexes.
             Contradiction::NotInvoked { .. } if !is_by_index(events) => Some(sort_by_index(events)),
-            Contradiction::NotInvoked { .. } => add_invocations(events),
+            Contradiction::NotInvoked { .. } => {
+                add_invocations(events).or_else(|| take_for_remarks(events))
+            }
             Contradiction::OtherName { .. } => split_drains(events),
             _ => None,
         };
@@ -266,6 +270,24 @@ fn add_invocations(events: &mut Events) -> Option<String> {
     let note = "no operation has an invocation: each completion is read as an operation of its own, \
                 one after the other";
     Some(note.to_owned())
+}
+
+/// Gives the nemesis the events of clients whose name occurs only with the type `info`. A generator
+/// of Jepsen can hand such an event to a client, which then does something beside the workload.
+fn take_for_remarks(events: &mut Events) -> Option<String> {
+    let of_clients = (0..events.len()).filter(|at| events.slots[*at] != NEMESIS);
+    let (infos, others): (Vec<_>, Vec<_>) =
+        of_clients.partition(|at| events.kinds[*at] == EventType::Info);
+    let operations = HashSet::<_>::from_iter(others.iter().map(|at| events.fs[*at]));
+    let mut count = 0;
+    for at in infos {
+        if !operations.contains(&events.fs[at]) {
+            events.slots[at] = NEMESIS;
+            count += 1;
+        }
+    }
+    let note = "events of type info whose name no client invokes count as the nemesis's";
+    (count > 0).then(|| format!("{note}: {count}"))
 }
 
 /// Returns true if a number in the completion of an acquire cannot be its owner, because there are

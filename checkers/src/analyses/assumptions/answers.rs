@@ -71,6 +71,8 @@ pub(super) fn by_name<'a>(operations: &Operations<'a>) -> Vec<Named<'a>> {
             named.errors.entry(similar).or_insert((0, Reverse(error))).0 += 1;
         }
     }
+    // Kafka's clients crash on purpose, which never succeeds.
+    names.retain(|_, named| named.name != "crash");
     names.into_values().collect()
 }
 
@@ -107,7 +109,7 @@ pub(super) fn problems(names: &[Named<'_>], operations: &Operations<'_>) -> Vec<
         problems.push(with_error(problem, std::slice::from_ref(named)));
     }
     let ok: u64 = names.iter().map(|named| named.acknowledged).sum();
-    let all = operations.len() as u64;
+    let all: u64 = names.iter().map(|named| named.count).sum();
     if problems.is_empty() && ok * 100 < all * ACKNOWLEDGED_PERCENT_MIN && ok < ACKNOWLEDGED_MIN {
         let all = amount(all, "operation");
         let problem =

@@ -346,13 +346,17 @@ fn too_many_possible_sums_are_not_valid() {
 }
 
 #[test]
-fn every_echo_needs_every_answer() {
-    let unanswered = "echo a -> a; echo b -> ? @2 3";
-    let mut operations = samples(unanswered);
+fn every_echo_allows_timeouts_but_no_failures() {
+    let mut operations = samples("echo a -> a; echo b -> ? @2 3");
     operations[1].ended = Some(Point {
         index: 3,
         time_ns: 3_000_001,
     });
+    assert_eq!(
+        judge(Analysis::EveryEcho, operations.clone()).verdict,
+        Valid
+    );
+    operations[1].outcome = histories::Outcome::Fail;
     assert_eq!(judge(Analysis::Echo, operations.clone()).verdict, Valid);
     assert_eq!(
         count(&judge(Analysis::EveryEcho, operations), "unanswered"),
