@@ -18,7 +18,7 @@ def answer(q: dict[str, Any]) -> dict[str, Any]:
         swaps = q["state"] == q["input"][0]
         ok = q["unknown"] or swaps == (q["output"] is not False)
         return {"ok": ok, "state": q["input"][1] if swaps else q["state"]}
-    return {"error": "expected read, write or cas"}
+    return {"error": "expected read, write or cas (for records, add --whole=false)"}
 
 
 for line in sys.stdin:

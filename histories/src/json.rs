@@ -242,6 +242,10 @@ fn word(scanner: &mut Scanner<'_>) -> Result<Value, SyntaxError> {
     ];
     let from = scanner.offset();
     let word = scanner.take_while(|byte| byte.is_ascii_alphanumeric());
+    // Python writes it, as the time of a call that never returned.
+    if word == "Infinity" && scanner.is_lenient() {
+        return Ok(word.into());
+    }
     let end = scanner.peek().is_none();
     for (name, value) in WORDS {
         if word == name {

@@ -90,6 +90,11 @@ impl<'a> Scanner<'a> {
         }
     }
 
+    /// Returns whether it tolerates deviations.
+    pub fn is_lenient(&self) -> bool {
+        self.deviations.is_some()
+    }
+
     /// Returns the syntax deviations seen so far.
     pub fn deviations(&self) -> SyntaxDeviations {
         self.deviations.unwrap_or_default()

@@ -15,7 +15,7 @@ use super::input::{Form, Source, suggest};
 use super::options::{CheckOptions, NilReadsArg};
 use super::readings::{self, Reading};
 use super::store::Test;
-use super::{arguments, balances, dialects, rows, settings};
+use super::{arguments, balances, dialects, records, rows, settings};
 use crate::notes::{Note, setup};
 use crate::plan::criteria::Criteria;
 use crate::plan::named_models::bounds;
@@ -53,7 +53,7 @@ pub fn resolve(source: &Source<'_>, history: &mut History, form: Form) -> Result
     let (mut rows, mut notes) = (Vec::new(), Vec::new());
     let (mut criteria, row) = match (asked(options, history)?, &test) {
         (Some(asked), _) => asked,
-        (None, None) => return Err(unsaid(source)),
+        (None, None) => return Err(unsaid(source, history)),
         (None, Some(test)) => {
             let told_by;
             (rows, told_by) = rows::of(test, history).map_err(|why| why.within(&file))?;
@@ -222,12 +222,14 @@ fn of_row(row: &Row) -> Result<Criteria> {
     }
 }
 
-fn unsaid(source: &Source<'_>) -> Error {
+fn unsaid(source: &Source<'_>, history: &History) -> Error {
     let file = source.file.display();
     let models = Vec::from_iter(ModelKind::names()).join(", ");
-    Error::usage(format!("{file} does not say which model to check")).with_hint(format!(
-        "--model with one of {models}; or --workload, or --check"
-    ))
+    let hint = match history.events.has_real_time() {
+        true => format!("--model with one of {models}; or --workload, or --check"),
+        false => records::UNTIMED_HINT.to_owned(),
+    };
+    Error::usage(format!("{file} does not say which model to check")).with_hint(hint)
 }
 
 fn unknown_workload(name: &str) -> Error {

@@ -1,6 +1,6 @@
 //! Opens the files of a history. They may have one record for each operation, or PolySI's steps.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
 use std::path::{Path, PathBuf};
 
 use basics::{Error, Result};
@@ -9,12 +9,16 @@ use checkers::models::ModelKind;
 use checkers::results::Report;
 use clap::Args;
 use histories::records::{self, Layout, Mapping, Origin};
-use histories::{Format, History};
+use histories::{Format, History, Value};
 
 use super::input::{Source, history_file, suggest};
 use crate::plan::criteria::Criteria;
 
 const HEADING: &str = "Records of whole operations (docs/records.md)";
+
+/// What can be asked of a history without real time.
+pub const UNTIMED_HINT: &str =
+    "--check rw-register with a --consistency-model such as serializable";
 
 /// The endings of the files in a folder that hold records.
 const ENDINGS: [&str; 5] = ["json", "jsonl", "ndjson", "csv", "tsv"];
@@ -171,10 +175,16 @@ pub fn require(history: &History, origin: Option<&Origin>, criteria: &Criteria) 
     if !history.events.has_real_time() && (has_model || !are_transactions) {
         return Err(
             Error::usage("the history has no real time, which linearizability needs")
-                .with_hint("--check rw-register with a --consistency-model such as serializable"),
+                .with_hint(UNTIMED_HINT),
         );
     }
     let Some(origin) = origin else { return Ok(()) };
+    if let Some(key) = twin_key(history) {
+        return Err(Error::usage(format!(
+            "there are the keys {key} and \"{key}\", which may be one"
+        ))
+        .with_hint("--numbers-by-value if they are, or else rename one"));
+    }
     let knows_versions = criteria.has_model(ModelKind::VersionedRegister);
     if origin.has_versions && !knows_versions && criteria.program.is_none() {
         return Err(
@@ -190,6 +200,17 @@ pub fn require(history: &History, origin: Option<&Origin>, criteria: &Criteria) 
         .with_hint("--field client=NAME, and times that tell one operation's return from the next call")),
         _ => Ok(()),
     }
+}
+
+/// Finds a key that is a number in one record and a text in another, as in CSV beside JSON.
+fn twin_key(history: &History) -> Option<i64> {
+    let events = &history.events;
+    let keys = HashSet::<_>::from_iter((0..events.len()).map(|at| events.key(at)));
+    let numbers = keys
+        .iter()
+        .filter_map(|key| events.text(*key)?.parse().ok());
+    let is_key = |it: &i64| (events.find(&Value::Int(*it))).is_some_and(|it| keys.contains(&it));
+    numbers.filter(is_key).min()
 }
 
 fn needs_sessions(model: Consistency) -> bool {

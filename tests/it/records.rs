@@ -30,6 +30,11 @@ fn the_files_of_several_clients_are_one_history() {
         .says(&["a.csv:3", "b.jsonl:1"]);
     check(&[text(folder.path())]).expect(1);
     check(&[&writer, &writer]).expect(2).says(&["named twice"]);
+    let twins = write(other.path(), "c.jsonl", &read(5).replace("\"x\"", "7"));
+    let twin = write(other.path(), "d.jsonl", &read(5).replace("\"x\"", "\"7\""));
+    check(&[&twins, &twin])
+        .expect(2)
+        .says(&["--numbers-by-value"]);
     let notes = write(other.path(), "notes.txt", "all went well");
     check(&[&writer, &notes]).expect(2).says(&["notes.txt"]);
 

@@ -134,6 +134,25 @@ fn usual_shapes_are_understood() {
             "call {'Op' 9, 'Path' '/a'} > {'Err' 'boom'}",
         ),
         (
+            r#"{"Input":1,"Output":{"Error":"context deadline exceeded"}}
+               {"Input":2,"Output":{"Unknown":true}}
+               {"Input":3,"Output":{"Error":"","Unknown":false}}"#,
+            &["whole"],
+            "call 1 > Info; call 2 > Info; call 3 > {'Error' '', 'Unknown' false}",
+        ),
+        (
+            r#"{"Input":1,"Output":{"Error":"leader changed"}}
+               {"Input":2,"Output":{"Ok":false}}"#,
+            &["whole", "status *=unknown"],
+            "call 1 > Info; call 2 > {'Ok' false}",
+        ),
+        (
+            "verb,status\nspin,aborted\nspin,503",
+            &["whole", "status 503=fail"],
+            "call {'verb' 'spin', 'status' 'aborted'} > {'verb' 'spin', 'status' 'aborted'}; \
+             call {'verb' 'spin', 'status' 503} > Fail",
+        ),
+        (
             "verb,n\nspin,2",
             &["whole"],
             "call {'verb' 'spin', 'n' 2} > {'verb' 'spin', 'n' 2}",
@@ -173,6 +192,12 @@ fn what_has_two_meanings_is_refused_with_its_option() {
             "h:2: ",
             "--field ignore=",
         ),
+        (
+            "op,value,done\nput,1,false",
+            "h:2: ",
+            "--status 'put:false=",
+        ),
+        ("op,key,value,why\nput,x,1,timeout", "h:2: ", "ROLE=why"),
         ("op,old,new\ncas,1,2", "h:2: ", "--status 'cas:=MEANING'"),
         (
             "op,old,new,status\ncas,1,2,fail",
@@ -225,6 +250,27 @@ fn what_has_two_meanings_is_refused_with_its_option() {
     }
     let message = read(&timed("op,value\nput,1"), &["field key=kye"]).expect_err("a typo");
     assert!(message.contains("no record has this field"), "{message}");
+}
+
+#[test]
+fn no_array_is_lost_and_no_name_of_one_is_guessed() {
+    let put = r#"{"op":"put","value":1,"call":1,"return":2}"#;
+    let open = r#"{"op":"put","value":2,"call":3,"return":Infinity}"#;
+    let (one, both) = ("put 1 > nil", "put 1 > nil; put 2 > Info");
+    let rows = [
+        ("reads", r#"[{"call":5}]"#, "field ignore=reads", one),
+        ("last", r#"{"ops":[OPEN]}"#, "field ignore=last", one),
+        ("rejected", "[OPEN]", "field ignore=rejected", one),
+        ("y", "[OPEN]", "field key=", both),
+    ];
+    for (name, member, rule, expected) in rows {
+        let text = format!(r#"{{"client1":[{put}],"{name}":{member}}}"#).replace("OPEN", open);
+        let message = read(&text, &[]).expect_err(&text);
+        assert!(message.contains(&format!("--{rule}")), "{message}");
+        assert_eq!(summary(&read(&text, &[rule]).unwrap()), expected);
+    }
+    let by_client = format!(r#"{{"client1":[{put}],"client2":[{open}]}}"#);
+    assert_eq!(summary(&read(&by_client, &[]).unwrap()), both);
 }
 
 #[test]

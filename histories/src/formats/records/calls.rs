@@ -109,7 +109,7 @@ impl<'m> Calls<'m> {
             || both([Sign::DeleteFound, Sign::DeleteMissing])
     }
 
-    fn assume(&mut self, assumption: &'static str) {
+    pub fn assume(&mut self, assumption: &'static str) {
         if !self.assumptions.contains(&assumption) {
             self.assumptions.push(assumption);
         }
@@ -250,7 +250,12 @@ impl<'m> Calls<'m> {
         }));
         Ok(match (f, found) {
             _ if is_no => false.into(),
-            ("cas", _) if swapped == Some(false) => false.into(),
+            ("cas", _) if swapped == Some(false) => {
+                if result.is_some_and(|it| !is_zero(it)) {
+                    self.assume("the value that a failed cas returns is not judged");
+                }
+                false.into()
+            }
             _ if made.is_some() => {
                 self.signs.insert(Sign::Versions);
                 made.cloned().unwrap_or_default()

@@ -1,9 +1,9 @@
 //! Finds the records in JSON: a sequence of objects, arrays of them, or such arrays in one object.
 
-use basics::Result;
+use basics::{Error, Result};
 
 use super::mapping::Mapping;
-use super::names::Role;
+use super::names::{self, Role};
 use super::table::Row;
 use super::{Lines, malformed_at};
 use crate::formats::error::{ReadError, ReadErrorKind};
@@ -94,36 +94,72 @@ fn member_name(scanner: &mut Scanner<'_>) -> Result<Value, SyntaxError> {
     Ok(name)
 }
 
-/// Passes each record to `add`. Returns the names of the members beside the arrays of records.
+/// Returns true if an array in this value has an object with a time of call.
+fn hides_records(value: &Value, mapping: &Mapping) -> bool {
+    match value {
+        Value::Map(members) => members.iter().any(|it| hides_records(&it.1, mapping)),
+        Value::List(items) => {
+            (items.iter()).any(|it| has(it, Role::Call, mapping) || hides_records(it, mapping))
+        }
+        _ => false,
+    }
+}
+
+/// The names in the object around the records, if there is one.
+#[derive(Default)]
+pub(super) struct Members {
+    pub arrays: Vec<String>,
+    pub others: Vec<String>,
+}
+
+/// Passes each record to `add`.
 pub(super) fn read(
     text: &str,
     mapping: &Mapping,
     add: &mut dyn FnMut(Row<'_>) -> Result<()>,
-) -> Result<Vec<String>, ReadError> {
+) -> Result<Members, ReadError> {
     let mut reader = Reader {
         scanner: Scanner::lenient(text),
         lines: Lines::new(text.as_bytes()),
         count: is_one_line(text).then_some(0),
         add,
     };
-    let mut others = Vec::new();
+    let mut members = Members::default();
     if is_wrapper(text, mapping) {
         take(&mut reader.scanner, b'{');
         reader.until(b'}', |reader| {
             let name = member_name(&mut reader.scanner).map_err(|it| reader.failed(&it))?;
-            if is_list_of_records(&text[reader.scanner.offset()..], mapping) {
+            let name = name.as_text().unwrap_or_default().to_owned();
+            let line = reader.lines.at(reader.scanner.offset());
+            let refuse = |what: &str, remedy: &str| {
+                let hint = format!("{remedy}; --field ignore={name} leaves them out");
+                Err(malformed_at(
+                    line,
+                    Error::usage(format!("{name} {what}")).with_hint(hint),
+                ))
+            };
+            let is_wanted = !mapping.ignores(&name);
+            if is_wanted && is_list_of_records(&text[reader.scanner.offset()..], mapping) {
+                if names::at_top(&name).role == Some(Role::Error) {
+                    return refuse("may be the outcome of its records", "give each a status");
+                }
+                members.arrays.push(name);
                 return reader.item(0);
             }
-            others.extend(name.as_text().map(str::to_owned));
-            let skipped = next_value(&mut reader.scanner);
-            skipped.map(drop).map_err(|it| reader.failed(&it))
+            let skipped = next_value(&mut reader.scanner).map_err(|it| reader.failed(&it))?;
+            if is_wanted && hides_records(&skipped, mapping) {
+                let remedy = "put all records into one array, each with its operation";
+                return refuse("has objects with times, which may be operations", remedy);
+            }
+            members.others.push(name);
+            Ok(())
         })?;
     }
     loop {
         take(&mut reader.scanner, b',');
         skip_space(&mut reader.scanner);
         match reader.scanner.peek() {
-            None => return Ok(others),
+            None => return Ok(members),
             Some(_) => reader.item(0)?,
         }
     }

@@ -86,6 +86,12 @@ impl Mapping {
         fields.find(|it| it.0 == role).map(|(_, path)| &**path)
     }
 
+    /// Returns true if the user has said that this name does not count.
+    pub(super) fn ignores(&self, name: &str) -> bool {
+        (self.fields.iter())
+            .any(|(role, path)| *role == Role::Ignore && plain(path).eq(plain(name)))
+    }
+
     /// Returns true if a field at the top of a record has this role or contains one that has.
     pub(super) fn gives(&self, name: &str, role: Role) -> bool {
         let Some(path) = self.path(role) else {

@@ -104,7 +104,7 @@ const OF_REPLIES: [(Role, &str); 6] = [
     (Role::Swapped, "swapped casok casapplied cassuccess"),
     (
         Role::Ok,
-        "ok success succeeded successful applied acked acknowledged committed",
+        "ok success succeeded successful applied acked acknowledged committed done",
     ),
     (Role::Status, "status outcome state st code rc"),
     (Role::Error, "exception failed failure"),
@@ -197,6 +197,12 @@ pub(super) fn known(name: &str, scope: Scope) -> Known {
     }
     let role = role.or_else(|| of_outcome(&name).filter(|_| scope != Scope::Input));
     Known { role, scope }
+}
+
+/// Returns true for a name such as `client-3`.
+pub(super) fn is_of_client(name: &str) -> bool {
+    let letters = String::from_iter(plain(name).filter(|it| !it.is_numeric()));
+    is_in(CLIENTS, &letters)
 }
 
 fn role_of(name: &str, scope: Scope) -> Option<Role> {

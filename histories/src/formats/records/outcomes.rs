@@ -50,6 +50,11 @@ pub(super) fn is_word(text: &str) -> bool {
     usual(text).is_some()
 }
 
+/// Returns true if the text is a usual status for a failure or an unknown outcome.
+pub(super) fn is_bad_news(text: &str) -> bool {
+    matches!(usual(text), Some(Meaning::Fail | Meaning::Unknown))
+}
+
 /// Returns true if a result looks more like a status or a placeholder than like a value.
 pub(super) fn is_like_status(text: &str) -> bool {
     const BYTES_MAX: usize = 64;
@@ -107,6 +112,28 @@ pub(super) struct Said {
     pub error: Option<String>,
     /// The message for a word that is not understood, and that no other field makes up for.
     pub doubt: Option<String>,
+    /// Whether it has an error that is left to the user's model.
+    pub is_left_to_model: bool,
+}
+
+/// Adds what the statuses say that the user's model gets to see. It knows best what they mean, but
+/// cannot let an operation take effect after its return.
+pub(super) fn add_shown(said: &mut Said, fields: &[(Role, Field<'_>)], f: &str, mapping: &Mapping) {
+    let any = mapping.statuses.iter().find(|(rule, _)| rule == "*");
+    for &(role, field) in fields {
+        let Some(word) = word_in(role, field) else {
+            continue;
+        };
+        let meaning = given(mapping, f, &word).or_else(|| match usual(&word) {
+            None if flag(field.value).is_none() || role == Role::Error => any.map(|it| it.1),
+            usual => usual.filter(|it| *it == Meaning::Unknown),
+        });
+        if matches!(meaning, Some(Meaning::Fail | Meaning::Unknown)) {
+            (said.meaning, said.error) = (said.meaning.max(meaning), Some(word.into_owned()));
+        } else if meaning.is_none() && role != Role::Ok {
+            said.is_left_to_model |= matches!(usual(&word), None | Some(Meaning::Fail));
+        }
+    }
 }
 
 /// Reads the outcome of the operation `f`.

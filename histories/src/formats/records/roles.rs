@@ -8,9 +8,9 @@ use std::{fmt, ptr};
 use basics::{Error, Result};
 use strum::EnumCount;
 
-use super::calls;
 use super::mapping::Mapping;
 use super::names::{self, Known, Role, Scope, plain};
+use super::{calls, outcomes};
 use crate::value::Value;
 
 /// At most this many names are remembered, and this many unknown ones reported.
@@ -43,9 +43,11 @@ pub(super) struct Record<'a> {
     rivals: Vec<(Role, Field<'a>)>,
     /// The fields that tell the outcome.
     pub outcomes: Vec<(Role, Field<'a>)>,
+    /// The fields of a whole output that may tell it too.
+    pub inner: Vec<(Role, Field<'a>)>,
     /// The name under which an enum's variant holds the input, as in `{"Put":{…}}`.
     pub tag: Option<&'a str>,
-    /// A field of the input or output that has no role.
+    /// A field without a role that may bear on the operation.
     pub stranger: Option<Field<'a>>,
     /// The fields that the user mapped, and the maps around them.
     mapped: Vec<&'a Value>,
@@ -188,7 +190,11 @@ impl<'m> Roles<'m> {
                 }
                 _ if is_opened => self.walk(record, name, value, scope),
                 Some(role) => record.set(role, field),
-                None if scope == Scope::Top => self.pass_over(field),
+                None if scope == Scope::Top => {
+                    let is_bad_news = value.as_text().is_some_and(outcomes::is_bad_news);
+                    record.stranger = record.stranger.or(is_bad_news.then_some(field));
+                    self.pass_over(field);
+                }
                 None if members.len() == 1 && calls::is_name(name) => {
                     let is_input = scope == Scope::Input;
                     record.tag = record.tag.or(is_input.then_some(name));
@@ -211,6 +217,21 @@ impl<'m> Roles<'m> {
             _ => (Scope::Output, Role::Result),
         };
         match field.value {
+            Value::Map(members) if self.mapping.is_whole && role == Role::Output => {
+                for (name, value) in members {
+                    let Value::Text(name) = name else { continue };
+                    let role = self.look_up(name, scope).role.filter(|it| it.is_shared());
+                    let is_mapped = record.mapped.iter().any(|it| ptr::eq(*it, value));
+                    let (parent, role) = (field.name, role.filter(|_| !is_mapped));
+                    let field = Field {
+                        parent,
+                        name,
+                        value,
+                        scope,
+                    };
+                    record.inner.extend(role.map(|role| (role, field)));
+                }
+            }
             _ if self.mapping.is_whole => {}
             Value::Map(_) => self.walk(record, field.name, field.value, scope),
             _ if self.mapping.path(content).is_some() => self.pass_over(field),

@@ -37,6 +37,8 @@ pub(super) struct Table<'m> {
     timeline: Timeline,
     /// The names of the first time of call and of the last other time. They may give the unit.
     time_names: Vec<String>,
+    /// The names of the arrays in a file that has several.
+    arrays: Vec<String>,
     successes: Successes,
     has_keys: bool,
     has_returns: bool,
@@ -76,6 +78,7 @@ impl<'m> Table<'m> {
             clock: Clock::default(),
             timeline: Timeline::default(),
             time_names: Vec::new(),
+            arrays: Vec::new(),
             successes: Successes::default(),
             has_keys: false,
             has_returns: false,
@@ -90,8 +93,11 @@ impl<'m> Table<'m> {
                 let header = Value::Map(columns.map(|name| (name.into(), Value::Nil)).collect());
                 table.roles.assign(&header);
             } else {
-                let others = json::read(text.content(), mapping, add).map_err(blame)?;
-                table.timeline.passed_over.extend(others);
+                let members = json::read(text.content(), mapping, add).map_err(blame)?;
+                table.timeline.passed_over.extend(members.others);
+                if members.arrays.len() > 1 {
+                    table.arrays = members.arrays;
+                }
             }
             let ended = table.clock.end_file();
             ended.map_err(|(line, what)| blame(malformed_at(line, what)))?;
@@ -195,7 +201,14 @@ impl<'m> Table<'m> {
         entry: &mut Entry,
     ) -> Result<()> {
         let (parts, said) = whole::read(row.record, record, self.mapping)?;
+        if said.is_left_to_model && said.meaning <= Some(Meaning::Ok) {
+            self.calls.assume(
+                "errors are for the model to judge, so their operations take effect before they \
+                 return (--status '*=unknown' or WORD=fail says otherwise)",
+            );
+        }
         self.end(entry, said, is_answered)?;
+        self.has_keys |= !parts[0].is_nil() || record.has(Role::Key) || record.has(Role::Input);
         let events = &mut self.timeline.events;
         [entry.key, entry.input, entry.output] = parts.map(|part| events.pack(&part));
         entry.f = events.symbols.intern(whole::NAME);
@@ -305,7 +318,16 @@ impl<'m> Table<'m> {
         let has_results = has(Sign::OwnResult) || has(Sign::SharedResult);
         let is_interpreted = !self.mapping.is_whole;
         let is_blank = has(Sign::EmptyResult) || has(Sign::AbsentResult);
+        let may_be_key = |name: &String| !names::is_of_client(name);
+        let may_be_keys = self.arrays.iter().any(may_be_key) && !self.has_keys;
         let doubts = [
+            (may_be_keys && self.mapping.path(Role::Key).is_none()).then(|| {
+                format!(
+                    "no record has a key, and the names of the arrays {} may be keys (hint: give \
+                     each record its key, or --field key= if there is none)",
+                    self.arrays.join(", ")
+                )
+            }),
             self.roles.missed(),
             lacking(Role::Return, false).filter(|_| !self.has_returns),
             lacking(Role::Value, false).filter(|_| has(Sign::EmptyWrite) && !has(Sign::Write)),

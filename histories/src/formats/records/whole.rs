@@ -32,21 +32,22 @@ pub(super) fn read<'a>(
     } else {
         Cow::default()
     };
-    let mut said = outcomes::said(record, NAME, mapping);
     if record.has(Role::Input) && !is_mixed {
+        let mut said = outcomes::said(record, NAME, mapping);
         if said.meaning == Some(Meaning::Negative) {
             let what = "the status beside the output would not reach the model";
             said.doubt = Some(format!(
                 "{what} (hint: --field input= passes on the whole record)"
             ));
         }
+        outcomes::add_shown(&mut said, &record.inner, NAME, mapping);
         return Ok(([key, part(Role::Input)?, part(Role::Output)?], said));
     }
-    // The model sees the status, and knows better what it means.
-    said.doubt = None;
-    if said.meaning == Some(Meaning::Fail) && mapping.statuses.is_empty() {
-        said.meaning = None;
-    }
+    let (mut said, shown) = (
+        Said::default(),
+        [&record.outcomes[..], &record.inner].concat(),
+    );
+    outcomes::add_shown(&mut said, &shown, NAME, mapping);
     let frame = [Role::Client, Role::Call, Role::Return].map(|role| record.value(role));
     let is_frame = |value| {
         frame
