@@ -193,7 +193,7 @@ mod tests {
     fn only_a_severe_stall_during_its_own_wait_excuses_a_check() {
         for (name, stalled, stalled_ms, waited_ms, expected) in [
             ("recovery", "recovery", 5_000, 10_000, Unknown),
-            ("recovery", "recovery", 4_999, 10_000, Invalid),
+            ("recovery", "recovery", 3_332, 10_000, Invalid),
             ("recovery", "recovery", 400, 500, Invalid),
             ("recovery", "nodes", 9_000, 10_000, Invalid),
             ("nodes", "nodes", 9_000, 10_000, Unknown),

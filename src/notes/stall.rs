@@ -56,14 +56,9 @@ impl Rounds {
 }
 
 impl Watch {
-    /// Returns the time that the nodes may have lost so far.
-    pub fn lost_ms(&self) -> u64 {
-        ms(self.0.lock().lost(Instant::now()))
-    }
-
-    /// Returns by how much a deadline is later for that.
+    /// Returns by how much a deadline is later for the time that the nodes have lost so far.
     pub fn granted_ms(&self) -> u64 {
-        match self.lost_ms() {
+        match ms(self.0.lock().lost(Instant::now())) {
             lost_ms @ SEVERE_MIN_MS.. => lost_ms.min(GRANTED_MAX_MS),
             _ => 0,
         }
@@ -125,15 +120,29 @@ impl Stall {
         (result, stall)
     }
 
-    /// Whether a correct node could have missed its deadline.
+    /// Whether a correct node could have missed its deadline. A node needs more of a processor than
+    /// the probe, and so loses more time.
     pub fn is_severe(self) -> bool {
-        self.stalled_ms >= SEVERE_MIN_MS.max(self.waited_ms / 2)
+        self.stalled_ms >= SEVERE_MIN_MS.max(self.waited_ms / 3)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_third_of_a_wait_excuses_a_node() {
+        let is_severe = |stalled_ms, waited_ms| {
+            Stall {
+                stalled_ms,
+                waited_ms,
+            }
+            .is_severe()
+        };
+        assert!(is_severe(4_905, 10_025));
+        assert!(!is_severe(3_000, 10_025) && !is_severe(900, 1_000));
+    }
 
     #[test]
     fn only_long_rounds_are_lost_even_before_they_end() {

@@ -33,6 +33,8 @@ const IDLE_POLL_MS: u64 = 5;
 
 /// The maximum number of consecutive draws of unsupported operations.
 const DRAWS_MAX: u32 = 10_000;
+/// How many reads in a row a client leaves out in an outage.
+const READS_SKIPPED_MAX: usize = 20;
 
 /// What all clients of a run share with each other and with the controller.
 pub struct Clients<'a> {
@@ -194,6 +196,7 @@ impl ClientLoop {
         let mut arrivals = Arrivals::new(all.plan, all.count, self.context.client);
         let mut back_off = BackOff::new(self.context.client);
         let served = || all.tally.ok_writes.load(Ordering::Relaxed);
+        let mut is_stuck = false;
         loop {
             match all.signal.phase() {
                 Phase::Main | Phase::Heal | Phase::Recover => {
@@ -205,7 +208,11 @@ impl ClientLoop {
                     if !self.sit_out(all, || all.is_held()).await {
                         continue;
                     }
-                    let Some(invocation) = self.draw(all) else {
+                    let drawn = match std::mem::take(&mut is_stuck) {
+                        true => self.draw_update(all),
+                        false => self.draw(all),
+                    };
+                    let Some(invocation) = drawn else {
                         // The final reads must not wait for this client.
                         self.rest(all);
                         all.done_reading.fetch_add(1, Ordering::Relaxed);
@@ -227,6 +234,7 @@ impl ClientLoop {
                         // Maelstrom's clients keep their rate.
                         && all.plan.maelstrom.is_none()
                     {
+                        is_stuck = true;
                         self.sit_out(all, || Instant::now() < until && served() == count)
                             .await;
                     }
@@ -290,6 +298,18 @@ impl ClientLoop {
         self.client.keep_to(None, false);
         all.final_reads.done(read, all.load.workload, &outcome);
         Ok(())
+    }
+
+    /// Draws an update, unless the workload hardly has any. Operations that time out are few, and
+    /// the check of liveness needs each node to be asked for updates.
+    fn draw_update(&mut self, all: &Clients<'_>) -> Option<workloads::Invocation> {
+        let mut drawn = self.draw(all)?;
+        for _ in 0..READS_SKIPPED_MAX {
+            if all.load.workload.is_read(&drawn) {
+                drawn = self.draw(all)?;
+            }
+        }
+        Some(drawn)
     }
 
     /// Draws the next supported operation. Gives up after `DRAWS_MAX` draws.

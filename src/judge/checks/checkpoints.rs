@@ -3,7 +3,8 @@
 //! A run goes to its ending at the first checkpoint that finds a problem, and the checks of the
 //! ending judge that. If they find nothing, the scenarios that were left out make it `unknown`.
 
-use checkers::results::Check;
+use checkers::Verdict;
+use checkers::results::{Check, Concern};
 
 use super::{Checker, Method, Scope};
 use crate::judge::record::Record;
@@ -15,7 +16,8 @@ const NAME: &str = "checkpoints";
 pub(super) const CHECK: Checker = Checker {
     name: NAME,
     applies: |record| record.has::<Checkpoint>(),
-    concern: None,
+    // It says why the later faults never came.
+    concern: Some((Verdict::Unknown, Concern::Liveness)),
     scope: Scope::WholeRun,
     method: Method::Read(checkpoints),
 };

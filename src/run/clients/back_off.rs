@@ -28,14 +28,17 @@ impl BackOff {
         BackOff { client, served }
     }
 
-    /// Takes in the count of successful updates at the end of an operation. Returns until when to
-    /// pause if its outcome is unknown.
+    /// Takes in the count of successful updates at the end of an operation. In an outage, returns
+    /// until when to pause if its outcome is unknown.
     pub fn observe(&mut self, served: u64, begun: Instant, now: Instant) -> Option<Instant> {
         if served != self.served.0 {
             self.served = (served, now);
         }
-        let pauses = self.client >= STEADY_CLIENTS && now - self.served.1 >= OUTAGE_MIN;
-        pauses.then(|| now + PAUSE_MAX.min((now - begun) * PAUSE_PER_OPERATION))
+        let pause = match self.client {
+            ..STEADY_CLIENTS => Duration::ZERO,
+            _ => PAUSE_MAX.min((now - begun) * PAUSE_PER_OPERATION),
+        };
+        (now - self.served.1 >= OUTAGE_MIN).then(|| now + pause)
     }
 }
 

@@ -9,7 +9,9 @@ use super::final_reads::FinalRead;
 use super::*;
 use crate::notes::setup::Consistency;
 
-/// Acknowledges every operation after a delay.
+const TIMEOUT_MS: u64 = 2_000;
+
+/// Acknowledges every operation after a delay, unless that is the timeout.
 struct Slow(Duration);
 
 impl Client for Slow {
@@ -22,8 +24,11 @@ impl Client for Slow {
         Box::pin(async {
             sleep(self.0).await;
             workloads::Completion {
-                outcome: workloads::Outcome::Ok(Value::Nil),
-                node: None,
+                outcome: match self.0 == Duration::from_millis(TIMEOUT_MS) {
+                    true => workloads::Outcome::Info,
+                    false => workloads::Outcome::Ok(Value::Nil),
+                },
+                node: Some("n1".into()),
                 path: Vec::new(),
                 error: None,
             }
@@ -92,6 +97,20 @@ async fn a_low_rate_does_not_hide_a_recovery() {
         clients.signal.advance(Phase::Recover);
         sleep(Duration::from_secs(5)).await;
         assert_eq!(recoveries.try_recv(), Ok(()));
+    })
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn clients_ask_for_updates_while_everything_times_out() {
+    play(0, TIMEOUT_MS, async |clients, _| {
+        sleep(Duration::from_secs(9)).await;
+        let before = completed(clients);
+        clients.tally.take_failed();
+        sleep(Duration::from_secs(20)).await;
+        let updates = clients.tally.take_failed();
+        assert_eq!(completed(clients) - before, 40);
+        assert_eq!(updates.get("n1"), Some(&40));
     })
     .await;
 }

@@ -7,7 +7,7 @@ use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-use crate::notes::stall::{Stall, Watch};
+use crate::notes::stall::Stall;
 use crate::notes::watch::Outage;
 use crate::run::clients::Clients;
 use crate::run::clock::Clock;
@@ -31,11 +31,7 @@ pub fn watch(
     while signal.phase() == Phase::Main {
         let begun = Instant::now();
         let wait = || _ = signal.wait_until(begun + STEP, Phase::Main);
-        let measured = |watch: &Watch| {
-            wait();
-            watch.lost_ms()
-        };
-        let lost_ms = is_out.then(|| Stall::watching(Some(folder), measured).0);
+        let stall = is_out.then(|| Stall::watching(Some(folder), |_| wait()).1);
         if !is_out {
             wait();
         }
@@ -47,11 +43,11 @@ pub fn watch(
             continue;
         }
         is_out |= failed.iter().next().is_some();
-        if let Some(lost_ms) = lost_ms {
+        if let Some(stall) = stall {
             record(Outage {
                 since_ms,
                 failed,
-                lost_ms,
+                lost_ms: stall.stalled_ms,
             });
         }
     }
