@@ -123,11 +123,11 @@ scenarios! {
         load Any, aim WritesStranded;
     /// An old leader with the longest log is the only possible candidate.
     LongerLog = "longer-log", logs::longer_log,
-        with [Partition] and [], nodes 3..=ANY, weight 2,
-        load Any, aim WritesStranded;
+        with [Partition] and [], nodes 3..=ANY, weight 3,
+        load Log, aim WritesStranded;
     /// A follower lags by some writes, terms or a snapshot, and then stands for election.
     LaggingFollower = "lagging-follower", logs::lagging_follower,
-        with [Kill, Pause, Partition] and [], nodes 3..=ANY, weight 2,
+        with [Kill, Pause, Partition] and [], nodes 3..=ANY, weight 4,
         load Any, aim LaggardNeeded;
     /// Figure 8 of the Raft paper: entries of an old term reach a majority and are replaced.
     Figure8 = "figure-8", logs::figure_8,
@@ -265,6 +265,10 @@ scenarios! {
     UnheardPromotion = "unheard-promotion", members::unheard_promotion,
         with [MemberChange] and [Partition], nodes 3..=ANY, weight 2,
         load Any, aim LaggardNeeded;
+    /// A follower receives snapshot after snapshot, and crashes one sync later each time.
+    CrashInSnapshot = "crash-in-snapshot", files::crash_in_snapshot,
+        with [CrashPoint] and [Kill], nodes 3..=ANY, weight 3,
+        load Writes, aim CrashedAtOperation;
 }
 
 impl Scenario {

@@ -9,9 +9,10 @@ use std::slice;
 
 use super::Scenario;
 use super::script::{Begun, Script};
+use super::snapshots::return_for_snapshot;
 use crate::aim::Role;
 use crate::kinds::{Action, CrashKind, CrashPoint, Kind, Moment, Point};
-use crate::schedule::Alias;
+use crate::schedule::{Alias, Event};
 use crate::target::FileOperation::{self, Create, Fsync, Rename, Truncate, Unlink, Write};
 use crate::target::{FileAccess, Name};
 
@@ -19,6 +20,8 @@ use crate::target::{FileAccess, Name};
 const BLIND: [FileOperation; 8] = [
     Rename, Rename, Create, Create, Unlink, Truncate, Fsync, Write,
 ];
+/// After how many of the syncs for a received snapshot a node crashes.
+const SNAPSHOT_SYNCS: u64 = 4;
 /// A longer stall would only hold up the schedule.
 const STALL_MS_MAX: u64 = 300;
 
@@ -149,6 +152,26 @@ pub(super) fn crash_in_catch_up(script: &mut Script<'_>, _: Kind) {
     script.end_each(away);
     script.await_ends(&armed);
     script.show(&victims[0]);
+}
+
+/// A received snapshot takes several syncs: of its file, of the folder, of the log. The disk is in
+/// another state after each, and no kind of operation tells these apart from other work.
+pub(super) fn crash_in_snapshot(script: &mut Script<'_>, _: Kind) {
+    let victim = &script.aliases()[1];
+    let by = script.outage();
+    for nth in 1..=SNAPSHOT_SYNCS {
+        let slow = return_for_snapshot(script, by, victim);
+        script.logs(Event::SnapshotBegun, None);
+        let crash = CrashPoint {
+            moment: Moment::After,
+            ..script.blind_crash(Fsync, nth)
+        };
+        let armed = script.arm(crash, victim, 2.0);
+        script.await_ends(&[armed]);
+        script.end_each(slow);
+        script.all_follow();
+    }
+    script.show(victim);
 }
 
 pub(super) fn crash_in_election(script: &mut Script<'_>, _: Kind) {

@@ -72,12 +72,14 @@ pub(super) fn lagging_follower(script: &mut Script<'_>, by: Kind) {
     let nodes = script.aliases();
     let lagging = &nodes[1];
     let away = script.take_out(by, lagging);
-    match script.number(0..=2) {
-        0 => script.snapshot(),
-        1 if script.has(Kind::Kill) => script.pass_terms(),
-        _ => script.serve(),
+    match script.one_in(3) {
+        true => script.snapshot(),
+        false => script.serve(),
     }
-    if script.one_in(3) {
+    if script.has(Kind::Kill) && script.one_in(2) {
+        script.pass_terms();
+    }
+    if script.one_in(4) {
         // It may have caught up only partly when its leader fails.
         script.end(away);
         script.sleep(0.05..=1.0);

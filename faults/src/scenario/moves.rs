@@ -112,7 +112,8 @@ impl Script<'_> {
 
     /// Restarts one leader after another, so that a node that is away misses whole terms.
     pub fn pass_terms(&mut self) {
-        for _ in 0..self.number(1..=3) {
+        // A node that is one term behind asks for votes in the current one, and so learns of it.
+        for _ in 0..self.number(2..=3) {
             self.bounce(Kind::Kill, Role::Leader, &[]);
             self.elected();
             self.writes(1..=2);

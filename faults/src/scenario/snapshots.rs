@@ -2,22 +2,26 @@
 
 use std::slice;
 
-use super::script::Script;
+use super::script::{Begun, Script};
 use crate::aim::{Direction, Peers, Role};
 use crate::kinds::{Action, Kind, ResetConnections};
 use crate::schedule::Event;
 use crate::target::Name;
 
 /// Keeps a node away until only a snapshot can bring it up to date. Its link is slow afterwards.
-fn return_for_snapshot(script: &mut Script<'_>, by: Kind, node: &Name) {
+pub(super) fn return_for_snapshot(script: &mut Script<'_>, by: Kind, node: &Name) -> Option<Begun> {
     let away = script.take_out(by, node);
     script.compaction();
-    script.end(away);
-    if script.has(Kind::Delay) {
-        // The transfer then lasts long enough to be hit.
-        let late_ms = script.time_ms(0.03..=0.15);
-        script.delay(Role::One, Direction::Both, late_ms, slice::from_ref(node));
+    // A fault passes over a node that is down. One that is only cut off gets its snapshot at once.
+    if by != Kind::Partition {
+        script.end(away);
     }
+    // The transfer then lasts long enough to be hit.
+    let (late_ms, node) = (script.time_ms(0.15..=0.3), slice::from_ref(node));
+    let slow =
+        (script.has(Kind::Delay)).then(|| script.delay(Role::One, Direction::Both, late_ms, node));
+    script.end(away);
+    slow
 }
 
 pub(super) fn cut_snapshot(script: &mut Script<'_>, by: Kind) {
@@ -25,9 +29,10 @@ pub(super) fn cut_snapshot(script: &mut Script<'_>, by: Kind) {
     let receiver = &nodes[1..2];
     return_for_snapshot(script, by, &receiver[0]);
     // A new leader would repair a sender that is stuck, so a scene keeps to one kind of blow.
+    // A short partition only holds up a transfer, so it is the rarest.
     let blow = match script.number(0..=4) {
         0 | 1 if script.has(Kind::ResetConnections) => Kind::ResetConnections,
-        2 | 3 if script.has(Kind::Kill) => Kind::Kill,
+        0..=3 if script.has(Kind::Kill) => Kind::Kill,
         _ => by,
     };
     let hits_sender = blow != Kind::ResetConnections && script.one_in(4);

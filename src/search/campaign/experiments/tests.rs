@@ -90,8 +90,9 @@ fn a_run_has_the_load_that_its_scenarios_need() {
 
 #[test]
 fn a_scenario_that_misses_its_state_is_played_more_and_near_its_success() {
-    let (missing, other) = (Scenario::PausedLeader, Scenario::LongerLog);
-    let mut experiments = experiments("--scenarios paused-leader,longer-log").expect("experiments");
+    let (missing, other) = (Scenario::PausedLeader, Scenario::LostReplies);
+    let mut experiments =
+        experiments("--scenarios paused-leader,lost-replies").expect("experiments");
     let (mut counts, mut settings) = ([0, 0], Vec::new());
     for seed in 0..60 {
         let plan = experiments.next(seed, u64::MAX).expect("a plan");
