@@ -13,6 +13,7 @@ mod agree;
 pub(crate) mod columns;
 pub(crate) mod components;
 pub(crate) mod dispatch;
+pub(crate) mod elements;
 pub(crate) mod moves;
 pub(crate) mod normalise;
 pub mod oracle;

@@ -10,7 +10,7 @@ use rustc_hash::FxHashSet;
 use crate::engines::dispatch::{self, Conclusion, Violation};
 use crate::engines::subject::Subject;
 use crate::engines::witness::{self, Log, LogOrder};
-use crate::engines::{columns, normalise};
+use crate::engines::{columns, elements, normalise};
 use crate::explain;
 use crate::explain::weaker;
 use crate::explain::words::{CUT_SHORT, NAME, disagreement, name_of};
@@ -38,7 +38,7 @@ const REGISTER_WORK_PER_STEP: u64 = 16;
 /// hard parts.
 const FIRST_NODES_PER_MOMENT: u64 = 64;
 const FIRST_NODES_MIN: u64 = 100_000;
-/// Among this many parts, such as the elements of a set, starting the engines takes most of the time.
+/// Among this many parts, starting the engines takes most of the time.
 const MANY_PARTS: usize = 100;
 const TINY_CALLS_MAX: usize = 8;
 
@@ -102,6 +102,15 @@ pub fn linearizability(
         return Ok(judge(&model, operations, subjects, limits, cancel));
     }
     let model = options.model()?;
+    if (options.kind, &options.initial) == (ModelKind::Set, &None)
+        && let Some(sieved) = elements::sieve(operations)
+    {
+        let parts = normalise::parts_among(&model, operations, &mut sieved.left.into_iter())?;
+        let subjects = parts.into_iter().map(Subject::Part).collect();
+        let mut judgement = judge(&model, operations, subjects, limits, cancel);
+        judgement.keys += sieved.decided;
+        return Ok(judgement);
+    }
     Ok(linearizability_of(&model, operations, limits, cancel)?)
 }
 

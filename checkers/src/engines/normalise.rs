@@ -50,9 +50,18 @@ pub(crate) fn parts<M: Model>(
     model: &M,
     operations: &Operations<'_>,
 ) -> Result<Vec<Part<M::Op>>, ModelError> {
+    parts_among(model, operations, &mut (0..operations.len()))
+}
+
+/// Like [`parts`], for only these operations.
+pub(crate) fn parts_among<M: Model>(
+    model: &M,
+    operations: &Operations<'_>,
+    sources: &mut dyn Iterator<Item = usize>,
+) -> Result<Vec<Part<M::Op>>, ModelError> {
     let mut keys = Keys::default();
     let mut members = Vec::new();
-    for source in 0..operations.len() {
+    for source in sources {
         if operations.outcome(source).0 == Outcome::Fail {
             continue;
         }

@@ -3,11 +3,13 @@
 use histories::Value;
 
 use super::{Element, Set, SetOp};
+use crate::judge::{Judgement, linearizability, linearizability_of};
+use crate::limits::{Cancel, Limits};
 use crate::model::{Interval, Model, NilReads};
 use crate::models::{ModelKind, ModelOptions};
 use crate::results::Verdict;
 use crate::testing::compare::{every, without_unobserved};
-use crate::testing::{judge_rows, samples};
+use crate::testing::{history_of, judge_rows, samples};
 
 fn set() -> Set {
     Set::new(None, NilReads::Observe).unwrap()
@@ -122,6 +124,36 @@ fn set_histories() {
             ("remove 2 -> nil; read nil -> [2]", Invalid),
         ],
     );
+}
+
+/// Goal: the shortcut through the columns changes no result. Method: every history of three
+/// of these operations, of which the last two may overlap.
+#[test]
+fn the_shortcut_agrees_with_the_engines() {
+    let mut rows = vec!["add 2 -> true".to_owned(), "add true -> true".to_owned()];
+    for f in ["add", "remove", "contains"] {
+        rows.extend(["true", "false", "nil", "?"].map(|result| format!("{f} 1 -> {result}")));
+    }
+    let (options, limits) = (ModelOptions::new(ModelKind::Set), Limits::default());
+    let limits = Limits {
+        threads: 1,
+        ..limits
+    };
+    let mut verdicts = std::collections::BTreeSet::new();
+    for number in 0..2 * rows.len().pow(3) {
+        let [a, b, c] = [0, 1, 2].map(|at| &rows[number / 2 / rows.len().pow(at) % rows.len()]);
+        let ends = 3 + 4 * (number % 2);
+        let history = history_of(&format!("{a} @0 1; 1 {b} @2 {ends}; 2 {c} @4 5"));
+        let (operations, cancel) = (history.operations(), Cancel::new());
+        let result = |it: Judgement| (it.check.verdict, it.keys);
+        let quick = linearizability(&operations, &options, &limits, &cancel)
+            .map(result)
+            .ok();
+        let plain = linearizability_of(&options.model().unwrap(), &operations, &limits, &cancel);
+        assert_eq!(quick, plain.map(result).ok(), "{a}; {b}; {c}");
+        verdicts.insert(quick.map(|it| it.0));
+    }
+    assert_eq!(verdicts.len(), 3);
 }
 
 fn ops() -> Vec<SetOp> {
