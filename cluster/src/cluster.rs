@@ -3,6 +3,7 @@
 mod disks;
 mod keeper;
 pub(crate) mod replacements;
+mod supervisor;
 pub(crate) mod versions;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,7 +13,7 @@ use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use faults::target::{Replacements, no_replacements};
+use faults::target::{Names, Replacements, no_names, no_replacements};
 use faults::{
     CLIENTS, Clock, Commands, Distortion, LimitShown, Membership, Name, Resource, Target,
     TargetError, Unavailable,
@@ -28,9 +29,9 @@ use crate::limits::cgroup::TOKEN;
 use crate::limits::janitor::Janitor;
 use crate::mode::Mode;
 use crate::network::entrance::Entrance;
-use crate::network::{Addresses, CONTROL, Network, NetworkSpec};
+use crate::network::{Addresses, CONTROL, NameOptions, Network, NetworkSpec};
 use crate::node::running::Node;
-use crate::node::spec::{NodeCommand, NodeSpec, Readiness};
+use crate::node::spec::{NodeCommand, NodeSpec, Readiness, Supervision};
 use crate::process::scope::{evidence, gone};
 use crate::trace::OrWarn;
 use basics::{Context, Error, Result};
@@ -81,6 +82,10 @@ pub struct ClusterOptions {
     pub joining: BTreeMap<Name, Joining>,
     /// Whether a file's fsync also makes the earlier directory changes on its disk durable, as on ext4.
     pub ordered_disks: bool,
+    /// What follows the starts and exits of nodes.
+    pub supervision: Supervision,
+    /// Whether nodes in a sandbox resolve each other by name.
+    pub names: Option<NameOptions>,
     /// An agent runs in plain mode, but as root it can still mount disks.
     pub(crate) is_agent: bool,
 }
@@ -127,7 +132,14 @@ impl Cluster {
         let disks = check_disks(spec.disk_faults, can_mount);
         check_names(&addresses, &spec.nodes)?;
         let network = match addresses.mode() {
-            Mode::Sandbox => Some(Network::build(&addresses, &spec.network)?),
+            Mode::Sandbox => {
+                let mut network = Network::build(&addresses, &spec.network)?;
+                if let Some(names) = options.names {
+                    // Most systems need no names. The faults that do are then unavailable.
+                    network.name_nodes(names).or_warn("serve the nodes' names");
+                }
+                Some(network)
+            }
             Mode::Plain => {
                 check_ports(&addresses, &spec.nodes)?;
                 None
@@ -143,23 +155,18 @@ impl Cluster {
         };
         let token: Option<Arc<str>> = token.map(Arc::from);
         let mut crashes = Vec::new();
-        let mut nodes = Vec::new();
+        let (mut nodes, mut exits) = (Vec::new(), Vec::new());
         for node in spec.nodes {
             let host = entrance(network.as_ref(), &node.name);
             let disk = match disks {
                 Ok(()) => Some(open_disk(&node, &mut crashes)?),
                 Err(_) => None,
             };
-            let on_exit = spec.on_exit.clone();
-            let cgroups = token.clone();
-            nodes.push(Node::new(
-                node,
-                addresses.mode(),
-                host,
-                disk,
-                on_exit,
-                cgroups,
-            ));
+            let (on_exit, heard) = supervisor::listen(spec.on_exit.clone());
+            let mut node = Node::new(node, addresses.mode(), host, disk, on_exit, token.clone());
+            node.supervise(&options.supervision, entrance(network.as_ref(), CONTROL));
+            nodes.push(node);
+            exits.push(heard);
         }
         let cluster = Self {
             nodes: nodes.into(),
@@ -177,6 +184,7 @@ impl Cluster {
             _janitor: janitor,
         };
         watch_crashes(&cluster.nodes, crashes)?;
+        supervisor::watch(&cluster.nodes, exits)?;
         let limit = Duration::from_millis(spec.ready_limit_ms);
         for node in cluster.nodes.iter() {
             node.prepare()?;
@@ -328,10 +336,16 @@ impl Cluster {
             .ok_or_else(|| ClusterError::NoSuchNode(name.to_string()))?;
         debug!(node = %name, limit_ms, "waiting until it is ready");
         self.control_entrance().run(|| {
+            let mut last_exit = None;
             loop {
-                if let Some(exit) = node.exit() {
+                let exit = node.exit();
+                if let Some(exit) = exit
+                    .clone()
+                    .filter(|it| !node.is_restarted_after(it.status))
+                {
                     return Err(ClusterError::ExitedEarly(exit));
                 }
+                last_exit = exit.or(last_exit);
                 let Err(why) = try_ready(&node.spec.readiness, address) else {
                     return Ok(());
                 };
@@ -340,7 +354,10 @@ impl Cluster {
                         node: name.to_string(),
                         limit_ms,
                         why: why.into(),
-                        tail: tail_text(&node.last_lines()),
+                        tail: match last_exit {
+                            Some(exit) => format!("; restarts did not help: {exit}"),
+                            None => tail_text(&node.last_lines()),
+                        },
                     });
                 }
                 thread::sleep(READINESS_POLL);
@@ -418,6 +435,11 @@ impl Target for Cluster {
                 "the nodes share the loopback interface, and there is no network between them to break",
             )),
         }
+    }
+
+    fn names(&self) -> Result<&dyn Names, Unavailable> {
+        let network = self.network.as_ref().ok_or_else(no_names)?;
+        network.try_lookup().map(|()| network as &dyn Names)
     }
 
     fn clocks(&self) -> Result<&dyn faults::Clocks, Unavailable> {

@@ -6,6 +6,7 @@ use std::process::ExitStatus;
 use std::sync::Arc;
 
 use faults::Name;
+use serde::{Deserialize, Serialize};
 
 /// An unexpected exit of a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -21,6 +22,23 @@ pub struct NodeExit {
 
 /// Called immediately on every unexpected exit of a node, on that node's watcher thread.
 pub type ExitCallback = Arc<dyn Fn(NodeExit) + Send + Sync>;
+
+/// When a node is started again after an unexpected exit.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct RestartPolicy {
+    /// Whether an exit with status 0 counts too.
+    pub is_always: bool,
+    /// The time between the exit and the start.
+    pub delay_ms: u64,
+}
+
+impl RestartPolicy {
+    /// Returns whether a start follows an exit with this status.
+    pub fn covers(self, status: ExitStatus) -> bool {
+        self.is_always || !status.success()
+    }
+}
 
 impl fmt::Display for NodeExit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -22,13 +22,18 @@ use tracing::debug;
 
 pub use addresses::{Addresses, CONTROL, NODES_MAX};
 pub use entrance::Entrance;
+pub use names::DNS_PORT;
+pub use naming::NameOptions;
 
 mod addresses;
 pub(crate) mod bridge;
 pub(crate) mod connections;
+mod dns;
 pub(crate) mod entrance;
 pub(crate) mod links;
+mod names;
 pub(crate) mod namespace;
+mod naming;
 mod offload;
 
 /// The configuration of a network.
@@ -58,6 +63,9 @@ pub enum Backend {
 #[derive(Debug)]
 pub struct Network {
     hosts: Vec<Host>,
+    /// The current address of each host. `hosts` has the first.
+    directory: names::Directory,
+    naming: Option<naming::Naming>,
     fabric: Fabric,
     /// Whether the hosts segment their traffic in software.
     is_segmented: Mutex<bool>,
@@ -104,6 +112,8 @@ impl Network {
             }
         };
         Ok(Self {
+            directory: names::directory(&hosts),
+            naming: None,
             hosts,
             fabric,
             is_segmented: Mutex::new(false),
@@ -231,7 +241,7 @@ impl faults::Network for Network {
         let (_, host) = self.fault_target(node)?;
         let peers = others
             .iter()
-            .map(|other| Ok(self.fault_target(other)?.1.address))
+            .map(|other| Ok(self.directory.lock()[self.fault_target(other)?.0].current))
             .collect::<Result<Vec<_>, TargetError>>()?;
         let host = Entrance::to(Arc::clone(&host.namespace));
         let reset = host.run(|| connections::reset(&peers, ports, None));

@@ -9,6 +9,7 @@
 //! checksums, as between two virtual machines. Such a frame counts as one packet. For any treatment
 //! other than a cut, the hosts switch to software segmentation (`links::segment_on_hosts`).
 
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread::{self, JoinHandle};
@@ -24,6 +25,7 @@ use parking_lot::Mutex;
 use ports::{Shared, State};
 use socket::PortSocket;
 use table::Table;
+use translation::Translation;
 
 pub use capture::CaptureSpec;
 pub use link::LinkCounts;
@@ -42,6 +44,7 @@ mod ring;
 mod rules;
 mod socket;
 mod table;
+mod translation;
 
 /// A rule with its links resolved to a back end's port identifiers.
 pub(crate) type Placed<T> = (Arc<Rule>, Vec<(T, T)>);
@@ -74,6 +77,7 @@ impl Switch {
             state: Mutex::new(State {
                 table: Table::new(ports.len()),
                 capture,
+                translation: Translation::default(),
             }),
         });
         let flags = EfdFlags::EFD_CLOEXEC | EfdFlags::EFD_NONBLOCK;
@@ -112,6 +116,19 @@ impl Switch {
             };
             table.replace(fresh, now_ns, out);
         });
+    }
+
+    /// Leads what outsiders send to the `first` address of a port to its `current` one.
+    /// `is_outsider` has an entry for each port.
+    pub(crate) fn translate(
+        &self,
+        port: usize,
+        first: Ipv4Addr,
+        current: Ipv4Addr,
+        is_outsider: Vec<bool>,
+    ) {
+        let translation = &mut self.shared.state.lock().translation;
+        translation.set(port, first, current, is_outsider);
     }
 
     /// Returns the packet counters from one port to another.

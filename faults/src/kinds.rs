@@ -15,6 +15,7 @@ mod crash_point;
 mod delay;
 mod delete_file;
 mod disk_full;
+mod dns_failure;
 mod duplicate;
 mod fd_limit;
 mod io_error;
@@ -24,6 +25,7 @@ mod loss;
 mod lying_fsync;
 pub(crate) mod member_change;
 mod memory_limit;
+mod new_address;
 mod partition;
 mod pause;
 mod power_loss;
@@ -142,4 +144,6 @@ kinds! {
     delete_file::DeleteFile,
     restore_data::RestoreData,
     replace::Replace,
+    dns_failure::DnsFailure,
+    new_address::NewAddress,
 }

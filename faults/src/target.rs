@@ -5,6 +5,7 @@ mod disks;
 #[cfg(test)]
 pub(crate) mod fake;
 mod files;
+mod names;
 mod network;
 mod versions;
 
@@ -19,6 +20,7 @@ pub use administration::{
 };
 pub use disks::{Crash, Damage, DiskOperation, DiskRule, Disks, Spot};
 pub use files::{Census, FileAccess, FileOperation, Harm, Trap};
+pub use names::{Names, no_names};
 pub use network::{
     Checksums, Delays, Distribution, Link, Network, NetworkAbility, Rule, RuleCounts, Treatment,
 };
@@ -94,6 +96,11 @@ pub trait Target: Send + Sync {
     /// Returns the program versions that nodes can run, or the reason there is only one.
     fn versions(&self) -> Result<&dyn Versions, Unavailable> {
         Err(no_versions())
+    }
+
+    /// Returns the nodes' name service, or the reason faults cannot reach it.
+    fn names(&self) -> Result<&dyn Names, Unavailable> {
+        Err(no_names())
     }
 
     /// Returns the resource limit interface, or the reason it is unavailable.

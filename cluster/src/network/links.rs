@@ -1,6 +1,6 @@
 //! Configures interfaces, addresses and neighbours through netlink.
 
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::{IpAddr, Ipv4Addr, UdpSocket};
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::pin::pin;
 use std::sync::Arc;
@@ -13,8 +13,8 @@ use nix::net::if_::if_nametoindex;
 use rtnetlink::packet_route::link::{InfoData, InfoKind, InfoVeth, LinkAttribute, State};
 use rtnetlink::packet_route::route::{RouteAttribute, RouteMetric, RouteScope};
 use rtnetlink::{
-    Handle, LinkBridge, LinkMessageBuilder, LinkUnspec, LinkVeth, RouteMessageBuilder,
-    new_connection,
+    AddressMessageBuilder, Handle, LinkBridge, LinkMessageBuilder, LinkUnspec, LinkVeth,
+    RouteMessageBuilder, new_connection,
 };
 use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinHandle;
@@ -53,7 +53,7 @@ const RUNNING_LIMIT: Duration = Duration::from_secs(10);
 const RUNNING_POLL: Duration = Duration::from_micros(500);
 
 /// One port of the network and the namespace behind it.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Host {
     pub name: Name,
     /// The last byte of its address on the network and of its hardware address.
@@ -174,6 +174,45 @@ pub(crate) fn fit_to_switch(hosts: &[Host], buffer_bytes: usize) -> Result<(), C
     Ok(())
 }
 
+/// Replaces the old address of a host by the one that it has now, and tells the other hosts. What
+/// they still send to the old one vanishes.
+pub(crate) fn change_address(
+    host: &Host,
+    old_address: Ipv4Addr,
+    hosts: &[Host],
+) -> Result<(), ClusterError> {
+    Entrance::to(Arc::clone(&host.namespace)).run(|| {
+        runtime()?.block_on(async {
+            let netlink = Netlink::open()?;
+            let interface = if_nametoindex(HOST_INTERFACE).call("find a host's interface")?;
+            let old = AddressMessageBuilder::<Ipv4Addr>::new().index(interface);
+            let old = old.address(old_address, PREFIX_BITS).build();
+            let removed = netlink.handle.address().del(old).execute().await;
+            removed.map_err(|error| failed(format!("take the address of {}", host.name), error))?;
+            // The kernel has forgotten the neighbours along with the address.
+            netlink.configure_host(host, hosts).await?;
+            for other in hosts.iter().filter(|other| other.number != host.number) {
+                Entrance::to(Arc::clone(&other.namespace)).enter()?;
+                Netlink::open()?.add_neighbour(other, host).await?;
+            }
+            Ok(())
+        })
+    })?
+}
+
+/// Returns the local source address used to reach `peer`. Sends no packets.
+pub(crate) fn source_towards(peer: Ipv4Addr) -> std::io::Result<Ipv4Addr> {
+    // Connecting a UDP socket picks its address from the routing table. Any port will do.
+    let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))?;
+    socket.connect((peer, 9))?;
+    match socket.local_addr()? {
+        std::net::SocketAddr::V4(address) => Ok(*address.ip()),
+        std::net::SocketAddr::V6(address) => Err(std::io::Error::other(format!(
+            "packets to {peer} come from {address}"
+        ))),
+    }
+}
+
 /// A netlink socket of one network namespace.
 struct Netlink {
     handle: Handle,
@@ -219,15 +258,22 @@ impl Netlink {
             .map_err(|error| failed(format!("give {} its address", host.name), error))?;
         self.up(interface).await?;
         for other in hosts.iter().filter(|other| other.number != host.number) {
-            self.handle
-                .neighbours()
-                .add(interface, IpAddr::V4(other.address))
-                .link_layer_address(&hardware_address(other.number))
-                .execute()
-                .await
-                .map_err(|error| failed(format!("tell {} of its neighbours", host.name), error))?;
+            self.add_neighbour(host, other).await?;
         }
         Ok(())
+    }
+
+    /// Tells `host`, in whose namespace this thread is, the hardware address of `other`.
+    async fn add_neighbour(&self, host: &Host, other: &Host) -> Result<(), ClusterError> {
+        let interface = if_nametoindex(HOST_INTERFACE).call("find a host's interface")?;
+        self.handle
+            .neighbours()
+            .add(interface, IpAddr::V4(other.address))
+            .link_layer_address(&hardware_address(other.number))
+            .replace()
+            .execute()
+            .await
+            .map_err(|error| failed(format!("tell {} of its neighbours", host.name), error))
     }
 
     /// Waits until an interface is operational. The kernel drops packets until it notices, after a

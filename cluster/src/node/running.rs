@@ -1,6 +1,7 @@
 //! One node and its current process, if any.
 
 mod impairments;
+mod supervision;
 
 use std::ffi::OsString;
 use std::fs;
@@ -28,7 +29,7 @@ use super::versions::{Running, Versions, make_path_absolute};
 use crate::clock::NodeClocks;
 use crate::disk::NodeDisk;
 use crate::error::ClusterError;
-use crate::exit::{ExitCallback, NodeExit, tail_text};
+use crate::exit::{ExitCallback, NodeExit, RestartPolicy, tail_text};
 use crate::limits::NodeLimits;
 use crate::limits::cgroup::TOKEN;
 use crate::mode::Mode;
@@ -63,6 +64,9 @@ pub(crate) struct Node {
     restarted: OnceLock<Vec<NodeCommand>>,
     /// Extra arguments of its program, once it was emptied.
     join_args: OnceLock<Vec<OsString>>,
+    pub restart_policy: Option<RestartPolicy>,
+    /// Called after every start.
+    on_start: Box<dyn Fn() + Send + Sync>,
 }
 
 /// The result of a kill.
@@ -102,6 +106,8 @@ impl Node {
             versions: Mutex::default(),
             restarted: OnceLock::new(),
             join_args: OnceLock::new(),
+            restart_policy: None,
+            on_start: Box::new(|| ()),
         }
     }
 
@@ -148,7 +154,15 @@ impl Node {
 
     fn start_as(&self, booted: Option<Duration>) -> Result<Pid, ClusterError> {
         let limits = self.limits.lock();
-        let mut current = self.current.lock();
+        self.start_locked(booted, &limits, &mut self.current.lock())
+    }
+
+    fn start_locked(
+        &self,
+        booted: Option<Duration>,
+        limits: &NodeLimits,
+        current: &mut Option<Life>,
+    ) -> Result<Pid, ClusterError> {
         if let Some(life) = &*current {
             if life.init.status().is_none() {
                 return Ok(life.init.pid());
@@ -173,14 +187,15 @@ impl Node {
             main.args.extend_from_slice(args);
         }
         self.versions.lock().note_start(&self.spec.name);
-        let launched = self.launch(&commands, begin, &limits, clocks.uptime());
+        let launched = self.launch(&commands, begin, limits, clocks.uptime());
         let life = current.insert(launched.map_err(failed)?);
+        (self.on_start)();
         if begin == Begin::Stopped {
             let begun = life.patch_clocks_and_resume(&mut clocks);
             begun.map_err(|error| self.failed("change the clocks at the start of", error))?;
         }
         // Started earlier, the governor could resume a program whose clocks are not patched yet.
-        life.govern(&limits).map_err(failed)?;
+        life.govern(limits).map_err(failed)?;
         Ok(life.init.pid())
     }
 
@@ -297,9 +312,10 @@ impl Node {
     pub fn terminate(&self, grace: Duration) -> Result<Ended, ClusterError> {
         let failed = |error| self.failed("end", error);
         let begin = Instant::now();
+        // A node that has just exited must stay down too.
+        self.expect_end();
         let asked = match &*self.current.lock() {
             Some(life) if life.init.status().is_none() => {
-                life.is_end_expected.store(true, Ordering::SeqCst);
                 let gone = life.await_program(grace).map_err(failed)?;
                 // The init passes it on.
                 life.init

@@ -1,5 +1,6 @@
 //! What a node runs, and when it is ready.
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fmt;
 use std::net::Ipv4Addr;
@@ -8,6 +9,8 @@ use std::sync::Arc;
 
 use faults::Name;
 
+use crate::exit::RestartPolicy;
+use crate::network::Entrance;
 use crate::process::stage::OWN_EXECUTABLE;
 
 /// A node's commands, folders and readiness check.
@@ -66,6 +69,27 @@ pub enum Readiness {
 
 /// Checks whether the node at an address is ready. The error says why not.
 pub type Check = Arc<dyn Fn(Ipv4Addr) -> Result<(), String> + Send + Sync>;
+
+/// Gets a node that has just been started, and the way to a host that reaches it. It must not block.
+pub type OnStart = Arc<dyn Fn(&Name, &Entrance) + Send + Sync>;
+
+/// What follows the starts and exits of nodes.
+#[derive(Clone, Default)]
+#[non_exhaustive]
+pub struct Supervision {
+    /// The nodes that are started again after an exit.
+    pub policies: BTreeMap<Name, RestartPolicy>,
+    /// Called on every start of a node, also the first.
+    pub on_start: Option<OnStart>,
+}
+
+impl fmt::Debug for Supervision {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        (f.debug_struct("Supervision")
+            .field("policies", &self.policies))
+        .finish_non_exhaustive()
+    }
+}
 
 impl NodeCommand {
     /// Runs the current executable with these arguments, even if its file has been replaced.

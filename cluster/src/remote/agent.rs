@@ -415,7 +415,8 @@ fn send_trace(role: &str, filter: &str) -> io::Result<()> {
 /// Returns the source address used to reach each peer. Sends no packets.
 fn sources(peers: &[Ipv4Addr]) -> Result<Vec<Ipv4Addr>> {
     let source = |peer: &Ipv4Addr| {
-        super::tools::source_towards(*peer).or_failed(format_args!("there is no route to {peer}"))
+        crate::network::links::source_towards(*peer)
+            .or_failed(format_args!("there is no route to {peer}"))
     };
     peers.iter().map(source).collect()
 }

@@ -3,7 +3,9 @@
 mod target;
 
 use std::net::Ipv4Addr;
+use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
+use std::process::ExitStatus;
 use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -21,12 +23,17 @@ use super::host::Host;
 use super::launch::{self, HostOptions, RemoteNode, RemoteNodes};
 use super::logs::Logs;
 use super::placement::{AddressSet, Map};
-use super::session::{OnExit, Session};
+use super::session::{OnLife, Session};
 use super::ssh;
-use super::tools::source_towards;
-use super::wire::{Ask, Examined, Exit, HostRules, from_json};
+use super::wire::{Ask, Examined, HostRules, Life, from_json};
 use crate::exit::{ExitCallback, NodeExit};
+use crate::network::Entrance;
+use crate::network::links::source_towards;
 use crate::node::running::PREPARE_LIMIT;
+use crate::node::spec::OnStart;
+
+/// Who is told of the nodes' starts and exits, once the cluster starts.
+type Listeners = Arc<OnceLock<(Option<OnStart>, ExitCallback)>>;
 
 /// A set of hosts or containers, each with an agent and, once started, a node. On drop, every agent
 /// undoes its changes and exits.
@@ -41,7 +48,7 @@ pub struct Remote {
     examined: OnceLock<Result<Vec<Examined>, RemoteError>>,
     membership: Option<Box<dyn Membership + Send + Sync>>,
     commands: Option<Box<dyn Commands + Send + Sync>>,
-    on_exit: Arc<OnceLock<ExitCallback>>,
+    listeners: Listeners,
     /// The Docker resources, if the nodes run in containers. Must be dropped last.
     lease: Option<Lease>,
 }
@@ -116,16 +123,16 @@ impl Remote {
     pub fn connect(hosts: &[Host], names: &[Name]) -> Result<(Self, Vec<NodePlace>), RemoteError> {
         let addresses: Vec<Ipv4Addr> = hosts.iter().map(Host::resolve).collect::<Result<_, _>>()?;
         check_distinct_addresses(hosts, &addresses)?;
-        let on_exit: Arc<OnceLock<ExitCallback>> = Arc::default();
+        let listeners: Listeners = Arc::default();
         let open =
-            |(host, name): (&Host, &Name)| ssh::open(&host.name, exit_forwarder(&on_exit, name));
+            |(host, name): (&Host, &Name)| ssh::open(&host.name, forwarder(&listeners, name));
         let opened = for_each(hosts.iter().zip(names), open);
         let sessions: Vec<Session> = opened.into_iter().collect::<Result<_, _>>()?;
         let claims = for_each(&sessions, |session| {
             session.ask::<()>(Ask::Claim, Duration::ZERO)
         });
         claims.into_iter().collect::<Result<(), _>>()?;
-        Self::of(names, sessions, &addresses, on_exit, None)
+        Self::of(names, sessions, &addresses, listeners, None)
     }
 
     /// Creates a container from `image` for each node in `names`, with an agent in each.
@@ -137,22 +144,22 @@ impl Remote {
     pub fn contain(image: &str, names: &[Name]) -> Result<(Self, Vec<NodePlace>), RemoteError> {
         let nodes: Vec<&str> = names.iter().map(|name| &**name).collect();
         let lease = Lease::take(image, &nodes)?;
-        let on_exit: Arc<OnceLock<ExitCallback>> = Arc::default();
+        let listeners: Listeners = Arc::default();
         let open = |name: &Name| {
-            let (session, address) = lease.open(name, exit_forwarder(&on_exit, name))?;
+            let (session, address) = lease.open(name, forwarder(&listeners, name))?;
             docker::check_reachable(&session, address).map_err(RemoteError::NotMet)?;
             Ok((session, address))
         };
         let opened: Result<Vec<_>, _> = for_each(names, open).into_iter().collect();
         let (sessions, addresses): (Vec<Session>, Vec<Ipv4Addr>) = opened?.into_iter().unzip();
-        Self::of(names, sessions, &addresses, on_exit, Some(lease))
+        Self::of(names, sessions, &addresses, listeners, Some(lease))
     }
 
     fn of(
         names: &[Name],
         sessions: Vec<Session>,
         addresses: &[Ipv4Addr],
-        on_exit: Arc<OnceLock<ExitCallback>>,
+        listeners: Listeners,
         lease: Option<Lease>,
     ) -> Result<(Self, Vec<NodePlace>), RemoteError> {
         let map = map(names, addresses, &sessions)?;
@@ -180,7 +187,7 @@ impl Remote {
             examined: OnceLock::new(),
             membership: None,
             commands: None,
-            on_exit,
+            listeners,
             lease,
         };
         Ok((remote, places))
@@ -201,7 +208,8 @@ impl Remote {
     pub fn start_with(&self, spec: RemoteNodes, options: HostOptions) -> Result<(), RemoteError> {
         // Set once: a cluster is started once.
         let options = self.options.get_or_init(|| options);
-        let _ = self.on_exit.set(Arc::clone(&spec.on_exit));
+        let on_start = options.supervision.on_start.clone();
+        let _ = self.listeners.set((on_start, Arc::clone(&spec.on_exit)));
         for (placed, node) in self.nodes.iter().zip(&spec.nodes) {
             let mut files = node.fetched.clone();
             files.extend(
@@ -419,19 +427,16 @@ fn map(names: &[Name], addresses: &[Ipv4Addr], sessions: &[Session]) -> Result<M
     Ok(map)
 }
 
-/// Returns a callback that forwards this node's unexpected exits.
-fn exit_forwarder(on_exit: &Arc<OnceLock<ExitCallback>>, node: &Name) -> OnExit {
-    let (node, on_exit) = (Arc::clone(node), Arc::clone(on_exit));
-    Box::new(move |exit| forward_exit(&on_exit, &node, exit))
-}
-
-fn forward_exit(on_exit: &OnceLock<ExitCallback>, node: &Name, exit: Exit) {
-    use std::os::unix::process::ExitStatusExt;
-    if let Some(on_exit) = on_exit.get() {
-        on_exit(NodeExit {
-            node: Arc::clone(node),
-            status: std::process::ExitStatus::from_raw(exit.status),
+/// Returns a callback that forwards this node's starts and unexpected exits.
+fn forwarder(listeners: &Listeners, node: &Name) -> OnLife {
+    let (node, listeners) = (Arc::clone(node), Arc::clone(listeners));
+    Box::new(move |life| match (life, listeners.get()) {
+        (Life::Start, Some((Some(on_start), _))) => on_start(&node, &Entrance::plain()),
+        (Life::Exit(exit), Some((_, on_exit))) => on_exit(NodeExit {
+            node: Arc::clone(&node),
+            status: ExitStatus::from_raw(exit.status),
             last_lines: exit.last_lines,
-        });
-    }
+        }),
+        _ => {}
+    })
 }

@@ -15,7 +15,7 @@ use super::wire::{self, Ask, Launch};
 use crate::cluster::Teardown;
 use crate::exit::ExitCallback;
 use crate::node::running::PREPARE_LIMIT;
-use crate::node::spec::{NodeCommand, NodeSpec, Readiness};
+use crate::node::spec::{NodeCommand, NodeSpec, Readiness, Supervision};
 
 /// How long a serving node may take to become reachable from this machine.
 const REACH_LIMIT: Duration = Duration::from_secs(5);
@@ -61,6 +61,8 @@ pub struct HostOptions {
     pub keep_data: bool,
     /// Captures this many bytes of each packet into `packets.pcap` beside the node's fetched logs.
     pub capture_bytes: Option<u32>,
+    /// What follows the starts and exits of nodes.
+    pub supervision: Supervision,
 }
 
 /// One node's specification, with paths on its host.
@@ -132,6 +134,7 @@ pub(super) fn launch(
         logs: node.logs.clone(),
         port,
         ready_limit_ms: all.ready_limit_ms,
+        restart: options.supervision.policies.get(&spec.name).copied(),
     };
     let limit = Duration::from_millis(all.ready_limit_ms);
     let preparing = PREPARE_LIMIT * u32::try_from(spec.prepare.len()).unwrap_or(u32::MAX);

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use basics::Error;
 
-use super::session::{LEAVE_LIMIT, OnExit, POLL, Place, Session, Shared, end};
+use super::session::{LEAVE_LIMIT, OnLife, POLL, Place, Session, Shared, end};
 use super::wire::{AgentMessage, Ask, Hello};
 use crate::trace::{self, OrWarn};
 
@@ -25,7 +25,7 @@ pub(super) struct Opening {
 
 impl Opening {
     /// Starts the program, and threads that read its output.
-    pub fn start(command: &mut Command, on_exit: OnExit) -> io::Result<Self> {
+    pub fn start(command: &mut Command, on_life: OnLife) -> io::Result<Self> {
         let mut child = command
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -50,7 +50,7 @@ impl Opening {
         })?;
         let shared = Arc::clone(&opening.shared);
         spawn("agent stdout", move || {
-            let read = |stdout| read(&shared, stdout, sender, on_exit);
+            let read = |stdout| read(&shared, stdout, sender, on_life);
             stdout.map(read).unwrap_or_default();
             shared.mark_closed();
         })?;
@@ -116,14 +116,14 @@ fn read(
     shared: &Shared,
     stdout: ChildStdout,
     sender: std::sync::mpsc::Sender<String>,
-    on_exit: OnExit,
+    on_life: OnLife,
 ) {
     let mut early = Some(sender);
     for line in BufReader::new(stdout).lines().map_while(Result::ok) {
         match serde_json::from_str(&line).ok() {
             Some(AgentMessage::Answer { id, value }) => shared.answered(id, Ok(value)),
             Some(AgentMessage::Refusal { id, why }) => shared.answered(id, Err(Error::failed(why))),
-            Some(AgentMessage::Exit(exit)) => on_exit(exit),
+            Some(AgentMessage::Life(life)) => on_life(life),
             Some(AgentMessage::Disturbance(text)) => shared.note(Instant::now(), text),
             Some(AgentMessage::Trace(line)) => trace::write_line((line + "\n").as_bytes()),
             Some(AgentMessage::Hello(_)) => {

@@ -15,7 +15,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 
 use super::error::RemoteError;
-use super::wire::{Ask, Exit, Hello, Request};
+use super::wire::{Ask, Hello, Life, Request};
 
 /// The time limit for an answer, on top of the time allowed for the requested work.
 pub(super) const ANSWER_LIMIT: Duration = Duration::from_secs(30);
@@ -84,8 +84,8 @@ pub(super) struct Shared {
 /// Where an answer goes.
 type Waiter = SyncSender<Result<Json>>;
 
-/// Called when a node exits unexpectedly.
-pub(super) type OnExit = Box<dyn Fn(Exit) + Send>;
+/// Called when a node is started or exits unexpectedly.
+pub(super) type OnLife = Box<dyn Fn(Life) + Send>;
 
 // Its values are only replaced whole or appended to, so a panic cannot tear them.
 impl std::panic::RefUnwindSafe for Session {}

@@ -11,7 +11,7 @@ use super::error::RemoteError;
 use super::executable;
 use super::host::{login, no_ssh};
 use super::opening::{Opening, spawn};
-use super::session::{OnExit, Place, Session};
+use super::session::{OnLife, Place, Session};
 use super::wire::Hello;
 use crate::process::stage::SUBCOMMAND;
 
@@ -65,7 +65,7 @@ const SCRIPT: &str = "umask 077; \
 const SUDO: &str = "sudo -n env SSH_CONNECTION=\"$SSH_CONNECTION\" TMPDIR=\"$TMPDIR\" ";
 
 /// Connects, sends this executable unless the host has it, and starts it as an agent there.
-pub(super) fn open(host: &str, on_exit: OnExit) -> Result<Session, RemoteError> {
+pub(super) fn open(host: &str, on_life: OnLife) -> Result<Session, RemoteError> {
     let executable = executable::own().map_err(|error| RemoteError::Here(error.into()))?;
     let script = SCRIPT.replace("SIZE", &executable.bytes.len().to_string());
     let script = script
@@ -77,7 +77,7 @@ pub(super) fn open(host: &str, on_exit: OnExit) -> Result<Session, RemoteError> 
         .args(OPTIONS)
         .args(["--", login(host), &format!("exec {sudo}sh -c '{script}'")]);
     debug!(host, "connecting");
-    let opening = Opening::start(&mut command, on_exit).map_err(|error| no_ssh(host, &error))?;
+    let opening = Opening::start(&mut command, on_life).map_err(|error| no_ssh(host, &error))?;
     let mut ssh = Ssh { host, opening };
     let (is_cached, folder) = ssh.await_greeting()?;
     debug!(host, is_cached, "starting the agent");

@@ -1,7 +1,6 @@
 //! Runs the host's network tools: `ip`, `tc` and `nft`.
 
 use std::io::Write as _;
-use std::net::{Ipv4Addr, UdpSocket};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 
@@ -46,19 +45,6 @@ pub(super) fn run(program: &str, args: &[&str], input: &str) -> Result<String> {
                 .lines()
                 .next()
                 .unwrap_or_default()
-        ))),
-    }
-}
-
-/// Returns the local source address used to reach `peer`. Sends no packets.
-pub(super) fn source_towards(peer: Ipv4Addr) -> std::io::Result<Ipv4Addr> {
-    // Connecting a UDP socket picks its address from the routing table. Any port will do.
-    let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))?;
-    socket.connect((peer, 9))?;
-    match socket.local_addr()? {
-        std::net::SocketAddr::V4(address) => Ok(*address.ip()),
-        std::net::SocketAddr::V6(address) => Err(std::io::Error::other(format!(
-            "packets to {peer} come from {address}"
         ))),
     }
 }

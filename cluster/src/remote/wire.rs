@@ -10,7 +10,7 @@ use histories::Value;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use crate::exit::NodeExit;
+use crate::exit::{NodeExit, RestartPolicy};
 
 /// How much of a log is sent at once.
 pub(super) const PIECE_BYTES_MAX: u64 = 256 << 10;
@@ -96,8 +96,8 @@ pub(super) enum AgentMessage {
     Answer { id: u64, value: Json },
     /// A request failed.
     Refusal { id: u64, why: String },
-    /// The node exited unexpectedly.
-    Exit(Exit),
+    /// The node was started, or exited unexpectedly.
+    Life(Life),
     /// Something other than a fault disturbed the host.
     Disturbance(String),
     /// A line of the trace, from the agent or one of its stages.
@@ -144,6 +144,7 @@ pub(super) struct Launch {
     /// The port on which it listens once ready. `None` if it is ready as soon as it starts.
     pub port: Option<u16>,
     pub ready_limit_ms: u64,
+    pub restart: Option<RestartPolicy>,
 }
 
 /// A program of a node.
@@ -214,6 +215,13 @@ pub(super) struct Tail {
 #[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
 pub(super) struct Bytes(pub Vec<u8>);
+
+/// A turn in the life of a node.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) enum Life {
+    Start,
+    Exit(Exit),
+}
 
 /// An unexpected node exit.
 #[derive(Debug, Serialize, Deserialize)]

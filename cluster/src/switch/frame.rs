@@ -3,6 +3,7 @@
 //! A frame from a packet socket consists of an offload header, an Ethernet header and a packet.
 //! Only IPv4 is parsed, since the network carries nothing else.
 
+use std::net::Ipv4Addr;
 use std::ops::Range;
 
 /// The size of the header before each frame read or written (virtio_net.h). It says how to segment
@@ -41,6 +42,28 @@ pub(super) struct Packet {
     ports: Option<(u16, u16)>,
 }
 
+/// An end of a packet's way.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum End {
+    Source,
+    Destination,
+}
+
+impl End {
+    /// Returns this end's address in a frame that [`Packet::parse`] accepts.
+    pub fn address(self, frame: &[u8]) -> Ipv4Addr {
+        let at = self.offset();
+        Ipv4Addr::new(frame[at], frame[at + 1], frame[at + 2], frame[at + 3])
+    }
+
+    fn offset(self) -> usize {
+        match self {
+            End::Source => IP + 12,
+            End::Destination => IP + 16,
+        }
+    }
+}
+
 impl Packet {
     /// Reads a frame's headers; `None` where it carries no whole IPv4 packet.
     pub fn parse(frame: &[u8]) -> Option<Self> {
@@ -70,6 +93,31 @@ impl Packet {
     pub fn matches_ports(&self, ports: &[u16]) -> bool {
         self.ports
             .is_some_and(|(from, to)| ports.contains(&from) || ports.contains(&to))
+    }
+
+    /// Returns the TCP or UDP port of one end.
+    pub fn port(&self, end: End) -> Option<u16> {
+        self.ports.map(|(source, destination)| match end {
+            End::Source => source,
+            End::Destination => destination,
+        })
+    }
+
+    /// Returns the frame with another address at one end. The checksums change by the difference
+    /// (RFC 1624), so a corrupted packet stays corrupted.
+    pub fn readdressed(&self, frame: &[u8], end: End, address: Ipv4Addr) -> Option<Vec<u8>> {
+        let checksum_at = self.checksum_at()?;
+        let change = sum(&(!end.address(frame)).octets()) + sum(&address.octets());
+        let mut frame = frame.to_vec();
+        frame[end.offset()..][..4].copy_from_slice(&address.octets());
+        // In place of an offloaded checksum stands the sum of the pseudo-header, not its complement.
+        let is_offloaded = frame[0] & NEEDS_CHECKSUM != 0;
+        for (at, is_sum) in [(IP + 10, false), (checksum_at, is_offloaded)] {
+            let flip = if is_sum { 0xffff } else { 0 };
+            let checksum = fold(u32::from(!be16(&frame, at) ^ flip) + change) ^ flip;
+            frame[at..at + 2].copy_from_slice(&checksum.to_be_bytes());
+        }
+        Some(frame)
     }
 
     /// Whether it opens a TCP connection.
@@ -370,6 +418,22 @@ pub(super) mod tests {
         for flags in [0x12, 0x10, 0x18, 0x04] {
             let other = frame(PROTOCOL_TCP, flags, b"");
             assert!(!Packet::parse(&other).unwrap().opens_connection(&other));
+        }
+    }
+
+    #[test]
+    fn a_readdressed_packet_keeps_valid_checksums() {
+        let address = Ipv4Addr::new(10, 77, 0, 254);
+        for end in [End::Source, End::Destination] {
+            for sent in [syn(), udp(b"odd"), with_offloaded_checksum(udp(b"even"))] {
+                let packet = Packet::parse(&sent).unwrap();
+                let mut moved = packet.readdressed(&sent, end, address).unwrap();
+                complete_checksum(&mut moved);
+                assert_eq!(end.address(&moved), address);
+                assert!(has_valid_checksum(&moved));
+                let header = |frame: &[u8]| fold(sum(&frame[IP..IP + IP_HEADER_BYTES]));
+                assert_eq!(header(&moved), header(&sent));
+            }
         }
     }
 

@@ -8,6 +8,7 @@ use super::capture::{Capture, Interface};
 use super::link::Dropped;
 use super::socket::PortSocket;
 use super::table::{Output, Table};
+use super::translation::Translation;
 
 /// State shared between the forwarding thread and the callers that set rules and read counters.
 #[derive(Debug)]
@@ -22,18 +23,24 @@ pub(super) struct Shared {
 pub(super) struct State {
     pub table: Table,
     pub capture: Option<Capture>,
+    pub translation: Translation,
 }
 
 impl Shared {
     /// Runs `work` with the table locked, so that no other thread forwards packets.
     pub fn with_output<T>(&self, work: impl FnOnce(&mut Table, u64, &mut Sending) -> T) -> T {
         let mut state = self.state.lock();
-        let State { table, capture } = &mut *state;
+        let State {
+            table,
+            capture,
+            translation,
+        } = &mut *state;
         // Read under the lock, so that it never goes back.
         let now_ns = self.zero.elapsed().as_nanos() as u64;
         let mut sending = Sending {
             shared: self,
             capture: capture.as_mut(),
+            translation,
             now_ns,
         };
         work(table, now_ns, &mut sending)
@@ -63,11 +70,14 @@ impl Shared {
 pub(super) struct Sending<'a> {
     shared: &'a Shared,
     capture: Option<&'a mut Capture>,
+    translation: &'a mut Translation,
     now_ns: u64,
 }
 
 impl Output for Sending<'_> {
-    fn send(&mut self, _from: usize, to: usize, frame: &[u8]) -> bool {
+    fn send(&mut self, from: usize, to: usize, frame: &[u8]) -> bool {
+        let translated = self.translation.apply(from, to, frame);
+        let frame = translated.as_deref().unwrap_or(frame);
         let found_room = self.shared.sockets[to].send(frame);
         if found_room && let Some(capture) = &mut self.capture {
             capture.add(Interface::Forwarded, self.now_ns, frame, "");

@@ -11,6 +11,7 @@ use crate::target::{DiskOperation, Resource};
 
 mod administration;
 mod disks;
+mod names;
 mod network;
 mod processes;
 mod versions;

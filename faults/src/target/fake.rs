@@ -1,6 +1,7 @@
 //! A cluster in memory, for tests: it keeps the state a real one would have, and records calls.
 
 mod administration;
+mod names;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
@@ -87,6 +88,8 @@ struct State {
     unsynced_bytes: i64,
     /// The hit count of each disk rule, by node and fault.
     disk_rules: BTreeMap<(Name, u64), i64>,
+    /// The same for failed lookups.
+    failed_lookups: BTreeMap<(Name, u64), u64>,
     parts: BTreeMap<Name, Part>,
     /// The commands that wait for a stopped node.
     blocked: BTreeMap<Name, Sender<Result<Value, TargetError>>>,
@@ -120,6 +123,7 @@ impl Fake {
             counts: BTreeMap::new(),
             unsynced_bytes: 0,
             disk_rules: BTreeMap::new(),
+            failed_lookups: BTreeMap::new(),
             parts: names
                 .iter()
                 .map(|name| (name.clone(), Part::Voter))
@@ -217,6 +221,7 @@ impl Fake {
         state.rules.is_empty()
             && state.clocks.values().all(Vec::is_empty)
             && state.disk_rules.is_empty()
+            && state.failed_lookups.is_empty()
             && state.limits.is_empty()
             && state
                 .nodes
@@ -244,6 +249,10 @@ impl Fake {
 impl Target for Fake {
     fn nodes(&self) -> Vec<Name> {
         self.names.clone()
+    }
+
+    fn names(&self) -> Result<&dyn super::Names, Unavailable> {
+        Ok(self)
     }
 
     fn kill(&self, node: &str) -> Result<Value, TargetError> {

@@ -15,11 +15,11 @@ use super::{Agent, Launched, send_message};
 use crate::cluster::{Cluster, ClusterOptions, ClusterSpec};
 use crate::exit::NodeExit;
 use crate::network::{Addresses, NetworkSpec};
-use crate::node::spec::{NodeCommand, NodeSpec, Readiness, User};
+use crate::node::spec::{NodeCommand, NodeSpec, Readiness, Supervision, User};
 use crate::process::bundled::is_bundled;
 use crate::programs;
 use crate::remote::ledger::{self, Note, TOKEN};
-use crate::remote::wire::{self, AgentMessage, DiskRequest, Exit, Launch};
+use crate::remote::wire::{self, AgentMessage, DiskRequest, Exit, Launch, Life};
 
 impl Agent {
     pub(super) fn launch(&self, launch: Launch) -> Result<()> {
@@ -50,6 +50,14 @@ impl Agent {
         let options = ClusterOptions {
             teardown: [(Arc::clone(&name), commands(launch.teardown)?)].into(),
             ordered_disks: launch.ordered_disk,
+            supervision: Supervision {
+                policies: launch
+                    .restart
+                    .map(|it| (name.clone(), it))
+                    .into_iter()
+                    .collect(),
+                on_start: Some(Arc::new(|_, _| tell(Life::Start))),
+            },
             is_agent: true,
             ..ClusterOptions::default()
         };
@@ -69,7 +77,7 @@ impl Agent {
             disk_faults: launch.disk_faults,
             one_by_one: false,
             ready_limit_ms: launch.ready_limit_ms,
-            on_exit: Arc::new(|exit: NodeExit| send_message(&AgentMessage::Exit(Exit::of(&exit)))),
+            on_exit: Arc::new(|exit: NodeExit| tell(Life::Exit(Exit::of(&exit)))),
         };
         let cluster = Cluster::start_with(spec, options)?;
         let launched = Launched {
@@ -152,6 +160,10 @@ impl Agent {
             DiskRequest::Harm(harm) => cluster.harm(node, &harm),
         })
     }
+}
+
+fn tell(life: Life) {
+    send_message(&AgentMessage::Life(life));
 }
 
 /// Resolves the user name or number for the node's programs. In a container, which is private, they

@@ -14,7 +14,7 @@ use nix::unistd::{Pid, setsid};
 use super::super::error::RemoteError;
 use super::super::ledger::began;
 use super::super::opening::Opening;
-use super::super::session::{OnExit, Place, Session};
+use super::super::session::{OnLife, Place, Session};
 use super::super::wire::Healed;
 use super::bundle::{Bundle, PROGRAM};
 use super::client::{docker, docker_with_input, no_docker};
@@ -172,6 +172,8 @@ impl Lease {
             &by,
             "--network",
             &all,
+            "--network-alias",
+            node,
             "--user",
             "0",
             "--workdir",
@@ -200,12 +202,12 @@ impl Lease {
     }
 
     /// Starts the agent in a node's container. Also returns the container's address.
-    pub fn open(&self, node: &str, on_exit: OnExit) -> Result<(Session, Ipv4Addr), RemoteError> {
+    pub fn open(&self, node: &str, on_life: OnLife) -> Result<(Session, Ipv4Addr), RemoteError> {
         let name = self.name(node);
         let mut command = Command::new("docker");
         command.args(["start", "--attach", "--interactive", &name]);
         let mut opening =
-            Opening::start(&mut command, on_exit).map_err(|error| no_docker(&error))?;
+            Opening::start(&mut command, on_life).map_err(|error| no_docker(&error))?;
         let hello = match opening.hello(Instant::now() + BEGIN_LIMIT) {
             Ok(hello) => hello,
             Err(why) => {

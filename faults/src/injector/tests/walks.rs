@@ -4,7 +4,7 @@ use proptest::prelude::*;
 
 use super::network::packet_faults;
 use super::*;
-use crate::kinds::{CrashPoint, PowerLoss, Undo};
+use crate::kinds::{CrashPoint, DnsFailure, PowerLoss, Undo};
 use crate::target::Link;
 
 /// One step of a random walk.
@@ -40,6 +40,8 @@ fn any_action() -> impl Strategy<Value = Action> {
                 ..CrashPoint::default()
             })
         }),
+        1 => role.clone()
+            .prop_map(|target| Action::DnsFailure(DnsFailure { target, reset: true })),
         3 => role.prop_flat_map(processes::any_action),
         1 => shape.prop_map(|shape| Action::Partition(Partition {
             shape,

@@ -56,6 +56,9 @@ pub(crate) enum Needs {
     Replacements,
     Commands,
     Versions,
+    Names,
+    /// Names, and nodes that do not depend on their addresses.
+    Addresses,
 }
 
 /// What becomes of the processes of a fault's targets.
@@ -113,6 +116,8 @@ impl Kind {
             Needs::Replacements => target.membership().and(target.replacements()).map(drop),
             Needs::Commands => target.commands().map(drop),
             Needs::Versions => target.versions().map(drop),
+            Needs::Names => target.names().map(drop),
+            Needs::Addresses => target.names()?.can_move(),
         }
     }
 
@@ -228,7 +233,7 @@ mod tests {
     fn only_these_faults_change_a_verdict() {
         assert_eq!(
             all_that(Kind::may_end_nodes),
-            "memory-limit fd-limit bit-flip io-error disk-full truncate-file delete-file restore-data"
+            "memory-limit fd-limit bit-flip io-error disk-full truncate-file delete-file restore-data dns-failure"
         );
         assert_eq!(
             all_that(Kind::damage_lasts),
@@ -241,7 +246,7 @@ mod tests {
         assert_eq!(all_that(Kind::empties_nodes), "replace");
         assert_eq!(
             all_that(Kind::silences_nodes),
-            "kill pause reboot power-loss truncate-file delete-file"
+            "kill pause reboot power-loss truncate-file delete-file new-address"
         );
     }
 }

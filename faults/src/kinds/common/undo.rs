@@ -34,4 +34,6 @@ pub enum Undo {
     UpgradeAgain(Vec<Name>),
     /// Finish the replacement of these nodes: remove, empty, add and start them.
     Replace(Vec<Name>),
+    /// Let these nodes resolve names again, and restart those that exited.
+    Resolve(Vec<Name>),
 }
