@@ -14,6 +14,20 @@ pub(crate) struct NodeExit {
     /// The fault that ended the node after it was healed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub died_of: Option<u64>,
+    /// Set if its restart policy starts it again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restarted: Option<Restarted>,
+}
+
+/// What makes a crash loop of exits that a restart follows.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct Restarted {
+    /// The number of exits in a row.
+    pub loop_exits: u64,
+    /// The longest time between two exits of a row.
+    pub loop_gap_ms: u64,
+    /// Whether it exited while the cluster started, which then became ready.
+    pub is_early: bool,
 }
 
 impl Note for NodeExit {

@@ -6,19 +6,22 @@ mod load;
 pub mod members;
 mod nodes;
 pub mod probe;
+mod steps;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use basics::{Error, Result};
-use cluster::Addresses;
+use cluster::network::DNS_PORT;
 use cluster::remote::{NodePlace, Shell};
+use cluster::{Addresses, Mode};
 use systems::definition::Definition;
 use systems::layout::Layout;
-use systems::{Place, Scope};
+use systems::{Captured, Place, Scope};
 use workloads::clients::Node;
 use workloads::clients::options::ClientOptions;
+use workloads::clients::program::Probers;
 
 use crate::plan::format::{Plan, SystemPlan};
 use crate::plan::programs::{self, Found};
@@ -39,12 +42,19 @@ pub struct System {
     plan: SystemPlan,
     /// Every program that the definition runs.
     programs: Vec<inventory::Used>,
+    /// Whether the nodes resolve each other by name.
+    has_names: bool,
+    /// What the steps of the run have captured. `None` while its programs are listed.
+    captured: Option<Captured>,
+    lives: steps::Lives,
+    /// The copies of the client program that answer probes.
+    probers: Arc<Probers>,
 }
 
 impl System {
     /// Finds the program, and gives every node its place in the run folder.
     pub fn local(plan: &Plan, folder: &RunFolder, addresses: &Addresses) -> Result<Self> {
-        let plan = plan.system.clone();
+        let (whole, plan) = (plan, plan.system.clone());
         let definition = plan.definition().map_err(Error::failed)?;
         let versions = plan.versions.iter().map(|version| {
             let found = programs::find_version(&definition, version, plan.here());
@@ -69,11 +79,18 @@ impl System {
                 folder,
             }
         };
+        let places: Vec<Place> = addresses.nodes().map(place).collect();
+        let has_names = addresses.mode() == Mode::Sandbox
+            && definition.ports.values().all(|port| *port != DNS_PORT);
         let system = System {
+            has_names,
+            captured: None,
+            lives: steps::Lives::default(),
+            probers: load::probers(whole, folder, client_nodes(&definition, &places)),
             definition,
             program,
             versions,
-            places: addresses.nodes().map(place).collect(),
+            places,
             shells: Vec::new(),
             is_local: true,
             plan,
@@ -85,6 +102,7 @@ impl System {
     /// Lists the programs of the run, also in its folder.
     fn with_programs_recorded(mut self, folder: &RunFolder) -> Result<Self> {
         self.programs = self.inventory().map_err(|why| self.problem(why))?;
+        self.captured = Some(Captured::default());
         let list = serde_json::to_vec_pretty(&self.programs).map_err(Error::failed)?;
         let written = folder.write(inventory::FILE, &list);
         written.map_err(Error::failed)?;
@@ -103,7 +121,7 @@ impl System {
         folder: &RunFolder,
         places: &[NodePlace],
     ) -> Result<(Self, Vec<String>)> {
-        let plan = plan.system.clone();
+        let (whole, plan) = (plan, plan.system.clone());
         let definition = plan.definition().map_err(Error::failed)?;
         let found = programs::on_hosts(&definition, plan.binary.as_deref());
         let (program, programs) = found.map_err(Error::failed)?;
@@ -123,11 +141,16 @@ impl System {
             data: home(place).join("data"),
             folder: place.folder.clone(),
         });
+        let places: Vec<Place> = places.collect();
         let system = System {
+            has_names: plan.docker.is_some(),
+            captured: None,
+            lives: steps::Lives::default(),
+            probers: load::probers(whole, folder, client_nodes(&definition, &places)),
             definition,
             program,
             versions: Vec::new(),
-            places: places.collect(),
+            places,
             shells,
             is_local: false,
             plan,
@@ -194,12 +217,7 @@ impl System {
 
     /// Returns the nodes with their client addresses.
     pub fn client_nodes(&self) -> Arc<[Node]> {
-        let port = self.definition.client_port();
-        let nodes = self.places.iter().map(|place| Node {
-            name: place.name.as_str().into(),
-            address: SocketAddr::from((place.ip, port)),
-        });
-        nodes.collect()
+        client_nodes(&self.definition, &self.places)
     }
 
     /// Returns the client's options, with placeholders filled in.
@@ -267,7 +285,10 @@ impl System {
 
     fn layout(&self) -> Layout<'_> {
         let plan = &self.plan;
-        Layout::new(&self.definition, &self.places, plan.here(), &plan.options)
+        let mut layout = Layout::new(&self.definition, &self.places, plan.here(), &plan.options);
+        layout.captured = self.captured.as_ref();
+        layout.has_names = self.has_names;
+        layout
     }
 
     fn problem(&self, error: Error) -> Error {
@@ -276,6 +297,14 @@ impl System {
             self.definition.name
         ))
     }
+}
+
+fn client_nodes(definition: &Definition, places: &[Place]) -> Arc<[Node]> {
+    let nodes = places.iter().map(|place| Node {
+        name: place.name.as_str().into(),
+        address: SocketAddr::from((place.ip, definition.client_port())),
+    });
+    nodes.collect()
 }
 
 /// Fills in the placeholders of texts from the definition.

@@ -71,20 +71,13 @@ released! {
         args: Vec<String>, args_of_first: Vec<String>, args_of_others: Vec<String>,
         args_of_new_cluster: Vec<String>, env: BTreeMap<String, String>, user: Option<String>,
         pass_option: Vec<String>,
-    }
+    } and { restart: None }
 }
 released! {
     #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
     #[serde(from = "new::Step", into = "new::Step")]
     pub struct Step => new::Step {
         command: Vec<String>, on: On,
-    }
-}
-released! {
-    #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-    #[serde(from = "new::Start", into = "new::Start")]
-    pub struct Start => new::Start {
-        one_by_one: bool, bootstrap: Vec<Vec<String>>,
     }
 }
 released! {
@@ -144,6 +137,37 @@ released! {
         add: Probe as _, remove: Probe as _, learner: Option<Probe> as _, list: Probe as _,
         is_member: String, is_learner: Option<String>,
     } and { member_id: None, join_args: None }
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct Start {
+    pub one_by_one: bool,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub bootstrap: Vec<Vec<String>>,
+}
+
+impl Released for Start {
+    type Successor = new::Start;
+    type Error = TooNew;
+
+    fn into_successor(self) -> new::Start {
+        let steps = self.bootstrap.into_iter();
+        new::Start {
+            one_by_one: self.one_by_one,
+            bootstrap: steps.map(new::StartStep::of_words).collect(),
+            ..new::Start::default()
+        }
+    }
+
+    fn from_successor(new: new::Start) -> Result<Self, TooNew> {
+        let words: Option<_> = new.bootstrap.iter().map(|it| it.only_words()).collect();
+        let words = words.filter(|_| new.before.is_empty() && new.each.is_empty());
+        Ok(Start {
+            one_by_one: new.one_by_one,
+            bootstrap: words.ok_or(TooNew("Start"))?,
+        })
+    }
 }
 
 impl Released for Box<MemberRequests> {

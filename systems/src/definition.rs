@@ -6,6 +6,7 @@ pub(crate) mod members;
 pub(crate) mod probe;
 pub(crate) mod replicas;
 pub(crate) mod roles;
+pub(crate) mod start;
 pub(crate) mod vary;
 pub(crate) mod versions;
 
@@ -20,6 +21,7 @@ pub use probe::{HttpProbe, Probe, TcpProbe};
 pub use replicas::Replicas;
 pub use roles::{Extract, Roles, Status, Test};
 use serde::{Deserialize, Serialize};
+pub use start::{Moment, Restart, RestartWhen, Start, StartStep};
 pub use vary::{Setting, Times, Vary};
 pub use versions::{ProgramVersion, is_version_name, version_numbers};
 use workloads::Pattern;
@@ -228,6 +230,9 @@ pub struct Node {
     /// `{option.name}` and `{option.value}`. Empty if undeclared options are not allowed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub pass_option: Vec<String>,
+    /// Starts the node again after it has exited on its own. Without it, such an exit fails the run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restart: Option<Restart>,
 }
 
 /// A file of a node.
@@ -282,20 +287,6 @@ impl On {
             On::Others => at > 0,
         }
     }
-}
-
-/// How the cluster is started.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
-pub struct Start {
-    /// Whether each node must be ready before the next is prepared and started.
-    pub one_by_one: bool,
-    /// Commands that run once when all nodes are ready, on a host that reaches every node. They
-    /// are templates for the first node. Each must exit with status 0.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub bootstrap: Vec<Vec<String>>,
 }
 
 /// The readiness check: a node must accept connections and answer the probe, if there is one.

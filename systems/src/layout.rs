@@ -7,6 +7,7 @@ use std::path::Path;
 
 use basics::Result;
 
+use crate::captured::{self, Captured};
 use crate::definition::Definition;
 use crate::scope::{Place, Scope};
 
@@ -22,6 +23,10 @@ pub struct Layout<'a> {
     pub here: &'a Path,
     /// The options that the user set.
     pub options: &'a BTreeMap<String, String>,
+    /// What the steps have captured so far. Without it, every value has a stand-in.
+    pub captured: Option<&'a Captured>,
+    /// Whether the nodes resolve each other by name.
+    pub has_names: bool,
 }
 
 impl<'a> Layout<'a> {
@@ -37,6 +42,8 @@ impl<'a> Layout<'a> {
             nodes,
             here,
             options,
+            captured: None,
+            has_names: false,
         }
     }
 
@@ -53,11 +60,14 @@ impl<'a> Layout<'a> {
     pub fn scope(&self, at: usize) -> Result<Scope> {
         let mut scope = self.plain_scope(at);
         for (name, list) in &self.definition.lists {
-            let items: Vec<String> = (0..self.nodes.len())
+            let items: Result<Vec<String>> = (0..self.nodes.len())
                 .filter(|other| !list.others || *other != at)
                 .map(|other| self.plain_scope(other).expand(&list.each))
-                .collect::<Result<_>>()?;
-            scope.set(format!("list.{name}"), items.join(&list.separator));
+                .collect();
+            // A list of captured values exists once all of them do.
+            if items.is_ok() || self.captured.is_none() || !list.each.contains(captured::PREFIX) {
+                scope.set(format!("list.{name}"), items?.join(&list.separator));
+            }
         }
         Ok(scope)
     }
@@ -120,21 +130,40 @@ impl<'a> Layout<'a> {
         if let Some(first) = self.nodes.first() {
             scope.set("first.name".to_owned(), first.name.clone());
             scope.set("first.ip".to_owned(), first.ip.to_string());
+            scope.set("first.host".to_owned(), self.host(first));
         }
         if let Some(node) = self.nodes.get(at) {
             scope.set("node.name".to_owned(), node.name.clone());
             scope.set("node.id".to_owned(), (at + 1).to_string());
             scope.set("node.ip".to_owned(), node.ip.to_string());
+            scope.set("node.host".to_owned(), self.host(node));
+            self.add_captured(&mut scope, Some(&node.name));
             scope.set("folder".to_owned(), node.folder.display().to_string());
             scope.set("data".to_owned(), node.data.display().to_string());
         }
         scope
     }
 
-    /// Returns the values that all nodes and clients share: `{here}`, `{port.NAME}` and
-    /// `{option.NAME}`.
+    /// Returns a node's name where that resolves, and otherwise its address.
+    fn host(&self, node: &Place) -> String {
+        match self.has_names {
+            true => node.name.clone(),
+            false => node.ip.to_string(),
+        }
+    }
+
+    fn add_captured(&self, scope: &mut Scope, node: Option<&str>) {
+        match self.captured {
+            Some(captured) => captured.add_to(scope, node),
+            None => self.definition.start.add_samples(scope, node),
+        }
+    }
+
+    /// Returns the values that all nodes and clients share: `{here}`, `{port.NAME}`,
+    /// `{option.NAME}` and `{captured.NAME}`.
     pub fn common_scope(&self) -> Scope {
         let mut scope = Scope::of_folder(self.here);
+        self.add_captured(&mut scope, None);
         for (name, port) in &self.definition.ports {
             scope.set(format!("port.{name}"), port.to_string());
         }
@@ -166,12 +195,8 @@ mod tests {
     fn the_embedded_system_gets_its_arguments() {
         let definition = crate::built_in::named("raft-kv").expect("it is built in");
         let options = [("reads".to_owned(), "{lease}".to_owned())].into();
-        let layout = Layout {
-            definition: &definition,
-            nodes: &places(),
-            here: Path::new(""),
-            options: &options,
-        };
+        let places = places();
+        let layout = Layout::new(&definition, &places, Path::new(""), &options);
         assert_eq!(
             layout.args(1).expect("valid").join(" "),
             "--node n2 --cluster n1=10.77.0.1,n2=10.77.0.2 --client-port 8080 --peer-port 8081 \
@@ -193,12 +218,8 @@ mod tests {
                 others: true,
             },
         )]);
-        let layout = Layout {
-            definition: &definition,
-            nodes: &places(),
-            here: Path::new(""),
-            options: &BTreeMap::new(),
-        };
+        let (places, options) = (places(), BTreeMap::new());
+        let layout = Layout::new(&definition, &places, Path::new(""), &options);
         let args = |at| layout.args(at).expect("valid");
         assert_eq!(args(0), ["2@10.77.0.2", "first"]);
         assert_eq!(args(1), ["1@10.77.0.1", "after", "10.77.0.1"]);

@@ -9,6 +9,7 @@
 
 #[doc(hidden)]
 pub mod built_in;
+mod captured;
 mod compat;
 #[doc(hidden)]
 pub mod definition;
@@ -22,6 +23,8 @@ mod schema;
 mod scope;
 mod validate;
 
+#[doc(hidden)]
+pub use captured::Captured;
 pub use parse::Problem;
 #[doc(hidden)]
 pub use scope::{Place, Scope};

@@ -27,6 +27,8 @@ pub struct Place {
 /// |---|---|
 /// | `{node.name}`, `{node.id}`, `{node.ip}` | the node's name, one-based number and address |
 /// | `{first.name}`, `{first.ip}` | the first node's name and address |
+/// | `{node.host}`, `{first.host}` | the name where names resolve, and otherwise the address |
+/// | `{captured.NAME}` | a value that a step of `[start]` has captured |
 /// | `{folder}`, `{data}` | the node's folder, and the data folder inside it |
 /// | `{here}` | the folder of the definition file |
 /// | `{program}`, `{program.folder}` | the node's program and its folder, for auxiliary commands |
@@ -116,9 +118,10 @@ impl Scope {
             .map(|name| format!("{{{name}}}"))
             .collect();
         let known = known.join(", ");
-        let error = Error::usage(format!(
-            "unknown placeholder {{{name}}}, expected one of {known}"
-        ));
+        let error = Error::usage(match name.starts_with(crate::captured::PREFIX) {
+            true => format!("no step has captured {{{name}}} for this place"),
+            false => format!("unknown placeholder {{{name}}}, expected one of {known}"),
+        });
         match nearest(name, self.known.keys().map(String::as_str)) {
             Some(nearest) => error.with_hint(format!("did you mean {{{nearest}}}?")),
             None => error,

@@ -1,6 +1,7 @@
 //! Validation of a parsed definition.
 
 mod administration;
+mod start;
 #[cfg(test)]
 mod tests;
 
@@ -278,16 +279,12 @@ impl Definition {
                 self.teardown.iter().map(|step| &step.command).collect(),
             ),
             ("beside", beside.collect()),
-            ("start.bootstrap", self.start.bootstrap.iter().collect()),
         ] {
             for (at, words) in commands.into_iter().enumerate() {
-                let field = match field {
-                    "start.bootstrap" => format!("{field}.{at}"),
-                    _ => format!("{field}.{at}.command"),
-                };
-                validate_words(&field, words, &fill)?;
+                validate_words(&format!("{field}.{at}.command"), words, &fill)?;
             }
         }
+        self.validate_start(&fill)?;
         let ready = self.ready.ask.as_ref().map(|ask| ("ready.ask", ask));
         let roles = self.roles.as_ref().map(|roles| ("roles.ask", &roles.ask));
         let replicas = self.replicas.as_ref();
@@ -329,6 +326,30 @@ impl Definition {
                 fill(&format!("{field}.tcp.send"), &tcp.send)
             }
             Probe::Command(words) => validate_words(&format!("{field}.command"), words, fill),
+            Probe::Client(_) if self.client.command().is_none() => {
+                let why = "only the client of `[client.program]` takes probes";
+                Err(invalid(format!("{field}.client"), why))
+            }
+            Probe::Client(words) => validate_words(&format!("{field}.client"), words, fill),
+        }
+    }
+
+    /// Checks a table that has either `command` or `ask`.
+    fn validate_request(
+        &self,
+        table: &str,
+        command: &[String],
+        ask: Option<&Probe>,
+        fill: &dyn Fn(&str, &str) -> Check,
+    ) -> Check {
+        match (command, ask) {
+            ([], Some(probe)) => self.validate_probe(&format!("{table}.ask"), probe, fill),
+            ([_, ..], None) => validate_words(&format!("{table}.command"), command, fill),
+            _ => {
+                let why =
+                    "expected either `command` (a program and its arguments) or `ask` (a request)";
+                Err(invalid(table, why))
+            }
         }
     }
 }

@@ -1,7 +1,9 @@
 //! Checks that every node ran until it was killed or a fault justified its exit.
 //!
 //! Any other exit gives `unknown`: the user must find out whether it was a bug or a lack of memory
-//! or disk space.
+//! or disk space. Exits that a restart policy covers are only counted, unless they form a loop.
+
+mod restarts;
 
 use checkers::Verdict;
 use checkers::results::Check;
@@ -13,6 +15,7 @@ use super::{Checker, Method, Scope};
 use crate::judge::record::Record;
 use crate::notes::Noted;
 use crate::notes::incidents::NodeExit;
+use restarts::Restarts;
 
 pub(crate) const NAME: &str = "node-exits";
 
@@ -29,8 +32,14 @@ const NOTICED_LIMIT_NS: u64 = 1_000_000_000;
 
 fn node_exits(record: &Record<'_>) -> Option<Check> {
     let (mut check, mut details) = (Check::valid(NAME), Vec::new());
+    let mut restarts = Restarts::default();
     for exit in record.notes::<NodeExit>() {
         let excuse = record.faults.iter().find(|it| is_excused_by(&exit, it));
+        if let Ok(note) = &exit.note
+            && restarts.add(note, exit.time_ns, excuse.is_some(), &record.faults)
+        {
+            continue;
+        }
         let text = exit
             .note
             .map_or_else(|value| value.to_string(), |it| it.text);
@@ -46,7 +55,11 @@ fn node_exits(record: &Record<'_>) -> Option<Check> {
         }
         details.push(text);
     }
-    Some(check.with_details(details))
+    details.extend(restarts.details());
+    let looped = restarts
+        .worst_loop()
+        .filter(|it| it.verdict > check.verdict);
+    Some(looped.unwrap_or(check).with_details(details))
 }
 
 /// Returns whether this fault explains the node's exit.

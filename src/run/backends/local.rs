@@ -15,6 +15,7 @@ use cluster::{
 use faults::Target;
 use histories::Recorder;
 use systems::Place;
+use systems::definition::Moment;
 
 use super::{Backend, Setup, Started, Starter};
 use crate::notes::Note;
@@ -50,6 +51,8 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
         None => Addresses::plan(mode, &plan.system.nodes),
     }?;
     let system = System::local(plan, folder, &addresses)?;
+    create_folders(&system)?;
+    system.run_steps(Moment::Before)?;
     let nodes = system.nodes()?;
     write_files(&system)?;
     let exit_reporter = exits.clone();
@@ -79,11 +82,13 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
     let mut options = ClusterOptions::default();
     options.teardown = system.teardown()?;
     options.restarts = system.restarts()?;
+    options.supervision = system.supervision(exits);
+    options.names = system.names(folder);
     options.joining = system.joining()?;
     options.ordered_disks = plan.disk == DiskKind::Ordered;
     let mut cluster =
         Cluster::start_with(spec, options).or_failed("failed to start the cluster")?;
-    cluster.control_entrance().run(|| system.bootstrap())??;
+    (cluster.control_entrance()).run(|| system.run_steps(Moment::Bootstrap))??;
     let versions = system.versions()?;
     if !versions.is_empty() {
         let on_start = exits.versions().begin(&versions);
@@ -163,14 +168,18 @@ impl Subnet {
     }
 }
 
+fn create_folders(system: &System) -> Result<()> {
+    let places = (0..system.nodes_count()).map(|at| system.place(at));
+    let mut folders = places.flat_map(|place| [&place.folder, &place.data]);
+    folders.try_for_each(|folder| {
+        fs::create_dir_all(folder).or_failed(format!("failed to create {}", folder.display()))
+    })
+}
+
 /// Writes the files that the definition gives every node.
 fn write_files(system: &System) -> Result<()> {
     for at in 0..system.nodes_count() {
         let place = system.place(at);
-        for folder in [&place.folder, &place.data] {
-            fs::create_dir_all(folder)
-                .or_failed(format!("failed to create {}", folder.display()))?;
-        }
         for (path, text) in system.files(at)? {
             let folder = path.parent().unwrap_or(&place.folder);
             let written = fs::create_dir_all(folder).and_then(|()| fs::write(&path, text));

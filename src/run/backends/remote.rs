@@ -8,6 +8,7 @@ use cluster::Entrance;
 use cluster::remote::{HostOptions, NodePlace, Remote, RemoteNode, RemoteNodes};
 use faults::Target;
 use histories::Recorder;
+use systems::definition::Moment;
 
 use super::{Backend, Setup, Started};
 use crate::notes::Note;
@@ -26,6 +27,7 @@ pub fn start(setup: &Setup<'_>, mut remote: Remote, places: &[NodePlace]) -> Res
             "`node.args_of_new_cluster` of the definition is for nodes on this machine: elsewhere every start is alike",
         ));
     }
+    system.run_steps(Moment::Before)?;
     let exits = setup.exits.clone();
     let spec = RemoteNodes {
         nodes: nodes(&system, folder)?,
@@ -37,6 +39,7 @@ pub fn start(setup: &Setup<'_>, mut remote: Remote, places: &[NodePlace]) -> Res
     };
     let mut options = HostOptions::default();
     options.teardown = system.teardown()?;
+    options.supervision = system.supervision(setup.exits);
     options.disk_faults = plan.disk_faults;
     options.ordered_disks = plan.disk == DiskKind::Ordered;
     options.own_data_dir = plan.system.data_dir.is_some();
@@ -47,7 +50,7 @@ pub fn start(setup: &Setup<'_>, mut remote: Remote, places: &[NodePlace]) -> Res
         .then_some(plan.network.pcap_frame_bytes_max);
     let started = remote.start_with(spec, options);
     started.or_failed("failed to start the cluster")?;
-    system.bootstrap()?;
+    system.run_steps(Moment::Bootstrap)?;
     if let Some(commands) = SystemCommands::of(&system, Entrance::plain())? {
         remote.set_commands(Box::new(commands));
     }

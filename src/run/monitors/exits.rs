@@ -1,14 +1,18 @@
 //! Unexpected node exits.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
-use cluster::NodeExit;
+use cluster::{NodeExit, RestartPolicy};
 use histories::Recorder;
+use parking_lot::Mutex;
+use systems::definition::{Restart, RestartWhen};
 
 use super::logs::Excuses;
 use super::versions::Versions;
-use crate::notes::{Note, incidents};
+use crate::notes::Note;
+use crate::notes::incidents::{self, Restarted};
 use crate::notice::{Notice, Notifier};
 use crate::run::clock::Clock;
 use crate::units::ms;
@@ -19,6 +23,20 @@ pub struct Exits {
     target: Arc<OnceLock<ExitTarget>>,
     versions: Versions,
     pub excuses: Arc<Excuses>,
+    /// The restart policies, by node.
+    policies: Arc<Mutex<BTreeMap<String, Restart>>>,
+    /// The exits that a restart followed before the history began.
+    early: Arc<Mutex<Vec<incidents::NodeExit>>>,
+}
+
+/// How many exits are kept from the start of a cluster.
+const EARLY_MAX: usize = 1_000;
+
+fn policy(restart: Restart) -> RestartPolicy {
+    let mut policy = RestartPolicy::default();
+    policy.is_always = restart.when == RestartWhen::Always;
+    policy.delay_ms = restart.delay_ms;
+    policy
 }
 
 /// Where exits are recorded and reported.
@@ -32,6 +50,8 @@ impl Exits {
     /// Starts recording and reporting exits.
     pub fn record_from_now(&self, recorder: Arc<Recorder>, clock: Clock, notifier: Notifier) {
         self.versions.record_from_now(recorder.clone());
+        let mut early = self.early.lock();
+        early.drain(..).for_each(|exit| exit.record(&recorder));
         // The controller calls this only once.
         let _ = self.target.set(ExitTarget {
             recorder,
@@ -45,9 +65,30 @@ impl Exits {
         &self.versions
     }
 
+    /// Takes in that a node is started again after its exits. Returns the policy for its cluster.
+    pub fn supervise(&self, node: &str, restart: Restart) -> RestartPolicy {
+        self.policies.lock().insert(node.to_owned(), restart);
+        policy(restart)
+    }
+
     /// Records and reports a node's exit.
     pub fn report(&self, exit: &NodeExit) {
-        // An exit during startup is reported as a startup failure instead.
+        let restart = self.policies.lock().get(&*exit.node).copied();
+        let restart = restart.filter(|it| policy(*it).covers(exit.status));
+        let mut early = self.early.lock();
+        let mut note = incidents::NodeExit {
+            node: exit.node.to_string(),
+            text: match self.versions.describe(&exit.node) {
+                Some(version) => format!("{version}, {exit}"),
+                None => exit.to_string(),
+            },
+            died_of: None,
+            restarted: restart.map(|it| Restarted {
+                loop_exits: it.loop_exits,
+                loop_gap_ms: it.delay_ms + it.stable_ms,
+                is_early: self.target.get().is_none(),
+            }),
+        };
         let Some(ExitTarget {
             recorder,
             clock,
@@ -55,18 +96,21 @@ impl Exits {
         }) = self.target.get()
         else {
             tracing::debug!(%exit, "before the history began");
+            // Without a restart, the exit is reported as a startup failure instead.
+            if restart.is_some() && early.len() < EARLY_MAX {
+                early.push(note);
+            }
             return;
         };
-        let text = match self.versions.describe(&exit.node) {
-            Some(version) => format!("{version}, {exit}"),
-            None => exit.to_string(),
-        };
-        let note = incidents::NodeExit {
-            node: exit.node.to_string(),
-            text: text.clone(),
-            died_of: self.excuses.note_exit(&exit.node, Instant::now()),
-        };
+        note.died_of = self.excuses.note_exit(&exit.node, Instant::now());
         note.record(recorder);
+        let mut text = note.text;
+        if let Some(Restart { delay_ms, .. }) = restart {
+            self.excuses.note_restart(&exit.node);
+            // A crash loop would fill the screen with last lines. The report has them.
+            let how = text.split(';').next().unwrap_or_default();
+            text = format!("{how}; it is started again in {delay_ms} ms");
+        }
         let at_ms = ms(clock.elapsed());
         let notice = Notice::NodeExit {
             at_ms,

@@ -109,7 +109,8 @@ impl System {
             };
             templates.extend(steps.iter().filter(runs).map(|step| (table, &step.command)));
         }
-        templates.extend(definition.start.bootstrap.iter().map(|it| ("start", it)));
+        let steps = || definition.start.all_steps().map(|(.., step)| step);
+        templates.extend(steps().map(|it| ("start", &it.command)));
         templates.extend((definition.commands.values()).map(|it| ("commands", &it.command)));
         let mut probes = vec![
             ("ready", definition.ready.ask.as_ref()),
@@ -122,6 +123,7 @@ impl System {
         }
         let commands = definition.commands.values();
         probes.extend(commands.map(|it| ("commands", it.ask.as_ref())));
+        probes.extend(steps().map(|it| ("start", it.ask.as_ref())));
         for (table, probe) in probes {
             if let Some(Probe::Command(words)) = probe {
                 templates.push((table, words));

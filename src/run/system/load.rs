@@ -5,6 +5,8 @@ use std::sync::Arc;
 use basics::Result;
 use workloads::KeyRing;
 use workloads::Workload;
+use workloads::clients::Node;
+use workloads::clients::program::Probers;
 use workloads::clients::protocol::Setting;
 
 use super::System;
@@ -13,19 +15,24 @@ use crate::plan::format::Plan;
 use crate::run::clients::load::{self, Load};
 use crate::store::RunFolder;
 
+fn setting(plan: &Plan, folder: &RunFolder, nodes: Arc<[Node]>) -> Setting {
+    let (workload, logs) = (&plan.workload, folder.path().join("clients"));
+    Setting::new(plan.seed, nodes, &workload.name, workload.timeout_ms, logs)
+}
+
+/// Returns what puts probes about these nodes to the client program.
+pub(super) fn probers(plan: &Plan, folder: &RunFolder, nodes: Arc<[Node]>) -> Arc<Probers> {
+    Arc::new(Probers::new(setting(plan, folder, nodes)))
+}
+
 impl System {
     /// Returns the plan's workload with this system's clients.
     pub fn load(&self, plan: &Plan, folder: &RunFolder) -> Result<Load> {
         let workload = workloads::kinds::named(&plan.workload.name)?;
-        let (timeout_ms, logs) = (plan.workload.timeout_ms, folder.path().join("clients"));
-        let setting = Setting::new(
-            plan.seed,
-            self.client_nodes(),
-            workload.name,
-            timeout_ms,
-            logs,
-        );
-        let complaints = setting.complaints.clone();
+        let mut setting = setting(plan, folder, self.client_nodes());
+        // A program that is broken as a probe says nothing about the system either.
+        let complaints = self.probers.complaints();
+        setting.complaints = complaints.clone();
         let factory = self
             .client()?
             .clients(setting)

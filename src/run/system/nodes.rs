@@ -4,14 +4,19 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use basics::{Context, Error, Result};
-use cluster::{Joining, NodeCommand, NodeSpec, Readiness, Teardown, User, VersionSpec};
-use faults::Name;
+use cluster::network::NameOptions;
+use cluster::{
+    Joining, NodeCommand, NodeSpec, Readiness, Supervision, Teardown, User, VersionSpec,
+};
+use faults::{Name, Unavailable};
 use systems::Place;
 use systems::definition::Step;
 
 use super::probe::NodeProbe;
 use super::{System, fill_all};
 use crate::plan::programs::Found;
+use crate::run::monitors::exits::Exits;
+use crate::store::RunFolder;
 
 impl System {
     /// Returns the specification of each node.
@@ -41,13 +46,12 @@ impl System {
         }
         let prepare = self.as_user(self.steps(&self.definition.prepare, at, &self.program)?)?;
         let port = self.definition.port(&self.definition.ready.port);
-        let readiness = match &self.definition.ready.ask {
-            None => Readiness::TcpPort(port),
-            Some(ask) => {
-                let probe = NodeProbe::new(ask, self, at)?;
-                Readiness::Answer(port, Arc::new(move |_| Ok(probe.ask_blocking().map(drop)?)))
-            }
-        };
+        // Only a probe that may need captured values has its mistakes found later.
+        if let (Some(ask), []) = (&self.definition.ready.ask, &self.definition.start.each[..]) {
+            NodeProbe::new(ask, self, at)?;
+        }
+        let system = self.clone();
+        let readiness = Readiness::Answer(port, Arc::new(move |_| Ok(system.check_ready(at)?)));
         Ok(NodeSpec {
             name: place.name.as_str().into(),
             commands,
@@ -101,6 +105,31 @@ impl System {
             all.for_each(|command| command.user = Some(user));
         }
         Ok(commands)
+    }
+
+    /// Returns what follows the nodes' starts and exits.
+    pub fn supervision(&self, exits: &Exits) -> Supervision {
+        let mut supervision = Supervision::default();
+        supervision.on_start = Some(self.on_start());
+        if let Some(restart) = self.definition.node.restart {
+            for place in &self.places {
+                let policy = exits.supervise(&place.name, restart);
+                (supervision.policies).insert(place.name.as_str().into(), policy);
+            }
+        }
+        supervision
+    }
+
+    /// Returns how the sandbox serves the nodes' names, if it does.
+    pub fn names(&self, folder: &RunFolder) -> Option<NameOptions> {
+        let mut names = NameOptions::default();
+        names.scratch = folder.path().to_owned();
+        names.fixed = (self.definition.fields_with(".ip}").pop()).map(|field| Unavailable {
+            cause: format!("the definition relies on a node's address, in `{field}`"),
+            remedy: "write {node.host} and {first.host}, and listen on that name or on 0.0.0.0"
+                .into(),
+        });
+        self.has_names.then_some(names)
     }
 
     /// Returns each node's restart commands, if they differ from those of its first start.

@@ -1,7 +1,8 @@
-//! Probes nodes by HTTP, TCP or a command.
+//! Probes nodes by HTTP, TCP, a command or the client program.
 
 use std::net::SocketAddr;
 use std::process::Stdio;
+use std::sync::Arc;
 use std::time::Duration;
 
 use basics::{Context, Error, Result};
@@ -14,6 +15,7 @@ use tokio::process::Command;
 use tokio::runtime::{Builder, Runtime};
 use tokio::time::{Instant, timeout_at};
 use workloads::clients::http::{Line, Reply, Request};
+use workloads::clients::program::{Probers, ProgramOptions};
 
 use super::{System, fill_all};
 
@@ -21,8 +23,8 @@ use super::{System, fill_all};
 const ANSWER_LIMIT_MS: u64 = 300;
 /// The time limit for a command, which needs time to start.
 const COMMAND_LIMIT_MS: u64 = 2_000;
-/// The time limit for one bootstrap command.
-const BOOTSTRAP_LIMIT_MS: u64 = 60_000;
+/// The time limit for the client program, whose library may have to connect first.
+const CLIENT_LIMIT_MS: u64 = 500;
 /// How much of an answer is read.
 const ANSWER_BYTES_MAX: u64 = 1 << 20;
 /// How much of a refusal an error quotes.
@@ -43,6 +45,8 @@ enum Query {
     Command(Vec<String>),
     /// A command that runs in the node's container.
     Remote(Shell, Vec<String>),
+    /// Words for the client program, about the node of this name.
+    Client(Arc<Probers>, Box<ProgramOptions>, String, Vec<String>),
 }
 
 /// Asks one node for its role.
@@ -102,18 +106,6 @@ impl System {
         let probes: Result<_> = (0..self.nodes_count()).map(of_node).collect();
         probes.map_err(|why| self.problem(why))
     }
-
-    /// Runs the bootstrap commands. Call it on a thread whose network reaches every node.
-    pub fn bootstrap(&self) -> Result<()> {
-        for words in &self.definition.start.bootstrap {
-            // The arguments may hold a password.
-            tracing::debug!(program = ?words.first(), "bootstrapping");
-            let probe = NodeProbe::new(&Probe::Command(words.clone()), self, 0)?;
-            let done = probe.within(BOOTSTRAP_LIMIT_MS).ask_blocking();
-            done.map_err(|why| why.within("failed to start the cluster as a whole"))?;
-        }
-        Ok(())
-    }
 }
 
 impl NodeProbe {
@@ -153,10 +145,17 @@ impl NodeProbe {
                     Query::Command(words)
                 }
             }
+            Probe::Client(words) => {
+                let program = system.client()?.of::<ProgramOptions>().cloned();
+                let program = program.ok_or_else(|| Error::usage("the client is no program"))?;
+                let (probers, node) = (system.probers.clone(), system.place(at).name.clone());
+                Query::Client(probers, program.into(), node, fill_all(scope, words)?)
+            }
             other => return Err(Error::failed(format!("cannot ask by {other:?}"))),
         };
         let limit_ms = match query {
             Query::Command(_) | Query::Remote(..) => COMMAND_LIMIT_MS,
+            Query::Client(..) => CLIENT_LIMIT_MS,
             _ => ANSWER_LIMIT_MS,
         };
         Ok(NodeProbe { query, limit_ms })
@@ -191,8 +190,7 @@ impl NodeProbe {
                     Reply::Answer { status, body, .. } => {
                         let text = String::from_utf8_lossy(&body);
                         unavailable = (status == 503).then(|| text.to_string());
-                        let text: String = text.trim().chars().take(QUOTED_CHARS_MAX).collect();
-                        Err(Error::failed(format!("answer {status}: {text:?}")))
+                        Err(Error::failed(format!("answer {status}: {}", quoted(&text))))
                     }
                     Reply::NotSent(why) | Reply::Lost(why) => Err(Error::failed(why)),
                 }
@@ -201,6 +199,9 @@ impl NodeProbe {
                 .await
                 .unwrap_or_else(late),
             Query::Command(words) => timeout_at(until, output(words)).await.unwrap_or_else(late),
+            Query::Client(probers, program, node, words) => {
+                probers.ask(program, node, words, limit_ms).await
+            }
             Query::Remote(shell, words) => {
                 let (shell, words) = (shell.clone(), words.clone());
                 let run = move || shell.run(&words, limit_ms);
@@ -210,6 +211,12 @@ impl NodeProbe {
         };
         answer.map_err(|why| Refusal { why, unavailable })
     }
+}
+
+/// Quotes the beginning of an answer for an error.
+pub(super) fn quoted(answer: &str) -> String {
+    let text: String = answer.trim().chars().take(QUOTED_CHARS_MAX).collect();
+    format!("{text:?}")
 }
 
 /// Returns a runtime for probes on the calling thread, and so in its network.

@@ -14,6 +14,8 @@ pub enum Probe {
     Tcp(TcpProbe),
     /// A program and its arguments. It must exit with status 0, and its output is the response.
     Command(Vec<String>),
+    /// Words (templates) that are put to the program of `[client.program]`, which asks the node.
+    Client(Vec<String>),
 }
 
 /// An HTTP probe.

@@ -85,10 +85,10 @@ impl Roles {
     /// # Errors
     /// Fails on an unknown placeholder.
     pub fn filled(&self, scope: &Scope) -> basics::Result<Self> {
-        let mut filled = self.clone();
-        let equals = self.leads.equals.as_ref();
-        filled.leads.equals = equals.map(|equals| scope.expand(equals)).transpose()?;
-        Ok(filled)
+        Ok(Roles {
+            leads: self.leads.filled(scope)?,
+            ..self.clone()
+        })
     }
 
     /// Reads a node's status from its response to [`Roles::ask`].
@@ -142,6 +142,28 @@ impl Extract {
 }
 
 impl Test {
+    /// Returns a copy with the placeholders of `equals` filled in for one node.
+    ///
+    /// # Errors
+    /// Fails on an unknown placeholder.
+    #[doc(hidden)]
+    pub fn filled(&self, scope: &Scope) -> basics::Result<Self> {
+        Ok(Test {
+            equals: self
+                .equals
+                .as_ref()
+                .map(|it| scope.expand(it))
+                .transpose()?,
+            ..self.clone()
+        })
+    }
+
+    /// Returns whether a response meets the condition.
+    #[doc(hidden)]
+    pub fn passes(&self, answer: &str) -> bool {
+        self.holds(&Answer::new(answer))
+    }
+
     fn holds(&self, answer: &Answer<'_>) -> bool {
         let piece = match (&self.pointer, &self.pattern) {
             (Some(pointer), _) => answer.at(pointer),

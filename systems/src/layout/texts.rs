@@ -30,8 +30,9 @@ const PLAIN_NAMES: [&str; 9] = [
     "here", "folder", "data", "program", "key", "value", "old", "new", "steps",
 ];
 /// What the placeholders of nodes begin with.
-const ROOTS: [&str; 10] = [
+const ROOTS: [&str; 11] = [
     "here", "folder", "data", "program", "node", "first", "asked", "port", "list", "option",
+    "captured",
 ];
 
 /// What a string does with a placeholder.
@@ -66,7 +67,8 @@ impl Kind {
             ]
             | ["node", "args" | "args_of_first" | "args_of_others", _]
             | ["node", "args_of_new_cluster" | "env" | "pass_option", _]
-            | ["start", "bootstrap", _, _]
+            | ["start", _, _, "command", _]
+            | ["start", _, _, "until", "equals"]
             | ["logs", "files", _]
             | ["roles", "leads", "equals"]
             | [
@@ -76,10 +78,14 @@ impl Kind {
             ]
             | ["members", "requests", "join_args", _]
             | ["client", "program", "command" | "folder", ..] => Kind::Template,
+            ["start", _, _, word] if word.parse::<usize>().is_ok() => Kind::Template,
             ["ready" | "roles" | "replicas", "ask", probe @ ..]
+            | ["start", _, _, "ask", probe @ ..]
             | ["commands", _, "ask", probe @ ..]
             | ["members", "requests", _, probe @ ..] => match probe {
-                ["command", _] | ["http", "path" | "body"] | ["tcp", "send"] => Kind::Template,
+                ["command" | "client", _] | ["http", "path" | "body"] | ["tcp", "send"] => {
+                    Kind::Template
+                }
                 _ => Kind::Literal,
             },
             ["client", "http", "operations", _, "stale", request @ ..]
@@ -162,6 +168,33 @@ impl Layout<'_> {
 }
 
 impl Definition {
+    /// Returns the fields that contain this text, such as `node.args.2`.
+    pub fn fields_with(&self, wanted: &str) -> Vec<String> {
+        let mut found = Vec::new();
+        let mut open = vec![(
+            String::new(),
+            serde_json::to_value(self).unwrap_or_default(),
+        )];
+        while let Some((field, json)) = open.pop() {
+            match json {
+                Json::String(text) if text.contains(wanted) => found.push(field[1..].to_owned()),
+                Json::Array(items) => {
+                    let items = items.into_iter().enumerate();
+                    open.extend(items.map(|(at, item)| (format!("{field}.{at}"), item)));
+                }
+                Json::Object(items) => {
+                    open.extend(
+                        items
+                            .into_iter()
+                            .map(|(key, item)| (format!("{field}.{key}"), item)),
+                    );
+                }
+                _ => {}
+            }
+        }
+        found
+    }
+
     /// Checks the placeholders of all strings that are not templates.
     pub(crate) fn validate_texts(&self) -> Result<(), Invalid> {
         let mut json = serde_json::to_value(self).map_err(|why| invalid("", why.to_string()))?;

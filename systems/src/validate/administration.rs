@@ -1,6 +1,6 @@
 //! Validation of `[commands]` and `[members]`.
 
-use super::{Check, validate_words};
+use super::Check;
 use crate::definition::{Definition, FaultCommand, MemberRequests, Members};
 use crate::parse::invalid;
 use crate::scope::{Place, Scope};
@@ -27,16 +27,12 @@ impl Definition {
     }
 
     fn validate_command(&self, table: &str, command: &FaultCommand, scope: &Scope) -> Check {
-        let fill = filler(scope);
-        match (&command.command[..], &command.ask) {
-            ([], Some(probe)) => self.validate_probe(&format!("{table}.ask"), probe, &fill)?,
-            (words @ [_, ..], None) => validate_words(&format!("{table}.command"), words, &fill)?,
-            _ => {
-                let why =
-                    "expected either `command` (a program and its arguments) or `ask` (a request)";
-                return Err(invalid(table, why));
-            }
-        }
+        self.validate_request(
+            table,
+            &command.command,
+            command.ask.as_ref(),
+            &filler(scope),
+        )?;
         if !(1..=600_000).contains(&command.limit_ms) {
             let why = format!("found {}, expected 1 to 600000", command.limit_ms);
             return Err(invalid(format!("{table}.limit_ms"), why));

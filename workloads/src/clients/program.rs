@@ -26,6 +26,7 @@
 //! it is on `open`, which does not involve the system, or if the program never answers operations.
 
 mod answer;
+mod probes;
 mod running;
 #[cfg(test)]
 mod tests;
@@ -46,6 +47,8 @@ use crate::clients::{Complaints, Node, log_position, transaction};
 use crate::kinds::{self, WorkloadKind};
 use crate::operation::{Completion, Invocation, Outcome};
 use answer::{Ability, Answer, Kind};
+#[doc(hidden)]
+pub use probes::Probers;
 use running::{RequestError, Running};
 
 /// Options for a client program.
@@ -117,19 +120,21 @@ impl Protocol for ProgramOptions {
     }
 
     fn client(&self, number: u32, setting: &Setting) -> Box<dyn Client> {
+        Box::new(self.program(number, &format!("client-{number}"), setting))
+    }
+}
+
+impl ProgramOptions {
+    /// Creates a copy of the program, whose standard error goes to `LOG.log`.
+    fn program(&self, number: u32, log: &str, setting: &Setting) -> Program {
         let options = ProgramOptions {
             timeout_ms: setting.timeout_ms,
             workload: setting.workload.clone(),
             complaints: setting.complaints.clone(),
-            log: Some(setting.log_folder.join(format!("client-{number}.log"))),
+            log: Some(setting.log_folder.join(format!("{log}.log"))),
             ..self.clone()
         };
-        Box::new(Program::new(
-            setting.seed,
-            number,
-            setting.nodes.clone(),
-            options,
-        ))
+        Program::new(setting.seed, number, setting.nodes.clone(), options)
     }
 }
 
@@ -227,7 +232,7 @@ impl Program {
         };
         let running = self.running.insert(running);
         if !self.is_open {
-            let answer = running.ask(line, self.options.open_timeout_ms).await?;
+            let answer: Answer = running.ask(line, self.options.open_timeout_ms).await?;
             if answer.kind != Kind::Ok {
                 let why = answer.error.unwrap_or_default();
                 return Err(RequestError::Invalid(format!("it did not open: {why:?}")));

@@ -14,7 +14,7 @@ use crate::notes::incidents::Disturbance;
 use crate::notes::stall::{Stall, Watch};
 use crate::run::clients::final_reads::FinalRead;
 use crate::run::monitors::logs;
-use crate::run::monitors::readiness::{self, ReadinessCheck};
+use crate::run::monitors::readiness;
 use crate::run::monitors::replicas::{Digests, Probes};
 use crate::run::nemesis;
 use crate::run::phase::Phase;
@@ -175,14 +175,11 @@ impl Run<'_> {
         let Some(system) = self.system else {
             return Ok(Vec::new());
         };
-        let (nodes, limit_ms) = (
-            ReadinessCheck::all(system)?,
-            self.readiness_limit_ms(system),
-        );
+        let limit_ms = self.readiness_limit_ms(system);
         let is_over = || is_over() || self.excuses.has_dead();
         let entrance = self.backend.control_entrance();
         loop {
-            let problems = entrance.run(|| readiness::await_all(&nodes, limit_ms, &is_over));
+            let problems = entrance.run(|| readiness::await_all(system, limit_ms, &is_over));
             if !self.start_dead_nodes() {
                 return problems.map_err(Error::failed);
             }

@@ -124,6 +124,16 @@ impl Excuses {
         cause
     }
 
+    /// Takes in that a supervisor starts the node that has exited. A fault may hit it again.
+    pub fn note_restart(&self, node: &str) {
+        for excuse in self.0.lock().iter_mut().filter(|it| *it.node == *node) {
+            excuse.awaits_start = false;
+            if excuse.process == Process::Down {
+                excuse.process = Process::UnderFault;
+            }
+        }
+    }
+
     /// Returns whether a node has died of a healed fault and was not taken yet.
     pub fn has_dead(&self) -> bool {
         self.0.lock().iter().any(|it| it.awaits_start)
@@ -248,6 +258,7 @@ mod tests {
                 "missed" => note(1, "io-error", FaultPhase::Heal, 0, now),
                 "kill" => note(2, "kill", FaultPhase::Inject, 0, now),
                 "start" => note(2, "kill", FaultPhase::Heal, 0, now),
+                "restart" => excuses.note_restart("n1"),
                 "later" => now += DYING_LIMIT,
                 "much-later" => now += FAILING_LIMIT,
                 "exit" => {
@@ -277,6 +288,7 @@ mod tests {
             ("begin heal fatal kill", &[yes]),
             ("begin kill start heal fatal exit", &[yes, yes]),
             ("begin fatal heal fatal", &[yes, yes]),
+            ("begin exit restart heal fatal exit", &[no, yes, yes]),
             // The next process has no excuse.
             ("begin heal exit fatal exit", &[yes, no, no]),
             ("begin fatal exit heal fatal", &[yes, no, no]),

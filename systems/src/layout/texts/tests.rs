@@ -12,7 +12,7 @@ program = { candidates = ["mine"] }
 versions."2.0" = { candidates = ["new"], args = ["a"], install = "a" }
 node = { env = { A = "a" } }
 teardown = [{ command = ["a"] }]
-start = { bootstrap = [["a"]] }
+start = { bootstrap = [["a"], { ask.tcp.send = "a", on = "all", until = { pointer = "/a", equals = "a" } }], each = [{ command = ["a"], capture.a.pointer = "/a" }] }
 logs = { files = ["a"], failures = ["a"], except = ["a"] }
 faults = { exclude = { kill = "a" } }
 vary = { options = { token = ["a"] } }

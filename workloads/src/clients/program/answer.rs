@@ -5,15 +5,15 @@ use serde::{Deserialize, Deserializer};
 
 /// A line that the program wrote.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct Answer {
+#[serde(deny_unknown_fields, bound = "V: Deserialize<'de>")]
+pub(super) struct Answer<V = Value> {
     #[serde(rename = "type")]
     pub kind: Kind,
     /// The id of the request.
     pub id: u64,
     /// The result. `None` means that the field is absent, which differs from null.
     #[serde(default, deserialize_with = "given")]
-    pub value: Option<Value>,
+    pub value: Option<V>,
     /// The reason for a failed or unknown outcome.
     #[serde(default)]
     pub error: Option<String>,
@@ -37,7 +37,7 @@ pub(super) struct Answer {
     pub operations: Option<Vec<String>>,
 }
 
-/// An optional field of `invoke`. A program must declare support for it.
+/// An optional field of `invoke`, or an optional request. A program must declare support for it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Ability {
@@ -45,6 +45,8 @@ pub(super) enum Ability {
     Node,
     /// Whether to read that node's local state.
     Stale,
+    /// The request `probe`.
+    Probe,
 }
 
 /// The outcome of an operation.
@@ -56,6 +58,8 @@ pub(super) enum Kind {
     Info,
 }
 
-fn given<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D::Error> {
-    Value::deserialize(deserializer).map(Some)
+fn given<'de, V: Deserialize<'de>, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Option<V>, D::Error> {
+    V::deserialize(deserializer).map(Some)
 }

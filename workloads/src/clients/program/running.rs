@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
+use serde::de::DeserializeOwned;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::time::timeout;
@@ -118,11 +119,11 @@ impl Running {
     }
 
     /// Sends a request with the next id, and waits up to `limit_ms` for the answer.
-    pub async fn ask(
+    pub async fn ask<V: DeserializeOwned>(
         &mut self,
         mut line: serde_json::Value,
         limit_ms: u64,
-    ) -> Result<Answer, RequestError> {
+    ) -> Result<Answer<V>, RequestError> {
         // Unsolicited output would be mistaken for the answer to this request.
         if let Ok(Some(status)) = self.child.try_wait() {
             return Err(RequestError::Gone(describe(status)));
@@ -150,7 +151,7 @@ impl Running {
         answer.unwrap_or(Err(RequestError::Timeout(limit_ms)))
     }
 
-    async fn answer(&mut self) -> Result<Answer, RequestError> {
+    async fn answer<V: DeserializeOwned>(&mut self) -> Result<Answer<V>, RequestError> {
         let mut line = Vec::new();
         let mut limited = (&mut self.stdout).take(LINE_BYTES_MAX);
         let read = limited.read_until(b'\n', &mut line).await;
@@ -169,7 +170,7 @@ impl Running {
             );
             return Err(RequestError::Invalid(why));
         }
-        let answer: Answer = serde_json::from_slice(&line)
+        let answer: Answer<V> = serde_json::from_slice(&line)
             .map_err(|error| RequestError::Invalid(format!("{} ({error})", quoted(&line))))?;
         if answer.id != self.asked {
             let asked = self.asked;
