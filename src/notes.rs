@@ -6,6 +6,7 @@
 pub(crate) mod ending;
 pub(crate) mod events;
 pub(crate) mod files;
+pub(crate) mod groups;
 pub(crate) mod incidents;
 pub(crate) mod messages;
 mod ordered;

@@ -9,6 +9,7 @@ pub(crate) mod criteria;
 mod elections;
 pub(crate) mod for_maelstrom;
 pub(crate) mod format;
+mod groups;
 pub(crate) mod lacks;
 mod liveness;
 pub(crate) mod make;
@@ -27,7 +28,6 @@ mod versions;
 
 #[doc(hidden, no_inline)]
 pub use crate::compat::plan::at_root::*;
-pub(crate) use format::node_names;
 pub use format::{
     DiskKind, HistoryFormat, NetworkBackend, NetworkPlan, PLAN_VERSION, PlanError, SandboxMode,
 };

@@ -13,7 +13,7 @@ use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use faults::target::{Names, Replacements, no_names, no_replacements};
+use faults::target::{Names, ProgramAction, Replacements, no_names, no_replacements};
 use faults::{
     CLIENTS, Clock, Commands, Distortion, LimitShown, Membership, Name, Resource, Target,
     TargetError, Unavailable,
@@ -70,6 +70,9 @@ pub struct ClusterSpec {
 /// The commands that each node runs after its last stop.
 pub type Teardown = BTreeMap<Name, Vec<NodeCommand>>;
 
+/// For each node, the index in its commands of each program that has a name.
+pub type ProgramNames = BTreeMap<Name, BTreeMap<String, u8>>;
+
 /// Further options of a cluster. Unlike [`ClusterSpec`], it may get more fields.
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
@@ -86,6 +89,8 @@ pub struct ClusterOptions {
     pub supervision: Supervision,
     /// Whether nodes in a sandbox resolve each other by name.
     pub names: Option<NameOptions>,
+    /// The programs that a fault can hit alone.
+    pub programs: ProgramNames,
     /// An agent runs in plain mode, but as root it can still mount disks.
     pub(crate) is_agent: bool,
 }
@@ -114,6 +119,9 @@ pub struct Cluster {
     membership: Option<Box<dyn Membership + Send + Sync>>,
     commands: Option<Box<dyn Commands + Send + Sync>>,
     joining: BTreeMap<Name, Joining>,
+    programs: ProgramNames,
+    /// Each node's restart commands, until its first start.
+    restarts: Mutex<BTreeMap<Name, Vec<NodeCommand>>>,
     /// The version names of the nodes' programs. Empty if there is only one version.
     pub(crate) version_names: Vec<String>,
     /// Emptied when it has run.
@@ -127,6 +135,14 @@ impl Cluster {
     ///
     /// [`Mode::Sandbox`] needs to be called inside a [`Sandbox`](crate::Sandbox).
     pub fn start_with(spec: ClusterSpec, options: ClusterOptions) -> Result<Self, ClusterError> {
+        let (one_by_one, limit_ms) = (spec.one_by_one, spec.ready_limit_ms);
+        let cluster = Cluster::build(spec, options)?;
+        cluster.launch(&cluster.nodes(), one_by_one, limit_ms)?;
+        Ok(cluster)
+    }
+
+    /// Builds the network and the nodes' disks, and starts no node.
+    pub fn build(spec: ClusterSpec, options: ClusterOptions) -> Result<Self, ClusterError> {
         let addresses = spec.addresses;
         let can_mount = addresses.mode() == Mode::Sandbox || options.is_agent;
         let disks = check_disks(spec.disk_faults, can_mount);
@@ -179,29 +195,41 @@ impl Cluster {
             membership: None,
             commands: None,
             joining: options.joining,
+            programs: options.programs,
+            restarts: Mutex::new(options.restarts),
             version_names: Vec::new(),
             teardown: Mutex::new(options.teardown),
             _janitor: janitor,
         };
         watch_crashes(&cluster.nodes, crashes)?;
         supervisor::watch(&cluster.nodes, exits)?;
-        let limit = Duration::from_millis(spec.ready_limit_ms);
-        for node in cluster.nodes.iter() {
-            node.prepare()?;
-            node.start()?;
-            if spec.one_by_one {
-                cluster.await_node(node, Instant::now() + limit, spec.ready_limit_ms)?;
-            }
-        }
-        let deadline = Instant::now() + limit;
-        for node in cluster.nodes.iter() {
-            cluster.await_node(node, deadline, spec.ready_limit_ms)?;
-        }
-        cluster.set_restarts(options.restarts)?;
         if options.ordered_disks {
             cluster.set_disks_ordered();
         }
         Ok(cluster)
+    }
+
+    /// Prepares and starts these nodes for the first time, and waits until each is ready.
+    pub fn launch(
+        &self,
+        nodes: &[Name],
+        one_by_one: bool,
+        limit_ms: u64,
+    ) -> Result<(), ClusterError> {
+        let limit = Duration::from_millis(limit_ms);
+        for name in nodes {
+            let node = self.node(name)?;
+            node.prepare()?;
+            node.start()?;
+            if let Some(commands) = self.restarts.lock().remove(name) {
+                node.restart_with(commands);
+            }
+            if one_by_one {
+                self.await_node(node, Instant::now() + limit, limit_ms)?;
+            }
+        }
+        let deadline = Instant::now() + limit;
+        (nodes.iter()).try_for_each(|name| self.await_node(self.node(name)?, deadline, limit_ms))
     }
 
     pub(crate) fn set_restarts(
@@ -396,6 +424,17 @@ impl Target for Cluster {
         Ok(evidence(&self.node(node)?.resume()?))
     }
 
+    fn on_program(
+        &self,
+        node: &str,
+        program: &str,
+        action: ProgramAction,
+    ) -> Result<Value, TargetError> {
+        let at = self.programs.get(node).and_then(|it| it.get(program));
+        let at = at.ok_or_else(|| TargetError(format!("{node} has no program {program}")))?;
+        Ok(self.node(node)?.on_program(*at, action)?)
+    }
+
     fn disks(&self) -> Result<&dyn faults::Disks, Unavailable> {
         self.disks.clone().map(|()| self as &dyn faults::Disks)
     }
@@ -545,6 +584,9 @@ fn try_ready(readiness: &Readiness, address: Ipv4Addr) -> Result<()> {
 }
 
 fn try_port(address: Ipv4Addr, port: u16) -> Result<()> {
+    if port == 0 {
+        return Ok(());
+    }
     let address = SocketAddr::from((address, port));
     let connected = TcpStream::connect_timeout(&address, CONNECT_LIMIT);
     connected

@@ -74,7 +74,7 @@ mod process;
 #[doc(hidden)]
 pub use {
     cluster::{
-        Cluster, ClusterOptions, ClusterSpec, Teardown, replacements::Joining,
+        Cluster, ClusterOptions, ClusterSpec, ProgramNames, Teardown, replacements::Joining,
         versions::VersionSpec,
     },
     error::{ClusterError, SystemCall},

@@ -11,6 +11,7 @@ pub(crate) mod hold;
 pub(crate) mod init;
 pub(crate) mod lifeline;
 pub(crate) mod namespaces;
+pub(crate) mod orders;
 pub(crate) mod scope;
 pub(crate) mod stage;
 pub(crate) mod uptime;

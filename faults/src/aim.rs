@@ -1,11 +1,14 @@
 //! Target selection: a fault acts on the nodes of a role or on links.
 
+mod groups;
 mod links;
 mod role;
 mod shape;
 
 use serde::Serialize;
 
+pub(crate) use groups::Surroundings;
+pub use groups::{Group, Reach};
 pub use links::Peers;
 pub(crate) use links::{Cut, Scope};
 pub use role::Role;
@@ -31,12 +34,24 @@ pub(crate) struct Prepared {
     pub targets: Vec<Name>,
     /// The links it acts on.
     pub links: Vec<Link>,
+    /// The nodes of the other groups.
+    pub outside: Vec<Name>,
     pub choices: Choices,
 }
 
 /// What the history records after the fault's parameters.
 #[derive(Debug, Clone, Default, Serialize)]
 pub(crate) struct Choices {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub group: Option<Name>,
+    /// The one program of each node that it hits.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub program: Option<Name>,
+    /// The groups at the other end of its links, if not all are.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub with: Vec<Name>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub whole_group: bool,
     /// The leader, if the targets depended on it. `Some(None)` means that no leader was known, and
     /// the first node in the plan's order was used instead.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -67,6 +82,16 @@ impl Aim<'_> {
     /// Resolves the targets from the order of preference and the current leader. The result has no
     /// targets if the cluster is too small for the fault.
     pub fn resolve(&self, order: &[Name], leader: Option<&str>) -> Prepared {
+        self.resolve_among(order, leader, &Surroundings::default())
+    }
+
+    /// Like `resolve`, for a group that has others around it.
+    pub fn resolve_among(
+        &self,
+        order: &[Name],
+        leader: Option<&str>,
+        around: &Surroundings,
+    ) -> Prepared {
         let mut prepared = Prepared::default();
         let is_about_leader = match self {
             Aim::Nodes(role) => {
@@ -74,16 +99,15 @@ impl Aim<'_> {
                 role.is_about_leader()
             }
             Aim::Packets(scope) => {
-                (prepared.targets, prepared.links) = scope.resolve(order, leader);
+                (prepared.targets, prepared.links) = scope.resolve(order, leader, around);
                 prepared.choices.on = Some(ends(&prepared.links));
                 scope.is_about_leader()
             }
             Aim::Cut(cut) => {
-                prepared.links = cut.links(order, leader);
+                (prepared.targets, prepared.links) = cut.resolve(order, leader, around);
                 if prepared.links.is_empty() {
-                    return prepared;
+                    return Prepared::default();
                 }
-                prepared.targets = cut.shape.targets(order, leader);
                 prepared.choices.cut = Some(ends(&prepared.links));
                 cut.shape.is_about_leader()
             }

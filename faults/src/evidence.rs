@@ -31,12 +31,34 @@ pub struct Parameters {
     pub operation: Option<DiskOperation>,
     /// Whether a change of members kept its nodes as learners.
     pub learner: bool,
+    /// The one program of each node that it hit. The nodes ran on.
+    pub program: Option<Name>,
+    /// The groups at the other end of its links, if not all were.
+    pub with: Vec<Name>,
+    /// Whether a partition isolated a whole group.
+    pub whole_group: bool,
 }
 
 impl Parameters {
     /// Reads the `parameters` of a fault's event or span. Those of another tool give the default.
     pub fn of(recorded: &Value) -> Self {
         from_value(recorded).unwrap_or_default()
+    }
+
+    /// Describes what a fault with these targets hits, such as `halves on n1 n2`.
+    pub fn describe(&self, on: &str, targets: &[Name]) -> String {
+        let shape = self.shape.filter(|_| !self.whole_group);
+        let words = [
+            shape.map(|it| it.to_string()),
+            self.program.as_ref().map(|it| format!("of {it}")),
+            (!targets.is_empty()).then(|| format!("{on}{}", targets.join(" "))),
+            (!self.with.is_empty()).then(|| format!("(links with {})", self.with.join(", "))),
+        ];
+        words
+            .into_iter()
+            .flatten()
+            .map(|it| format!(" {it}"))
+            .collect()
     }
 }
 

@@ -6,7 +6,7 @@ use histories::{Fault, FaultPhase, Value, to_value};
 
 pub use ledger::{Ledger, LedgerError, open_undos};
 
-use crate::aim::Prepared;
+use crate::aim::{Group, Prepared};
 use crate::kinds::common::{Effect, FaultKind, Holds, Site};
 use crate::kinds::{Action, Kind, member_change};
 use crate::schedule::Planned;
@@ -19,6 +19,7 @@ pub struct Injector {
     ledger: Ledger,
     holds: Holds,
     active: Vec<Active>,
+    groups: Vec<Group>,
 }
 
 /// A fault that has an undo in the ledger and is not healed yet.
@@ -87,7 +88,14 @@ impl Injector {
             ledger,
             holds: Holds::default(),
             active: Vec::new(),
+            groups: Vec::new(),
         }
+    }
+
+    /// Tells it the cluster's groups, between which faults may act.
+    #[must_use]
+    pub fn among(self, groups: Vec<Group>) -> Self {
+        Injector { groups, ..self }
     }
 
     /// Chooses the fault's targets and records its undo, without touching the cluster.
@@ -104,7 +112,7 @@ impl Injector {
         });
         let fault = planned.action.fault();
         let order = fault.preferred(&planned.order, &self.holds);
-        let prepared = fault.prepare(&order, leader);
+        let prepared = planned.prepare(&order, leader, &self.groups);
         let undo = fault.undo(&prepared);
         let active = Active {
             id: planned.id,

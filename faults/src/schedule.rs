@@ -10,6 +10,7 @@ mod condition;
 mod draw;
 mod entry;
 mod failover;
+mod groups;
 mod logged;
 #[cfg(test)]
 mod tests;
@@ -30,6 +31,7 @@ pub use draw::{Draw, DrawError, Rhythm};
 use entry::Entry;
 pub use logged::{Event, Sightings, Sign};
 
+use crate::aim::{Group, Reach};
 use crate::kinds::Action;
 use crate::target::{FileAccess, Name};
 
@@ -63,8 +65,11 @@ pub struct Planned {
     pub until: Vec<Condition>,
     /// The fault and its parameters.
     pub action: Action,
-    /// The nodes in order of preference as targets. Aliases such as `leader@old` may come first.
+    /// The nodes of its group in order of preference as targets. Aliases such as `leader@old` may
+    /// come first.
     pub order: Vec<Name>,
+    /// Its group, and how far it reaches.
+    pub reach: Reach,
 }
 
 /// All validation errors of a schedule.
@@ -120,10 +125,19 @@ impl Schedule {
     /// Completes a handwritten schedule. Assigns missing IDs by position, and appends the nodes
     /// that an entry omits in a seeded random order. Existing values are kept.
     pub fn complete(&mut self, seed: u64, nodes: &[Name]) {
+        self.complete_in(seed, &Group::only(nodes));
+    }
+
+    /// Like [`complete`](Self::complete), and gives each fault its group: that of the first node
+    /// that it names, or else the main one.
+    pub fn complete_in(&mut self, seed: u64, groups: &[Group]) {
         for (number, planned) in (1..).zip(&mut self.faults) {
             if planned.id == 0 {
                 planned.id = number;
             }
+            let Some(Group { nodes, .. }) = planned.settle_group(groups) else {
+                continue;
+            };
             // Each entry has its own stream, so editing one order does not affect the others.
             let mut stream = Stream::new(seed, Purpose::Schedule, number as u32);
             let mut rest: Vec<Name> = nodes.to_vec();
@@ -138,6 +152,15 @@ impl Schedule {
     /// # Errors
     /// Returns every problem, each with its entry and field.
     pub fn validate(&self, nodes: &[Name], duration_ms: u64) -> Result<(), ScheduleError> {
+        self.validate_in(&Group::only(nodes), duration_ms)
+    }
+
+    /// Like [`validate`](Self::validate), for a cluster of groups.
+    ///
+    /// # Errors
+    /// Returns every problem, each with its entry and field.
+    pub fn validate_in(&self, groups: &[Group], duration_ms: u64) -> Result<(), ScheduleError> {
+        let nodes = &Vec::from_iter(groups.iter().flat_map(|it| it.nodes.clone()));
         let mut problems = Vec::new();
         let mut ids = BTreeSet::new();
         let kinds = BTreeMap::from_iter(self.faults.iter().map(|it| (it.id, it.action.kind())));
@@ -187,13 +210,16 @@ impl Schedule {
             }
             let mut order = planned.order.clone();
             order.retain(|name| !is_alias(name));
-            if let Some(why) = order_problem(&order, nodes) {
+            let own = planned.reach.own(groups).map_or(&[][..], |it| &it.nodes);
+            if let Some((field, why)) = self.reach_problem(planned, groups) {
+                problem(field, why);
+            } else if let Some(why) = order_problem(&order, own) {
                 problem("order", why);
-            } else if planned.hits_nothing(&order) {
+            } else if planned.hits_nothing(&order, groups) {
                 let (field, choice) = fault.aim().choice();
                 problem(
                     field,
-                    format!("{choice} acts on nothing with {} nodes", nodes.len()),
+                    format!("{choice} acts on nothing with {} nodes", own.len()),
                 );
             }
         }
@@ -222,6 +248,7 @@ impl Planned {
             until: Vec::new(),
             action,
             order,
+            reach: Reach::default(),
         }
     }
 
@@ -242,10 +269,9 @@ impl Planned {
     }
 
     /// Returns whether the fault has no targets among these nodes, regardless of the leader.
-    fn hits_nothing(&self, order: &[Name]) -> bool {
+    fn hits_nothing(&self, order: &[Name], groups: &[Group]) -> bool {
         let leader = order.first().map(|node| &**node);
-        let prepared = self.action.fault().prepare(order, leader);
-        prepared.targets.is_empty()
+        self.prepare(order, leader, groups).targets.is_empty()
     }
 }
 

@@ -68,6 +68,17 @@ pub trait Target: Send + Sync {
     /// dead.
     fn resume(&self, node: &str) -> Result<Value, TargetError>;
 
+    /// Acts on one named program of a node, with the processes that still descend from it. The
+    /// evidence is that of the same action on a node. A program that does not run gives none.
+    fn on_program(
+        &self,
+        node: &str,
+        program: &str,
+        _: ProgramAction,
+    ) -> Result<Value, TargetError> {
+        Err(TargetError(format!("{node} has no program {program}")))
+    }
+
     /// Returns the network interface, or the reason it is unavailable.
     fn network(&self) -> Result<&dyn Network, Unavailable>;
 
@@ -105,6 +116,16 @@ pub trait Target: Send + Sync {
 
     /// Returns the resource limit interface, or the reason it is unavailable.
     fn limits(&self) -> Result<&dyn Limits, Unavailable>;
+}
+
+/// What can be done to one program of a node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[allow(missing_docs, reason = "as the methods of `Target`")]
+pub enum ProgramAction {
+    Kill,
+    Start,
+    Pause,
+    Resume,
 }
 
 /// A class of clocks of a process.

@@ -26,6 +26,16 @@ fn released_plan(
     file: Option<&Path>,
     typed_scenarios: Option<&str>,
 ) -> Result<at_root::Plan, PlanError> {
+    let hits_programs = plan.faults.explicit
+        && plan
+            .schedule
+            .faults
+            .iter()
+            .any(|it| it.reach.program.is_some());
+    let definition = plan.system.definition.as_ref();
+    if hits_programs || definition.is_some_and(|it| !it.groups.is_empty() || it.image.is_some()) {
+        return Err(PlanError::new(basics::TooNew("Plan").to_string()));
+    }
     let text = file.and_then(|file| std::fs::read_to_string(file).ok());
     let is_stored = text.is_some_and(|text| parse::has_field(&text, "schedule"));
     let is_drawn =

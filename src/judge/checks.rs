@@ -21,6 +21,7 @@ pub(crate) mod digests;
 pub(crate) mod durability;
 pub(crate) mod environment;
 pub(crate) mod failover;
+mod groups;
 pub(crate) mod linearizability;
 pub(crate) mod liveness;
 pub(crate) mod logs;

@@ -7,6 +7,7 @@ use histories::{Event, FaultSpan, History, Operations, RunInfo};
 use maelstrom::Challenge;
 
 use crate::notes::ending::Settled;
+use crate::notes::groups::Group;
 use crate::notes::messages::{MessageCounts, Messages};
 use crate::notes::roles::Roles;
 use crate::notes::{Note, Noted};
@@ -21,6 +22,9 @@ pub(crate) struct Record<'a> {
     pub conventions: Conventions,
     pub operations: Operations<'a>,
     pub faults: Vec<FaultSpan>,
+    /// At least one.
+    pub groups: Vec<Group>,
+    /// Those of the main group.
     pub roles: Roles,
     /// The events of faults and notes.
     pub nemesis: Vec<Event>,
@@ -71,6 +75,7 @@ impl<'a> Record<'a> {
             conventions: Conventions::of(run),
             operations: history.operations(),
             faults: history.faults(),
+            groups: Group::all(&nemesis),
             roles: Roles::among(&nemesis),
             nemesis,
         }
@@ -94,6 +99,12 @@ impl<'a> Record<'a> {
     /// Returns all notes of a kind, in order.
     pub fn notes<N: Note>(&self) -> impl Iterator<Item = Noted<N>> {
         N::all(&self.nemesis)
+    }
+
+    /// Returns the nodes of the main group. Empty if another tool recorded the history.
+    pub fn main_nodes(&self) -> Vec<String> {
+        let main = self.groups.iter().find(|it| it.is_main).zip(self.run);
+        main.map_or_else(Vec::new, |(group, run)| group.among(&run.nodes))
     }
 
     /// Returns the counts of the nodes' messages. They are empty unless the run routed them.

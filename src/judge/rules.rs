@@ -53,7 +53,10 @@ fn a_stalled_machine_excuses_a_missed_deadline(
     let stall = match violated(check)? {
         recovery::NAME => record.note::<Recovery>()?.stall,
         nodes::NAME if !has_dead_node(record) => record.note::<Nodes>()?.stall,
-        replicas::NAME => record.note::<Replicas>()?.stall,
+        replicas::NAME => {
+            let mut stalls = record.notes::<Replicas>().filter_map(|it| it.ok()?.stall);
+            stalls.find(|it| it.is_severe())
+        }
         _ => None,
     };
     let stall = stall.filter(|it| it.is_severe())?;

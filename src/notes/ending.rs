@@ -59,6 +59,9 @@ impl Note for Settled {
 /// The state no longer changes, and the final reads begin.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Replicas {
+    /// Set if the system has several groups.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub group: Option<String>,
     /// How many keys are read.
     #[serde(default)]
     pub keys: u64,

@@ -1,11 +1,10 @@
 //! Notes on the steps of the protocol that the nodes logged.
 
-use std::borrow::Borrow;
-
 use faults::schedule::Event;
 use serde::{Deserialize, Serialize};
 
 use super::Note;
+use super::groups::Group;
 use super::roles::{Role, Roles};
 
 /// A node logged a line that matches a pattern of `[events]`.
@@ -35,13 +34,17 @@ pub(crate) struct Step {
 }
 
 impl Step {
-    /// Returns the steps among nemesis events, without the malformed ones.
-    pub fn all(nemesis: impl IntoIterator<Item: Borrow<histories::Event>>) -> Vec<Step> {
+    /// Returns the main group's steps among nemesis events, without the malformed ones.
+    pub fn all(nemesis: &[histories::Event]) -> Vec<Step> {
+        Step::of_group(nemesis, &Group::main(nemesis))
+    }
+
+    pub fn of_group(nemesis: &[histories::Event], group: &Group) -> Vec<Step> {
         let steps = Logged::all(nemesis).filter_map(|noted| {
             let at_ns = noted.time_ns;
             noted.ok().map(|logged| Step { at_ns, logged })
         });
-        steps.collect()
+        steps.filter(|it| group.has(&it.logged.node)).collect()
     }
 
     /// Returns the earliest time at which its line can have been written.
@@ -71,6 +74,9 @@ pub(crate) fn leaderships(roles: &Roles, steps: &[Step]) -> Vec<Role> {
 /// What the search for events missed. Recorded at the end, if the definition has `[events]`.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct LogEvents {
+    /// Set if the system has several groups.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub group: Option<String>,
     /// The events whose patterns matched no line.
     pub unmatched: Vec<Event>,
     /// Each part of the logs that was not searched.

@@ -3,12 +3,16 @@
 use histories::{Event, History, Value, or_default};
 use serde::{Deserialize, Deserializer, Serialize};
 
+use super::groups::Group;
 use super::{Note, Noted};
 
 /// The note for a change of leader.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct LeaderChange {
+    /// Set if the system has several groups.
+    #[serde(deserialize_with = "as_text", skip_serializing_if = "Option::is_none")]
+    pub group: Option<String>,
     #[serde(deserialize_with = "as_text")]
     pub leader: Option<String>,
     #[serde(
@@ -131,16 +135,23 @@ impl Roles {
         Roles::among(&events)
     }
 
-    /// Reads the roles from nemesis events.
+    /// Reads the roles of the main group from nemesis events.
     pub fn among(events: &[Event]) -> Self {
+        Roles::of_group(events, &Group::main(events))
+    }
+
+    pub(crate) fn of_group(events: &[Event], group: &Group) -> Self {
         let mut roles = Roles::default();
-        LeaderChange::all(events).for_each(|change| roles.add_leader(change));
-        RoleChange::all(events).for_each(|change| roles.add_role(change));
+        LeaderChange::all(events).for_each(|change| roles.add_leader(change, group));
+        RoleChange::all(events).for_each(|change| roles.add_role(change, group));
         roles
     }
 
-    fn add_leader(&mut self, noted: Noted<LeaderChange>) {
+    fn add_leader(&mut self, noted: Noted<LeaderChange>, group: &Group) {
         let change = noted.note.unwrap_or_default();
+        if change.group != group.name {
+            return;
+        }
         let leader = Leader {
             at_ns: noted.time_ns,
             node: change.leader,
@@ -152,8 +163,11 @@ impl Roles {
         }
     }
 
-    fn add_role(&mut self, noted: Noted<RoleChange>) {
+    fn add_role(&mut self, noted: Noted<RoleChange>, group: &Group) {
         let change = noted.note.unwrap_or_default();
+        if !group.has(change.node.as_deref().unwrap_or_default()) {
+            return;
+        }
         self.terms_are_kept |= change.term_is_kept == Some(true);
         self.said.push(Role {
             at_ns: noted.time_ns,

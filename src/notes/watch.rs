@@ -60,6 +60,9 @@ pub(crate) enum Problem {
 /// The comparison of the digests that were sampled all through the run.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Sampled {
+    /// Set if the system has several groups.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub group: Option<String>,
     /// How many digests came with a position, without a node's repetitions.
     pub samples: u64,
     /// At how many positions two nodes were compared.

@@ -42,10 +42,25 @@ impl Plan {
         (election_ms > USUAL_MS && faults.quiet_start_ms == start_ms).then_some(election_ms)
     }
 
-    /// Returns the time that a slow system needs to elect a leader. It is 0 where the usual limits
-    /// suffice.
+    /// Returns the time that a slow system needs to elect a leader, in its slowest group. It is 0
+    /// where the usual limits suffice.
     pub(crate) fn elections_ms(&self) -> u64 {
-        let slow = self.election_ms().filter(|it| *it > USUAL_MS);
+        let main = self
+            .system
+            .definition()
+            .ok()
+            .and_then(|it| it.group.clone());
+        let others = self
+            .system
+            .definitions()
+            .into_iter()
+            .filter(|it| it.group != main);
+        let others = others.filter_map(|it| it.timing_with(&self.system.options, None).ok()?);
+        let others = others.map(|it| it.election_ms.min(TIME_MS_MAX));
+        let slow = others
+            .chain(self.election_ms())
+            .max()
+            .filter(|it| *it > USUAL_MS);
         slow.map_or(0, |it| it.saturating_mul(ELECTIONS))
     }
 
@@ -68,7 +83,9 @@ impl Plan {
     /// Returns whether the system has a leader that the other nodes could replace.
     fn can_fail_over(&self) -> bool {
         let elects = self.system.definition().is_ok_and(|it| it.has_elections());
-        elects && self.maelstrom.is_none() && self.system.nodes.len() >= 3
+        // Another group may break the tie between two.
+        let has_voters = self.system.nodes.len() >= 3 && self.system.main_count() >= 2;
+        elects && self.maelstrom.is_none() && has_voters
     }
 
     /// Returns the kinds of a first fault that outlasts a failover, the best first. Returns none if

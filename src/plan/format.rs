@@ -180,8 +180,11 @@ impl From<NetworkBackend> for cluster::Backend {
 pub struct SystemPlan {
     /// The system's name.
     pub name: String,
-    /// The nodes' names.
+    /// The nodes' names, group after group.
     pub nodes: Vec<Name>,
+    /// The main group, if the user chose it. No faults are drawn for the others then.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub group: Option<String>,
     /// One host per node, in order: an ssh `HOST` or `HOST=ADDRESS`. Empty for a local run.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub hosts: Vec<Host>,
@@ -387,6 +390,7 @@ impl Default for SystemPlan {
         SystemPlan {
             name: "raft-kv".to_owned(),
             nodes: node_names(5),
+            group: None,
             hosts: Vec::new(),
             docker: None,
             data_dir: None,
@@ -404,7 +408,7 @@ impl Default for SystemPlan {
 }
 
 /// `n1`, `n2` and so on.
-pub(crate) fn node_names(count: u64) -> Vec<Name> {
+fn node_names(count: u64) -> Vec<Name> {
     (1..=count).map(|n| format!("n{n}").into()).collect()
 }
 
@@ -474,17 +478,6 @@ impl SystemPlan {
         self.log_limit_mib.unwrap_or(64)
     }
 
-    /// The definition of the system.
-    ///
-    /// # Errors
-    /// Fails if the system is unknown.
-    pub fn definition(&self) -> Result<Arc<Definition>, PlanError> {
-        match &self.definition {
-            Some(definition) => Ok(definition.clone()),
-            None => systems::built_in::named(&self.name),
-        }
-    }
-
     /// Returns the system's client options with the plan's overrides applied.
     ///
     /// # Errors
@@ -501,6 +494,12 @@ impl SystemPlan {
     /// Selects a system by name or definition file. A value that has a slash or ends in `.toml` is
     /// a path relative to `base`.
     pub(crate) fn choose(&mut self, system: &str, base: &Path) -> Result<(), PlanError> {
+        if system.ends_with(".yml") || system.ends_with(".yaml") {
+            let error = PlanError::new(format!("{system} is YAML, and a definition is TOML"));
+            return Err(error.with_hint(format!(
+                "`whitewater init --compose {system}` writes a definition for a Compose file"
+            )));
+        }
         if !system.contains('/') && !system.ends_with(".toml") {
             (self.definition, self.here) = (None, None);
             system.clone_into(&mut self.name);

@@ -12,7 +12,8 @@ impl Plan {
         // Only Raft and its kin keep their terms, or have both terms and a commit index.
         let is_raft = roles.term_is_kept || roles.term.is_some() && roles.commit.is_some();
         let election_ms = self.election_ms().unwrap_or(USUAL_MS);
-        (is_raft && definition.has_elections())
-            .then(|| faults::liveness::limit_ms(election_ms, self.system.nodes.len()))
+        // Otherwise the clients also wait for a group that has its own pace.
+        (is_raft && definition.has_elections() && definition.has_clients())
+            .then(|| faults::liveness::limit_ms(election_ms, self.system.main_count()))
     }
 }

@@ -12,7 +12,7 @@ use workloads::{Workload, kinds};
 
 use super::format::Plan;
 use super::options::{PlanArgs, RunArgs, overlay, set};
-use super::{DiskKind, PlanError, for_maelstrom, node_names, scenarios, versions};
+use super::{DiskKind, PlanError, for_maelstrom, scenarios, versions};
 
 impl Plan {
     /// Builds a plan from the options, filling in defaults and generating the schedule.
@@ -129,11 +129,12 @@ pub(super) fn follow_system(plan: &mut Plan, text: &str, file: &Path) -> Result<
         return Ok(());
     };
     if !parse::has_field(text, "system.nodes") {
-        plan.system.nodes = node_names(match plan.system.hosts.len() {
-            0 => definition.nodes,
-            hosts => hosts as u64,
-        });
+        match plan.system.hosts.len() {
+            0 => plan.system.set_nodes(None),
+            _ => plan.system.fit_nodes_to_hosts(),
+        }
     }
+    plan.system.docker = plan.system.docker.take().or(definition.image.clone());
     if !parse::has_field(text, "workload.name") {
         plan.workload.name = definition.usual_workload().to_owned();
     }
@@ -177,7 +178,8 @@ pub(super) fn complete(plan: &mut Plan) {
     if let Some(program) = plan.check.program.take() {
         plan.check.set_program(program);
     }
-    plan.schedule.complete(plan.seed, &plan.system.nodes);
+    plan.schedule
+        .complete_in(plan.seed, &plan.system.fault_groups());
     if plan.faults.explicit && !plan.schedule.faults.is_empty() {
         let kinds = plan.schedule.faults.iter().map(|fault| fault.action.kind());
         plan.faults.kinds = kinds.map(|kind| (kind, 1)).collect();
@@ -261,6 +263,7 @@ fn schedule_inputs(plan: &Plan) -> impl PartialEq + use<> {
         plan.seed,
         plan.duration_ms,
         plan.system.nodes.clone(),
+        plan.system.group.clone(),
         plan.system.versions.len(),
         plan.faults.clone(),
     )
@@ -270,11 +273,14 @@ fn schedule_inputs(plan: &Plan) -> impl PartialEq + use<> {
 /// them.
 pub(crate) fn draw(plan: &mut Plan) -> Result<(), PlanError> {
     let ways = plan.ways_to_fail_over();
+    let groups = plan.system.fault_groups();
+    let main = groups.iter().find(|it| it.is_main);
     plan.schedule = loop {
         let mut kinds = plan.faults.kinds.clone();
         let is_upgraded = kinds.remove(&Kind::Upgrade).is_some();
-        let (nodes, rhythm) = (&plan.system.nodes, plan.faults.rhythm());
-        let draw = Draw::new(plan.seed, &kinds, nodes, plan.duration_ms, rhythm);
+        let (nodes, rhythm) = (main.map_or(&[][..], |it| &it.nodes), plan.faults.rhythm());
+        let mut draw = Draw::new(plan.seed, &kinds, nodes, plan.duration_ms, rhythm);
+        draw.groups = &groups;
         let mut drawn = match &mut plan.faults.scenarios {
             Some(scenarios) => scenarios.draw(&draw, plan.faults.required),
             None => Schedule::draw_with_failover(&draw, ways),
@@ -293,6 +299,7 @@ pub(crate) fn draw(plan: &mut Plan) -> Result<(), PlanError> {
             drawn => break drawn.map_err(|error| PlanError::new(error.to_string()))?,
         }
     };
+    plan.schedule.complete_in(plan.seed, &groups);
     let crashes = plan.crashes();
     let lacks_learners = plan.system.definition().is_ok_and(|it| !it.has_learners());
     for fault in &mut plan.schedule.faults {
@@ -317,7 +324,12 @@ fn exclude_kinds(plan: &mut Plan) -> Result<(), PlanError> {
         // `validate` reports the unknown system.
         return Ok(());
     };
-    for (kind, reason) in &definition.faults.exclude {
+    // Scenarios and the first failover hit the main group with any kind of the run.
+    let of_group = definition
+        .as_group()
+        .into_iter()
+        .flat_map(|it| &it.faults.exclude);
+    for (kind, reason) in definition.faults.exclude.iter().chain(of_group) {
         if plan.faults.kinds.remove(kind).is_some() && plan.faults.required {
             let name = &definition.name;
             let error = PlanError::new(format!("{name} takes no fault {kind}: {reason}"));

@@ -78,22 +78,31 @@ pub(super) fn validate_names(plan: &Plan) -> Result<(), PlanError> {
         None => plan.duration_ms,
     };
     plan.schedule
-        .validate(&plan.system.nodes, end_ms)
+        .validate_in(&plan.system.fault_groups(), end_ms)
         .map_err(|error| PlanError::new(error.to_string()))
 }
 
 /// Refuses an invalid pattern, and an endless wait for an event that the definition cannot show.
 fn validate_log_conditions(plan: &Plan) -> Result<(), PlanError> {
-    let definition = plan.system.definition().ok();
-    let shows = |event| definition.as_ref().is_some_and(|it| it.events.shows(event));
+    let groups = plan.system.groups().unwrap_or_default();
     for (entry, planned) in plan.schedule.faults.iter().enumerate() {
+        let shows = |event, node: &Option<Name>| {
+            let named = groups
+                .iter()
+                .find(|it| node.iter().any(|node| it.nodes.contains(node)));
+            let own = groups
+                .iter()
+                .find(|it| it.group.as_deref() == planned.reach.group.as_deref());
+            let definition = named.or(own).and_then(|it| it.definition().ok());
+            definition.is_some_and(|it| it.events.shows(event))
+        };
         let refuse = |why| PlanError::new(format!("schedule[{entry}]: {why}"));
         for condition in planned.conditions() {
             if let Some(Sign::Pattern(pattern)) = condition.sign() {
                 Pattern::try_from(pattern).map_err(refuse)?;
             }
-            if let Condition::Logs(event, _) = condition
-                && !shows(*event)
+            if let Condition::Logs(event, node) = condition
+                && !shows(*event, node)
             {
                 let why = format!("it waits for \"{condition}\", and no pattern shows that event");
                 return Err(refuse(why).with_hint(format!(
@@ -108,6 +117,7 @@ fn validate_log_conditions(plan: &Plan) -> Result<(), PlanError> {
 
 fn validate_system_and_workload(plan: &Plan) -> Result<(), PlanError> {
     let definition = plan.system.definition()?;
+    plan.system.validate_groups()?;
     validate_system(plan, &definition)?;
     let workloads = kinds::names();
     if !workloads.contains(&plan.workload.name.as_str()) {
@@ -186,5 +196,5 @@ fn is_node_name(name: &str) -> bool {
         && name != faults::CLIENTS
         && name
             .bytes()
-            .all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
+            .all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
 }

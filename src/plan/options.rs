@@ -12,9 +12,7 @@ use faults::kinds::Kind;
 
 use super::format::{FaultPlan, Plan};
 use super::model_program::ModelProgram;
-use super::{
-    DiskKind, HistoryFormat, NetworkBackend, PlanError, SandboxMode, node_names, versions,
-};
+use super::{DiskKind, HistoryFormat, NetworkBackend, PlanError, SandboxMode, versions};
 use crate::options::{LimitArgs, OutputArgs, StoreArgs};
 use crate::units::time_ms;
 pub use transactions::TransactionArgs;
@@ -49,6 +47,10 @@ pub struct PlanArgs {
     /// ./mine.toml (docs/systems.md) [default: raft-kv]
     #[arg(long, value_name = "NAME|FILE")]
     pub system: Option<String>,
+    /// In a system with groups, the only one that faults and scenarios hit. --nodes, --binary and
+    /// --versions are then for this group (docs/groups.md) [default: faults hit all]
+    #[arg(long, value_name = "NAME")]
+    pub group: Option<String>,
     /// Number of nodes [default: set by the system, 5 for raft-kv]
     #[arg(long, value_name = "N")]
     pub nodes: Option<u64>,
@@ -275,17 +277,22 @@ pub(super) fn set<T>(field: &mut T, typed: Option<T>) {
 fn overlay_system(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
     if let Some(system) = &args.system {
         plan.system.choose(system, Path::new(""))?;
-        // `validate` reports an unknown system.
-        if let Ok(definition) = plan.system.definition() {
-            plan.system.nodes = node_names(definition.nodes);
-            if !definition.workloads.contains(&plan.workload.name) {
-                plan.workload.name = definition.usual_workload().to_owned();
-            }
+        plan.system.group = None;
+    }
+    set(&mut plan.system.group, args.group.clone().map(Some));
+    // `validate` reports an unknown system.
+    if (args.system.is_some() || args.group.is_some())
+        && let Ok(definition) = plan.system.definition()
+    {
+        plan.system.set_nodes(None);
+        set(&mut plan.system.docker, definition.image.clone().map(Some));
+        if !definition.workloads.contains(&plan.workload.name) {
+            plan.workload.name = definition.usual_workload().to_owned();
         }
     }
     // Bound the allocation. `validate` rejects a count that is too high.
     if let Some(count) = args.nodes {
-        plan.system.nodes = node_names(count.min(1_000));
+        plan.system.set_nodes(Some(count.min(1_000)));
     }
     if !args.hosts.is_empty() {
         plan.system.hosts.clone_from(&args.hosts);
@@ -298,7 +305,7 @@ fn overlay_system(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
     plan.system.log_limit_mib = args.log_limit.or(plan.system.log_limit_mib);
     let hosts = plan.system.hosts.len();
     if args.nodes.is_none() && hosts > 0 && hosts != plan.system.nodes.len() {
-        plan.system.nodes = node_names(hosts as u64);
+        plan.system.fit_nodes_to_hosts();
     }
     if !args.bugs.is_empty() {
         plan.system.bugs.clone_from(&args.bugs);

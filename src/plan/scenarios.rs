@@ -1,13 +1,14 @@
 //! The scenarios of a plan and the system timing they assume.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use faults::kinds::{CrashKind, Kind, Point};
 use faults::scenario::{Offer, Scenario, Scene, Staging};
 use faults::schedule::{Draw, Event, Schedule};
 use faults::{Profile, Timing};
 use serde::{Deserialize, Serialize};
-use systems::definition::Definition;
+use systems::definition::{Definition, Faults};
 
 use super::format::Plan;
 use super::{PlanError, SandboxMode};
@@ -86,8 +87,11 @@ impl Plan {
 
     /// Returns how drawn crash points may crash a node.
     pub(crate) fn crashes(&self) -> &'static [CrashKind] {
-        let definition = self.system.definition();
-        match definition.is_ok_and(|it| it.faults.exclude.contains_key(&Kind::PowerLoss)) {
+        let excludes = |it: &Faults| it.exclude.contains_key(&Kind::PowerLoss);
+        let is_excluded = |it: Arc<Definition>| {
+            excludes(&it.faults) || it.groups.values().any(|it| excludes(&it.faults))
+        };
+        match self.system.definition().is_ok_and(is_excluded) {
             true => &[CrashKind::Kill],
             false => CrashKind::ALL,
         }
@@ -95,7 +99,7 @@ impl Plan {
 
     /// Returns the scenarios that the plan's fault kinds and cluster size allow.
     pub(crate) fn fitting_scenarios(&self) -> BTreeSet<Scenario> {
-        let fits = |it: &Scenario| self.can_play(*it, self.system.nodes.len());
+        let fits = |it: &Scenario| self.can_play(*it, self.system.main_count());
         Scenario::ALL.iter().copied().filter(fits).collect()
     }
 
@@ -151,6 +155,12 @@ pub(crate) fn refuse_unplayable(
         .or(args.has_rhythm().then_some(rhythm))
     {
         let error = PlanError::new(format!("no scenarios can be drawn: {why}"));
+        let main = plan.system.definition()?;
+        let mut groups = main.each_group().into_iter();
+        let fit = groups.find(|it| it.group != main.group && it.has_elections() && it.nodes >= 3);
+        if let Some(group) = fit.and_then(|it| it.group) {
+            return Err(error.with_hint(format!("--group {group} plays them on that group")));
+        }
         return Err(error.with_hint("--scenarios none draws single faults"));
     }
     let fits = |it: &Scenario| sizes.iter().any(|nodes| plan.can_play(*it, *nodes));
@@ -186,7 +196,7 @@ pub(super) fn overlay(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError>
         return Ok(());
     }
     let definition = plan.system.definition()?;
-    refuse_unplayable(plan, args, named.as_ref(), &[plan.system.nodes.len()])?;
+    refuse_unplayable(plan, args, named.as_ref(), &[plan.system.main_count()])?;
     let timing = definition.timing_with(&plan.system.options, typed.election_timeout)?;
     let timing = timing.ok_or_else(|| {
         PlanError::new(format!("scenarios need the election timeout of {}", definition.name))

@@ -173,11 +173,9 @@ impl Page<'_> {
 }
 
 fn nodes(plan: &Plan) -> String {
-    format!(
-        "{}: {}",
-        plan.system.nodes.len(),
-        plan.system.nodes.join(" ")
-    )
+    let groups = plan.system.fault_groups();
+    let groups = Vec::from_iter(groups.iter().map(|it| it.nodes.join(" ")));
+    format!("{}: {}", plan.system.nodes.len(), groups.join(", "))
 }
 
 fn fact(name: &str, value: &str) -> Markup {

@@ -53,8 +53,8 @@ pub struct Setup<'a> {
 /// A serving cluster with its clients.
 pub struct Started {
     pub backend: Box<dyn Backend>,
-    /// The definition, filled in. Without it the controller cannot probe the nodes.
-    pub system: Option<System>,
+    /// The definition of each group, filled in. Without any, the controller cannot probe the nodes.
+    pub groups: Vec<System>,
     pub load: Load,
 }
 

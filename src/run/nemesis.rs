@@ -35,8 +35,6 @@ pub struct Nemesis<'a> {
     pub start: Instant,
     /// Ends the schedule early.
     pub signal: &'a Signal,
-    /// The leader at this moment, as far as known.
-    pub leader: &'a dyn Fn() -> Option<String>,
     /// Returns the leaders and operations observed so far. The nemesis adds the faults.
     pub observed: &'a dyn Fn() -> Observed,
     /// Whether every node answers and all agree on one leader.
@@ -68,10 +66,14 @@ pub fn follow(nemesis: &Nemesis<'_>, injector: &mut Injector) -> Vec<Fault> {
         let awaits_log = agenda.awaits_log();
         (nemesis.logged)(agenda.sightings(), awaits_log);
         let mut observed = (nemesis.observed)();
-        observed.injected.clone_from(&faults_seen.injected);
-        observed.healed.clone_from(&faults_seen.healed);
         disks.poll(injector, agenda.sightings());
-        observed.fired.clone_from(&disks.fired);
+        let add_faults = |observed: &mut Observed| {
+            observed.injected.clone_from(&faults_seen.injected);
+            observed.healed.clone_from(&faults_seen.healed);
+            observed.fired.clone_from(&disks.fired);
+        };
+        add_faults(&mut observed);
+        observed.groups.values_mut().for_each(add_faults);
         agenda.set_all_follow((nemesis.all_follow)());
         match agenda.next(ms(nemesis.start.elapsed()), &observed) {
             Next::Inject(at) => {
@@ -133,7 +135,7 @@ pub fn follow(nemesis: &Nemesis<'_>, injector: &mut Injector) -> Vec<Fault> {
 
 /// Begins and injects a fault. Returns whether it was injected.
 fn inject(nemesis: &Nemesis<'_>, injector: &mut Injector, planned: &Planned) -> bool {
-    let leader = (nemesis.leader)();
+    let leader = (nemesis.observed)().for_fault(planned).leader.clone();
     let begun = injector.begin(planned, leader.as_deref());
     let refused = begun.phase == FaultPhase::Error;
     (nemesis.record)(begun);
@@ -191,17 +193,11 @@ pub fn describe(fault: &Fault) -> String {
         FaultPhase::Heal => "heal",
         FaultPhase::Error => "could not go on with",
     };
-    let shape = Parameters::of(&fault.parameters).shape;
-    let shape = shape.map_or_else(String::new, |shape| format!(" {shape}"));
-    let targets: Vec<&str> = fault.targets.iter().map(|name| &**name).collect();
-    let targets = match targets.is_empty() {
-        true => String::new(),
-        false => format!(" on {}", targets.join(" ")),
-    };
+    let aim = Parameters::of(&fault.parameters).describe("on ", &fault.targets);
     let doubt = match (fault.phase, fault.effective) {
         (FaultPhase::Heal, Some(false)) => " (it had no effect)".to_owned(),
         (FaultPhase::Error, _) => format!(" ({})", fault.evidence),
         _ => String::new(),
     };
-    format!("{what} {}{shape}{targets}{doubt}", fault.kind)
+    format!("{what} {}{aim}{doubt}", fault.kind)
 }

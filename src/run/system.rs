@@ -1,6 +1,7 @@
-//! The system under test: its definition, filled in for one run's nodes.
+//! The system under test: its definition, filled in for one run's nodes, one group at a time.
 
 pub mod commands;
+pub mod groups;
 mod inventory;
 mod load;
 pub mod members;
@@ -8,33 +9,40 @@ mod nodes;
 pub mod probe;
 mod steps;
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use basics::{Error, Result};
 use cluster::network::DNS_PORT;
-use cluster::remote::{NodePlace, Shell};
+use cluster::remote::{NodePlace, Remote, Shell};
 use cluster::{Addresses, Mode};
+use faults::Name;
 use systems::definition::Definition;
 use systems::layout::Layout;
 use systems::{Captured, Place, Scope};
 use workloads::clients::Node;
 use workloads::clients::options::ClientOptions;
 use workloads::clients::program::Probers;
+use workloads::clients::protocol::Setting;
 
-use crate::plan::format::{Plan, SystemPlan};
+use crate::plan::format::SystemPlan;
 use crate::plan::programs::{self, Found};
 use crate::store::RunFolder;
 
-/// The system under test.
+/// One group of the system's nodes, or all if it has no groups. Nodes are numbered within it.
 #[derive(Clone)]
 pub struct System {
+    /// Whether it is the run's main group.
+    pub is_main: bool,
     pub definition: Arc<Definition>,
     pub program: Found,
     /// The named versions, oldest first. The first is `program`. Empty if the plan names none.
     versions: Vec<(String, Found)>,
     places: Vec<Place>,
+    /// The nodes of every group that has a name.
+    groups: BTreeMap<String, Vec<Place>>,
     /// Each node's shell, if commands for it do not run locally.
     shells: Vec<Option<Shell>>,
     /// Whether the nodes see this machine's programs and files.
@@ -52,9 +60,13 @@ pub struct System {
 }
 
 impl System {
-    /// Finds the program, and gives every node its place in the run folder.
-    pub fn local(plan: &Plan, folder: &RunFolder, addresses: &Addresses) -> Result<Self> {
-        let (whole, plan) = (plan, plan.system.clone());
+    /// Finds the group's program, and gives each of its nodes its place in the run folder.
+    pub fn local(
+        plan: SystemPlan,
+        setting: &Setting,
+        folder: &RunFolder,
+        addresses: &Addresses,
+    ) -> Result<Self> {
         let definition = plan.definition().map_err(Error::failed)?;
         let versions = plan.versions.iter().map(|version| {
             let found = programs::find_version(&definition, version, plan.here());
@@ -79,14 +91,18 @@ impl System {
                 folder,
             }
         };
-        let places: Vec<Place> = addresses.nodes().map(place).collect();
-        let has_names = addresses.mode() == Mode::Sandbox
-            && definition.ports.values().all(|port| *port != DNS_PORT);
-        let system = System {
+        let nodes = addresses.nodes().filter(|it| plan.nodes.contains(it.0));
+        let places: Vec<Place> = nodes.map(place).collect();
+        let serves_names = |it: &Definition| it.ports.values().any(|port| *port == DNS_PORT);
+        let has_names =
+            addresses.mode() == Mode::Sandbox && !definition.each_group().iter().any(serves_names);
+        Ok(System {
+            is_main: false,
+            groups: BTreeMap::new(),
             has_names,
             captured: None,
             lives: steps::Lives::default(),
-            probers: load::probers(whole, folder, client_nodes(&definition, &places)),
+            probers: load::probers(setting, client_nodes(&definition, &places)),
             definition,
             program,
             versions,
@@ -95,18 +111,7 @@ impl System {
             is_local: true,
             plan,
             programs: Vec::new(),
-        };
-        system.with_programs_recorded(folder)
-    }
-
-    /// Lists the programs of the run, also in its folder.
-    fn with_programs_recorded(mut self, folder: &RunFolder) -> Result<Self> {
-        self.programs = self.inventory().map_err(|why| self.problem(why))?;
-        self.captured = Some(Captured::default());
-        let list = serde_json::to_vec_pretty(&self.programs).map_err(Error::failed)?;
-        let written = folder.write(inventory::FILE, &list);
-        written.map_err(Error::failed)?;
-        Ok(self)
+        })
     }
 
     /// Says which programs of the run are not of the nodes' installation, if any.
@@ -114,21 +119,21 @@ impl System {
         inventory::mix(&self.programs)
     }
 
-    /// Creates the system for nodes on hosts or in containers. Also returns the candidate names of
-    /// the nodes' program there. An empty list means this executable.
+    /// Creates the group for nodes on hosts or in containers.
     pub fn remote(
-        plan: &Plan,
+        plan: SystemPlan,
+        setting: &Setting,
         folder: &RunFolder,
+        remote: &Remote,
         places: &[NodePlace],
-    ) -> Result<(Self, Vec<String>)> {
-        let (whole, plan) = (plan, plan.system.clone());
-        let definition = plan.definition().map_err(Error::failed)?;
+    ) -> Result<Self> {
+        let mut definition = plan.definition().map_err(Error::failed)?;
+        if let Some(image) = plan.nodes.first().and_then(|node| remote.image(node)) {
+            groups::follow_image(Arc::make_mut(&mut definition), image)?;
+        }
         let found = programs::on_hosts(&definition, plan.binary.as_deref());
-        let (program, programs) = found.map_err(Error::failed)?;
-        let programs = match plan.binary {
-            Some(_) => programs,
-            None => programs::filled(&programs, plan.here()),
-        };
+        let (program, _) = found.map_err(Error::failed)?;
+        let places = Vec::from_iter(places.iter().filter(|it| plan.nodes.contains(&it.name)));
         let shells = places.iter().map(|place| place.shell.clone()).collect();
         let run = folder.path().file_name().unwrap_or_default().display();
         let home = |place: &NodePlace| match &plan.data_dir {
@@ -142,11 +147,13 @@ impl System {
             folder: place.folder.clone(),
         });
         let places: Vec<Place> = places.collect();
-        let system = System {
+        Ok(System {
+            is_main: false,
+            groups: BTreeMap::new(),
             has_names: plan.docker.is_some(),
             captured: None,
             lives: steps::Lives::default(),
-            probers: load::probers(whole, folder, client_nodes(&definition, &places)),
+            probers: load::probers(setting, client_nodes(&definition, &places)),
             definition,
             program,
             versions: Vec::new(),
@@ -155,13 +162,43 @@ impl System {
             is_local: false,
             plan,
             programs: Vec::new(),
-        };
-        Ok((system.with_programs_recorded(folder)?, programs))
+        })
+    }
+
+    /// Returns the names to look up for the program of remote nodes. Empty means this executable.
+    pub fn remote_programs(&self) -> Vec<String> {
+        match &self.plan.binary {
+            Some(binary) => vec![binary.display().to_string()],
+            None => self.candidates(),
+        }
+    }
+
+    /// Returns its name as a group, if the system has several.
+    pub fn group(&self) -> Option<&str> {
+        self.definition
+            .group
+            .as_deref()
+            .filter(|_| self.groups.len() > 1)
+    }
+
+    /// Returns the names of its nodes.
+    pub fn names(&self) -> &[Name] {
+        &self.plan.nodes
     }
 
     /// Describes the system and its program for the user.
     pub fn describe(&self) -> String {
-        let mut text = self.definition.name.clone();
+        let mut text = match self.group() {
+            Some(group) => format!("group {group} ({}):", self.names().join(" ")),
+            None => self.definition.name.clone(),
+        };
+        text.extend(
+            self.definition
+                .image
+                .as_ref()
+                .and(self.plan.docker.as_ref())
+                .map(|it| format!(" image {it}")),
+        );
         let describe = |Found { path, version, .. }: &Found| {
             let path = path.as_ref().map(|path| format!("({})", path.display()));
             let parts = [version.clone(), path].into_iter().flatten();
@@ -182,7 +219,7 @@ impl System {
         if let Some(mix) = self.mix() {
             text.push_str(&format!(", {mix}"));
         }
-        if self.definition.roles.is_none() {
+        if self.definition.roles.is_none() && self.is_main {
             text.push_str(": no leaders, so faults of the leader hit the first node drawn");
         }
         text
@@ -195,6 +232,14 @@ impl System {
         let files =
             files.map(|file| Ok((scope.expand(&file.path)?.into(), scope.expand(&file.text)?)));
         files.collect()
+    }
+
+    /// Returns what is copied into node `at`'s container, each after its path there.
+    pub fn copies(&self, at: usize) -> Result<Vec<(&str, PathBuf)>> {
+        let (scope, copies) = (self.scope(at)?, self.definition.copy.iter());
+        copies
+            .map(|(to, from)| Ok((to.as_str(), scope.expand(from)?.into())))
+            .collect()
     }
 
     /// Returns node `at`'s logs other than its standard streams, as paths on its host.
@@ -288,6 +333,7 @@ impl System {
         let mut layout = Layout::new(&self.definition, &self.places, plan.here(), &plan.options);
         layout.captured = self.captured.as_ref();
         layout.has_names = self.has_names;
+        layout.groups = &self.groups;
         layout
     }
 

@@ -32,7 +32,10 @@ released! {
         commands: BTreeMap<String, FaultCommand> as values,
         faults: Faults as _, timing: Times, vary: Vary,
         client: ClientOptions as _,
-    } and { events: new::Events::default() }
+    } and {
+        events: new::Events::default(), image: None, copy: BTreeMap::new(),
+        groups: BTreeMap::new(), client_group: None, group: None,
+    }
 }
 
 impl<'de> Deserialize<'de> for Definition {
@@ -71,14 +74,14 @@ released! {
         args: Vec<String>, args_of_first: Vec<String>, args_of_others: Vec<String>,
         args_of_new_cluster: Vec<String>, env: BTreeMap<String, String>, user: Option<String>,
         pass_option: Vec<String>,
-    } and { restart: None }
+    } and { ..Default::default() }
 }
 released! {
     #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
     #[serde(from = "new::Step", into = "new::Step")]
     pub struct Step => new::Step {
         command: Vec<String>, on: On,
-    }
+    } and { name: None, env: BTreeMap::new() }
 }
 released! {
     #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -200,6 +203,9 @@ pub fn builtin(name: &str) -> Result<Arc<Definition>, Problem> {
 impl Definition {
     /// Leaves out `[members]` if nodes must be emptied, which the released table cannot say.
     fn of(mut definition: new::Definition) -> Result<Self, Problem> {
+        if !definition.groups.is_empty() || definition.image.is_some() {
+            return Err(Problem::new(TooNew("Definition").to_string()));
+        }
         if !definition.readmits() {
             definition.members = None;
         }

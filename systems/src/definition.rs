@@ -2,6 +2,7 @@
 
 pub(crate) mod commands;
 pub(crate) mod events;
+pub(crate) mod groups;
 pub(crate) mod members;
 pub(crate) mod probe;
 pub(crate) mod replicas;
@@ -27,14 +28,8 @@ pub use versions::{ProgramVersion, is_version_name, version_numbers};
 use workloads::Pattern;
 use workloads::clients::options::ClientOptions;
 
-/// A system under test.
-///
-/// Some fields are templates. Their placeholders are filled in for each node.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields)]
-#[non_exhaustive]
-pub struct Definition {
+groups::declare! {
+of_the_system {
     /// Its name: letters, digits and dashes.
     pub name: String,
     /// A one-line description.
@@ -45,22 +40,47 @@ pub struct Definition {
     #[serde(default)]
     #[cfg_attr(test, schemars(length(min = 1)))]
     pub workloads: Vec<String>,
+    /// The options that a user can set with `--system-option NAME=VALUE`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub options: BTreeMap<String, SystemOption>,
+    /// The faults that the system does not tolerate.
+    #[serde(default, skip_serializing_if = "Faults::is_empty")]
+    pub faults: Faults,
+    /// The settings that a campaign may vary between runs.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub vary: Vary,
+    /// The client that speaks to it.
+    pub client: ClientOptions,
+    /// Groups of nodes by name, for a system whose nodes differ. Each describes its nodes in the
+    /// fields that a system without groups has at its top.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub groups: BTreeMap<String, Group>,
+    /// The group that the client talks to. Required with several groups.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub client_group: Option<String>,
+}
+of_each_group {
     /// The default number of nodes.
     #[serde(default = "usual_nodes")]
     #[cfg_attr(test, schemars(range(min = 1, max = 31)))]
     pub nodes: u64,
     /// Its program.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub program: Program,
+    /// The image of the nodes' containers. Without `[program]`, they run its entry point.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub image: Option<String>,
+    /// Files and folders of this machine (templates) to copy into each container, by their path
+    /// there.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub copy: BTreeMap<String, String>,
     /// The program versions that upgrades and rollbacks switch between, by name. A run uses only
     /// the versions requested for it.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub versions: BTreeMap<String, ProgramVersion>,
     /// The ports of a node by name. Clients are served on `client`.
-    #[cfg_attr(test, schemars(extend("required" = ["client"])))]
-    pub ports: BTreeMap<String, u16>,
-    /// The options that a user can set with `--system-option NAME=VALUE`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub options: BTreeMap<String, SystemOption>,
+    pub ports: BTreeMap<String, u16>,
     /// Lists of nodes, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub lists: BTreeMap<String, List>,
@@ -74,8 +94,9 @@ pub struct Definition {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub teardown: Vec<Step>,
     /// The node's main process.
+    #[serde(default)]
     pub node: Node,
-    /// Other processes on the node. They are killed, paused and partitioned with the main one.
+    /// Other processes on the node. Faults of the node hit them with the main one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub beside: Vec<Step>,
     /// How the cluster is started.
@@ -102,17 +123,10 @@ pub struct Definition {
     /// Administrative commands by name. The `command` fault runs one of them against a node.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub commands: BTreeMap<String, FaultCommand>,
-    /// The faults that the system does not tolerate.
-    #[serde(default, skip_serializing_if = "Faults::is_empty")]
-    pub faults: Faults,
     /// The system's timing parameters.
     #[serde(default, skip_serializing_if = "is_default")]
     pub timing: Times,
-    /// The settings that a campaign may vary between runs.
-    #[serde(default, skip_serializing_if = "is_default")]
-    pub vary: Vary,
-    /// The client that speaks to it.
-    pub client: ClientOptions,
+}
 }
 
 fn is_default<T: Default + PartialEq>(table: &T) -> bool {
@@ -207,6 +221,9 @@ pub struct List {
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct Node {
+    /// The name by which a fault can kill or pause this program without the others of its node.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
     /// The program's arguments (templates).
     pub args: Vec<String>,
     /// Extra arguments for the first node (templates).
@@ -262,6 +279,12 @@ pub struct Step {
     /// The nodes that run the command.
     #[serde(default)]
     pub on: On,
+    /// In `[[beside]]`: the name by which a fault can kill or pause this program alone.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// Environment variables of this command alone (templates).
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub env: BTreeMap<String, String>,
 }
 
 /// A selection of nodes.
@@ -358,6 +381,20 @@ impl Definition {
     /// Returns the version names, oldest first. The order is numeric: 3.10 comes after 3.4.
     pub fn version_names(&self) -> Vec<&str> {
         versions::oldest_first(&self.versions)
+    }
+
+    /// Returns the names of a node's programs, each with the nodes that run it.
+    pub fn named_programs(&self) -> impl Iterator<Item = (&str, On)> {
+        let beside = self.beside.iter().map(|it| (&it.name, it.on));
+        let all = [(&self.node.name, On::All)].into_iter().chain(beside);
+        all.filter_map(|(name, on)| Some((name.as_deref()?, on)))
+    }
+
+    /// Returns whether the nodes run the entry point of their image.
+    pub fn runs_entry_point(&self) -> bool {
+        self.image.is_some()
+            && self.program.candidates.is_empty()
+            && self.program.embedded.is_none()
     }
 
     /// Returns the client port.

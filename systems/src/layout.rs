@@ -8,7 +8,7 @@ use std::path::Path;
 use basics::Result;
 
 use crate::captured::{self, Captured};
-use crate::definition::Definition;
+use crate::definition::{Definition, List};
 use crate::scope::{Place, Scope};
 
 /// A definition and the nodes it is filled in for.
@@ -27,6 +27,8 @@ pub struct Layout<'a> {
     pub captured: Option<&'a Captured>,
     /// Whether the nodes resolve each other by name.
     pub has_names: bool,
+    /// The nodes of every group, if the system has groups.
+    pub groups: &'a BTreeMap<String, Vec<Place>>,
 }
 
 impl<'a> Layout<'a> {
@@ -37,7 +39,9 @@ impl<'a> Layout<'a> {
         here: &'a Path,
         options: &'a BTreeMap<String, String>,
     ) -> Self {
+        static NO_GROUPS: BTreeMap<String, Vec<Place>> = BTreeMap::new();
         Layout {
+            groups: &NO_GROUPS,
             definition,
             nodes,
             here,
@@ -60,16 +64,49 @@ impl<'a> Layout<'a> {
     pub fn scope(&self, at: usize) -> Result<Scope> {
         let mut scope = self.plain_scope(at);
         for (name, list) in &self.definition.lists {
-            let items: Result<Vec<String>> = (0..self.nodes.len())
-                .filter(|other| !list.others || *other != at)
-                .map(|other| self.plain_scope(other).expand(&list.each))
-                .collect();
+            let items = self.list(list, Some(at));
             // A list of captured values exists once all of them do.
             if items.is_ok() || self.captured.is_none() || !list.each.contains(captured::PREFIX) {
-                scope.set(format!("list.{name}"), items?.join(&list.separator));
+                scope.set(format!("list.{name}"), items?);
             }
         }
+        for (group, name, list) in self.lists_of_groups() {
+            scope.set(format!("group.{group}.list.{name}"), list?);
+        }
         Ok(scope)
+    }
+
+    /// Fills in a list, for the node at index `reader` or for one of another group.
+    fn list(&self, list: &List, reader: Option<usize>) -> Result<String> {
+        let items: Vec<String> = (0..self.nodes.len())
+            .filter(|other| !list.others || Some(*other) != reader)
+            .map(|other| self.plain_scope(other).expand(&list.each))
+            .collect::<Result<_>>()?;
+        Ok(items.join(&list.separator))
+    }
+
+    /// Returns every group's lists of all its nodes, each after its group and its name.
+    pub(crate) fn lists_of_groups(&self) -> Vec<(&str, String, Result<String>)> {
+        let mut lists = Vec::new();
+        for (group, nodes) in self.groups {
+            let Ok(definition) = &self.definition.of_group(group) else {
+                continue;
+            };
+            let layout = Layout {
+                definition,
+                nodes,
+                ..*self
+            };
+            // What a group captures is its own.
+            let shared = definition
+                .lists
+                .iter()
+                .filter(|it| !it.1.each.contains(captured::PREFIX));
+            for (name, list) in shared {
+                lists.push((group.as_str(), name.clone(), layout.list(list, None)));
+            }
+        }
+        lists
     }
 
     /// Returns the program's arguments for the node at index `at`.
@@ -127,10 +164,14 @@ impl<'a> Layout<'a> {
     /// Returns the scope without lists, which are built from it.
     pub(crate) fn plain_scope(&self, at: usize) -> Scope {
         let mut scope = self.common_scope();
-        if let Some(first) = self.nodes.first() {
-            scope.set("first.name".to_owned(), first.name.clone());
-            scope.set("first.ip".to_owned(), first.ip.to_string());
-            scope.set("first.host".to_owned(), self.host(first));
+        let groups = self.groups.iter();
+        let groups = groups.map(|(name, nodes)| (format!("group.{name}."), &nodes[..]));
+        for (group, nodes) in groups.chain([(String::new(), self.nodes)]) {
+            if let Some(first) = nodes.first() {
+                scope.set(format!("{group}first.name"), first.name.clone());
+                scope.set(format!("{group}first.ip"), first.ip.to_string());
+                scope.set(format!("{group}first.host"), self.host(first));
+            }
         }
         if let Some(node) = self.nodes.get(at) {
             scope.set("node.name".to_owned(), node.name.clone());
@@ -166,6 +207,11 @@ impl<'a> Layout<'a> {
         self.add_captured(&mut scope, None);
         for (name, port) in &self.definition.ports {
             scope.set(format!("port.{name}"), port.to_string());
+        }
+        for (group, of_group) in &self.definition.groups {
+            for (name, port) in &of_group.ports {
+                scope.set(format!("group.{group}.port.{name}"), port.to_string());
+            }
         }
         for (name, option) in &self.definition.options {
             let value = self.options.get(name).unwrap_or(&option.default);

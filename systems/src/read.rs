@@ -5,9 +5,9 @@ use std::path::Path;
 
 use workloads::clients::options::ClientOptions;
 
-use crate::definition::Definition;
+use crate::definition::{Definition, Group};
 use crate::layout::Layout;
-use crate::parse::{self, Problem, line_of_field};
+use crate::parse::{self, Problem, invalid, line_of_field};
 
 impl Definition {
     /// Reads and validates a definition file.
@@ -37,7 +37,17 @@ impl Definition {
         if !parse::has_field(text, "workloads") {
             definition.offer_workloads();
         }
-        definition.validate().map_err(|invalid| {
+        let mut fields = Group::FIELDS
+            .iter()
+            .filter(|_| !definition.groups.is_empty());
+        let checked = match fields.find(|field| parse::has_field(text, field)) {
+            Some(field) => Err(invalid(
+                *field,
+                format!("with [groups], it belongs to a group: `groups.NAME.{field}`"),
+            )),
+            None => definition.validate(),
+        };
+        checked.map_err(|invalid| {
             let mut problem = invalid.problem;
             problem.line = line_of_field(text, &invalid.field);
             problem.message = format!("`{}`: {}", invalid.field, problem.message);
@@ -96,7 +106,9 @@ impl Definition {
         })?;
         let checked = client.validate();
         checked.map_err(|it| failed(format!("`{}`: {}", it.field, it.error)))?;
-        Layout::sample(self).client(&client)?;
+        for group in self.each_group().iter().filter(|it| it.has_clients()) {
+            Layout::sample(group).client(&client)?;
+        }
         Ok(client)
     }
 }

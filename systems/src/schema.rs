@@ -24,6 +24,17 @@ pub(crate) fn purposes(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "string", "enum": Purpose::names().collect::<Vec<_>>() })
 }
 
+/// A definition describes its nodes at its top, or in groups.
+pub(crate) fn nodes_or_groups(schema: &mut Schema) {
+    let ports = json!({ "ports": { "required": ["client"] } });
+    let choices = json!([
+        { "required": ["program", "ports"], "properties": ports },
+        { "required": ["image", "ports"], "properties": ports },
+        { "required": ["groups"] },
+    ]);
+    schema.insert("anyOf".to_owned(), choices);
+}
+
 /// Removes what only Rust has. TOML has no null, and a field that is `None` is left out.
 fn for_toml(schema: &mut Schema) {
     schema.remove("format");

@@ -37,6 +37,7 @@ pub struct Place {
 /// | `{asked.name}`, `{asked.ip}` | the node that receives a request about another node |
 /// | `{member.id}` | the id that the system gave a member, in the request that removes it |
 /// | `{option.NAME}` | an option of `[options]`, as the user set it |
+/// | `{group.NAME.…}` | `first.…`, `port.…` and `list.…` of a group |
 /// | `{{`, `}}` | braces |
 #[derive(Debug, Clone)]
 pub struct Scope {

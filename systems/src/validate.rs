@@ -1,6 +1,7 @@
 //! Validation of a parsed definition.
 
 mod administration;
+mod groups;
 mod start;
 #[cfg(test)]
 mod tests;
@@ -9,10 +10,10 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::path::Path;
 
-use crate::definition::Definition;
 use crate::definition::probe::Probe;
 use crate::definition::roles::Test;
 use crate::definition::versions::{is_version_name, version_numbers};
+use crate::definition::{Definition, Ready};
 use crate::layout::Layout;
 use crate::parse::{Invalid, Problem, invalid};
 use crate::scope::{Place, Scope};
@@ -23,7 +24,18 @@ impl Definition {
     /// Checks that the definition can be run.
     pub(crate) fn validate(&self) -> Result<(), Invalid> {
         self.validate_head()?;
+        self.validate_groups()?;
+        self.validate_client()
+    }
+
+    /// Checks what describes the nodes of one group.
+    fn validate_nodes(&self) -> Check {
+        if !(1..=31).contains(&self.nodes) {
+            let found = self.nodes;
+            return Err(invalid("nodes", format!("found {found}, expected 1 to 31")));
+        }
         self.validate_program()?;
+        self.validate_program_names()?;
         self.validate_ports()?;
         self.validate_templates()?;
         self.validate_texts()?;
@@ -31,8 +43,7 @@ impl Definition {
             validate_test("roles.leads", &roles.leads)?;
         }
         self.events.validate()?;
-        self.validate_variations()?;
-        self.validate_client()
+        self.validate_variations()
     }
 
     /// Checks `[vary]`, and that `[timing]` is numeric with the defaults and each varied value.
@@ -56,7 +67,8 @@ impl Definition {
         }
         for (name, values) in &self.vary.options {
             let field = format!("vary.options.{name}");
-            if !self.options.contains_key(name) && self.node.pass_option.is_empty() {
+            let is_main = self.group.as_deref() == self.main_group();
+            if is_main && !self.options.contains_key(name) && self.node.pass_option.is_empty() {
                 return Err(invalid_field(&field, self.unknown_option(name)));
             }
             if values.is_empty() {
@@ -112,16 +124,12 @@ impl Definition {
                 });
             }
         }
-        if !(1..=31).contains(&self.nodes) {
-            let found = self.nodes;
-            return Err(invalid("nodes", format!("found {found}, expected 1 to 31")));
-        }
         Ok(())
     }
 
     fn validate_program(&self) -> Check {
         let program = &self.program;
-        if program.embedded.is_some() != program.candidates.is_empty() {
+        if program.embedded.is_some() != program.candidates.is_empty() && !self.runs_entry_point() {
             return Err(invalid(
                 "program",
                 "expected `candidates`, the program's names or paths (hint: `candidates = [\"etcd\"]`)",
@@ -155,7 +163,7 @@ impl Definition {
     }
 
     fn validate_ports(&self) -> Check {
-        if !self.ports.contains_key("client") {
+        if self.has_clients() && !self.ports.contains_key("client") {
             return Err(invalid(
                 "ports",
                 "expected a port `client`, where clients are served (hint: `client = 8080`)",
@@ -174,7 +182,10 @@ impl Definition {
                 ));
             }
         }
-        self.validate_port("ready.port", &self.ready.port)?;
+        // A worker may listen on no port.
+        if !self.ports.is_empty() || self.ready.port != Ready::default().port {
+            self.validate_port("ready.port", &self.ready.port)?;
+        }
         if !(1..=3_600_000).contains(&self.ready.limit_ms) {
             let found = self.ready.limit_ms;
             let message = format!("found {found}, expected 1 to 3600000");
@@ -209,14 +220,19 @@ impl Definition {
             data: format!("/nodes/n{n}/data").into(),
         };
         let nodes = [place(1), place(2)];
+        let in_group = |name: &String| (name.clone(), nodes.to_vec());
         let layout = Layout {
             nodes: &nodes,
+            groups: &self.groups.keys().map(in_group).collect(),
             ..Layout::sample(self)
         };
         let plain = layout.plain_scope(0);
         for (name, list) in &self.lists {
             let filled = plain.expand(&list.each);
             filled.map_err(|why| invalid(format!("lists.{name}.each"), why))?;
+        }
+        for (group, list, each) in layout.lists_of_groups() {
+            each.map_err(|why| invalid(format!("groups.{group}.lists.{list}.each"), why))?;
         }
         let scope = layout.scope(0).map_err(|why| invalid("lists", why))?;
         let fill = |field: &str, template: &str| -> Check {
@@ -256,6 +272,24 @@ impl Definition {
         };
         for (name, template) in &node.env {
             fill(&format!("node.env.{name}"), template)?;
+        }
+        for (table, steps) in [
+            ("prepare", &self.prepare),
+            ("teardown", &self.teardown),
+            ("beside", &self.beside),
+        ] {
+            for (at, step) in steps.iter().enumerate() {
+                for (name, template) in &step.env {
+                    fill(&format!("{table}.{at}.env.{name}"), template)?;
+                }
+            }
+        }
+        for (path, template) in &self.copy {
+            let field = format!("copy.{path:?}");
+            if !path.starts_with('/') || path.split('/').any(|it| it == "..") {
+                return Err(invalid(field, "expected a whole path in the container"));
+            }
+            fill(&field, template)?;
         }
         for (at, file) in self.files.iter().enumerate() {
             fill(&format!("files.{at}.path"), &file.path)?;

@@ -7,6 +7,7 @@ use histories::Value;
 
 use crate::cluster::Cluster;
 use crate::error::ClusterError;
+use crate::node::running::Node;
 use crate::node::spec::NodeCommand;
 use crate::node::versions::{Running, StartCallback, Version};
 use crate::trace::OrWarn;
@@ -22,16 +23,21 @@ pub struct VersionSpec {
 
 impl Cluster {
     /// Sets the versions that nodes can be started with, oldest first. The first must be the
-    /// version that they are already running.
+    /// version that they are already running. A node that no version names keeps its program.
     ///
     /// # Errors
-    /// Fails if a version has no commands for some node.
+    /// Fails if a version lacks a node that another has.
     pub fn set_versions(
         &mut self,
         versions: &[VersionSpec],
         on_start: &StartCallback,
     ) -> Result<(), ClusterError> {
-        for node in self.all() {
+        let has_versions = |node: &&Node| {
+            versions
+                .iter()
+                .any(|it| it.commands.contains_key(&node.spec.name))
+        };
+        for node in self.all().iter().filter(has_versions) {
             let name = &node.spec.name;
             let of_node = versions.iter().map(|version| {
                 let commands = version.commands.get(name);

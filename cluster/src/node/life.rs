@@ -17,11 +17,12 @@ use crate::limits::NodeLimits;
 use crate::limits::cpu::Governor;
 use crate::limits::gate::Gate;
 use crate::process::lifeline::Lifeline;
+use crate::process::orders::Orders;
 use crate::process::scope::{Process, Scope};
 use crate::process::watched::Watched;
 
 /// How long the processes of a killed node may take to exit.
-const KILL_LIMIT: Duration = Duration::from_secs(10);
+pub(super) const KILL_LIMIT: Duration = Duration::from_secs(10);
 
 /// How long a program started with `Begin::Stopped` may take to reach its stop.
 const BEGIN_LIMIT: Duration = Duration::from_secs(5);
@@ -43,6 +44,7 @@ pub(super) struct Life {
     pub init: Watched,
     /// The number of programs, excluding their descendants.
     pub programs: usize,
+    pub orders: Orders,
     pub scope: Scope,
     pub logs: Logs,
     pub is_end_expected: Arc<AtomicBool>,
@@ -124,7 +126,7 @@ impl Life {
         // itself on SIGHUP.
         let signal = match self.scope {
             Scope::PidNamespace { .. } => Signal::SIGKILL,
-            Scope::Descendants { .. } => Signal::SIGHUP,
+            Scope::Descendants { .. } | Scope::Program { .. } => Signal::SIGHUP,
         };
         if let Some(disk) = disk {
             // A process blocked on the disk cannot exit until it gets a reply, and must not run

@@ -1,6 +1,7 @@
 //! One node and its current process, if any.
 
 mod impairments;
+mod programs;
 mod supervision;
 
 use std::ffi::OsString;
@@ -36,6 +37,7 @@ use crate::mode::Mode;
 use crate::network::entrance::Entrance;
 use crate::process::init::{Begin, pid_of};
 use crate::process::lifeline::Lifeline;
+use crate::process::orders::Orders;
 use crate::process::scope::{Ended, Process, Scope, is_alive};
 use crate::process::uptime::Uptime;
 use crate::process::watched::Watched;
@@ -442,6 +444,8 @@ impl Node {
             None => None,
         };
         let mut command = self.command(&lifeline, begin, mount.as_ref(), uptime, programs)?;
+        let (orders, their_end) = Orders::pair()?;
+        stage::take_orders(&mut command, &their_end);
         limits.attach(&mut command)?;
         command.stdin(Stdio::null()).stdout(stdout).stderr(stderr);
 
@@ -455,7 +459,7 @@ impl Node {
             }
             let mut child = command.spawn()?;
             // The child has inherited the mount, so this descriptor must not keep it alive.
-            drop(mount);
+            drop((mount, their_end));
             match Scope::below(pid_of(&child), mode) {
                 Ok(scope) => Ok((child, scope)),
                 Err(error) => {
@@ -477,6 +481,7 @@ impl Node {
         Ok(Life {
             init,
             programs: programs.len(),
+            orders,
             scope,
             logs,
             is_end_expected,
@@ -499,11 +504,7 @@ impl Node {
         let mut command = stage::command(
             self.mode, lifeline, begin, &spec.name, mount, uptime, programs,
         )?;
-        let env = programs.iter().flat_map(|program| &program.env);
-        command
-            .envs(env.map(|(name, value)| (name, value)))
-            .env_remove(TOKEN)
-            .current_dir(&spec.data_dir);
+        command.env_remove(TOKEN).current_dir(&spec.data_dir);
         Ok(command)
     }
 

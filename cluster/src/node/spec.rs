@@ -39,7 +39,7 @@ pub struct NodeCommand {
     pub program: PathBuf,
     /// Its arguments, without a program name.
     pub args: Vec<OsString>,
-    /// Additional environment variables. They apply to all programs of the node.
+    /// Additional environment variables. Those of a node's first program apply to all its programs.
     pub env: Vec<(OsString, OsString)>,
     /// The user to run as, for programs that refuse to run as root.
     pub user: Option<User>,
@@ -63,7 +63,7 @@ pub enum Readiness {
     /// When it accepts TCP connections on this port.
     TcpPort(u16),
     /// When it accepts connections on this port and the check succeeds. The check must return
-    /// quickly.
+    /// quickly. Port 0 stands for none.
     Answer(u16, Check),
 }
 

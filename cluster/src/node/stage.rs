@@ -22,6 +22,7 @@ use crate::node::spec::{NodeCommand, User};
 use crate::process::init::{self, Begin, Request};
 use crate::process::lifeline::{ChildEnd, Lifeline, inherit, inherited};
 use crate::process::namespaces::{make_mounts_private, mount_proc};
+use crate::process::orders::Orders;
 use crate::process::scope::Scope;
 use crate::process::stage::{StageError, parse_fd, stage_command};
 use crate::process::uptime::Uptime;
@@ -39,6 +40,12 @@ const OWN_USER: &str = "-";
 const REAL_USER: &str = "=";
 /// The disk argument of a node without a FUSE disk.
 const NO_DISK: &str = "-";
+
+/// The variable with the descriptor on which the init takes orders.
+const ORDERS: &str = "WHITEWATER_INIT_ORDERS";
+/// Carries a program's own variables to the init, before its index and their names. Arguments would
+/// show them to every user.
+const OWN_VARIABLE: &str = "WHITEWATER_INIT_ENV_";
 
 /// The command that starts the init of a node with these programs below it.
 pub(crate) fn command(
@@ -77,11 +84,46 @@ pub(crate) fn command(
             .arg(&program.program)
             .args(&program.args);
     }
+    for (at, program) in programs.iter().enumerate() {
+        for (name, value) in &program.env {
+            command.env(format!("{OWN_VARIABLE}{at}_{}", name.display()), value);
+            if at == 0 {
+                command.env(name, value);
+            }
+        }
+    }
     lifeline.attach(&mut command);
     if let Some(mount) = disk {
         inherit(&mut command, mount.as_raw_fd());
     }
     Ok(command)
+}
+
+/// Makes the init take orders on this descriptor, which must stay open until it is started.
+pub(crate) fn take_orders(command: &mut Command, orders: &OwnedFd) {
+    command.env(ORDERS, orders.as_raw_fd().to_string());
+    inherit(command, orders.as_raw_fd());
+}
+
+/// Gives each program its own variables. One that is given `PWD` starts in that folder.
+fn hand_out_variables(programs: &mut [Command]) {
+    for (carrier, value) in std::env::vars_os() {
+        let own = carrier
+            .to_str()
+            .and_then(|it| it.strip_prefix(OWN_VARIABLE));
+        if own.is_none() && carrier != ORDERS {
+            continue;
+        }
+        for (at, program) in programs.iter_mut().enumerate() {
+            program.env_remove(&carrier);
+            if let Some(name) = own.and_then(|it| it.strip_prefix(&format!("{at}_"))) {
+                program.env(name, &value);
+                if name == "PWD" {
+                    program.current_dir(&value);
+                }
+            }
+        }
+    }
 }
 
 /// Runs the node's programs and reaps orphans. Returns the exit code of the first to exit.
@@ -105,6 +147,11 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
         true => None,
         false => Some(inherited(parse_fd(Some(disk))?)?),
     };
+    let orders = match std::env::var_os(ORDERS) {
+        Some(fd) => Some(Orders::inherited(inherited(parse_fd(Some(&fd))?)?)),
+        None => None,
+    };
+    hand_out_variables(&mut programs);
     let _named = tracing::debug_span!("node", name = %name.display()).entered();
     close_at_exec_from(3);
     // Detach from the terminal. The controller handles Ctrl-C.
@@ -117,7 +164,12 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
         if let Some(disk) = disk {
             enter_disk(disk)?;
         }
-        init::run(&mut programs, begin, init::forward_terminate)
+        init::run(
+            &mut programs,
+            begin,
+            orders.as_ref(),
+            init::forward_terminate,
+        )
     } else {
         prctl::set_child_subreaper(true).call("adopt orphans")?;
         parent.tie(Signal::SIGHUP)?;
@@ -127,7 +179,7 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
             make_mounts_private()?;
             enter_disk(disk)?;
         }
-        run_plain(&mut programs, begin)
+        run_plain(&mut programs, begin, orders.as_ref())
     };
     outcome.map_err(|error| StageError {
         message: error.to_string(),
@@ -205,7 +257,7 @@ fn enter_disk(mount: OwnedFd) -> Result<(), SystemCall> {
 
 /// Runs the programs without a PID namespace. This process must then kill its descendants itself:
 /// when its program exits, and when the controller requests it or dies.
-fn run_plain(programs: &mut [Command], begin: Begin) -> io::Result<u8> {
+fn run_plain(programs: &mut [Command], begin: Begin, orders: Option<&Orders>) -> io::Result<u8> {
     let tie = || prctl::set_pdeathsig(Signal::SIGKILL).map_err(io::Error::from);
     for command in &mut *programs {
         // SAFETY: between fork and exec the closure makes one system call (prctl), which is
@@ -213,7 +265,7 @@ fn run_plain(programs: &mut [Command], begin: Begin) -> io::Result<u8> {
         unsafe { command.pre_exec(tie) };
     }
     let below = Scope::Descendants { init: getpid() };
-    let code = init::run(programs, begin, |request, running| match request {
+    let code = init::run(programs, begin, orders, |request, running| match request {
         Request::Terminate => init::forward_terminate(request, running),
         Request::HangUp => drop(below.kill_all()),
     })?;

@@ -11,6 +11,7 @@ use nix::unistd::Pid;
 use tracing::debug;
 
 use crate::process::hold;
+use crate::process::orders::{Order, Orders};
 
 /// A request sent to the init by a signal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,6 +39,7 @@ pub(crate) enum Begin {
 pub(crate) fn run(
     programs: &mut [Command],
     begin: Begin,
+    orders: Option<&Orders>,
     on_request: impl Fn(Request, &[Pid]),
 ) -> io::Result<u8> {
     // Blocked before the child exists, so that none of its signals is missed.
@@ -48,22 +50,16 @@ pub(crate) fn run(
     sigprocmask(SigmaskHow::SIG_BLOCK, Some(&signals), None)?;
     let unblock = || Ok(SigSet::empty().thread_set_mask()?);
     let mut running = Vec::new();
-    for program in programs {
+    for program in &mut *programs {
         // SAFETY: between fork and exec the closure makes one system call (rt_sigprocmask), which is
         // async-signal-safe; it allocates nothing and takes no lock.
         unsafe { program.pre_exec(unblock) };
         if begin == Begin::Stopped {
             hold::stop_at_exec(program);
         }
-        let name = program.get_program().display().to_string();
-        let cannot_run = |error| io::Error::other(format!("cannot run {name}: {error}"));
-        let pid = pid_of(&program.spawn().map_err(cannot_run)?);
-        if begin == Begin::Stopped {
-            hold::leave_stopped(pid)?;
-        }
-        debug!(%pid, program = %program.get_program().display(), "started");
-        running.push(pid);
+        running.push(start(program, begin)?);
     }
+    let mut started = running.clone();
     let (mut first_code, mut is_terminating) = (None, false);
     loop {
         if let Some(code) = reap(&mut running)? {
@@ -74,6 +70,24 @@ pub(crate) fn run(
         {
             return Ok(code);
         }
+        let act = |order, at: usize| {
+            let (Some(program), Some(last)) = (programs.get_mut(at), started.get_mut(at)) else {
+                return Ok(None);
+            };
+            let pid = Some(*last).filter(|it| running.contains(it));
+            match (order, pid) {
+                (Order::Release, _) => running.retain(|it| it != last),
+                (Order::Start, None) if !is_terminating => {
+                    *last = start(program, begin)?;
+                    kill(*last, Signal::SIGCONT)?;
+                    running.push(*last);
+                    return Ok(Some(*last));
+                }
+                _ => {}
+            }
+            Ok(pid)
+        };
+        orders.map_or(Ok(()), |it| it.follow(act))?;
         match signals.wait()? {
             Signal::SIGTERM => {
                 is_terminating = true;
@@ -83,6 +97,17 @@ pub(crate) fn run(
             _ => {}
         }
     }
+}
+
+fn start(program: &mut Command, begin: Begin) -> io::Result<Pid> {
+    let name = program.get_program().display().to_string();
+    let cannot_run = |error| io::Error::other(format!("cannot run {name}: {error}"));
+    let pid = pid_of(&program.spawn().map_err(cannot_run)?);
+    if begin == Begin::Stopped {
+        hold::leave_stopped(pid)?;
+    }
+    debug!(%pid, program = name, "started");
+    Ok(pid)
 }
 
 /// Forwards SIGTERM to the programs.

@@ -33,6 +33,8 @@ pub(crate) enum Scope {
     PidNamespace { init: Pid, namespace: PathBuf },
     /// It descends from this init, which adopts orphans (PR_SET_CHILD_SUBREAPER).
     Descendants { init: Pid },
+    /// It is this program of a node, or still descends from it. A daemon that it started does not.
+    Program { pid: Pid },
 }
 
 /// One process and its state as the kernel reports it: `R`, `S`, `T`…
@@ -54,6 +56,16 @@ impl Scope {
         })
     }
 
+    /// Returns the scope of the program that the node's init knows by this pid.
+    pub fn of_program(&self, inner: Pid) -> io::Result<Option<Self>> {
+        let is_it = |pid: &Pid| match self {
+            Scope::PidNamespace { .. } => inner_pid(*pid) == Some(inner),
+            _ => *pid == inner,
+        };
+        let mut pids = self.processes()?.into_iter().map(|it| it.pid);
+        Ok(pids.find(is_it).map(|pid| Scope::Program { pid }))
+    }
+
     /// The node's processes, without its init.
     pub fn processes(&self) -> io::Result<Vec<Process>> {
         // A process may have exited since the listing.
@@ -65,6 +77,10 @@ impl Scope {
                 .map(|(process, _)| *process)
                 .collect(),
             Scope::Descendants { init } => descendants(*init, &all),
+            Scope::Program { pid } => {
+                let own = all.iter().map(|it| it.0).filter(|it| it.pid == *pid);
+                own.chain(descendants(*pid, &all)).collect()
+            }
         };
         members.sort_unstable();
         Ok(members)
@@ -208,6 +224,13 @@ pub(crate) fn read(of: impl Display, file: &str) -> io::Result<String> {
 fn process(pid: Pid) -> Option<(Process, Pid)> {
     let Stat { state, ppid, .. } = stat(pid)?;
     Some((Process { pid, state }, Pid::from_raw(ppid)))
+}
+
+/// Returns a process's pid in its own PID namespace.
+fn inner_pid(pid: Pid) -> Option<Pid> {
+    let status = read(pid, "status").ok()?;
+    let pids = status.lines().find_map(|it| it.strip_prefix("NSpid:"))?;
+    Some(Pid::from_raw(pids.split_whitespace().last()?.parse().ok()?))
 }
 
 fn is_in(pid: Pid, namespace: &PathBuf) -> bool {

@@ -225,6 +225,12 @@ impl Agent {
             Ask::Start => answer(id, self.start()),
             Ask::Pause => answer(id, self.on(|node, name| node.pause(name))),
             Ask::Resume => answer(id, self.on(|node, name| node.resume(name))),
+            Ask::OnProgram { program, action } => {
+                answer(
+                    id,
+                    self.on(|node, name| node.on_program(name, &program, action)),
+                );
+            }
             Ask::Limit { resource, amount } => answer(
                 id,
                 self.node().and_then(|node| {

@@ -4,7 +4,7 @@ mod target;
 
 use std::net::Ipv4Addr;
 use std::os::unix::process::ExitStatusExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitStatus;
 use std::sync::{Arc, OnceLock};
 use std::thread;
@@ -17,7 +17,7 @@ use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 
-use super::docker::{self, Lease};
+use super::docker::{self, Image, Lease};
 use super::error::RemoteError;
 use super::host::Host;
 use super::launch::{self, HostOptions, RemoteNode, RemoteNodes};
@@ -142,8 +142,18 @@ impl Remote {
     /// # Errors
     /// Fails if there is no engine or it cannot provide a container. Nothing is left behind.
     pub fn contain(image: &str, names: &[Name]) -> Result<(Self, Vec<NodePlace>), RemoteError> {
-        let nodes: Vec<&str> = names.iter().map(|name| &**name).collect();
-        let lease = Lease::take(image, &nodes)?;
+        Remote::contain_each(&vec![image; names.len()], names)
+    }
+
+    /// Like [`Remote::contain`], with an image for each node.
+    ///
+    /// # Errors
+    /// As [`Remote::contain`].
+    pub fn contain_each(
+        images: &[&str],
+        names: &[Name],
+    ) -> Result<(Self, Vec<NodePlace>), RemoteError> {
+        let lease = Lease::take(images, names)?;
         let listeners: Listeners = Arc::default();
         let open = |name: &Name| {
             let (session, address) = lease.open(name, forwarder(&listeners, name))?;
@@ -201,16 +211,39 @@ impl Remote {
         self.start_with(spec, HostOptions::default())
     }
 
-    /// Starts every node with further options.
+    /// Returns what the image of a node's container would run.
+    pub fn image(&self, node: &str) -> Option<&Image> {
+        self.lease.as_ref()?.images.get(node)
+    }
+
+    /// Copies a file or folder of this machine to a path in a node's container.
+    ///
+    /// # Errors
+    /// Fails if the node has no container, or the copy fails.
+    pub fn copy(&self, node: &str, from: &Path, to: &str) -> Result<(), RemoteError> {
+        let no_container =
+            || RemoteError::Here("`copy` of the definition is for containers".to_owned());
+        self.lease
+            .as_ref()
+            .ok_or_else(no_container)?
+            .copy(node, from, to)
+    }
+
+    /// Starts the nodes of `spec` with further options. Further calls may start other nodes.
     ///
     /// # Errors
     /// As [`Remote::start`].
     pub fn start_with(&self, spec: RemoteNodes, options: HostOptions) -> Result<(), RemoteError> {
-        // Set once: a cluster is started once.
+        // All calls have the same options.
         let options = self.options.get_or_init(|| options);
         let on_start = options.supervision.on_start.clone();
         let _ = self.listeners.set((on_start, Arc::clone(&spec.on_exit)));
-        for (placed, node) in self.nodes.iter().zip(&spec.nodes) {
+        let placed = |node: &RemoteNode| self.nodes.iter().find(|it| it.name == node.spec.name);
+        let mut all = spec
+            .nodes
+            .iter()
+            .filter_map(|node| Some((placed(node)?, node)));
+        for (placed, node) in all.clone() {
             let mut files = node.fetched.clone();
             files.extend(
                 options
@@ -227,12 +260,11 @@ impl Remote {
                 "a firewall between, or give the host as HOST=ADDRESS if it has another address"
             }
         };
-        let of_image = self.lease.as_ref().and_then(|lease| lease.user.as_deref());
-        let user = spec.user.as_deref().or(of_image);
         let launch = |(placed, node): (&Placed, &RemoteNode)| {
+            let of_image = self.image(&placed.name).and_then(Image::user);
+            let user = spec.user.as_deref().or(of_image);
             launch::launch(&placed.session, node, &spec, options, &self.map, user, hint)
         };
-        let mut all = self.nodes.iter().zip(&spec.nodes);
         match spec.one_by_one {
             true => all.try_for_each(launch),
             false => for_each(all, launch).into_iter().collect(),

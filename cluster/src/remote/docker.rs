@@ -22,9 +22,11 @@ use crate::process::stage::StageError;
 
 mod bundle;
 mod client;
+mod image;
 mod lease;
 mod survey;
 
+pub use image::Image;
 pub(super) use lease::Lease;
 pub use survey::{EngineFacts, examine, heal};
 

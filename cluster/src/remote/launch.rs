@@ -12,7 +12,7 @@ use super::error::RemoteError;
 use super::placement::{AddressSet, Map};
 use super::session::Session;
 use super::wire::{self, Ask, Launch};
-use crate::cluster::Teardown;
+use crate::cluster::{ProgramNames, Teardown};
 use crate::exit::ExitCallback;
 use crate::node::running::PREPARE_LIMIT;
 use crate::node::spec::{NodeCommand, NodeSpec, Readiness, Supervision};
@@ -51,6 +51,8 @@ pub struct RemoteNodes {
 pub struct HostOptions {
     /// The commands that each node runs after its last stop.
     pub teardown: Teardown,
+    /// The programs that a fault can hit alone.
+    pub programs: ProgramNames,
     /// Whether each node gets a FUSE disk. That needs root.
     pub disk_faults: bool,
     /// Whether a file's fsync on those disks also makes names durable, as on ext4.
@@ -101,6 +103,7 @@ pub(super) fn launch(
         Readiness::TcpPort(port) => (Some(*port), None),
         Readiness::Answer(port, check) => (Some(*port), Some(check)),
     };
+    let port = port.filter(|it| *it > 0);
     let on_wire = |commands: &[NodeCommand]| {
         let commands = commands.iter().map(|command| on_wire(command, &spec.name));
         commands.collect::<Result<Vec<_>, _>>()
@@ -127,6 +130,11 @@ pub(super) fn launch(
             .capture_bytes
             .map(|bytes| (bytes, map.peers_of(&spec.name))),
         commands,
+        programs: options
+            .programs
+            .get(&spec.name)
+            .cloned()
+            .unwrap_or_default(),
         user: user.map(str::to_owned),
         folder: node.folder.clone(),
         data_dir: spec.data_dir.clone(),

@@ -1,10 +1,11 @@
 //! The protocol between the controller and an agent: one JSON message per line.
 
+use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use faults::target::{FileAccess, Harm, Trap};
+use faults::target::{FileAccess, Harm, ProgramAction, Trap};
 use faults::{Clock, DiskRule, Distortion, Resource, Spot, Treatment, Unavailable};
 use histories::Value;
 use serde::{Deserialize, Serialize};
@@ -47,6 +48,11 @@ pub(super) enum Ask {
     Pause,
     /// Resumes the node's processes. Returns evidence.
     Resume,
+    /// Acts on one program of the node. Returns evidence.
+    OnProgram {
+        program: String,
+        action: ProgramAction,
+    },
     /// Limits one of the node's resources. Returns [`Limited`].
     Limit {
         resource: Resource,
@@ -133,6 +139,8 @@ pub(super) struct Launch {
     pub capture: Option<(u32, Vec<Ipv4Addr>)>,
     /// The node's commands, which run concurrently.
     pub commands: Vec<Command>,
+    /// The index of each of them that has a name.
+    pub programs: BTreeMap<String, u8>,
     /// The user, by name or number, that all commands run as.
     pub user: Option<String>,
     /// The node's folder.

@@ -59,6 +59,7 @@ pub(crate) fn init(name: &OsStr, args: &[OsString]) -> Result<u8, StageError> {
     init::run(
         std::slice::from_mut(&mut controller),
         Begin::Running,
+        None,
         init::forward_terminate,
     )
     .map_err(|error| failed(&format!("cannot run the controller: {error}")))

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use strum::{IntoStaticStr, VariantArray};
 
-use super::{Direction, Role, Shape};
+use super::{Direction, Role, Shape, Surroundings};
 use crate::names::by_name;
 use crate::target::{CLIENTS, Link, Name};
 
@@ -43,24 +43,43 @@ pub(crate) struct Cut {
 }
 
 impl Cut {
-    /// Returns the links to cut, given the order of preference and the leader.
-    pub fn links(&self, order: &[Name], leader: Option<&str>) -> Vec<Link> {
-        let mut links = self.shape.cuts(self.direction, order, leader);
-        if links.is_empty() {
-            return links;
+    /// Returns the isolated nodes and the links to cut, given the order of preference and the
+    /// leader. Other groups are on the far side of the cut. A bridge, a ring and a star have none,
+    /// and stay within their group.
+    pub fn resolve(
+        &self,
+        order: &[Name],
+        leader: Option<&str>,
+        around: &Surroundings,
+    ) -> (Vec<Name>, Vec<Link>) {
+        let targets = match around.whole_group {
+            true => order.to_vec(),
+            false => self.shape.targets(order, leader),
+        };
+        let mut links = match around.spares_own {
+            true => Vec::new(),
+            false => self.shape.cuts(self.direction, order, leader),
+        };
+        let has_far_side = self.shape.has_far_side() || around.whole_group;
+        let mut far = Vec::from_iter(around.others.iter().filter(|_| has_far_side));
+        if links.is_empty() && far.is_empty() {
+            return (targets, links);
         }
         if !self.peers.has_nodes() {
             links.clear();
+            far.clear();
         }
+        let clients = Name::from(CLIENTS);
         if self.peers.has_clients() && self.shape.has_sides() {
-            let clients = Name::from(CLIENTS);
-            for node in self.shape.targets(order, leader) {
-                let (out, into) = (link(&node, &clients), link(&clients, &node));
-                links.extend(self.direction.includes(true).then_some(out));
-                links.extend(self.direction.includes(false).then_some(into));
+            far.push(&clients);
+        }
+        for node in &targets {
+            for peer in &far {
+                links.extend(self.direction.includes(true).then(|| link(node, peer)));
+                links.extend(self.direction.includes(false).then(|| link(peer, node)));
             }
         }
-        links
+        (targets, links)
     }
 }
 
@@ -76,15 +95,21 @@ pub(crate) struct Scope<'a> {
 
 impl Scope<'_> {
     /// Returns the selected nodes and links, given the order of preference and the leader.
-    pub fn resolve(&self, order: &[Name], leader: Option<&str>) -> (Vec<Name>, Vec<Link>) {
+    pub fn resolve(
+        &self,
+        order: &[Name],
+        leader: Option<&str>,
+        around: &Surroundings,
+    ) -> (Vec<Name>, Vec<Link>) {
         if !self.links.is_empty() {
-            return self.given(order);
+            return self.given(&[order, &around.others].concat());
         }
         let targets = self.target.resolve(order, leader);
         let clients = Name::from(CLIENTS);
         let mut peers: Vec<&Name> = Vec::new();
         if self.peers.has_nodes() {
-            peers.extend(order);
+            peers.extend(order.iter().filter(|_| !around.spares_own));
+            peers.extend(&around.others);
         }
         if self.peers.has_clients() {
             peers.push(&clients);
@@ -152,7 +177,7 @@ mod tests {
 
     fn links(scope: Scope<'_>) -> String {
         let order: Vec<Name> = ["n2", "n1", "n3"].map(Name::from).to_vec();
-        let (targets, links) = scope.resolve(&order, Some("n1"));
+        let (targets, links) = scope.resolve(&order, Some("n1"), &Surroundings::default());
         let short = |name: &Name| name.trim_start_matches('n')[..1].to_owned();
         let links = links
             .iter()
@@ -227,6 +252,7 @@ mod tests {
             links: &[],
             ports: &[],
         };
-        assert_eq!(scope.resolve(&order, None), (Vec::new(), Vec::new()));
+        let resolved = scope.resolve(&order, None, &Surroundings::default());
+        assert_eq!(resolved, (Vec::new(), Vec::new()));
     }
 }

@@ -101,6 +101,11 @@ impl Shape {
         !matches!(self, Shape::MajoritiesRing | Shape::Star)
     }
 
+    /// Returns whether no node reaches both sides.
+    pub(crate) fn has_far_side(self) -> bool {
+        self.has_sides() && self != Shape::Bridge
+    }
+
     fn isolates_leader(self) -> bool {
         matches!(self, Shape::LeaderAlone | Shape::MajorityMinority)
     }

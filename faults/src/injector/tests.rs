@@ -41,6 +41,7 @@ fn planned(id: u64, action: Action, cluster: &Fake) -> Planned {
         for_ms: 1,
         action,
         order: cluster.nodes(),
+        reach: Default::default(),
     }
 }
 

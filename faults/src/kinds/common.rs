@@ -15,6 +15,7 @@ pub mod limits;
 pub mod members;
 pub mod packets;
 pub mod processes;
+mod programs;
 pub mod versions;
 
 pub(crate) use about::{About, Data, Needs};

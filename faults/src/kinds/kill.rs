@@ -2,11 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::common::processes::brief_length_ms;
+use super::common::processes::{brief_length_ms, lists_killed_process};
 use super::common::{
     About, Data, Draws, Effect, Family, FaultKind, Needs, Processes, Profile, Site, Undo,
 };
 use crate::aim::{Aim, Prepared, Role};
+use crate::target::ProgramAction;
 
 pub(super) const ABOUT: About = About {
     family: Family::Process,
@@ -52,10 +53,18 @@ impl FaultKind for Kill {
     }
 
     fn inject(&self, site: &mut Site<'_>) -> Effect {
-        site.kill()
+        let Some(program) = site.program() else {
+            return site.kill();
+        };
+        let mut effect = site.on_program(&program, ProgramAction::Kill);
+        effect.effective = Some(effect.any(lists_killed_process));
+        effect
     }
 
     fn heal(&self, site: &mut Site<'_>) -> Effect {
-        site.start()
+        match site.program() {
+            Some(program) => site.on_program(&program, ProgramAction::Start),
+            None => site.start(),
+        }
     }
 }

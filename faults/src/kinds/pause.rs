@@ -9,6 +9,7 @@ use super::common::{
     leaf_values,
 };
 use crate::aim::{Aim, Prepared, Role};
+use crate::target::ProgramAction;
 
 pub(super) const ABOUT: About = About {
     family: Family::Process,
@@ -48,20 +49,18 @@ impl FaultKind for Pause {
     }
 
     fn inject(&self, site: &mut Site<'_>) -> Effect {
-        let mut effect = Effect::on_each(site.nodes(), |node| {
-            // A node that is down has nothing to stop, and will run when it is started.
-            if site.holds.down.is_held(node) {
-                return Ok(Value::Nil);
-            }
-            // Held even if the call fails: some of its processes may be stopped.
-            site.holds.stopped.hold(node, site.id);
-            site.target.pause(node)
-        });
+        let mut effect = match site.program() {
+            Some(program) => site.on_program(&program, ProgramAction::Pause),
+            None => pause_nodes(site),
+        };
         effect.effective = Some(effect.any(all_stopped));
         effect
     }
 
     fn heal(&self, site: &mut Site<'_>) -> Effect {
+        if let Some(program) = site.program() {
+            return site.on_program(&program, ProgramAction::Resume);
+        }
         Effect::on_each(site.nodes(), |node| {
             if site.holds.stopped.release(node, site.id) {
                 site.target.resume(node)
@@ -70,6 +69,18 @@ impl FaultKind for Pause {
             }
         })
     }
+}
+
+fn pause_nodes(site: &mut Site<'_>) -> Effect {
+    Effect::on_each(site.nodes(), |node| {
+        // A node that is down has nothing to stop, and will run when it is started.
+        if site.holds.down.is_held(node) {
+            return Ok(Value::Nil);
+        }
+        // Held even if the call fails: some of its processes may be stopped.
+        site.holds.stopped.hold(node, site.id);
+        site.target.pause(node)
+    })
 }
 
 /// Returns whether there is at least one process and the kernel reports all as stopped.

@@ -123,7 +123,7 @@ impl FaultKind for Upgrade {
     /// Upgrades the remaining nodes, waiting for each to serve before the next.
     fn heal(&self, site: &mut Site<'_>) -> Effect {
         let mut errors = Vec::new();
-        for node in site.target.nodes() {
+        for node in site.group() {
             errors.extend(self.upgrade(&node, WAIT_MS, site).errors);
         }
         if !errors.is_empty() {
@@ -208,7 +208,7 @@ impl Upgrade {
 /// Returns the version after the oldest one in use, or `None` if all nodes have the newest.
 fn next_version(site: &Site<'_>) -> Result<Option<usize>, TargetError> {
     let count = site.target.versions()?.names().len();
-    let nodes = site.target.nodes();
+    let nodes = site.group();
     let reached = nodes.iter().map(|node| site.holds.versions.reached(node));
     let next = reached.min().unwrap_or(0) + 1;
     Ok((next < count).then_some(next))

@@ -30,6 +30,7 @@ fn drawn(
     timing: Timing,
 ) -> (Schedule, Vec<Scene>) {
     let draw = Draw {
+        groups: &[],
         seed,
         kinds,
         nodes,

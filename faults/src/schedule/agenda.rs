@@ -164,7 +164,8 @@ impl Agenda {
         self.progress.now_ms = now_ms;
         self.update(now_ms, observed);
         for open in &mut self.open {
-            open.update(&self.faults[open.index].until, observed, &self.progress);
+            let planned = &self.faults[open.index];
+            open.update(&planned.until, observed.for_fault(planned), &self.progress);
         }
         let is_reached =
             |index: &usize| self.open.is_empty() && self.has_checkpoint(*index, now_ms);
@@ -189,6 +190,7 @@ impl Agenda {
                 let (_, index, logger) = self.due.remove(place);
                 self.checkpoints.retain(|it| *it != index);
                 let planned = &self.faults[index];
+                let observed = observed.for_fault(planned);
                 self.progress.began.insert(planned.id);
                 let aliases = &mut self.progress.aliases;
                 aliases.bind(&planned.order, observed.leader.as_ref());
@@ -250,6 +252,7 @@ impl Agenda {
         let due = &mut self.due;
         self.waiting.retain_mut(|(index, waiting)| {
             let planned = &self.faults[*index];
+            let observed = observed.for_fault(planned);
             let is_ready = waiting.advance(&planned.after, observed, &self.progress);
             if is_ready {
                 // A fault without conditions is ready at time zero.
@@ -289,6 +292,7 @@ mod tests {
             until: Vec::new(),
             action: Action::Kill(Kill::default()),
             order: Vec::new(),
+            reach: Default::default(),
         }
     }
 

@@ -38,8 +38,11 @@ impl<'a> Alias<'a> {
 /// Whether this is `logger@LABEL`. It is bound when the first fault that uses it begins, to the node
 /// whose log that fault waited for last.
 pub(super) fn is_logger(name: &str) -> bool {
-    name.strip_prefix("logger@")
-        .is_some_and(|it| !it.is_empty())
+    logger_label(name).is_some()
+}
+
+pub(super) fn logger_label(name: &str) -> Option<&str> {
+    name.strip_prefix("logger@").filter(|it| !it.is_empty())
 }
 
 #[derive(Debug, Default)]
@@ -62,9 +65,10 @@ impl AliasBindings {
         }
     }
 
-    /// Binds each new `logger@LABEL` in `order`. If no node logged in time, the first node in
-    /// `order` stands in.
+    /// Binds each new `logger@LABEL` in `order`. If none of its nodes logged in time, the first
+    /// stands in.
     pub fn bind_loggers(&mut self, order: &[Name], logger: Option<&Name>) {
+        let logger = logger.filter(|it| order.contains(it));
         let Some(node) = logger.cloned().or(self.resolve(order).into_iter().next()) else {
             return;
         };

@@ -6,6 +6,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
+use super::Planned;
 use super::alias::AliasBindings;
 use super::logged::{Event, Sightings, Sign};
 use crate::target::{FileAccess, FileOperation, Name};
@@ -79,6 +80,15 @@ impl Condition {
                 node.as_ref()
             }
             Condition::Within(condition, _) => condition.node(),
+            _ => None,
+        }
+    }
+
+    /// Returns the node whose leadership it waits for, if any.
+    pub(super) fn leader(&self) -> Option<&Name> {
+        match self {
+            Condition::Leads(node) => Some(node),
+            Condition::Within(condition, _) => condition.leader(),
             _ => None,
         }
     }
@@ -230,6 +240,18 @@ pub struct Observed {
     pub healed: BTreeSet<u64>,
     /// The faults that have fired so far, of those that a condition asks about.
     pub fired: BTreeSet<u64>,
+    /// The nodes that "any node" means. Empty means all.
+    pub nodes: Vec<Name>,
+    /// The same for each group, with its own leaders.
+    pub groups: BTreeMap<Name, Observed>,
+}
+
+impl Observed {
+    /// Returns what the conditions of a fault see.
+    pub fn for_fault(&self, planned: &Planned) -> &Observed {
+        let group = planned.reach.group.as_ref();
+        group.and_then(|it| self.groups.get(it)).unwrap_or(self)
+    }
 }
 
 /// Agenda state that conditions need in addition to [`Observed`].
@@ -272,10 +294,14 @@ impl Baseline {
     fn sighting<'a>(
         &self,
         condition: &Condition,
+        now: &Observed,
         progress: &'a Progress,
     ) -> Option<(u64, &'a Name)> {
         let (sign, wanted) = (condition.sign()?, condition.node());
-        let is_wanted = |node| wanted.is_none_or(|it| progress.aliases.node(it) == Some(node));
+        let is_wanted = |node| match wanted {
+            Some(wanted) => progress.aliases.node(wanted) == Some(node),
+            None => now.nodes.is_empty() || now.nodes.contains(node),
+        };
         let lines = progress.sightings.after(self.line, &sign);
         let is_new = |line, node| self.used.get(node).is_none_or(|used| line > *used);
         lines
@@ -303,7 +329,7 @@ impl Baseline {
             Condition::AllFollow => progress.all_follow,
             Condition::Fired(id) => now.fired.contains(id),
             Condition::Logs(..) | Condition::LogsLine(..) | Condition::Does(..) => {
-                self.sighting(condition, progress).is_some()
+                self.sighting(condition, now, progress).is_some()
             }
             Condition::Time(time_ms) => passed_ms >= *time_ms,
             Condition::Within(first, limit_ms) => {
@@ -347,7 +373,7 @@ impl Waiting {
             // A line that was found since the previous call may be an effect of what met this
             // condition, so it counts for the next one. Only the lines of one node have an order.
             let mut used = self.since.used.clone();
-            if let Some((line, node)) = self.since.sighting(next, progress) {
+            if let Some((line, node)) = self.since.sighting(next, now, progress) {
                 used.insert(node.clone(), line);
                 self.logger = Some(node.clone());
             }

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use seeds::{Purpose, Stream};
 
-use super::{Planned, Schedule};
+use super::{Planned, Schedule, groups};
+use crate::aim::Group;
 use crate::kinds::common::{Draws, cards};
 use crate::kinds::{Action, Kind, Profile};
 use crate::target::Name;
@@ -18,8 +19,10 @@ pub struct Draw<'a> {
     /// The fault kinds and their weights. A weight of 0 counts as 1. Every kind occurs if the run
     /// lasts at least 5 s and has one second for each kind.
     pub kinds: &'a BTreeMap<Kind, u32>,
-    /// The cluster's nodes.
+    /// The nodes of the main group, which scenarios, upgrades and the first failover hit.
     pub nodes: &'a [Name],
+    /// All groups, which single faults hit. Empty if `nodes` says all.
+    pub groups: &'a [Group],
     /// How long the clients run, in milliseconds.
     pub duration_ms: u64,
     /// The timing and overlap of faults.
@@ -39,6 +42,7 @@ impl<'a> Draw<'a> {
             seed,
             kinds,
             nodes,
+            groups: &[],
             duration_ms,
             rhythm,
         }
@@ -159,6 +163,12 @@ impl Schedule {
     /// # Errors
     /// Fails if a kind needs more nodes or the schedule would have too many faults.
     pub fn draw(draw: &Draw<'_>) -> Result<Schedule, DrawError> {
+        let only = Group::only(draw.nodes);
+        let all = if draw.groups.is_empty() {
+            &only
+        } else {
+            draw.groups
+        };
         let mut dealer = Dealer::new(draw);
         let mut faults: Vec<Planned> = Vec::new();
         while let Some(kind) = dealer.kind() {
@@ -170,7 +180,8 @@ impl Schedule {
                     duration_ms: draw.duration_ms,
                 });
             }
-            let action = kind.draw(&mut dealer.draws).ok_or(DrawError::Impossible {
+            let drawn = groups::draw(kind, all, &mut dealer.draws);
+            let (action, reach) = drawn.ok_or(DrawError::Impossible {
                 kind,
                 nodes: draw.nodes.len(),
             })?;
@@ -181,10 +192,13 @@ impl Schedule {
             };
             let for_ms = dealer.length_ms(&action).min(dealer.end_ms - at_ms);
             dealer.occupy(&action, at_ms, for_ms);
-            let mut order = draw.nodes.to_vec();
+            let mut order = dealer.draws.nodes.to_vec();
             dealer.draws.stream.shuffle(&mut order);
+            // All groups share the deck of kinds.
+            dealer.draws.nodes = draw.nodes;
             let id = faults.len() as u64 + 1;
-            faults.push(Planned::new(id, at_ms, for_ms, action, order));
+            let planned = Planned::new(id, at_ms, for_ms, action, order);
+            faults.push(Planned { reach, ..planned });
         }
         Ok(Schedule { faults })
     }

@@ -4,6 +4,7 @@ use basics::{Error, Result};
 use serde::{Deserialize, Serialize};
 
 use super::{Condition, Planned};
+use crate::aim::Reach;
 use crate::kinds::Action;
 use crate::target::Name;
 
@@ -25,6 +26,10 @@ pub(super) struct Entry {
     #[serde(rename = "for", skip_serializing)]
     length: Option<String>,
     until: Option<OneOrMore>,
+    group: Option<Name>,
+    with: Option<OneOrMore>,
+    whole_group: Option<bool>,
+    program: Option<Name>,
     #[serde(flatten)]
     action: Action,
     #[serde(default)]
@@ -35,7 +40,7 @@ fn is_zero(number: &u64) -> bool {
     *number == 0
 }
 
-/// One condition, such as `"leader elected"`, or a list of conditions.
+/// One text, such as the condition `"leader elected"`, or a list of them.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(untagged)]
 enum OneOrMore {
@@ -45,18 +50,21 @@ enum OneOrMore {
 
 impl OneOrMore {
     /// Returns `None` for an empty list.
-    fn of(conditions: &[Condition]) -> Option<Self> {
-        let texts: Vec<String> = conditions.iter().map(Condition::to_string).collect();
+    fn of(items: &[impl ToString]) -> Option<Self> {
+        let texts: Vec<String> = items.iter().map(ToString::to_string).collect();
         (!texts.is_empty()).then_some(OneOrMore::More(texts))
     }
 
-    fn conditions(self) -> Result<Vec<Condition>> {
-        let texts = match self {
+    fn texts(self) -> Vec<String> {
+        match self {
             OneOrMore::One(text) => vec![text],
             OneOrMore::More(texts) => texts,
-        };
+        }
+    }
+
+    fn conditions(self) -> Result<Vec<Condition>> {
         let read = |text: String| text.parse().map_err(Error::usage);
-        texts.into_iter().map(read).collect()
+        self.texts().into_iter().map(read).collect()
     }
 }
 
@@ -96,6 +104,17 @@ impl TryFrom<Entry> for Planned {
             until: until.map_err(with_context)?,
             action: entry.action,
             order: entry.order,
+            reach: Reach {
+                group: entry.group,
+                with: entry
+                    .with
+                    .into_iter()
+                    .flat_map(OneOrMore::texts)
+                    .map(Name::from)
+                    .collect(),
+                whole_group: entry.whole_group.unwrap_or(false),
+                program: entry.program,
+            },
         })
     }
 }
@@ -137,6 +156,10 @@ impl From<Planned> for Entry {
             for_ms: Some(planned.for_ms),
             length: None,
             until: OneOrMore::of(&planned.until),
+            group: planned.reach.group,
+            with: OneOrMore::of(&planned.reach.with),
+            whole_group: planned.reach.whole_group.then_some(true),
+            program: planned.reach.program,
             action: planned.action,
             order: planned.order,
         }

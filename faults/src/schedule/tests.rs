@@ -27,6 +27,7 @@ fn draw<'a>(
     duration_ms: u64,
 ) -> Draw<'a> {
     Draw {
+        groups: &[],
         seed,
         kinds,
         nodes,
@@ -168,6 +169,7 @@ fn a_schedule_is_written_as_tables_and_read_back() {
             target: Role::Minority,
         }),
         order: vec!["n2".into(), "n1".into()],
+        reach: Default::default(),
     };
     assert_eq!(
         read,
@@ -284,6 +286,7 @@ fn check_edit(edit: impl Fn(&mut Planned), expected: &str) {
         until: Vec::new(),
         action: action.clone(),
         order: nodes(3),
+        reach: Default::default(),
     };
     let mut schedule = Schedule {
         faults: vec![entry(1), entry(2)],
@@ -375,6 +378,7 @@ fn validation_refuses_what_would_do_nothing() {
             until: Vec::new(),
             action,
             order: nodes(count),
+            reach: Default::default(),
         };
         let error = Schedule {
             faults: vec![planned],

@@ -4,7 +4,7 @@
 use checkers::Verdict;
 use checkers::results::{Check, Concern};
 
-use super::{Checker, Method, Scope};
+use super::{Checker, Method, Scope, groups};
 use crate::judge::record::Record;
 use crate::notes::watch::{Sample, Sampled};
 use crate::units::{amount, seconds};
@@ -20,9 +20,13 @@ pub(super) const CHECK: Checker = Checker {
 };
 
 fn digests(record: &Record<'_>) -> Option<Check> {
-    let Some(sampled) = record.note::<Sampled>() else {
-        return Some(Check::unknown(NAME, "its note is malformed"));
-    };
+    groups::join(record.notes::<Sampled>().map(|noted| match noted.ok() {
+        Some(sampled) => (sampled.group.clone(), of_group(sampled)),
+        None => (None, Check::unknown(NAME, "its note is malformed")),
+    }))
+}
+
+fn of_group(sampled: Sampled) -> Check {
     let mut details = vec![format!(
         "nodes were compared at {}, from {}",
         amount(sampled.compared, "position"),
@@ -34,7 +38,7 @@ fn digests(record: &Record<'_>) -> Option<Check> {
                 .with_hint("see whether `digest` and `position` under [replicas] fit the answer"),
             _ => Check::valid(NAME),
         };
-        return Some(check.with_details(details));
+        return check.with_details(details);
     };
     let (position, first, second) = (conflict.position, &conflict.first, &conflict.second);
     let reason = match (&first.node, &second.node) {
@@ -51,7 +55,7 @@ fn digests(record: &Record<'_>) -> Option<Check> {
             format!("at {at}, {node} told the digest {digest} for it")
         },
     ));
-    Some(Check::invalid(NAME, reason).with_details(details))
+    Check::invalid(NAME, reason).with_details(details)
 }
 
 #[cfg(test)]

@@ -26,7 +26,7 @@ const MEANT_MIN_NS: u64 = 1_000_000_000;
 /// Returns `unknown` if a fault took the leader away and no failover was seen in the whole run.
 /// Returns `None` for a run that has no fault to force one.
 fn failover(record: &Record<'_>) -> Option<Check> {
-    let (run, roles, faults) = (record.run?, &record.roles, &record.faults);
+    let (roles, faults) = (&record.roles, &record.faults);
     let led: Vec<_> = roles
         .leaders
         .iter()
@@ -41,7 +41,7 @@ fn failover(record: &Record<'_>) -> Option<Check> {
         return Some(Check::valid(NAME).with_details(vec![detail]));
     }
     let leader = led.first()?.node.as_deref()?;
-    let removing = faults.iter().filter(|it| removes(it, leader, &run.nodes));
+    let removing = faults.iter().filter(|it| removes(it, leader, record));
     let (away_ns, fault) = removing
         .filter_map(|fault| Some((time_alone_ns(fault, faults)?, fault)))
         .max_by_key(|(away_ns, _)| *away_ns)
@@ -68,10 +68,13 @@ fn failover(record: &Record<'_>) -> Option<Check> {
 }
 
 /// Returns whether a fault left a connected majority that could not hear the leader.
-pub(super) fn removes(fault: &FaultSpan, leader: &str, nodes: &[String]) -> bool {
+pub(super) fn removes(fault: &FaultSpan, leader: &str, record: &Record<'_>) -> bool {
+    let nodes = record.main_nodes();
     let Parameters {
         cut,
         flap_period_ms,
+        program,
+        with,
         ..
     } = Parameters::of(&fault.parameters);
     let is_cut = |from: &str, to: &str| cut.iter().any(|it| (&*it.0, &*it.1) == (from, to));
@@ -85,7 +88,11 @@ pub(super) fn removes(fault: &FaultSpan, leader: &str, nodes: &[String]) -> bool
         });
     let others: Vec<&String> = others.collect();
     let are_connected = (others.iter()).all(|from| others.iter().all(|to| !is_cut(from, to)));
-    fault.effective == Some(true) && others.len() > nodes.len() / 2 && are_connected
+    // Another group breaks the tie between two, and may keep a leader that it still hears.
+    let has_arbiter = record.groups.len() > 1 && nodes.len() == 2;
+    let are_enough = others.len() + usize::from(has_arbiter) > nodes.len() / 2;
+    let is_whole = program.is_none() && with.is_empty();
+    fault.effective == Some(true) && is_whole && are_enough && are_connected
 }
 
 /// Returns how long a fault was in force before another joined it, which may prevent an election.

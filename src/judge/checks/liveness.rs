@@ -56,7 +56,7 @@ fn liveness(record: &Record<'_>) -> Option<Check> {
     let (Some(steps), Some(noted)) = (steps.collect::<Option<Vec<_>>>(), record.note()) else {
         return Some(Check::unknown(NAME, "its notes are malformed"));
     };
-    let (nodes, Liveness { limit_ms, .. }) = (&record.run?.nodes, &noted);
+    let (nodes, Liveness { limit_ms, .. }) = (&served_nodes(record)?, &noted);
     let windows = troubles::windows_of(record, nodes);
     let outages = steps.chunk_by(|one, next| one.1.since_ms == next.1.since_ms);
     let waits = outages.clone().flat_map(|steps| {
@@ -85,6 +85,12 @@ fn liveness(record: &Record<'_>) -> Option<Check> {
         }));
         Check::valid(NAME).with_details(details)
     }))
+}
+
+/// Returns the nodes that the clients talk to.
+fn served_nodes(record: &Record<'_>) -> Option<Vec<String>> {
+    let group = record.groups.iter().find(|it| it.has_clients)?;
+    Some(group.among(&record.run?.nodes))
 }
 
 impl Wait {
@@ -188,7 +194,7 @@ fn has_usual_failover(record: &Record<'_>) -> bool {
         let soon = at_ns..at_ns.saturating_add(USUAL_FAILOVER_NS);
         Some(
             !fault.kind.parse().is_ok_and(Kind::ends_nodes)
-                && failover::removes(fault, leader, &record.run?.nodes)
+                && failover::removes(fault, leader, record)
                 && changes_ns.iter().any(|it| soon.contains(it)),
         )
     };

@@ -32,7 +32,11 @@ fn nodes(record: &Record<'_>) -> Option<Check> {
     let Some(noted) = record.note::<Nodes>() else {
         return Some(Check::unknown(NAME, "the nodes' reports are missing"));
     };
-    let unjoined = unjoined(&record.roles);
+    let roles = record
+        .groups
+        .iter()
+        .map(|it| Roles::of_group(&record.nemesis, it));
+    let unjoined = Vec::from_iter(roles.flat_map(|it| unjoined(&it)));
     let refused = refused(&record.operations);
     let (mut dead, mut details, mut cause) = (Vec::new(), Vec::new(), None);
     for (node, why) in noted.problems.iter() {

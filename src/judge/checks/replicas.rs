@@ -2,9 +2,11 @@
 
 use checkers::Verdict;
 use checkers::results::{Check, Concern};
+use histories::History;
 
-use super::{Checker, Method, Scope};
+use super::{Checker, Method, Scope, groups};
 use crate::judge::record::Record;
+use crate::notes::Note;
 use crate::notes::ending::Replicas;
 
 pub(crate) const NAME: &str = "replicas";
@@ -18,15 +20,34 @@ pub(super) const CHECK: Checker = Checker {
 };
 
 fn replicas(record: &Record<'_>) -> Option<Check> {
-    match checkers::analyses::replicas(&record.operations, &record.nemesis, &record.faults) {
-        Some(check) if check.verdict == Verdict::Invalid => Some(check),
-        compared => behind(record).or(compared),
-    }
+    let notes = record
+        .nemesis
+        .iter()
+        .rev()
+        .filter_map(|it| Some((it, Replicas::of(it)?.ok())));
+    let no_history = History::default();
+    let no_reads = no_history.operations();
+    // The last note is on the clients' group. The others are compared by their digests alone.
+    groups::join(notes.enumerate().filter_map(|(at, (event, note))| {
+        let (reads, event) = (
+            if at == 0 {
+                &record.operations
+            } else {
+                &no_reads
+            },
+            std::slice::from_ref(event),
+        );
+        let check = match checkers::analyses::replicas(reads, event, &record.faults) {
+            Some(check) if check.verdict == Verdict::Invalid => Some(check),
+            compared => note.as_ref().and_then(behind).or(compared),
+        };
+        Some((note.and_then(|it| it.group), check?))
+    }))
 }
 
 /// Judges the nodes that have no digest, and whose commit index has not caught up.
-fn behind(record: &Record<'_>) -> Option<Check> {
-    let states = record.note::<Replicas>()?.states?;
+fn behind(note: &Replicas) -> Option<Check> {
+    let states = note.states.as_ref()?;
     let node = states.behind.first()?;
     let positions = states.positions.iter();
     let positions = Vec::from_iter(positions.map(|(node, at)| format!("{node} at {at}")));

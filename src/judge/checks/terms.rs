@@ -12,9 +12,10 @@ use faults::kinds::Kind;
 use faults::schedule::Event;
 use histories::FaultSpan;
 
-use super::{Checker, Method, Scope, recovery};
+use super::{Checker, Method, Scope, groups, recovery};
 use crate::judge::record::Record;
 use crate::notes::events::{LogEvents, Logged, Step, leaderships};
+use crate::notes::groups::{Group, Groups};
 use crate::notes::roles::{Role, Roles};
 use crate::units::{amount, seconds};
 
@@ -34,21 +35,40 @@ const LISTED_MAX: usize = 5;
 /// A node may report a term before persisting it. After this long, the term counts as persisted.
 const PERSISTED_AFTER_NS: u64 = 200_000_000;
 
-/// Checks for forgotten terms and for two leaders in one term.
+fn terms(record: &Record<'_>) -> Option<Check> {
+    if record.notes::<Groups>().any(|it| it.note.is_err()) {
+        return Some(Check::unknown(NAME, "the note on the groups is malformed"));
+    }
+    let all = record.groups.iter().enumerate();
+    groups::join(all.filter_map(|(at, it)| Some((it.name.clone(), of_group(record, at)?))))
+}
+
+/// Checks a group for forgotten terms and for two leaders in one term.
 ///
 /// A definition may use any number that grows with each new leader, such as the term of the last
 /// applied entry, which lags. By default, this therefore only checks that no earlier leader had a
 /// higher term than the last one. With persistent Raft terms (`term_is_kept`), no node's term may
 /// decrease and no term may have two leaders. Logged terms are Raft's, but may not be stored yet.
-fn terms(record: &Record<'_>) -> Option<Check> {
-    let (steps, gaps) = (Step::all(&record.nemesis), gaps(record));
-    let polled = record.roles.said.iter().map(|it| it.term);
+fn of_group(record: &Record<'_>, at: usize) -> Option<Check> {
+    // A group may rest on those that start before it, so their lost data can be an excuse too.
+    let (group, later) = record.groups[at..].split_first()?;
+    let is_later = |node: &faults::Name| later.iter().any(|it| it.has(node));
+    let faults = record
+        .faults
+        .iter()
+        .filter(|it| !it.targets.iter().any(is_later));
+    let roles = Roles::of_group(&record.nemesis, group);
+    let (steps, gaps) = (
+        Step::of_group(&record.nemesis, group),
+        gaps(record, group, &roles),
+    );
+    let polled = roles.said.iter().map(|it| it.term);
     let logged = steps.iter().map(|it| it.logged.term);
     if polled.chain(logged).flatten().next().is_none() && gaps.is_empty() {
         return None;
     }
     let (mut findings, mut excused) = (Vec::new(), Vec::new());
-    let mut all = breaches(&record.roles, &steps, recovery::has_recovered(record));
+    let mut all = breaches(&roles, &steps, recovery::has_recovered(record));
     for vote in votes::second_votes(&steps, &record.faults, &record.nemesis) {
         match vote.is_certain {
             true => all.push(vote.breach),
@@ -56,7 +76,7 @@ fn terms(record: &Record<'_>) -> Option<Check> {
         }
     }
     for breach in all {
-        match record.faults.iter().find(|fault| explains(fault, &breach)) {
+        match faults.clone().find(|fault| explains(fault, &breach)) {
             Some(fault) => excused.push(format!(
                 "{}, after fault {} ({}) destroyed synced data",
                 breach.text, fault.id, fault.kind
@@ -65,7 +85,7 @@ fn terms(record: &Record<'_>) -> Option<Check> {
         }
     }
     let check = match findings.is_empty() {
-        true if record.notes::<Logged>().count() > steps.len() => {
+        true if record.notes::<Logged>().any(|it| it.note.is_err()) => {
             Check::unknown(NAME, "a logged event cannot be read")
         }
         true => Check::valid(NAME),
@@ -80,18 +100,24 @@ fn terms(record: &Record<'_>) -> Option<Check> {
     if count > LISTED_MAX {
         findings.push(format!("and {} more", count - LISTED_MAX));
     }
-    findings.extend(gaps.into_iter().chain(rivals(&record.roles)));
+    findings.extend(gaps.into_iter().chain(rivals(&roles)));
     Some(check.with_details(findings))
 }
 
 /// Says what the logs should have shown, and did not.
-fn gaps(record: &Record<'_>) -> Vec<String> {
-    let Some(LogEvents { unmatched, unread }) = record.note() else {
+fn gaps(record: &Record<'_>, group: &Group, roles: &Roles) -> Vec<String> {
+    let mut notes = record.notes::<LogEvents>().filter_map(|it| it.ok());
+    let Some(LogEvents {
+        unmatched, unread, ..
+    }) = notes.find(|it| it.group == group.name)
+    else {
         return Vec::new();
     };
     // Some systems appoint their first leader, and a single node needs no votes.
-    let has_elected = !record.roles.changes_ns().is_empty();
-    let has_voters = record.run.is_some_and(|run| run.nodes.len() > 1);
+    let has_elected = !roles.changes_ns().is_empty();
+    let has_voters = record
+        .run
+        .is_some_and(|run| group.among(&run.nodes).len() > 1);
     let unmatched = unmatched.into_iter().filter(|event| match event {
         Event::Candidate | Event::Leader => has_elected,
         Event::Follower | Event::Vote => has_elected && has_voters,

@@ -14,6 +14,7 @@ use histories::{FaultSpan, History, Operation, Outcome};
 use workloads::Invocation;
 
 use crate::notes::events::{Step, leaderships};
+use crate::notes::groups::Group;
 use crate::notes::roles::{Leader, Role, Roles};
 
 /// A node may have known for this long what a poll reports.
@@ -89,7 +90,7 @@ impl<'a> Blow<'a> {
     }
 
     fn aims_at(&self, node: &str) -> bool {
-        self.span.targets.iter().any(|it| **it == *node)
+        self.parameters.program.is_none() && self.span.targets.iter().any(|it| **it == *node)
     }
 
     fn ends(&self, node: &str) -> bool {
@@ -113,7 +114,7 @@ impl Facts {
         let run = history.header.run.as_ref();
         Facts {
             faults: history.faults(),
-            nodes: run.map_or_else(Vec::new, |it| it.nodes.clone()),
+            nodes: run.map_or_else(Vec::new, |it| Group::main(&nemesis).among(&it.nodes)),
             roles: Roles::among(&nemesis),
             steps: Step::all(&nemesis),
             calls: history.operations().iter().filter_map(Call::of).collect(),

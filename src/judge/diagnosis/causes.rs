@@ -327,7 +327,9 @@ fn decisive<'a>(
     culprit: &Operation,
 ) -> Option<&'a FaultSpan> {
     let nodes: BTreeSet<_> = faults.iter().flat_map(|fault| &fault.targets).collect();
-    let of_majority = faults.first().filter(|_| nodes.len() > scene.nodes() / 2);
+    let of_majority = faults
+        .first()
+        .filter(|_| scene.is_majority(nodes.iter().map(|it| &***it)));
     faults
         .iter()
         .find(|fault| hits(fault, culprit))

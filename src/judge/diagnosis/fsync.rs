@@ -60,7 +60,7 @@ impl Loss<'_> {
     }
 
     fn hit_majority(&self) -> bool {
-        self.nodes.len() > self.scene.nodes() / 2
+        self.scene.is_majority(self.nodes.iter().map(|it| it.0))
     }
 
     /// Returns when the nodes were started again.

@@ -102,7 +102,7 @@ impl Scene<'_> {
     /// Returns two digests at one position, if the run found them.
     pub(super) fn conflict(&self) -> Option<Conflict> {
         self.violated(digests::NAME)?;
-        Sampled::last(&self.nemesis)?.ok()?.conflict
+        Sampled::all(&self.nemesis).find_map(|it| it.ok()?.conflict)
     }
 
     /// Returns the longest time without an update, if a majority had to serve and did not.

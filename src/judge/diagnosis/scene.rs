@@ -7,6 +7,7 @@ use histories::{Event, FaultSpan, History, Operation, Outcome};
 use super::onset::{AFTERMATH_NS, Onset};
 use crate::judge::words::describe_operation;
 use crate::notes::events::Step;
+use crate::notes::groups::Group;
 use crate::notes::roles::{Role, Roles};
 use crate::terminal::shortened;
 use crate::units::{seconds, span};
@@ -229,7 +230,7 @@ impl<'a> Scene<'a> {
     /// Returns `fault 3 (kill of n1, n2 at 4.20 s)`.
     pub fn name(&self, fault: &FaultSpan) -> String {
         let targets = match fault.targets.len() {
-            count if count > 1 && count == self.nodes() => "all nodes".to_owned(),
+            count if count > 1 && count == self.nodes().len() => "all nodes".to_owned(),
             _ => fault.targets.join(", "),
         };
         format!(
@@ -240,12 +241,17 @@ impl<'a> Scene<'a> {
         )
     }
 
-    pub fn nodes(&self) -> usize {
-        self.history
-            .header
-            .run
-            .as_ref()
-            .map_or(0, |run| run.nodes.len())
+    fn nodes(&self) -> &[String] {
+        let run = self.history.header.run.as_ref();
+        run.map_or(&[], |run| &run.nodes)
+    }
+
+    /// Returns whether these distinct nodes are a majority of some group.
+    pub fn is_majority<'n>(&self, nodes: impl Iterator<Item = &'n str> + Clone) -> bool {
+        Group::all(&self.nemesis).iter().any(|group| {
+            let hit = nodes.clone().filter(|it| group.has(it));
+            hit.count() > group.among(self.nodes()).len() / 2
+        })
     }
 }
 

@@ -33,6 +33,8 @@ pub(super) struct Facts {
 pub(super) struct Band {
     pub id: u64,
     pub targets: String,
+    /// The one program of its targets that it hit.
+    pub program: Option<Arc<str>>,
     pub kind: Arc<str>,
     pub style: usize,
     /// Short: `#3 partition halves n1 n2`.
@@ -98,9 +100,8 @@ impl Band {
     fn new(fault: &FaultSpan, kinds: &BTreeMap<Arc<str>, usize>) -> Option<Self> {
         let inject = fault.inject?;
         let to_ns = fault.heal.map(|heal| heal.time_ns);
-        let shape = Parameters::of(&fault.parameters).shape;
-        let shape = shape.map_or_else(String::new, |shape| shape.to_string());
-        let words = [&*fault.kind, &shape, &fault.targets.join(" ")].join(" ");
+        let parameters = Parameters::of(&fault.parameters);
+        let words = format!("{}{}", fault.kind, parameters.describe("", &fault.targets));
         let words: Vec<&str> = words.split_whitespace().collect();
         let label = format!("#{} {}", fault.id, words.join(" "));
         let from = in_ms(inject.time_ns, 3);
@@ -112,6 +113,7 @@ impl Band {
         Some(Band {
             id: fault.id,
             targets: fault.targets.join(" "),
+            program: parameters.program,
             kind: fault.kind.clone(),
             style: kinds.get(&fault.kind).copied().unwrap_or(0),
             label,

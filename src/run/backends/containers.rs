@@ -15,7 +15,10 @@ pub const STARTER: Starter = Starter {
 
 fn start(setup: &Setup<'_>) -> Result<Started> {
     let system = &setup.plan.system;
-    let image = system.docker.as_deref().unwrap_or_default();
-    let (agents, places) = Remote::contain(image, &system.nodes)?;
+    let groups = system.groups()?;
+    let images = groups
+        .iter()
+        .flat_map(|it| vec![it.docker.as_deref().unwrap_or_default(); it.nodes.len()]);
+    let (agents, places) = Remote::contain_each(&Vec::from_iter(images), &system.nodes)?;
     remote::start(setup, agents, &places)
 }

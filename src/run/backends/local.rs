@@ -22,7 +22,7 @@ use crate::notes::Note;
 use crate::notes::incidents::Disturbance;
 use crate::plan::{DiskKind, NetworkPlan};
 use crate::run::system::commands::SystemCommands;
-use crate::run::system::{System, members};
+use crate::run::system::{System, groups, members};
 
 pub const STARTER: Starter = Starter {
     name: "local",
@@ -50,11 +50,16 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
         Some(subnet) => Addresses::plan_in(mode, subnet.first_bytes, &plan.system.nodes),
         None => Addresses::plan(mode, &plan.system.nodes),
     }?;
-    let system = System::local(plan, folder, &addresses)?;
-    create_folders(&system)?;
-    system.run_steps(Moment::Before)?;
-    let nodes = system.nodes()?;
-    write_files(&system)?;
+    let groups = groups::of(plan, folder, |it, setting| {
+        System::local(it, setting, folder, &addresses)
+    })?;
+    let (system, served) = groups::main_and_served(&groups)?;
+    for group in &groups {
+        create_folders(group)?;
+        group.run_steps(Moment::Before)?;
+    }
+    let nodes = groups::collect(&groups, System::nodes)?;
+    groups.iter().try_for_each(write_files)?;
     let exit_reporter = exits.clone();
     let capture = plan.network.pcap.then(|| CaptureSpec {
         path: folder.capture_path(),
@@ -80,30 +85,37 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
         on_exit: Arc::new(move |exit| exit_reporter.report(&exit)),
     };
     let mut options = ClusterOptions::default();
-    options.teardown = system.teardown()?;
-    options.restarts = system.restarts()?;
-    options.supervision = system.supervision(exits);
-    options.names = system.names(folder);
+    options.teardown = groups::collect(&groups, System::teardown)?;
+    options.restarts = groups::collect(&groups, System::restarts)?;
+    options.programs = groups.iter().flat_map(System::program_names).collect();
+    options.supervision = groups::supervision(&groups, exits);
+    options.names = groups::names(&groups, folder);
     options.joining = system.joining()?;
     options.ordered_disks = plan.disk == DiskKind::Ordered;
-    let mut cluster =
-        Cluster::start_with(spec, options).or_failed("failed to start the cluster")?;
-    (cluster.control_entrance()).run(|| system.run_steps(Moment::Bootstrap))??;
+    let mut cluster = Cluster::build(spec, options).or_failed("failed to start the cluster")?;
+    groups::start(&groups, |group| {
+        let (start, ready) = (&group.definition.start, &group.definition.ready);
+        let launched = cluster.launch(group.names(), start.one_by_one, ready.limit_ms);
+        launched.or_failed("failed to start the cluster")?;
+        cluster
+            .control_entrance()
+            .run(|| group.run_steps(Moment::Bootstrap))?
+    })?;
     let versions = system.versions()?;
     if !versions.is_empty() {
         let on_start = exits.versions().begin(&versions);
         cluster.set_versions(&versions, &on_start)?;
     }
-    let commands = SystemCommands::of(&system, cluster.control_entrance())?;
+    let commands = SystemCommands::of(system, cluster.control_entrance())?;
     if let Some(commands) = commands {
         cluster.set_commands(Box::new(commands));
     }
-    if let Some(members) = members::of(&system, cluster.control_entrance())? {
+    if let Some(members) = members::of(system, cluster.control_entrance())? {
         cluster.set_membership(members);
     }
     Ok(Started {
-        load: system.load(plan, folder)?,
-        system: Some(system),
+        load: served.load(plan, folder)?,
+        groups,
         backend: Box::new(Local {
             cluster,
             _subnet: subnet,

@@ -75,7 +75,7 @@ fn start(&Setup { plan, folder, .. }: &Setup<'_>) -> Result<Started> {
     };
     Ok(Started {
         backend: Box::new(cluster),
-        system: None,
+        groups: Vec::new(),
         load,
     })
 }

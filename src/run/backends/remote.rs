@@ -15,31 +15,31 @@ use crate::notes::Note;
 use crate::notes::incidents::Disturbance;
 use crate::plan::DiskKind;
 use crate::run::system::commands::SystemCommands;
-use crate::run::system::{System, members};
+use crate::run::system::{System, groups, members};
 use crate::store::RunFolder;
 
 /// Has the connected agents start their nodes.
 pub fn start(setup: &Setup<'_>, mut remote: Remote, places: &[NodePlace]) -> Result<Started> {
     let Setup { plan, folder, .. } = *setup;
-    let (system, programs) = System::remote(plan, folder, places)?;
-    if !system.definition.node.args_of_new_cluster.is_empty() {
+    let groups = groups::of(plan, folder, |it, setting| {
+        System::remote(it, setting, folder, &remote, places)
+    })?;
+    let (system, served) = groups::main_and_served(&groups)?;
+    if groups
+        .iter()
+        .any(|it| !it.definition.node.args_of_new_cluster.is_empty())
+    {
         return Err(Error::usage(
             "`node.args_of_new_cluster` of the definition is for nodes on this machine: elsewhere every start is alike",
         ));
     }
-    system.run_steps(Moment::Before)?;
-    let exits = setup.exits.clone();
-    let spec = RemoteNodes {
-        nodes: nodes(&system, folder)?,
-        programs,
-        user: system.definition.node.user.clone(),
-        one_by_one: system.definition.start.one_by_one,
-        ready_limit_ms: system.definition.ready.limit_ms,
-        on_exit: Arc::new(move |exit| exits.report(&exit)),
-    };
+    groups
+        .iter()
+        .try_for_each(|it| it.run_steps(Moment::Before))?;
     let mut options = HostOptions::default();
-    options.teardown = system.teardown()?;
-    options.supervision = system.supervision(setup.exits);
+    options.teardown = groups::collect(&groups, System::teardown)?;
+    options.programs = groups.iter().flat_map(System::program_names).collect();
+    options.supervision = groups::supervision(&groups, setup.exits);
     options.disk_faults = plan.disk_faults;
     options.ordered_disks = plan.disk == DiskKind::Ordered;
     options.own_data_dir = plan.system.data_dir.is_some();
@@ -48,18 +48,34 @@ pub fn start(setup: &Setup<'_>, mut remote: Remote, places: &[NodePlace]) -> Res
         .network
         .pcap
         .then_some(plan.network.pcap_frame_bytes_max);
-    let started = remote.start_with(spec, options);
-    started.or_failed("failed to start the cluster")?;
-    system.run_steps(Moment::Bootstrap)?;
-    if let Some(commands) = SystemCommands::of(&system, Entrance::plain())? {
+    groups::start(&groups, |group| {
+        for (at, node) in group.names().iter().enumerate() {
+            for (to, from) in group.copies(at)? {
+                remote.copy(node, &from, to)?;
+            }
+        }
+        let exits = setup.exits.clone();
+        let spec = RemoteNodes {
+            nodes: nodes(group, folder)?,
+            programs: group.remote_programs(),
+            user: group.definition.node.user.clone(),
+            one_by_one: group.definition.start.one_by_one,
+            ready_limit_ms: group.definition.ready.limit_ms,
+            on_exit: Arc::new(move |exit| exits.report(&exit)),
+        };
+        let started = remote.start_with(spec, options.clone());
+        started.or_failed("failed to start the cluster")?;
+        group.run_steps(Moment::Bootstrap)
+    })?;
+    if let Some(commands) = SystemCommands::of(system, Entrance::plain())? {
         remote.set_commands(Box::new(commands));
     }
-    if let Some(members) = members::of(&system, Entrance::plain())? {
+    if let Some(members) = members::of(system, Entrance::plain())? {
         remote.set_membership(members);
     }
     Ok(Started {
-        load: system.load(plan, folder)?,
-        system: Some(system),
+        load: served.load(plan, folder)?,
+        groups,
         backend: Box::new(remote),
     })
 }

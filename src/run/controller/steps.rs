@@ -75,16 +75,11 @@ fn start_run_and_stop(
 ) -> Result<Notice, Failure> {
     let begun = Instant::now();
     let (starter, exits) = (backends::of(plan), &Exits::default());
-    let definition = plan
-        .system
-        .definition()
-        .ok()
-        .filter(|_| starter.has_definition);
-    let logs = Keeper::start(plan, folder, definition, exits.excuses.clone())?;
+    let logs = Keeper::start(plan, folder, starter.has_definition, exits.excuses.clone())?;
     tracing::info!(backend = starter.name, ?mode, "starting the nodes");
     let Started {
         backend,
-        system,
+        groups,
         load,
     } = (starter.start)(&Setup {
         plan,
@@ -92,14 +87,15 @@ fn start_run_and_stop(
         mode,
         exits,
     })?;
-    let system = system.as_ref();
-    let nodes = system.map(System::client_nodes).unwrap_or_default();
-    let probes = system.map_or(Ok(Vec::new()), System::role_probes)?;
-    let leaders = Arc::new(LeaderMonitor::new(nodes.clone(), probes));
+    let served = groups.iter().find(|it| it.definition.has_clients());
+    let nodes = served.map(System::client_nodes).unwrap_or_default();
+    let groups: Vec<Group<'_>> = groups.iter().map(Group::new).collect::<Result<_>>()?;
     let (available, unavailable) = setup::split_by_availability(plan, backend.target())?;
-    if let Some(system) = system {
+    for Group { system, .. } in &groups {
         logs.add_files(system, folder);
         notifier.phase(system.describe());
+    }
+    if !groups.is_empty() {
         notifier.send(Notice::Sandbox {
             namespaces: mode == Mode::Sandbox,
             hosts: plan.system.hosts.len() as u64,
@@ -107,7 +103,9 @@ fn start_run_and_stop(
             unavailable,
         });
     }
-    setup::find_leader(plan, system, &*backend, &leaders)?;
+    for group in &groups {
+        setup::find_leader(plan, group.system, &*backend, &group.leaders)?;
+    }
     let (clock, signal) = (Clock::default(), Signal::default());
     let recorder = Arc::new(setup::start_recorder(
         plan,
@@ -122,10 +120,9 @@ fn start_run_and_stop(
         plan,
         folder,
         backend: &*backend,
-        system,
+        groups: &groups,
         nodes,
         clients: Clients::new(plan, load, signal.clone(), &recorder, clock.clone()),
-        leaders,
         logs: &logs,
         available,
         active: Mutex::default(),
@@ -162,7 +159,7 @@ fn start_run_and_stop(
     if let Some(failures) = logs.failures {
         failures.record(&recorder);
     }
-    if let Some(events) = logs.events {
+    for events in logs.events {
         events.record(&recorder);
     }
     let recorded = recorder.finish();
@@ -177,11 +174,11 @@ struct Run<'a> {
     plan: &'a Plan,
     folder: &'a RunFolder,
     backend: &'a dyn Backend,
-    system: Option<&'a System>,
-    /// Empty without a system.
+    /// Empty without a definition.
+    groups: &'a [Group<'a>],
+    /// The nodes that the clients talk to. Empty without a definition.
     nodes: Arc<[Node]>,
     clients: Clients<'a>,
-    leaders: Arc<LeaderMonitor>,
     logs: &'a Keeper,
     /// The kinds of faults that can be injected.
     available: Vec<Kind>,
@@ -198,6 +195,23 @@ struct Run<'a> {
     notifier: &'a Notifier,
 }
 
+/// A group of nodes, with the monitor of its leader.
+struct Group<'a> {
+    system: &'a System,
+    leaders: Arc<LeaderMonitor>,
+}
+
+impl<'a> Group<'a> {
+    fn new(system: &'a System) -> Result<Self> {
+        let leaders = LeaderMonitor::new(system.client_nodes(), system.role_probes()?).into();
+        Ok(Group { system, leaders })
+    }
+
+    fn roles(&self) -> Option<&systems::definition::Roles> {
+        self.system.definition.roles.as_ref()
+    }
+}
+
 /// The thread of the clients. If they fail to start, joining it returns the error.
 type ClientsThread<'scope> = ScopedJoinHandle<'scope, Result<()>>;
 
@@ -208,17 +222,22 @@ impl Run<'_> {
         self.leave_out(&self.clients.load.lacking)?;
         let ledger = File::create(self.folder.ledger_path());
         let ledger = ledger.or_failed("failed to create the ledger of undos")?;
-        let mut injector = Injector::new(Ledger::new(ledger));
+        let mut injector =
+            Injector::new(Ledger::new(ledger)).among(self.plan.system.fault_groups());
         let (recovered, recoveries) = mpsc::channel();
         let (ready, clients_ready) = mpsc::channel();
         let milestones = Milestones { ready, recovered };
-        let entrance = self.backend.control_entrance();
-        let probes = match self.system {
-            Some(system) => Probes::of(system, &self.leaders.probes, entrance)?,
-            None => None,
-        };
-        let replicated = probes.as_ref().filter(|_| self.nodes.len() > 1);
-        let before = replicated.map(Probes::ask).transpose()?;
+        let mut probes = Vec::new();
+        for Group { system, leaders } in self.groups {
+            probes.extend(Probes::of(
+                system,
+                &leaders.probes,
+                self.backend.control_entrance(),
+            )?);
+        }
+        let replicated = &Vec::from_iter(probes.iter().filter(|it| it.system.nodes_count() > 1));
+        let before = replicated.iter().map(|it| Ok((*it, it.ask()?)));
+        let before = before.collect::<Result<_>>()?;
         thread::scope(|scope| {
             // Stop the other threads on every path out of this scope.
             let _over = OverOnDrop(&self.signal);
@@ -227,13 +246,17 @@ impl Run<'_> {
                 self.clients.run(&milestones)
             })?;
             self.await_clients(&clients_ready, &clients)?;
-            if self.roles().is_some() {
-                spawn(scope, "leaders", || self.watch_leaders())?;
+            for group in self.groups.iter().filter(|it| it.roles().is_some()) {
+                spawn(scope, "leaders", || self.watch_leaders(group))?;
             }
-            self.await_service(replicated.zip(before))?;
+            self.await_service(before)?;
             // Two versions of a program need not compute the same digest.
             let has_versions = self.available.iter().any(|kind| kind.needs_versions());
-            if let Some(probes) = replicated.filter(|it| it.can_sample() && !has_versions) {
+            let is_alike = |it: &Probes<'_>| !(has_versions && it.system.is_main);
+            for probes in replicated
+                .iter()
+                .filter(|it| it.can_sample() && is_alike(it))
+            {
                 spawn(scope, "digests", || self.watch_digests(probes))?;
             }
             if let Some(liveness) = self.liveness() {
@@ -252,7 +275,8 @@ impl Run<'_> {
             self.signal.advance(Phase::Heal);
             let mut injector = nemesis.join().map_err(|_| bug("the nemesis"))?;
             self.heal(&mut injector)?;
-            let never_served = stopped && self.system.is_some() && !self.clients.tally.has_served();
+            let never_served =
+                stopped && !self.groups.is_empty() && !self.clients.tally.has_served();
             self.signal.advance(match self.is_broken() || never_served {
                 true => Phase::Over,
                 false => Phase::Recover,
@@ -264,7 +288,7 @@ impl Run<'_> {
                     self.finish_healing(&mut injector)?;
                 }
                 self.await_nodes(has_recovered)?;
-                self.run_final_reads(&clients, probes.as_ref(), has_recovered)?;
+                self.run_final_reads(&clients, &probes, has_recovered)?;
             }
             self.signal.advance(Phase::Over);
             clients.join().map_err(|_| bug("a client"))??;
@@ -277,12 +301,12 @@ impl Run<'_> {
     }
 
     /// Records the changes of leader and roles until the run is over.
-    fn watch_leaders(&self) {
+    fn watch_leaders(&self, group: &Group<'_>) {
         let entered = self.backend.control_entrance().enter();
         let watched = entered.map_err(Error::failed).and_then(|()| {
-            (self.leaders).watch(&self.signal, self.election_ms(), &|change| match change {
-                Change::Leader(leader) => self.note_leader(leader),
-                Change::Role(node, answer) => self.note_role(node, answer),
+            (group.leaders).watch(&self.signal, self.election_ms(), &|change| match change {
+                Change::Leader(leader) => self.note_leader(group, leader),
+                Change::Role(node, answer) => self.note_role(group, node, answer),
             })
         });
         // If the leader is unknown, the schedule's node order picks the fault targets.
@@ -317,8 +341,14 @@ impl Run<'_> {
         self.signal.phase() > Phase::Main || self.is_broken() || self.is_asked_to_stop()
     }
 
-    fn roles(&self) -> Option<&systems::definition::Roles> {
-        self.system?.definition.roles.as_ref()
+    fn main(&self) -> Option<&Group<'_>> {
+        self.groups.iter().find(|it| it.system.is_main)
+    }
+
+    /// Returns each node as its group and its index there.
+    fn places(&self) -> impl Iterator<Item = (&System, usize)> {
+        let systems = self.groups.iter().map(|it| it.system);
+        systems.flat_map(|system| (0..system.nodes_count()).map(move |at| (system, at)))
     }
 
     /// The election timeout, in a run of scenarios.

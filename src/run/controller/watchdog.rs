@@ -37,7 +37,7 @@ impl Watchdog {
             // For the first leader, update and copy, then for recovery, the nodes and their digests.
             6 * plan.elections_ms(),
         ];
-        if let Ok(definition) = plan.system.definition() {
+        for definition in plan.system.definitions() {
             // Nodes may start one by one, and recovery may take a multiple of the start.
             limits_ms.push(
                 definition

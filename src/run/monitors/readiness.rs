@@ -15,7 +15,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 fn problem(system: &System, at: usize) -> Option<String> {
     let port = system.definition.port(&system.definition.ready.port);
     let address = SocketAddr::from((system.place(at).ip, port));
-    match TcpStream::connect_timeout(&address, CONNECT_LIMIT) {
+    let connect = || TcpStream::connect_timeout(&address, CONNECT_LIMIT);
+    // A worker has no port.
+    match (port > 0).then(connect).transpose() {
         Ok(_) => system.check_ready(at).err().map(String::from),
         Err(error) => Some(format!("{address}: {error}")),
     }
@@ -24,13 +26,13 @@ fn problem(system: &System, at: usize) -> Option<String> {
 /// Polls the nodes until all serve, `limit_ms` passes or `is_over` is true. Returns each node's
 /// error, if any. Call it on a thread whose network reaches the nodes.
 pub fn await_all(
-    system: &System,
+    nodes: &[(&System, usize)],
     limit_ms: u64,
     is_over: &dyn Fn() -> bool,
 ) -> Vec<Option<String>> {
     let end = Instant::now() + Duration::from_millis(limit_ms);
     loop {
-        let problems = Vec::from_iter((0..system.nodes_count()).map(|at| problem(system, at)));
+        let problems = Vec::from_iter(nodes.iter().map(|(system, at)| problem(system, *at)));
         if problems.iter().all(Option::is_none) || Instant::now() >= end || is_over() {
             return problems;
         }

@@ -31,8 +31,9 @@ const CATCH_UP_LIMIT_MS: u64 = 60_000;
 /// If no digest shows the first updates within this time, they cannot show replication either.
 const FIRST_CHANGE_LIMIT_MS: u64 = 1_000;
 
-/// The digest probes of all nodes.
+/// The digest probes of a group's nodes.
 pub struct Probes<'a> {
+    pub system: &'a System,
     /// `None` if the nodes tell only their commit index.
     replicas: Option<&'a Replicas>,
     names: Vec<String>,
@@ -93,6 +94,7 @@ impl<'a> Probes<'a> {
             Some(probe.map(|it| it.within(ANSWER_LIMIT_MS)))
         });
         Ok(Some(Probes {
+            system,
             replicas,
             digests: digests.collect::<Result<_>>()?,
             names: places.map(|at| system.place(at).name.clone()).collect(),

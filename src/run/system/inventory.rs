@@ -142,7 +142,9 @@ impl System {
         let node = self.path_of(&self.program).display().to_string();
         let args = self.layout().args(0)?;
         lines.push(("node", [vec![node], args].concat()));
-        if let Some(command) = self.client()?.command() {
+        if definition.has_clients()
+            && let Some(command) = self.client()?.command()
+        {
             lines.push(("client", command.to_vec()));
         }
         Ok(lines)

@@ -15,14 +15,16 @@ use crate::plan::format::Plan;
 use crate::run::clients::load::{self, Load};
 use crate::store::RunFolder;
 
-fn setting(plan: &Plan, folder: &RunFolder, nodes: Arc<[Node]>) -> Setting {
+pub(super) fn setting(plan: &Plan, folder: &RunFolder, nodes: Arc<[Node]>) -> Setting {
     let (workload, logs) = (&plan.workload, folder.path().join("clients"));
     Setting::new(plan.seed, nodes, &workload.name, workload.timeout_ms, logs)
 }
 
 /// Returns what puts probes about these nodes to the client program.
-pub(super) fn probers(plan: &Plan, folder: &RunFolder, nodes: Arc<[Node]>) -> Arc<Probers> {
-    Arc::new(Probers::new(setting(plan, folder, nodes)))
+pub(super) fn probers(shared: &Setting, nodes: Arc<[Node]>) -> Arc<Probers> {
+    let mut setting = shared.clone();
+    setting.nodes = nodes;
+    Arc::new(Probers::new(setting))
 }
 
 impl System {

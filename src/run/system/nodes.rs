@@ -4,19 +4,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use basics::{Context, Error, Result};
-use cluster::network::NameOptions;
 use cluster::{
-    Joining, NodeCommand, NodeSpec, Readiness, Supervision, Teardown, User, VersionSpec,
+    Joining, NodeCommand, NodeSpec, ProgramNames, Readiness, Teardown, User, VersionSpec,
 };
-use faults::{Name, Unavailable};
+use faults::Name;
 use systems::Place;
 use systems::definition::Step;
 
 use super::probe::NodeProbe;
 use super::{System, fill_all};
 use crate::plan::programs::Found;
-use crate::run::monitors::exits::Exits;
-use crate::store::RunFolder;
 
 impl System {
     /// Returns the specification of each node.
@@ -95,6 +92,21 @@ impl System {
         self.as_user(commands)
     }
 
+    /// Returns where each node has the programs that a fault can hit alone.
+    pub fn program_names(&self) -> ProgramNames {
+        let of_node = |(at, node): (usize, &Name)| {
+            let beside = self.definition.beside.iter().filter(|it| it.on.has(at));
+            let names = [&self.definition.node.name]
+                .into_iter()
+                .chain(beside.map(|it| &it.name));
+            let names = names
+                .zip(0..=u8::MAX)
+                .filter_map(|(name, at)| Some((name.clone()?, at)));
+            (node.clone(), names.collect())
+        };
+        self.names().iter().enumerate().map(of_node).collect()
+    }
+
     /// Makes local commands run as the user that the definition names.
     fn as_user(&self, mut commands: Vec<NodeCommand>) -> Result<Vec<NodeCommand>> {
         if let Some(user) = &self.definition.node.user
@@ -105,31 +117,6 @@ impl System {
             all.for_each(|command| command.user = Some(user));
         }
         Ok(commands)
-    }
-
-    /// Returns what follows the nodes' starts and exits.
-    pub fn supervision(&self, exits: &Exits) -> Supervision {
-        let mut supervision = Supervision::default();
-        supervision.on_start = Some(self.on_start());
-        if let Some(restart) = self.definition.node.restart {
-            for place in &self.places {
-                let policy = exits.supervise(&place.name, restart);
-                (supervision.policies).insert(place.name.as_str().into(), policy);
-            }
-        }
-        supervision
-    }
-
-    /// Returns how the sandbox serves the nodes' names, if it does.
-    pub fn names(&self, folder: &RunFolder) -> Option<NameOptions> {
-        let mut names = NameOptions::default();
-        names.scratch = folder.path().to_owned();
-        names.fixed = (self.definition.fields_with(".ip}").pop()).map(|field| Unavailable {
-            cause: format!("the definition relies on a node's address, in `{field}`"),
-            remedy: "write {node.host} and {first.host}, and listen on that name or on 0.0.0.0"
-                .into(),
-        });
-        self.has_names.then_some(names)
     }
 
     /// Returns each node's restart commands, if they differ from those of its first start.
@@ -202,6 +189,9 @@ impl System {
                 // The agent looks up the program.
                 false => program.into(),
             };
+            for (name, value) in &step.env {
+                command.env.push((name.into(), scope.expand(value)?.into()));
+            }
             Ok(command)
         });
         commands.collect()

@@ -243,7 +243,7 @@ impl Experiments {
         let near = near.filter(|_| self.decks.stream.chance(1, 2));
         if let Some(near) = near {
             (plan.system, plan.workload) = (near.system.clone(), near.workload.clone());
-            due.retain(|it| it.fits(&plan.faults.kinds, plan.system.nodes.len()));
+            due.retain(|it| it.fits(&plan.faults.kinds, plan.system.main_count()));
         }
         let timing = self.timing(plan)?;
         let election_ms = timing.map_or(DEFAULT_ELECTION_MS, |timing| timing.election_ms);
@@ -300,7 +300,7 @@ impl Experiments {
             if is_dropped
                 && among
                     .iter()
-                    .all(|it| it.fits(&fewer, plan.system.nodes.len()))
+                    .all(|it| it.fits(&fewer, plan.system.main_count()))
             {
                 plan.faults.kinds = fewer;
             }

@@ -66,7 +66,8 @@ pub(super) fn plan(mut plan: Plan, keeps_rate: bool) -> Result<Option<Plan>, Pla
     plan::draw(&mut plan)?;
     let failovers = (1..=FAILOVERS_PER_RUN).map(|id| failover(id, action.clone()));
     plan.schedule = Schedule::new(failovers.collect());
-    plan.schedule.complete(plan.seed, &plan.system.nodes);
+    plan.schedule
+        .complete_in(plan.seed, &plan.system.fault_groups());
     plan.validate()?;
     Ok(Some(plan))
 }

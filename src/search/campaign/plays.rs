@@ -94,11 +94,14 @@ pub(super) fn load_of(due: &[Scenario]) -> Load {
 
 /// How often a scenario is played, relative to the others.
 fn weight(scenario: Scenario, plan: &Plan) -> u64 {
-    let is_common = scenario.fits(&Kind::of_profile(Profile::Default), plan.system.nodes.len());
+    let is_common = scenario.fits(
+        &Kind::of_profile(Profile::Default),
+        plan.system.main_count(),
+    );
     // Favour disk, clock and membership faults that the user requested.
     let is_asked_for = plan.faults.are_asked_for() && !is_common;
     // If one of three nodes loses its vote, no partition leaves a majority that could disagree.
-    let has_room = scenario.aim() == State::MembersChanged && plan.system.nodes.len() > 3;
+    let has_room = scenario.aim() == State::MembersChanged && plan.system.main_count() > 3;
     match is_asked_for || has_room {
         true => 3 * scenario.weight(),
         false => scenario.weight(),

@@ -8,7 +8,6 @@ use workloads::Workload;
 
 use super::decks::Decks;
 use crate::plan::format::{Plan, WorkloadPlan};
-use crate::plan::node_names;
 use crate::plan::options::PlanArgs;
 
 /// Operations per election timeout; 0 is unlimited. Some bugs need a busy cluster. Others need an
@@ -83,9 +82,13 @@ impl Needs {
 /// Returns the cluster sizes to choose from.
 pub(super) fn sizes(plan: &Plan, definition: &Definition, typed: &PlanArgs) -> Vec<usize> {
     let listed = &definition.vary.nodes;
-    match typed.nodes.is_none() && plan.system.hosts.is_empty() && !listed.is_empty() {
+    match typed.nodes.is_none()
+        && plan.system.hosts.is_empty()
+        && !listed.is_empty()
+        && definition.group.as_deref() == definition.main_group()
+    {
         true => listed.iter().map(|nodes| *nodes as usize).collect(),
-        false => vec![plan.system.nodes.len()],
+        false => vec![plan.system.main_count()],
     }
 }
 
@@ -96,7 +99,7 @@ pub(super) fn vary_system(
     decks: &mut Decks,
 ) {
     if let Some(nodes) = decks.deal("nodes", sizes) {
-        plan.system.nodes = node_names(nodes as u64);
+        plan.system.set_nodes(Some(nodes as u64));
     }
     // A binary that replaces the embedded system may lack its options.
     if definition.program.embedded.is_some() && plan.system.binary.is_some() {
@@ -104,6 +107,12 @@ pub(super) fn vary_system(
     }
     let typed = plan.system.options.clone();
     for (name, values) in &definition.vary.options {
+        // An option that is not declared is for the usual main group.
+        if !definition.options.contains_key(name)
+            && definition.group.as_deref() != definition.main_group()
+        {
+            continue;
+        }
         if let Some(value) = decks.deal(&format!("option {name}"), values) {
             plan.system.options.entry(name.clone()).or_insert(value);
         }

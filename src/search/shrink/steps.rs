@@ -110,10 +110,16 @@ fn at_leaders(plan: &Plan) -> Plan {
     changed(plan, |it| {
         for fault in &mut it.schedule.faults {
             fault.order = std::iter::once(format!("leader@{}", fault.id).into())
-                .chain(plan.system.nodes.clone())
+                .chain(nodes_of(plan, fault))
                 .collect();
         }
     })
+}
+
+/// Returns the nodes of a fault's group.
+fn nodes_of(plan: &Plan, fault: &Planned) -> Vec<Name> {
+    let nodes = plan.system.nodes.iter().cloned();
+    nodes.filter(|it| fault.order.contains(it)).collect()
 }
 
 /// Returns the plan with an explicit schedule of some of its faults.
@@ -184,13 +190,20 @@ fn stop_waiting(fault: &mut Planned, gone: &Planned, original: &Original) {
 
 /// Names the targets by their roles in the failing run, since a replay elects another leader.
 fn pin_roles(plan: &mut Plan, leader: Option<&str>) {
-    let faults = &mut plan.schedule.faults;
-    let has_aliases = faults
-        .iter()
-        .any(|it| it.order.len() > plan.system.nodes.len());
+    let is_led = |it: &&mut Planned| it.order.iter().any(|node| Some(&**node) == leader);
+    let faults = Vec::from_iter(plan.schedule.faults.iter_mut().filter(is_led));
+    let has_aliases =
+        (faults.iter().flat_map(|it| &it.order)).any(|it| !plan.system.nodes.contains(it));
     let (Some(leader), Some(first), false) = (leader, faults.first(), has_aliases) else {
         return;
     };
+    let nodes = Vec::from_iter(
+        plan.system
+            .nodes
+            .iter()
+            .filter(|it| first.order.contains(it))
+            .cloned(),
+    );
     let followers: Vec<Name> = first
         .order
         .iter()
@@ -202,12 +215,7 @@ fn pin_roles(plan: &mut Plan, leader: Option<&str>) {
         None => "leader@a".into(),
     };
     for fault in faults {
-        fault.order = fault
-            .order
-            .iter()
-            .map(alias)
-            .chain(plan.system.nodes.clone())
-            .collect();
+        fault.order = fault.order.iter().map(alias).chain(nodes.clone()).collect();
     }
 }
 
@@ -300,7 +308,7 @@ fn fewer_nodes(plan: &Plan, _: &Original) -> Vec<Plan> {
     };
     [3, 5]
         .into_iter()
-        .filter(|count| *count < nodes.len())
+        .filter(|count| *count < nodes.len() && !plan.system.has_groups())
         .map(with)
         .collect()
 }

@@ -30,9 +30,9 @@ const PLAIN_NAMES: [&str; 9] = [
     "here", "folder", "data", "program", "key", "value", "old", "new", "steps",
 ];
 /// What the placeholders of nodes begin with.
-const ROOTS: [&str; 11] = [
+const ROOTS: [&str; 12] = [
     "here", "folder", "data", "program", "node", "first", "asked", "port", "list", "option",
-    "captured",
+    "captured", "group",
 ];
 
 /// What a string does with a placeholder.
@@ -62,9 +62,10 @@ impl Kind {
             | [
                 "prepare" | "teardown" | "beside" | "commands",
                 _,
-                "command",
+                "command" | "env",
                 _,
             ]
+            | ["copy", _]
             | ["node", "args" | "args_of_first" | "args_of_others", _]
             | ["node", "args_of_new_cluster" | "env" | "pass_option", _]
             | ["start", _, _, "command", _]
@@ -171,10 +172,7 @@ impl Definition {
     /// Returns the fields that contain this text, such as `node.args.2`.
     pub fn fields_with(&self, wanted: &str) -> Vec<String> {
         let mut found = Vec::new();
-        let mut open = vec![(
-            String::new(),
-            serde_json::to_value(self).unwrap_or_default(),
-        )];
+        let mut open = vec![(String::new(), self.own_fields().unwrap_or_default())];
         while let Some((field, json)) = open.pop() {
             match json {
                 Json::String(text) if text.contains(wanted) => found.push(field[1..].to_owned()),
@@ -195,9 +193,20 @@ impl Definition {
         found
     }
 
+    /// Returns its fields, without those of other groups.
+    fn own_fields(&self) -> serde_json::Result<Json> {
+        let mut json = serde_json::to_value(self)?;
+        if let Some(fields) = json.as_object_mut() {
+            fields.retain(|name, _| name != "groups" && (name != "client" || self.has_clients()));
+        }
+        Ok(json)
+    }
+
     /// Checks the placeholders of all strings that are not templates.
     pub(crate) fn validate_texts(&self) -> Result<(), Invalid> {
-        let mut json = serde_json::to_value(self).map_err(|why| invalid("", why.to_string()))?;
+        let mut json = self
+            .own_fields()
+            .map_err(|why| invalid("", why.to_string()))?;
         expand(&mut json, &[], &Layout::sample(self).common_scope())
     }
 }

@@ -93,7 +93,7 @@ fn filled_at(field: &str) -> Point {
             (moment.unwrap_or(Moment::Before), at.parse().unwrap_or(0))
         }
         [
-            "node" | "files" | "prepare" | "beside" | "teardown" | "logs" | "versions",
+            "node" | "files" | "prepare" | "beside" | "teardown" | "logs" | "versions" | "copy",
             ..,
         ]
         | ["members", "requests", "join_args", ..] => after(Moment::Before),

@@ -58,6 +58,7 @@ impl Agent {
                     .collect(),
                 on_start: Some(Arc::new(|_, _| tell(Life::Start))),
             },
+            programs: [(Arc::clone(&name), launch.programs)].into(),
             is_agent: true,
             ..ClusterOptions::default()
         };
@@ -176,8 +177,9 @@ fn user_of(user: &str) -> Result<User> {
     };
     let (number, group) = match (found, number) {
         (Ok(Some(found)), _) => (found.uid.as_raw(), found.gid.as_raw()),
-        // A UID needs no account entry, and an image may have none at all.
-        (_, Some(number)) => (number, number),
+        // A UID needs no account entry, and an image may have none at all. Images count on the
+        // group that Docker gives such a user.
+        (_, Some(number)) => (number, 0),
         (Ok(None), None) => return Err(Error::failed(format!("there is no user {user}"))),
         (Err(error), None) => {
             return Err(Error::failed(format!(

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use faults::target::{Census, FileAccess, Harm, Trap};
+use faults::target::{Census, FileAccess, Harm, ProgramAction, Trap};
 use faults::{
     Clock, Commands, DiskRule, Distortion, LimitShown, Membership, Name, NetworkAbility, Resource,
     Rule, RuleCounts, Spot, Target, TargetError, Treatment, Unavailable,
@@ -41,6 +41,16 @@ impl Target for Remote {
 
     fn resume(&self, node: &str) -> Result<Value, TargetError> {
         self.evidence(node, Ask::Resume, 0)
+    }
+
+    fn on_program(
+        &self,
+        node: &str,
+        program: &str,
+        action: ProgramAction,
+    ) -> Result<Value, TargetError> {
+        let program = program.to_owned();
+        self.evidence(node, Ask::OnProgram { program, action }, 0)
     }
 
     fn network(&self) -> Result<&dyn faults::Network, Unavailable> {

@@ -1,14 +1,17 @@
 //! Creates and removes a run's Docker resources.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::io::{Read, Write};
 use std::net::Ipv4Addr;
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::RecvTimeoutError;
 use std::thread;
 use std::time::{Duration, Instant};
 
 use basics::{Error, Result};
+use faults::Name;
 use nix::unistd::{Pid, setsid};
 
 use super::super::error::RemoteError;
@@ -18,6 +21,7 @@ use super::super::session::{OnLife, Place, Session};
 use super::super::wire::Healed;
 use super::bundle::{Bundle, PROGRAM};
 use super::client::{docker, docker_with_input, no_docker};
+use super::image::{self, Image};
 use crate::error::CallContext;
 use crate::process::bundled::BUNDLE;
 use crate::process::stage::{SUBCOMMAND, StageError, stage_command};
@@ -49,19 +53,24 @@ pub(in super::super) struct Lease {
     /// done.
     guardian: Child,
     is_over: bool,
-    /// The image's default user, unless it is root.
-    pub user: Option<String>,
+    /// The image of each node.
+    pub images: BTreeMap<Name, Image>,
 }
 
 impl Lease {
-    /// Creates a network, and a container from `image` for each node. Does not start the agents.
-    pub fn take(image: &str, nodes: &[&str]) -> Result<Self, RemoteError> {
-        let user = check_image(image)?;
+    /// Creates a network, and a container of its image for each node. Does not start the agents.
+    pub fn take(images: &[&str], nodes: &[Name]) -> Result<Self, RemoteError> {
+        let mut known = BTreeMap::new();
+        for image in images {
+            if !known.contains_key(image) {
+                known.insert(image, image::inspect(image)?);
+            }
+        }
         let bundle = Bundle::find()?;
         let mut lease = Lease::begin()?;
-        lease.user = user;
         lease.create_network()?;
-        for (at, node) in nodes.iter().enumerate() {
+        for (at, (node, image)) in nodes.iter().zip(images).enumerate() {
+            lease.images.insert(node.clone(), known[image].clone());
             lease.create_container(image, node)?;
             // The containers share the volume, so one copy is enough.
             if at == 0 {
@@ -117,7 +126,7 @@ impl Lease {
             token,
             guardian,
             is_over: false,
-            user: None,
+            images: BTreeMap::new(),
         })
     }
 
@@ -194,6 +203,27 @@ impl Lease {
         let folder = self.folder(node);
         args.extend([image, SUBCOMMAND, "agent", &folder]);
         docker(&format!("make a container of {image} for {node}"), &args).map(drop)
+    }
+
+    /// Copies a file or folder into a node's container. Unlike a mount, the copy is the node's own.
+    pub fn copy(&self, node: &str, from: &Path, to: &str) -> Result<(), RemoteError> {
+        let (to, mut packed) = (to.trim_start_matches('/'), Ok(()));
+        // An archive also makes the folders on the way.
+        let mut write = |out: &mut dyn Write| {
+            let mut archive = tar::Builder::new(out);
+            packed = match from.is_dir() {
+                true => archive.append_dir_all(to, from),
+                false => archive.append_path_with_name(from, to),
+            };
+            archive.finish()
+        };
+        let action = format!("copy {} into the container {node}", from.display());
+        docker_with_input(
+            &action,
+            &["cp", "-", &format!("{}:/", self.name(node))],
+            &mut write,
+        )?;
+        packed.map_err(|error| RemoteError::Here(format!("failed to {action}: {error}")))
     }
 
     /// The agent's folder in a node's container.
@@ -373,49 +403,6 @@ fn pid_namespace_id() -> String {
     let namespace = fs::read_link("/proc/self/ns/pid").unwrap_or_default();
     let text = format!("{}{}", boot.trim(), namespace.display());
     text.chars().filter(char::is_ascii_alphanumeric).collect()
-}
-
-/// Checks that the engine has the image for this platform. Returns the image's default user, unless
-/// it is root.
-fn check_image(image: &str) -> Result<Option<String>, RemoteError> {
-    let no = |why: String, hint: String| RemoteError::NoImage {
-        image: image.to_owned(),
-        why,
-        hint,
-    };
-    let format = "{{.Os}} {{.Architecture}},{{.Config.User}}";
-    let found = docker(
-        "look at the image",
-        &["image", "inspect", "--format", format, "--", image],
-    );
-    let found = found.map_err(|error| match &error {
-        RemoteError::Docker { said, .. } if said.contains("No such image") => no(
-            "the engine does not have it".to_owned(),
-            format!("`docker pull {image}`; `docker image ls` lists those that it has"),
-        ),
-        _ => error,
-    })?;
-    let machine = match std::env::consts::ARCH {
-        "x86_64" => "amd64",
-        "aarch64" => "arm64",
-        other => other,
-    };
-    let (found, user) = found.split_once(',').unwrap_or((&found, ""));
-    match found.split_once(' ') {
-        Some(("linux", architecture)) if architecture == machine || architecture.is_empty() => {
-            Ok(user_of_image(user))
-        }
-        _ => Err(no(
-            format!("it is for {found}, and this program for linux {machine}"),
-            format!("`docker pull --platform linux/{machine} {image}`"),
-        )),
-    }
-}
-
-/// Parses `user` or `user:group`. The group is ignored in favour of the user's own.
-fn user_of_image(config: &str) -> Option<String> {
-    let (user, _) = config.split_once(':').unwrap_or((config, ""));
-    (!["", "0", "root"].contains(&user)).then(|| user.to_owned())
 }
 
 /// Returns the address of a running container.

@@ -34,10 +34,11 @@ pub(crate) fn cards((kind, weight): (&Kind, &u32)) -> std::iter::RepeatN<Kind> {
 pub(crate) struct Draws<'a> {
     /// The seeded random stream.
     pub stream: Stream,
-    /// The cluster's nodes.
+    /// The nodes of the group that a fault is drawn for.
     pub nodes: &'a [Name],
-    /// The remaining cards of each deck, as indexes into the full deck.
-    decks: BTreeMap<&'static str, Vec<usize>>,
+    /// The remaining cards of each deck, as indexes into the full deck. The cards depend on the
+    /// size of the group, so each size has its own decks.
+    decks: BTreeMap<(&'static str, usize), Vec<usize>>,
 }
 
 impl<'a> Draws<'a> {
@@ -54,7 +55,7 @@ impl<'a> Draws<'a> {
     /// only when it runs out, so every choice comes up regularly. Callers must always pass the same
     /// cards for the same name.
     pub fn deal<T: Clone>(&mut self, deck: &'static str, cards: &[T]) -> Option<T> {
-        let left = self.decks.entry(deck).or_default();
+        let left = self.decks.entry((deck, self.nodes.len())).or_default();
         if left.is_empty() {
             left.extend(0..cards.len());
             self.stream.shuffle(left);

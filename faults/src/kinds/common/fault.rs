@@ -97,4 +97,11 @@ impl<'a> Site<'a> {
     pub fn nodes(&self) -> &'a [Name] {
         &self.prepared.targets
     }
+
+    /// Returns all nodes of the fault's group.
+    pub fn group(&self) -> Vec<Name> {
+        let mut nodes = self.target.nodes();
+        nodes.retain(|node| !self.prepared.outside.contains(node));
+        nodes
+    }
 }

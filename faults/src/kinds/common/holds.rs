@@ -15,6 +15,9 @@ pub(crate) struct Holds {
     pub down: Holders<Name>,
     /// Nodes held stopped by pauses; a node that is killed is not stopped any more.
     pub stopped: Holders<Name>,
+    /// Single programs that are held down or stopped, each after its node.
+    pub programs_down: Holders<(Name, Name)>,
+    pub programs_stopped: Holders<(Name, Name)>,
     /// The distortions of each clock with their fault IDs, in injection order.
     pub clocks: BTreeMap<(Name, Clock), Vec<(u64, Distortion)>>,
     /// The network rules, by fault ID.

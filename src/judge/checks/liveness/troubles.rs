@@ -82,8 +82,29 @@ impl Troubles<'_> {
             self.add(Vec::new(), from_ms, agreed_ms, Effect::Members);
         }
         let parameters = Parameters::of(&fault.parameters);
+        // These nodes may rest on those of another group, or on the one program that was hit.
+        let nodes = self.nodes;
+        let is_beyond = |node: &Name| &**node != CLIENTS && nodes.iter().all(|it| **it != **node);
+        if parameters.program.is_some()
+            || parameters.whole_group
+            || fault.targets.iter().any(is_beyond)
+        {
+            return self.add(
+                all_links(self.nodes.len()).collect(),
+                from_ms,
+                to_ms,
+                Effect::Break,
+            );
+        }
         let reach: Reach = from_value(&fault.parameters).unwrap_or_default();
         let named = parameters.cut.iter().chain(&reach.on);
+        if named
+            .clone()
+            .any(|(from, to)| is_beyond(from) || is_beyond(to))
+        {
+            let own = fault.targets.iter().flat_map(|node| self.links_of(node));
+            self.add(own.collect(), from_ms, to_ms, Effect::Break);
+        }
         let named = named.filter_map(|(from, to)| self.place(from).zip(self.place(to)));
         let mut links = Vec::from_iter(named);
         if links.is_empty() {
@@ -133,14 +154,19 @@ impl Troubles<'_> {
         // A node that refuses to tell its role, but tells its term, is up too.
         let is_up = |role: &&Role| role.answers || role.term.is_some();
         let then = said.clone().rfind(|it| it.at_ns <= to_ns).filter(is_up);
-        let later = said.filter(|it| it.at_ns > to_ns).find(is_up);
+        let later = said.clone().filter(|it| it.at_ns > to_ns).find(is_up);
         let back_ms = match then.or(later) {
             Some(role) => to_ms.max(in_ms(role.at_ns)),
             // Without roles nothing tells, and the user's limit must cover the node's start.
-            None if self.record.roles.said.is_empty() => to_ms,
+            None if said.clone().next().is_none() && self.is_unasked(node) => to_ms,
             None => u64::MAX,
         };
         self.add(self.links_of(node), from_ms, back_ms, Effect::Break);
+    }
+
+    fn is_unasked(&self, node: &str) -> bool {
+        let mut others = self.record.groups.iter().filter(|it| !it.is_main);
+        self.record.roles.said.is_empty() || others.any(|it| it.has(node))
     }
 
     fn place(&self, name: &str) -> Option<usize> {

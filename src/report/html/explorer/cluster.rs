@@ -11,6 +11,8 @@ use super::{text, us};
 use crate::judge::diagnosis::Scene;
 use crate::notes::Note;
 use crate::notes::events::Step;
+use crate::notes::groups::Group;
+use crate::notes::roles::Roles;
 use crate::notes::setup::Capture;
 use crate::report::html::facts::Facts;
 use crate::store::log_times::{self, Line};
@@ -23,8 +25,8 @@ const LINES_MAX: usize = 1_200;
 /// The limit of logged events in one lane.
 const EVENTS_MAX: usize = 2_000;
 
-/// Returns each node with its roles, `[from, role, term]`, its logged events, `[time, text]`, and
-/// its exits.
+/// Returns each node with its group, its roles, `[from, role, term]`, its logged events,
+/// `[time, text]`, and its exits.
 pub(super) fn nodes(scene: &Scene<'_>, facts: &Facts) -> Json {
     let names: Vec<&str> = match &scene.history.header.run {
         Some(run) => run.nodes.iter().map(String::as_str).collect(),
@@ -36,8 +38,9 @@ pub(super) fn nodes(scene: &Scene<'_>, facts: &Facts) -> Json {
                 .collect::<BTreeSet<_>>(),
         ),
     };
-    let node = |name: &str| {
-        let said = scene.roles.said.iter().filter(|role| role.node == name);
+    let nemesis = Vec::from_iter(scene.history.events.nemesis());
+    let node = |name: &str, group: &Group, roles: &Roles, steps: &[Step]| {
+        let said = roles.said.iter().filter(|role| role.node == name);
         let mut roles: Vec<_> = said
             .map(|role| {
                 (
@@ -60,15 +63,24 @@ pub(super) fn nodes(scene: &Scene<'_>, facts: &Facts) -> Json {
             .filter(|exit| exit.node == name)
             .map(|exit| us(exit.at_ns))
             .collect();
-        json!({ "name": text(name, 300), "roles": roles, "events": events(scene, name), "exits": exits })
+        let group = group.name.as_deref().map(|it| text(it, 80));
+        json!({ "name": text(name, 300), "group": group, "roles": roles, "events": events(scene, steps, name), "exits": exits })
     };
-    names.into_iter().map(node).collect()
+    let lanes = |group: &Group| {
+        let (roles, steps) = (
+            Roles::of_group(&nemesis, group),
+            Step::of_group(&nemesis, group),
+        );
+        let names = names.iter().filter(|it| group.has(it));
+        Vec::from_iter(names.map(|name| node(name, group, &roles, &steps)))
+    };
+    Group::all(&nemesis).iter().flat_map(lanes).collect()
 }
 
 /// Returns a node's logged events in order of time. If they are too many, those nearest to the
 /// violation.
-fn events(scene: &Scene<'_>, node: &str) -> Json {
-    let mut steps = Vec::from_iter(scene.steps.iter().filter(|it| it.logged.node == node));
+fn events(scene: &Scene<'_>, steps: &[Step], node: &str) -> Json {
+    let mut steps = Vec::from_iter(steps.iter().filter(|it| it.logged.node == node));
     let violation_ns = scene.time_ns();
     steps.sort_by_key(|step| step.at_ns.abs_diff(violation_ns));
     steps.truncate(EVENTS_MAX);
@@ -86,10 +98,12 @@ fn events(scene: &Scene<'_>, node: &str) -> Json {
 /// Returns the faults that were in force.
 pub(super) fn faults(facts: &Facts) -> Json {
     let faults = facts.bands.iter().map(|band| {
+        let state = band.kind.parse().ok().and_then(node_state);
+        let program = band.program.as_deref().map(|it| text(it, 40) + " ");
         json!({
             "kind": text(&band.kind, 40),
             "label": text(&band.label, 120),
-            "state": band.kind.parse().ok().and_then(node_state),
+            "state": state.map(|it| program.unwrap_or_default() + it),
             "style": band.style,
             "nodes": text(&band.targets, 2_000),
             "from": us(band.from_ns),

@@ -99,7 +99,24 @@ function clusterTracks() {
   const core = state.violation?.operations.slice(-16) ?? [];
   const shown = data.nodes.filter(({ name }, at) => at < 32 || core.some((it) => it.node === name));
   const nodes = shown.map((node) => nodeTrack(node, faults));
-  return [...core.map((it) => coreTrack(it, nodes)), ...nodes, ...kinds.map(faultTrack)];
+  const lanes = shown.flatMap(({ group }, at) => {
+    const above = group && group !== shown[at - 1]?.group ? [groupTrack(group)] : [];
+    return [...above, nodes[at]];
+  });
+  if (lanes.length > nodes.length && kinds.length) lanes.push(groupTrack());
+  return [...core.map((it) => coreTrack(it, nodes)), ...lanes, ...kinds.map(faultTrack)];
+}
+
+// The heading of a group's lanes, or of the faults below the last group.
+function groupTrack(group) {
+  return {
+    label: '',
+    height: 26,
+    draw(pen, y) {
+      pen.box('axis', 0, y + 4, pen.width, 1);
+      pen.text('muted', group ? `group ${group}` : 'faults', 6, y + 16);
+    },
+  };
 }
 
 function faultTrack(kind) {

@@ -66,14 +66,14 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Waits until an update has succeeded and reached every node. `before` has the nodes' states
-    /// before the first operation.
+    /// Waits until an update has succeeded and reached every node. `replicas` has the states of each
+    /// group's nodes before the first operation.
     ///
     /// # Errors
     /// Fails if all updates fail, or a node does not replicate.
-    pub(super) fn await_service(&self, replicas: Option<(&Probes<'_>, Vec<State>)>) -> Result<()> {
+    pub(super) fn await_service(&self, replicas: Vec<(&Probes<'_>, Vec<State>)>) -> Result<()> {
         // Only a system with a definition promises to answer.
-        if self.system.is_none() {
+        if self.groups.is_empty() {
             return Ok(());
         }
         self.await_first_update()?;
@@ -81,9 +81,13 @@ impl Run<'_> {
             has_served = self.clients.tally.has_served(),
             "waited for the first update"
         );
-        let Some((probes, before)) = replicas.filter(|_| self.clients.tally.has_served()) else {
-            return Ok(());
-        };
+        let mut replicas = replicas
+            .into_iter()
+            .filter(|_| self.clients.tally.has_served());
+        replicas.try_for_each(|(probes, before)| self.await_replication(probes, before))
+    }
+
+    fn await_replication(&self, probes: &Probes<'_>, before: Vec<State>) -> Result<()> {
         let limit_ms = self.settle_ms(probes).max(RECOVERY_LIMIT_MIN_MS);
         let idle = probes.await_replication(before, limit_ms, &|| self.is_over())?;
         if idle.is_empty() {
@@ -130,9 +134,9 @@ impl Run<'_> {
     /// A cluster with a leader should serve at once. Any other may still be electing one, as after
     /// a fault.
     fn service_limit_ms(&self) -> u64 {
-        let patience_ms = match self.leaders.leader() {
-            Some(_) => self.plan.faults.recovery_limit_ms.max(self.start_took_ms),
-            None => self.recovery_limit_ms(),
+        let patience_ms = match self.groups.iter().all(|it| it.leaders.leader().is_some()) {
+            true => self.plan.faults.recovery_limit_ms.max(self.start_took_ms),
+            false => self.recovery_limit_ms(),
         };
         let two_attempts_ms = self.plan.workload.timeout_ms.saturating_mul(2);
         patience_ms.max(two_attempts_ms).max(RECOVERY_LIMIT_MIN_MS)

@@ -23,7 +23,7 @@ const RESUME_LIMIT_MS: u64 = 1_000;
 
 impl Run<'_> {
     /// Examines the cluster, and ends the faults if it is not whole.
-    pub(super) fn pass_checkpoint(&self, is_healed: bool, probes: Option<&Probes<'_>>) {
+    pub(super) fn pass_checkpoint(&self, is_healed: bool, probes: &[&Probes<'_>]) {
         // A fault that could not be healed explains any problem.
         if !is_healed {
             return self.note_skip("a checkpoint was left out: a fault could not be healed");
@@ -50,7 +50,7 @@ impl Run<'_> {
     }
 
     /// Leaves the clients held if it has compared the replicas.
-    fn find_problem(&self, probes: Option<&Probes<'_>>) -> Result<Option<Problem>> {
+    fn find_problem(&self, probes: &[&Probes<'_>]) -> Result<Option<Problem>> {
         self.start_exited_nodes(&[])?;
         let limit_ms = self.recovery_limit_ms() + self.back_off_ms();
         let [.., fail, info] = self.clients.tally.counts();
@@ -66,12 +66,17 @@ impl Run<'_> {
         if unready?.iter().any(Option::is_some) {
             return Ok(Some(Problem::Nodes));
         }
-        let Some(probes) = probes else {
+        if probes.is_empty() {
             return Ok(None);
-        };
+        }
         self.clients.hold(true);
-        let (digests, _) = self.watching(|watch| self.settle(probes, watch, &|| self.is_over()));
-        if digests?.are_level() || self.is_over() {
+        let mut are_level = true;
+        for probes in probes {
+            let (digests, _) =
+                self.watching(|watch| self.settle(probes, watch, &|| self.is_over()));
+            are_level &= digests?.are_level();
+        }
+        if are_level || self.is_over() {
             return Ok(None);
         }
         // Another update could overwrite the difference, so the ending takes this recovery.

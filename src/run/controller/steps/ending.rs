@@ -18,7 +18,6 @@ use crate::run::monitors::readiness;
 use crate::run::monitors::replicas::{Digests, Probes};
 use crate::run::nemesis;
 use crate::run::phase::Phase;
-use crate::run::system::System;
 use crate::units::{amount, ms};
 
 /// The default recovery limit, as a multiple of the cluster's startup time.
@@ -82,10 +81,14 @@ impl Run<'_> {
     pub(super) fn recovery_limit_ms(&self) -> u64 {
         let by_start = RECOVERY_LIMIT_MIN_MS.max(self.start_took_ms * RECOVERY_PER_START);
         let by_start = by_start.max(self.plan.elections_ms());
+        let given = self
+            .groups
+            .iter()
+            .map(|it| it.system.definition.ready.recovery_limit_ms);
         match self.plan.faults.recovery_limit_ms {
-            0 => self
-                .system
-                .and_then(|it| it.definition.ready.recovery_limit_ms)
+            0 => given
+                .map(|it| it.unwrap_or(by_start))
+                .max()
                 .unwrap_or(by_start),
             typed => typed,
         }
@@ -135,19 +138,19 @@ impl Run<'_> {
     /// Waits until every node serves, since one update shows only that a majority does. Records the
     /// nodes that do not, with their log tails. If no update succeeded, records all log tails.
     pub(super) fn await_nodes(&self, has_recovered: bool) -> Result<()> {
-        let Some(system) = self.system else {
+        if self.groups.is_empty() {
             return Ok(());
-        };
+        }
         let is_over = || self.signal.phase() >= Phase::Over || self.is_broken();
         let (problems, stall) = self.watching(|_| self.await_readiness(&is_over));
         let problems = problems?;
         tracing::info!(?problems, "asked every node whether it serves");
         let mut note = Nodes {
-            limit_ms: self.readiness_limit_ms(system),
+            limit_ms: self.readiness_limit_ms(),
             stall: Some(stall),
             ..Nodes::default()
         };
-        for (at, problem) in problems.into_iter().enumerate() {
+        for ((system, at), problem) in self.places().zip(problems) {
             let place = system.place(at);
             if (problem.is_some() || !has_recovered)
                 && let Some(lines) = logs::last_lines(system, self.folder, at)
@@ -163,8 +166,12 @@ impl Run<'_> {
         Ok(())
     }
 
-    fn readiness_limit_ms(&self, system: &System) -> u64 {
-        (self.recovery_limit_ms()).max(system.definition.ready.limit_ms)
+    fn readiness_limit_ms(&self) -> u64 {
+        let limits_ms = self
+            .groups
+            .iter()
+            .map(|it| it.system.definition.ready.limit_ms);
+        limits_ms.fold(self.recovery_limit_ms(), u64::max)
     }
 
     /// Waits until every node serves. Returns each node's error, if any.
@@ -172,14 +179,11 @@ impl Run<'_> {
         &self,
         is_over: &(dyn Fn() -> bool + Sync),
     ) -> Result<Vec<Option<String>>> {
-        let Some(system) = self.system else {
-            return Ok(Vec::new());
-        };
-        let limit_ms = self.readiness_limit_ms(system);
+        let (nodes, limit_ms) = (Vec::from_iter(self.places()), self.readiness_limit_ms());
         let is_over = || is_over() || self.excuses.has_dead();
         let entrance = self.backend.control_entrance();
         loop {
-            let problems = entrance.run(|| readiness::await_all(system, limit_ms, &is_over));
+            let problems = entrance.run(|| readiness::await_all(&nodes, limit_ms, &is_over));
             if !self.start_dead_nodes() {
                 return problems.map_err(Error::failed);
             }
@@ -191,7 +195,7 @@ impl Run<'_> {
     pub(super) fn run_final_reads(
         &self,
         thread: &ClientsThread<'_>,
-        probes: Option<&Probes<'_>>,
+        probes: &[Probes<'_>],
         has_recovered: bool,
     ) -> Result<()> {
         let (clients, workload) = (&self.clients, self.clients.load.workload);
@@ -220,17 +224,7 @@ impl Run<'_> {
             self.note(Settled);
         }
         let mut reads = workload.final_reads(&clients.load.keys);
-        let (digests, stall) =
-            self.watching(|watch| probes.map(|it| self.compare_digests(it, watch)));
-        let digests = digests.transpose()?;
-        if self.system.is_some() {
-            self.note(Replicas {
-                keys: reads.len() as u64,
-                nodes: self.nodes.iter().map(|it| it.name.to_string()).collect(),
-                states: digests.as_ref().map(Digests::to_note),
-                stall: Some(stall),
-            });
-        }
+        let (digests, stall) = self.compare_replicas(probes, reads.len() as u64)?;
         self.notifier.phase(match reads.len() as u64 {
             0 => "last reads".to_owned(),
             keys => format!("reading {} once more", amount(keys, "key")),
@@ -278,9 +272,41 @@ impl Run<'_> {
         }
     }
 
-    fn compare_digests(&self, probes: &Probes<'_>, watch: &Watch) -> Result<Digests> {
-        self.notifier.phase("comparing the states of the nodes");
-        self.settle(probes, watch, &|| false)
+    /// Compares the nodes of each group, and records the result. The clients' group comes last,
+    /// since the final reads follow its note, and its digests are returned.
+    fn compare_replicas(
+        &self,
+        probes: &[Probes<'_>],
+        keys: u64,
+    ) -> Result<(Option<Digests>, Stall)> {
+        let mut groups = Vec::from_iter(self.groups.iter().map(|it| it.system));
+        groups.sort_by_key(|it| it.definition.has_clients());
+        if !probes.is_empty() {
+            self.notifier.phase("comparing the states of the nodes");
+        }
+        let mut last = (None, Stall::default());
+        for system in groups {
+            let probes = probes.iter().find(|it| it.system.group() == system.group());
+            if probes.is_none() && !system.definition.has_clients() {
+                continue;
+            }
+            let (digests, stall) =
+                self.watching(|watch| probes.map(|it| self.settle(it, watch, &|| false)));
+            let digests = digests.transpose()?;
+            self.note(Replicas {
+                group: system.group().map(String::from),
+                keys: if system.definition.has_clients() {
+                    keys
+                } else {
+                    0
+                },
+                nodes: system.names().iter().map(|it| it.to_string()).collect(),
+                states: digests.as_ref().map(Digests::to_note),
+                stall: Some(stall),
+            });
+            last = (digests, stall);
+        }
+        Ok(last)
     }
 
     /// Returns the nodes' state digests once they agree or have stopped changing.

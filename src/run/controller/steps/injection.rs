@@ -8,7 +8,7 @@ use faults::liveness::BACK_OFF_MAX_MS;
 use faults::schedule::Observed;
 use histories::{Fault, FaultPhase};
 
-use super::Run;
+use super::{Group, Run};
 use crate::notes::files::FileOperations;
 use crate::notice::Notice;
 use crate::run::monitors::replicas::Probes;
@@ -29,7 +29,7 @@ impl Run<'_> {
         &self,
         start: Instant,
         injector: &mut Injector,
-        probes: Option<&Probes<'_>>,
+        probes: &[&Probes<'_>],
     ) {
         let nemesis = Nemesis {
             schedule: &self.plan.schedule,
@@ -38,17 +38,25 @@ impl Run<'_> {
             target: self.backend.target(),
             start,
             signal: &self.signal,
-            leader: &|| self.leaders.leader().map(|leader| leader.node.to_string()),
             observed: &|| {
-                let (mut observed, tally) = (Observed::default(), &self.clients.tally);
-                observed.leaders = self.leaders.changes();
-                observed.leader = self.leaders.leader().map(|leader| leader.node);
-                observed.leading = self.leaders.leading();
-                observed.ok_writes = tally.ok_writes.load(Ordering::Relaxed);
-                observed.ok_reads = tally.ok_reads.load(Ordering::Relaxed);
+                let mut observed = self.observe(self.main());
+                let named = self
+                    .groups
+                    .iter()
+                    .filter_map(|it| Some((it.system.group()?, it)));
+                observed.groups = named
+                    .map(|(name, it)| (name.into(), self.observe(Some(it))))
+                    .collect();
                 observed
             },
-            all_follow: &|| self.leaders.all_follow(),
+            all_follow: &|| {
+                let mut led = self
+                    .groups
+                    .iter()
+                    .filter(|it| it.roles().is_some())
+                    .peekable();
+                led.peek().is_some() && led.all(|it| it.leaders.all_follow())
+            },
             logged: &|sightings, is_urgent| {
                 if is_urgent {
                     self.logs.poll();
@@ -75,15 +83,27 @@ impl Run<'_> {
         }
     }
 
+    /// Returns what the faults of a group can wait for.
+    fn observe(&self, group: Option<&Group<'_>>) -> Observed {
+        let (mut observed, tally) = (Observed::default(), &self.clients.tally);
+        if let Some(Group { system, leaders }) = group {
+            observed.leaders = leaders.changes();
+            observed.leader = leaders.leader().map(|leader| leader.node);
+            observed.leading = leaders.leading();
+            observed.nodes = system.names().to_vec();
+        }
+        observed.ok_writes = tally.ok_writes.load(Ordering::Relaxed);
+        observed.ok_reads = tally.ok_reads.load(Ordering::Relaxed);
+        observed
+    }
+
     pub(super) fn record(&self, fault: &Fault) {
-        if let Some(system) = self.system {
+        if !self.groups.is_empty() {
             self.excuses.note(fault, Instant::now(), |node| {
-                let place = self.nodes.iter().position(|it| *it.name == *node);
-                Vec::from_iter(
-                    place
-                        .into_iter()
-                        .flat_map(|at| logs::files(system, self.folder, at)),
-                )
+                let places = self
+                    .places()
+                    .filter(|(system, at)| system.place(*at).name == node);
+                Vec::from_iter(places.flat_map(|(system, at)| logs::files(system, self.folder, at)))
             });
         }
         let mut active = self.active.lock();

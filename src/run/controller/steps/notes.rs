@@ -8,8 +8,9 @@ use faults::schedule::Event;
 use histories::Recorder;
 use workloads::clients::Node;
 
-use super::Run;
+use super::{Group, Run};
 use crate::notes::Note;
+use crate::notes::groups::{self, Groups};
 use crate::notes::incidents::{CutShort, Disturbance};
 use crate::notes::roles::{LeaderChange, RoleChange, storable};
 use crate::notes::setup::{Availability, Capture, Disk, Failover, Sql};
@@ -29,8 +30,19 @@ impl Run<'_> {
         if self.plan.disk_faults && self.backend.target().disks().is_ok() {
             self.note(Disk(self.plan.disk));
         }
-        if let Some(leader) = self.leaders.leader() {
-            self.note_leader(Some(&leader));
+        if self.groups.len() > 1 {
+            let noted = |Group { system, .. }: &Group<'_>| groups::Group {
+                name: system.group().map(String::from),
+                nodes: system.names().iter().map(|it| it.to_string()).collect(),
+                is_main: system.is_main,
+                has_clients: system.definition.has_clients(),
+            };
+            self.note(Groups(self.groups.iter().map(noted).collect()));
+        }
+        for group in self.groups {
+            if let Some(leader) = group.leaders.leader() {
+                self.note_leader(group, Some(&leader));
+            }
         }
         if self.plan.expects_failover() {
             let election_ms = self.plan.election_ms();
@@ -52,7 +64,7 @@ impl Run<'_> {
 
     /// Returns the limit for serving under faults, unless the run has none.
     pub(super) fn liveness(&self) -> Option<Liveness> {
-        let (system, typed) = (self.system?, self.plan.faults.liveness_limit_ms);
+        let (system, typed) = (self.main()?.system, self.plan.faults.liveness_limit_ms);
         let default = self.plan.default_liveness_limit_ms(&system.definition);
         let default = default.map(|it| it.max(self.recovery_limit_ms()));
         Some(Liveness {
@@ -73,7 +85,7 @@ impl Run<'_> {
         }
         let operations = self.clients.tally.counts().iter().sum();
         (self.backend).record_notes(self.recorder, self.clock.beginning(), operations);
-        if let Some(mix) = self.system.and_then(|it| it.mix()) {
+        for mix in self.groups.iter().filter_map(|it| it.system.mix()) {
             let text = format!("the nodes' program is {mix}");
             self.note(Disturbance(text));
         }
@@ -82,27 +94,34 @@ impl Run<'_> {
         }
     }
 
-    pub(super) fn note_leader(&self, leader: Option<&Leader>) {
-        self.note(leader_change(leader));
+    pub(super) fn note_leader(&self, group: &Group<'_>, leader: Option<&Leader>) {
+        self.note(leader_change(group.system.group(), leader));
     }
 
     /// Records the events of the logs from their beginning until the nodes have stopped.
     pub(super) fn note_events(&self, recorder: Arc<Recorder>) {
-        let (leaders, signal) = (self.leaders.clone(), self.signal.clone());
+        let monitor = |it: &Group<'_>| (it.system.group().map(String::from), it.leaders.clone());
+        let (monitors, signal) = (
+            Vec::from_iter(self.groups.iter().map(monitor)),
+            self.signal.clone(),
+        );
         self.logs.follower.tell(move |logged| {
             logged.record(&recorder);
             // A leader that hands over as the nodes stop is no change of the run.
             if let (Event::Leader, Some(term)) = (logged.event, logged.term)
                 && signal.phase() < Phase::Over
             {
-                let on_change = |leader: &Leader| leader_change(Some(leader)).record(&recorder);
-                leaders.has_won(&logged.node, term, &on_change);
+                for (group, leaders) in &monitors {
+                    let on_change =
+                        |it: &Leader| leader_change(group.as_deref(), Some(it)).record(&recorder);
+                    leaders.has_won(&logged.node, term, &on_change);
+                }
             }
         });
     }
 
     /// Records the role that a node reports, or why it does not answer.
-    pub(super) fn note_role(&self, node: &Node, answer: &Answer) {
+    pub(super) fn note_role(&self, group: &Group<'_>, node: &Node, answer: &Answer) {
         let node = Some(node.name.to_string());
         self.note(match answer {
             Ok(role) => RoleChange {
@@ -111,7 +130,7 @@ impl Run<'_> {
                 term: storable(role.term),
                 commit: storable(role.commit),
                 follows: role.follows.as_deref().map(String::from),
-                term_is_kept: self.roles().map(|it| it.term_is_kept).filter(|it| *it),
+                term_is_kept: group.roles().map(|it| it.term_is_kept).filter(|it| *it),
                 silent: None,
             },
             Err(Silence { why, term }) => RoleChange {
@@ -124,8 +143,9 @@ impl Run<'_> {
     }
 }
 
-fn leader_change(leader: Option<&Leader>) -> LeaderChange {
+fn leader_change(group: Option<&str>, leader: Option<&Leader>) -> LeaderChange {
     LeaderChange {
+        group: group.map(String::from),
         leader: leader.map(|leader| leader.node.to_string()),
         term: leader.and_then(|leader| storable(leader.term)),
     }

@@ -61,8 +61,11 @@ impl Run<'_> {
 
     /// Describes the leader. Returns `None` for a leaderless system.
     fn leader(&self) -> Option<String> {
-        self.roles()?;
-        let leader = self.leaders.leader();
+        let leader = self
+            .main()
+            .filter(|it| it.roles().is_some())?
+            .leaders
+            .leader();
         Some(leader.map_or_else(|| "none".to_owned(), |leader| leader.to_string()))
     }
 }

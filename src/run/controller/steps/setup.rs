@@ -18,12 +18,11 @@ use crate::store::RunFolder;
 /// Waits for the first leader, unless the system has none or its definition allows it to lack one.
 pub(super) fn find_leader(
     plan: &Plan,
-    system: Option<&System>,
+    system: &System,
     backend: &dyn Backend,
     monitor: &LeaderMonitor,
 ) -> Result<()> {
-    let definition = system.map(|system| &system.definition);
-    let Some((Some(roles), ready)) = definition.map(|it| (&it.roles, &it.ready)) else {
+    let (Some(roles), ready) = (&system.definition.roles, &system.definition.ready) else {
         return Ok(());
     };
     let limit_ms = ready.limit_ms.max(plan.elections_ms());

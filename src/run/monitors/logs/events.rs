@@ -21,9 +21,16 @@ type Listener = Box<dyn Fn(Logged) + Send>;
 
 /// Follows the lines of all nodes.
 pub struct Follower {
-    events: Events,
+    groups: Vec<Followed>,
     patterns: Vec<Pattern>,
     found: Mutex<Found>,
+}
+
+/// The events that the nodes of a group log.
+pub struct Followed {
+    pub group: Option<String>,
+    pub nodes: Vec<Name>,
+    pub events: Events,
 }
 
 #[derive(Default)]
@@ -33,12 +40,12 @@ struct Found {
     /// The events from before the history began, each with the earliest time of its line.
     early: Vec<(Logged, Instant)>,
     listener: Option<Listener>,
-    matched: BTreeSet<Event>,
+    matched: BTreeSet<(Event, Name)>,
     count: u64,
 }
 
 impl Follower {
-    pub fn new(events: Events, schedule: &Schedule) -> Self {
+    pub fn new(groups: Vec<Followed>, schedule: &Schedule) -> Self {
         let conditions = schedule.faults.iter().flat_map(Planned::conditions);
         let signs: BTreeSet<Sign> = conditions.filter_map(Condition::sign).collect();
         let patterns = signs.iter().filter_map(|sign| match sign {
@@ -47,7 +54,7 @@ impl Follower {
             _ => None,
         });
         Follower {
-            events,
+            groups,
             patterns: patterns.collect(),
             found: Mutex::default(),
         }
@@ -55,7 +62,13 @@ impl Follower {
 
     /// Whether there is anything to look for.
     pub(super) fn is_needed(&self) -> bool {
-        self.events.shown().next().is_some() || !self.patterns.is_empty()
+        self.with_events().next().is_some() || !self.patterns.is_empty()
+    }
+
+    fn with_events(&self) -> impl Iterator<Item = &Followed> {
+        self.groups
+            .iter()
+            .filter(|it| it.events.shown().next().is_some())
     }
 
     /// Passes all events to `listener`: those so far at once, and the others as they are found.
@@ -80,9 +93,10 @@ impl Follower {
             let sign = Sign::Pattern(pattern.to_string());
             self.found.lock().sight(sign, node);
         }
-        for told in self.events.in_line(line) {
+        let own = self.groups.iter().filter(|it| it.nodes.contains(node));
+        for told in own.flat_map(|it| it.events.in_line(line)) {
             let mut found = self.found.lock();
-            found.matched.insert(told.event);
+            found.matched.insert((told.event, node.clone()));
             found.count += 1;
             if found.count <= EVENTS_MAX {
                 let shorten = |name: &str| name.chars().take(CANDIDATE_CHARS_MAX).collect();
@@ -99,18 +113,26 @@ impl Follower {
         }
     }
 
-    /// Returns the note on the search, or `None` if the definition has no events.
-    pub(super) fn to_note(&self, mut unread: Vec<String>) -> Option<LogEvents> {
-        self.events.shown().next()?;
+    /// Returns a note on the search for each group that names events. The first says what was not read.
+    pub(super) fn to_notes(&self, mut unread: Vec<String>) -> Vec<LogEvents> {
         let found = self.found.lock();
         if found.count > EVENTS_MAX {
             unread.push(format!("all but the first {EVENTS_MAX} events"));
         }
-        let unmatched = self.events.shown().filter(|it| !found.matched.contains(it));
-        Some(LogEvents {
-            unmatched: unmatched.collect(),
-            unread,
-        })
+        let note = |of: &Followed| {
+            let has_matched = |event: &Event| {
+                found
+                    .matched
+                    .iter()
+                    .any(|it| it.0 == *event && of.nodes.contains(&it.1))
+            };
+            LogEvents {
+                group: of.group.clone(),
+                unmatched: of.events.shown().filter(|it| !has_matched(it)).collect(),
+                unread: std::mem::take(&mut unread),
+            }
+        };
+        self.with_events().map(note).collect()
     }
 }
 

@@ -17,9 +17,8 @@ use std::time::{Duration, Instant};
 use basics::{Context, Result};
 use nix::fcntl::{FallocateFlags, fallocate};
 use parking_lot::Mutex;
-use systems::definition::Definition;
 
-use super::events::Follower;
+use super::events::{Followed, Follower};
 use super::search::Search;
 use super::{Excuses, files, shown};
 use crate::notes::events::LogEvents;
@@ -50,8 +49,8 @@ pub struct Keeper {
 pub struct Kept {
     /// `None` if the definition names no failures.
     pub failures: Option<LogFailures>,
-    /// `None` if the definition names no events.
-    pub events: Option<LogEvents>,
+    /// One for each group that names events.
+    pub events: Vec<LogEvents>,
     /// A message for each log that was shortened.
     pub cuts: Vec<String>,
 }
@@ -72,23 +71,39 @@ struct Log {
 
 impl Keeper {
     /// Starts watching the nodes' standard streams, before any node runs.
-    /// They are searched for the failures and events that `definition` names.
+    /// They are searched for the failures and events that their definition names, if they have one.
     pub fn start(
         plan: &Plan,
         folder: &RunFolder,
-        definition: Option<Arc<Definition>>,
+        has_definition: bool,
         excuses: Arc<Excuses>,
     ) -> Result<Self> {
         // Two streams, each with two ends.
         let end_bytes = (plan.system.log_limit_mib() << 20) / 4;
-        let events = definition.as_ref().map(|it| it.events.clone());
-        let follower = Arc::new(Follower::new(events.unwrap_or_default(), &plan.schedule));
+        let groups = plan
+            .system
+            .groups()
+            .into_iter()
+            .flatten()
+            .filter(|_| has_definition);
+        let groups =
+            Vec::from_iter(groups.filter_map(|it| Some((it.definition().ok()?, it.nodes))));
+        let followed = groups.iter().map(|(definition, nodes)| Followed {
+            group: definition.group.clone().filter(|_| groups.len() > 1),
+            nodes: nodes.clone(),
+            events: definition.events.clone(),
+        });
+        let follower = Arc::new(Follower::new(followed.collect(), &plan.schedule));
         let (begun, is_here) = (Instant::now(), plan.system.is_here());
         let streams = plan.system.nodes.iter().flat_map(|node| {
             ["stderr.log", "stdout.log"].map(|name| (node, folder.node_path(node).join(name)))
         });
         let logs = streams.map(|(node, path)| {
-            let search = Search::new(shown(folder, &path), definition.clone());
+            let definition = groups
+                .iter()
+                .find(|it| it.1.contains(node))
+                .map(|it| it.0.clone());
+            let search = Search::new(shown(folder, &path), definition);
             let search = search.feeding(&follower, node, begun);
             Log::new(search, path, Some(end_bytes), is_here)
         });
@@ -176,7 +191,7 @@ impl Keeper {
         }
         let unread = logs.iter().filter_map(|log| log.search.unread());
         Kept {
-            events: self.follower.to_note(unread.collect()),
+            events: self.follower.to_notes(unread.collect()),
             failures: Search::to_note(logs.iter().map(|log| &log.search), &self.excuses),
             cuts,
         }
@@ -305,7 +320,13 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("log");
         let events = toml::from_str("leader = 'won (?<term>\\d+)$'").unwrap();
-        let follower = Arc::new(Follower::new(events, &Default::default()));
+        let (group, nodes) = (None, vec!["n1".into()]);
+        let followed = vec![Followed {
+            group,
+            nodes,
+            events,
+        }];
+        let follower = Arc::new(Follower::new(followed, &Default::default()));
         let search = Search::new("log".to_owned(), None).feeding(&follower, "n1", Instant::now());
         let mut log = Log::new(search, path.clone(), None, true);
         let mut append = |text: &str| {

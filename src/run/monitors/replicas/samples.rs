@@ -83,6 +83,7 @@ impl Probes<'_> {
                 samples.read(replicas, name, &answer, ms(clock.elapsed()));
             }
         }
+        samples.found.group = self.system.group().map(String::from);
         Ok(samples.found)
     }
 }
