@@ -64,6 +64,8 @@ mod error;
 #[cfg(target_os = "linux")]
 mod exit;
 #[cfg(target_os = "linux")]
+mod files;
+#[cfg(target_os = "linux")]
 mod limits;
 #[cfg(target_os = "linux")]
 mod mode;
@@ -79,6 +81,7 @@ pub use {
     },
     error::{ClusterError, SystemCall},
     exit::RestartPolicy,
+    files::write_file,
     mode::Mode,
     network::{Addresses, Backend, Entrance, NetworkSpec},
     node::piped::{Pipes, Program, ProgramSpec},

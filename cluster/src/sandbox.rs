@@ -36,6 +36,7 @@ pub const SETUP_FAILED: u8 = 125;
 #[derive(Debug)]
 pub struct Sandbox {
     args: Vec<OsString>,
+    env: Vec<(String, String)>,
     stdout: Stdio,
     stderr: Stdio,
 }
@@ -57,9 +58,17 @@ impl Sandbox {
     pub fn new(args: impl IntoIterator<Item = OsString>) -> Self {
         Self {
             args: args.into_iter().collect(),
+            env: Vec::new(),
             stdout: Stdio::inherit(),
             stderr: Stdio::inherit(),
         }
+    }
+
+    /// Adds variables to the controller's environment.
+    #[must_use]
+    pub fn env(mut self, variables: impl IntoIterator<Item = (String, String)>) -> Self {
+        self.env.extend(variables);
+        self
     }
 
     /// Where standard output goes.
@@ -88,6 +97,7 @@ impl Sandbox {
         command
             .arg(lifeline.child_fd().to_string())
             .args(&self.args)
+            .envs(self.env)
             .stdin(Stdio::null())
             .stdout(self.stdout)
             .stderr(self.stderr);

@@ -110,7 +110,7 @@ pub(crate) fn sinks() -> Vec<Arc<File>> {
 
 /// Adds a whole line to the trace. One write keeps it apart from the lines of other processes.
 pub(crate) fn write_line(line: &[u8]) {
-    let line = inert(&String::from_utf8_lossy(line));
+    let line = inert(&basics::secrets::hide(&String::from_utf8_lossy(line)));
     for file in sinks() {
         // A full disk or a closed pipe must not disturb the run.
         let _ = (&*file).write_all(line.as_bytes());

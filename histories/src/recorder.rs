@@ -1,5 +1,7 @@
 //! The recorder, which alone assigns indexes and times to events.
 
+mod secrets;
+
 use std::io::{self, Write};
 use std::mem;
 use std::panic::{RefUnwindSafe, UnwindSafe};
@@ -361,6 +363,7 @@ impl Recorder {
         if let Some(failure) = self.failure.get() {
             return Err(failure.clone());
         }
+        event.hide_secrets();
         let mut stamp = self.stamp.lock();
         // Keep times monotonic, or readers would reject the history.
         let time_ns = stamp.last_time_ns.max((stamp.clock)());

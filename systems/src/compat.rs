@@ -117,7 +117,7 @@ released! {
     #[serde(from = "new::HttpProbe", into = "new::HttpProbe")]
     pub struct HttpProbe => new::HttpProbe {
         method: String, path: String, body: String, port: String, statuses: Vec<u16>,
-    }
+    } and { headers: BTreeMap::new() }
 }
 released! {
     #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -353,6 +353,9 @@ impl Definition {
                     ));
                 }
                 fill(&format!("{field}.http.path"), &http.path)?;
+                for (name, value) in &http.headers {
+                    fill(&format!("{field}.http.headers.{name}"), value)?;
+                }
                 fill(&format!("{field}.http.body"), &http.body)
             }
             Probe::Tcp(tcp) => {

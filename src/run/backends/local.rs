@@ -193,8 +193,7 @@ fn write_files(system: &System) -> Result<()> {
     for at in 0..system.nodes_count() {
         let place = system.place(at);
         for (path, text) in system.files(at)? {
-            let folder = path.parent().unwrap_or(&place.folder);
-            let written = fs::create_dir_all(folder).and_then(|()| fs::write(&path, text));
+            let written = cluster::write_file(&path, &text);
             written.or_failed(format!("failed to write {}", path.display()))?;
         }
     }

@@ -1,5 +1,6 @@
 //! Probes nodes by HTTP, TCP, a command or the client program.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::process::Stdio;
 use std::sync::Arc;
@@ -128,7 +129,7 @@ impl NodeProbe {
                         Error::usage(format!("{:?} is no HTTP method", http.method))
                     })?,
                     path: scope.expand(&http.path)?,
-                    headers: vec![("content-type".to_owned(), "application/json".to_owned())],
+                    headers: headers(http, scope)?,
                     body: scope.expand(&http.body)?.into(),
                 };
                 Query::Http(address(&http.port), http.clone(), request)
@@ -217,6 +218,15 @@ impl NodeProbe {
 pub(super) fn quoted(answer: &str) -> String {
     let text: String = answer.trim().chars().take(QUOTED_CHARS_MAX).collect();
     format!("{text:?}")
+}
+
+/// Returns the headers of a probe. Its body is JSON unless they say otherwise.
+fn headers(http: &HttpProbe, scope: &Scope) -> Result<Vec<(String, String)>> {
+    let mut headers = BTreeMap::from([("content-type".to_owned(), "application/json".to_owned())]);
+    for (name, value) in &http.headers {
+        headers.insert(name.to_lowercase(), scope.expand(value)?);
+    }
+    Ok(headers.into_iter().collect())
 }
 
 /// Returns a runtime for probes on the calling thread, and so in its network.

@@ -1,5 +1,7 @@
 //! Requests to a single node.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 /// A request to one node, sent from a host that reaches every node despite partitions.
@@ -29,6 +31,9 @@ pub struct HttpProbe {
     pub method: String,
     /// Path and query, a template.
     pub path: String,
+    /// Extra headers. Their values are templates.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub headers: BTreeMap<String, String>,
     /// The body, a template.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub body: String,
@@ -59,6 +64,7 @@ impl HttpProbe {
         HttpProbe {
             method: method.to_owned(),
             path: path.to_owned(),
+            headers: BTreeMap::new(),
             body: body.to_owned(),
             port: client(),
             statuses: Vec::new(),

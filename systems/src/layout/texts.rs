@@ -84,9 +84,9 @@ impl Kind {
             | ["start", _, _, "ask", probe @ ..]
             | ["commands", _, "ask", probe @ ..]
             | ["members", "requests", _, probe @ ..] => match probe {
-                ["command" | "client", _] | ["http", "path" | "body"] | ["tcp", "send"] => {
-                    Kind::Template
-                }
+                ["command" | "client", _]
+                | ["http", "path" | "body" | "headers", ..]
+                | ["tcp", "send"] => Kind::Template,
                 _ => Kind::Literal,
             },
             ["client", "http", "operations", _, "stale", request @ ..]

@@ -206,8 +206,7 @@ fn create_node_files(launch: &Launch, user: Option<User>) -> Result<()> {
     }
     for (path, text) in &launch.files {
         let folder = path.parent().unwrap_or(&launch.folder);
-        let written = fs::create_dir_all(folder)
-            .and_then(|()| fs::write(path, text))
+        let written = crate::write_file(path, text)
             .and_then(|()| own(folder))
             .and_then(|()| own(path));
         written.or_failed(failed(path))?;
