@@ -20,6 +20,7 @@ pub(crate) mod merge;
 pub(crate) mod replay;
 pub(crate) mod run;
 pub(crate) mod runs;
+mod secrets;
 pub(crate) mod serve;
 pub(crate) mod shrink;
 mod summary;
@@ -182,7 +183,9 @@ thread_local! {
 fn starts_nodes(command: &Command) -> bool {
     match command {
         Command::Campaign(args) => args.spread.emit.is_none(),
-        Command::Known(args) => args.all || args.fetch || !args.behaviours.is_empty(),
+        Command::Known(args) => {
+            !args.print && (args.all || args.fetch || !args.behaviours.is_empty())
+        }
         Command::Run(_)
         | Command::Replay(_)
         | Command::Shrink(_)

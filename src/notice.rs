@@ -89,7 +89,14 @@ impl Notice {
 pub(crate) struct Notifier(pub mpsc::Sender<Notice>);
 
 impl Notifier {
-    pub fn send(&self, notice: Notice) {
+    pub fn send(&self, mut notice: Notice) {
+        if let Notice::Fault { text, .. }
+        | Notice::NodeExit { text, .. }
+        | Notice::Phase { text }
+        | Notice::Failed(Failure { text, .. }) = &mut notice
+        {
+            *text = basics::secrets::hide(text).into_owned();
+        }
         if !matches!(notice, Notice::Progress(_)) {
             tracing::info!("{notice:?}");
         }

@@ -20,6 +20,7 @@ pub(crate) mod options;
 pub(crate) mod programs;
 pub(crate) mod relocate;
 pub(crate) mod scenarios;
+mod secrets;
 mod short;
 #[cfg(test)]
 mod tests;

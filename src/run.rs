@@ -61,6 +61,10 @@ pub fn run(
     interrupt: &Interrupt,
     watch: &mut dyn FnMut(&Notice),
 ) -> Result<Outcome, StoreError> {
+    let mut plan = plan.clone();
+    // The controller reports a secret that is missing.
+    let _ = plan.system.find_secrets(&|_| None);
+    let plan = &plan;
     let folder = RunFolder::for_plan(store, plan)?;
     let _claim = catalog::claim(folder.path());
     let _trace = cluster::trace::into_file(&folder.path().join(TRACE_FILE));

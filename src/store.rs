@@ -12,6 +12,8 @@
 
 pub(crate) mod catalog;
 pub(crate) mod log_times;
+#[cfg(target_os = "linux")]
+mod masks;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};

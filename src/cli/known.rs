@@ -18,6 +18,7 @@ use crate::units::time_ms;
 
 /// The options of `known`.
 #[derive(Debug, Clone, Args)]
+#[non_exhaustive]
 pub struct KnownArgs {
     /// The behaviours to run [default: none, they are listed]
     #[arg(value_name = "NAME")]
@@ -29,6 +30,17 @@ pub struct KnownArgs {
     /// using micromamba, mamba, conda or pip
     #[arg(long, conflicts_with_all = ["runs", "time", "junit", "json"])]
     pub fetch: bool,
+    /// Instead of running one behaviour, print its recipe: a schedule file, with the command on top
+    #[arg(long, conflicts_with_all = ["all", "fetch", "runs", "junit", "json"])]
+    pub print: bool,
+    /// The node program to try, of any version [default: each behaviour's own]
+    #[arg(
+        long,
+        value_name = "FILE",
+        requires = "behaviours",
+        conflicts_with = "fetch"
+    )]
+    pub binary: Option<PathBuf>,
     /// Number of runs: an anomaly stops once it is reproduced, a control uses all of them [default:
     /// each behaviour's own]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
@@ -72,7 +84,7 @@ pub fn known(args: &KnownArgs) -> Result<Exit> {
             }
         };
     }
-    if !are_chosen {
+    if !are_chosen && !args.print {
         match args.output.json {
             true => print_json(&Vec::from_iter(behaviours.into_iter().map(Listed::from))),
             false => print(&known::render_list(&behaviours)),
@@ -87,7 +99,25 @@ pub fn known(args: &KnownArgs) -> Result<Exit> {
         time_ms: args.time,
         folder: &args.store.store,
     };
-    let rows = known::run(&search, &interrupt()?, &mut report_row)?;
+    let binary = args.binary.as_deref();
+    if binary.is_some()
+        && behaviours
+            .iter()
+            .any(|it| it.system != behaviours[0].system)
+    {
+        return Err(Error::usage(
+            "--binary: the behaviours are of several systems",
+        ));
+    }
+    if args.print {
+        let [known] = behaviours[..] else {
+            let error = Error::usage("--print: expected the name of one behaviour");
+            return Err(error.with_hint("`whitewater known` lists them"));
+        };
+        print(&known::render_recipe(&search, known, binary)?);
+        return Ok(Exit::Valid);
+    }
+    let rows = known::run_with(&search, binary, &interrupt()?, &mut report_row)?;
     match args.output.json {
         true => print_json(&rows),
         false => print(&known::render(&rows)),

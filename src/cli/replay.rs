@@ -12,6 +12,7 @@ use crate::exit::Exit;
 use crate::options::{OutputArgs, StoreArgs};
 use crate::plan::format::Plan;
 use crate::plan::model_program::ModelProgram;
+use crate::plan::options::named_values;
 use crate::plan::relocate::{self, Moved, Places};
 use crate::report::progress::inform;
 use crate::search::campaign::options::JobsArgs;
@@ -57,6 +58,9 @@ pub struct ProgramArgs {
     /// Judge by the model that this program implements [default: the plan's model or program]
     #[arg(long, value_name = "COMMAND")]
     model_program: Option<String>,
+    /// Give a secret option again, which no plan stores (repeatable)
+    #[arg(long = "system-option", value_name = "NAME=VALUE")]
+    secrets: Vec<String>,
 }
 
 impl ProgramArgs {
@@ -72,6 +76,15 @@ impl ProgramArgs {
         };
         let moved = relocate::find(plan, &places).map_err(Error::usage)?;
         moved.iter().for_each(tell_moved);
+        let stored = plan.system.options.clone();
+        let typed = named_values("--system-option", &self.secrets, "e.g. password=VALUE")?;
+        plan.system.options.extend(typed);
+        super::secrets::find(plan)?;
+        if plan.system.options != stored {
+            let error =
+                Error::usage("--system-option: a stored plan takes only its secret options");
+            return Err(error.with_hint("`run --plan FILE` changes the others"));
+        }
         plan.validate().map_err(Error::usage)
     }
 }

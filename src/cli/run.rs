@@ -19,7 +19,8 @@ use crate::units::amount;
 
 /// Executes the requested runs.
 pub fn run(args: &RunArgs) -> Result<Exit> {
-    let first = Plan::make(&args.plan, args.time, fresh_seed())?;
+    let mut first = Plan::make(&args.plan, args.time, fresh_seed())?;
+    super::secrets::find(&mut first)?;
     let plans = (0..args.test_count).map(|number| match number {
         0 => Ok(first.clone()),
         _ => first.reseed(first.seed.wrapping_add(number)),

@@ -7,7 +7,7 @@ use basics::{Error, Result};
 use clap::Args;
 use faults::scenario::{Scenario, State};
 use serde::Serialize;
-use systems::built_in::ALL;
+use systems::built_in;
 use systems::definition::Definition;
 
 use super::{print, print_json};
@@ -20,6 +20,7 @@ use crate::terminal::hanging;
 
 /// The options of `systems`.
 #[derive(Debug, Clone, Args)]
+#[non_exhaustive]
 pub struct SystemsArgs {
     /// System names or definition files [default: all built-in systems]
     #[arg(value_name = "NAME|FILE")]
@@ -27,6 +28,9 @@ pub struct SystemsArgs {
     /// Print the findings as JSON
     #[arg(long)]
     pub json: bool,
+    /// Print the definition of one built-in system, to copy and change
+    #[arg(long, conflicts_with = "json")]
+    pub print: bool,
 }
 
 /// One entry of the listing.
@@ -63,8 +67,16 @@ struct Lacking {
 
 /// Locates each system's program. A missing program is reported but is not an error.
 pub fn systems(args: &SystemsArgs) -> Result<Exit> {
+    if args.print {
+        let [name] = &args.systems[..] else {
+            let error = Error::usage("--print: expected the name of one built-in system");
+            return Err(error.with_hint("`whitewater systems` lists them"));
+        };
+        print(&built_in::text(name)?);
+        return Ok(Exit::Valid);
+    }
     let names: Vec<String> = match &args.systems[..] {
-        [] => ALL.iter().map(|(name, _)| (*name).to_owned()).collect(),
+        [] => built_in::names().map(String::from).collect(),
         names => names.to_vec(),
     };
     let found: Result<Vec<Listed>, PlanError> = names.iter().map(|name| inspect(name)).collect();

@@ -10,13 +10,11 @@ use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Subcommand};
 pub use crate::cli::bisect::BisectArgs;
 pub use crate::cli::command::{DoctorArgs, HealArgs, HealPlace};
 pub use crate::cli::init::{InitArgs, InitClient};
-pub use crate::cli::known::KnownArgs;
 pub use crate::cli::merge::MergeArgs;
 pub use crate::cli::runs::{RunFilter, RunsArgs};
 pub use crate::cli::shrink::ShrinkArgs;
-pub use crate::cli::systems::SystemsArgs;
 pub use crate::cli::zoo::ZooArgs;
-use crate::cli::{check, command, convert, demo, manual, replay, serve};
+use crate::cli::{check, command, convert, demo, known, manual, replay, serve, systems};
 use crate::import::options::CheckOptions;
 pub use crate::import::options::{FailedCasArg, KeysArg, NilReadsArg};
 use crate::options::GlobalArgs;
@@ -70,6 +68,8 @@ options!(
     CampaignArgs,
     CheckArgs,
     ConvertArgs,
+    KnownArgs,
+    SystemsArgs,
     PlanArgs,
     ReplayArgs,
     RunArgs
@@ -121,7 +121,8 @@ released! {
         Replay(it: ReplayArgs as _), Runs(it: RunsArgs), Campaign(it: CampaignArgs as _),
         Merge(it: MergeArgs), Shrink(it: ShrinkArgs), Bisect(it: BisectArgs),
         Maelstrom(it: Box<MaelstromArgs>), Demo(it: demo::DemoArgs), Serve(it: serve::ServeArgs),
-        Zoo(it: ZooArgs), Known(it: KnownArgs), Systems(it: SystemsArgs), Init(it: InitArgs),
+        Zoo(it: ZooArgs), Known(it: KnownArgs as _), Systems(it: SystemsArgs as _),
+        Init(it: InitArgs),
         Doctor(it: DoctorArgs), Heal(it: HealArgs), Completions(it: manual::CompletionsArgs),
         Man(it: manual::ManArgs), RaftKv(it: raft_kv::cli::Args),
     }
@@ -227,4 +228,19 @@ released! {
         run: PathBuf, times: Option<u64>, jobs: JobsArgs, store: StoreArgs, output: OutputArgs,
     }
     and { programs: Default::default() }
+}
+
+released! {
+    #[derive(Debug, Clone)]
+    pub struct KnownArgs => known::KnownArgs {
+        behaviours: Vec<String>, all: bool, fetch: bool, runs: Option<u64>, time: Option<u64>,
+        seed: u64, junit: Option<PathBuf>, store: StoreArgs, output: OutputArgs,
+    }
+    and { print: false, binary: None }
+}
+
+released! {
+    #[derive(Debug, Clone)]
+    pub struct SystemsArgs => systems::SystemsArgs { systems: Vec<String>, json: bool }
+    and { print: false }
 }

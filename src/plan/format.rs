@@ -18,6 +18,7 @@ use workloads::{Mix, TransactionOptions};
 use super::make::{self, parse_options};
 use super::model_program::{MODEL_NAME, ModelProgram};
 use super::scenarios::ScenarioPlan;
+use super::secrets::Secrets;
 use super::versions::{self, VersionPlan};
 
 /// The version of the plan's format, raised when its meaning changes.
@@ -212,6 +213,9 @@ pub struct SystemPlan {
     /// System-specific options for every node: `transport = "udp"` for `--transport udp`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub options: BTreeMap<String, String>,
+    /// The values of the secret options.
+    #[serde(skip)]
+    pub(crate) secrets: Secrets,
     /// Overrides for `[client.NAME]` in the system definition.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub client_options: BTreeMap<String, String>,
@@ -400,6 +404,7 @@ impl Default for SystemPlan {
             binary: None,
             versions: Vec::new(),
             options: BTreeMap::new(),
+            secrets: Secrets::default(),
             client_options: BTreeMap::new(),
             here: None,
             definition: None,
@@ -526,6 +531,7 @@ impl Plan {
             error.in_file(file, line)
         })?;
         make::follow_system(&mut plan, &text, file)?;
+        plan.system.set_secrets_apart();
         make::complete(&mut plan);
         versions::settle(&mut plan).map_err(|error| error.in_file(file, None))?;
         plan.validate().map_err(|error| error.in_file(file, None))?;

@@ -20,12 +20,13 @@ impl SystemPlan {
     /// The definition of the system, as its main group sees it.
     ///
     /// # Errors
-    /// Fails if the system or the group is unknown.
+    /// Fails if the system, the group or the value of an option is unknown.
     pub fn definition(&self) -> Result<Arc<Definition>, PlanError> {
         let whole = match &self.definition {
             Some(definition) => definition.clone(),
             None => systems::built_in::named(&self.name)?,
         };
+        let whole = whole.chosen(&self.options)?;
         match self.group.as_deref().or(whole.main_group()) {
             Some(name) => whole.of_group(name).map(Arc::new),
             None => Ok(whole),

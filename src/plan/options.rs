@@ -316,6 +316,7 @@ fn overlay_system(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
     let transport = "e.g. transport=udp for a node's option --transport udp";
     let options = named_values("--system-option", &args.system_options, transport)?;
     plan.system.options.extend(options);
+    plan.system.set_secrets_apart();
     let attempts =
         "e.g. attempts=1 where `[client.NAME]` of the definition has an option `attempts`";
     let options = named_values("--client-option", &args.client_options, attempts)?;
@@ -324,7 +325,7 @@ fn overlay_system(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
 }
 
 /// Parses `NAME=VALUE` pairs.
-fn named_values(
+pub(crate) fn named_values(
     option: &str,
     typed: &[String],
     hint: &str,

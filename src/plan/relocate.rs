@@ -253,11 +253,19 @@ pub(crate) fn keep(plan: &Plan, run: &Path) {
             copy.parent().map_or(Ok(()), fs::create_dir_all)?;
             io::copy(&mut File::open(&path)?, &mut File::create(&copy)?)
         };
-        if total <= COPIES_BYTES_MAX && write().is_err() {
+        if total <= COPIES_BYTES_MAX && !has_secret(&path) && write().is_err() {
             let _ = fs::remove_file(&copy);
         }
     }
     allow_to_run(&copies);
+}
+
+/// Returns whether a file has the value of a secret option, or is a private key.
+fn has_secret(file: &Path) -> bool {
+    let bytes = fs::read(file).unwrap_or_default();
+    let has = |text: &str| memchr::memmem::find(&bytes, text.as_bytes()).is_some();
+    let is_key = bytes.starts_with(b"-----BEGIN ") && has("PRIVATE KEY-----");
+    is_key || basics::secrets::all().iter().any(|it| has(it))
 }
 
 /// Returns whether everyone who reaches `here` may read a file. Run folders get published, and a key

@@ -62,11 +62,16 @@ pub fn execute(
     let ended = if cluster::hidden::is_serving() {
         execute_here(plan, folder, &mut watch)
     } else {
-        delegate::execute(folder, &mut watch);
+        delegate::execute(plan, folder, &mut watch);
         None
     };
     interrupt.set_run(None);
     let (status, stderr_text) = ended.unwrap_or_default();
+    let stderr_text = basics::secrets::hide(&stderr_text);
+    if !finished && let Err(why) = folder.mask_secrets() {
+        // A controller that was killed has not done it.
+        execution.failure.get_or_insert(why.into());
+    }
     if execution.failure.is_none() && !finished {
         let text = format!("the controller ended before the run did{status}");
         execution.failure = Some(text.into());
@@ -108,7 +113,8 @@ fn serve_library(version: &OsStr, folder: &Path) -> Result<()> {
     cluster::trace::init(false);
     delegate::check_version(version)?;
     let folder = RunFolder::open(folder)?;
-    let plan = folder.read_plan()?;
+    let mut plan = folder.read_plan()?;
+    plan.system.find_secrets(&|_| None)?;
     let _trace = cluster::trace::into_file(&folder.path().join(super::TRACE_FILE));
     let interrupt = Interrupt::listen().map_err(Error::failed)?;
     let execution = execute(&plan, &folder, &interrupt, &mut |notice| {

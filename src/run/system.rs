@@ -1,5 +1,6 @@
 //! The system under test: its definition, filled in for one run's nodes, one group at a time.
 
+mod access;
 pub mod commands;
 pub mod groups;
 mod inventory;
@@ -55,6 +56,7 @@ pub struct System {
     /// What the steps of the run have captured. `None` while its programs are listed.
     captured: Option<Captured>,
     lives: steps::Lives,
+    certificates: access::Certificates,
     /// The copies of the client program that answer probes.
     probers: Arc<Probers>,
 }
@@ -102,6 +104,7 @@ impl System {
             has_names,
             captured: None,
             lives: steps::Lives::default(),
+            certificates: access::Certificates::default(),
             probers: load::probers(setting, client_nodes(&definition, &places)),
             definition,
             program,
@@ -153,6 +156,7 @@ impl System {
             has_names: plan.docker.is_some(),
             captured: None,
             lives: steps::Lives::default(),
+            certificates: access::Certificates::default(),
             probers: load::probers(setting, client_nodes(&definition, &places)),
             definition,
             program,
@@ -231,7 +235,8 @@ impl System {
         let files = self.definition.files.iter().filter(|file| file.on.has(at));
         let files =
             files.map(|file| Ok((scope.expand(&file.path)?.into(), scope.expand(&file.text)?)));
-        files.collect()
+        let certificates = self.certificates.files.get(at).into_iter().flatten();
+        certificates.cloned().map(Ok).chain(files).collect()
     }
 
     /// Returns what is copied into node `at`'s container, each after its path there.
@@ -333,6 +338,7 @@ impl System {
         let mut layout = Layout::new(&self.definition, &self.places, plan.here(), &plan.options);
         layout.captured = self.captured.as_ref();
         layout.has_names = self.has_names;
+        layout.certificates = &self.certificates.folder;
         layout.groups = &self.groups;
         layout
     }

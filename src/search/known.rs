@@ -9,7 +9,7 @@ mod table;
 
 use std::path::Path;
 
-use basics::{Error, Result};
+use basics::{Context, Error, Result};
 use checkers::Verdict;
 use checkers::results::Check;
 
@@ -49,9 +49,19 @@ pub fn run(
     interrupt: &Interrupt,
     on_row: &mut dyn FnMut(&Row),
 ) -> Result<Vec<Row>, StoreError> {
+    run_with(search, None, interrupt, on_row)
+}
+
+/// Like [`run`]. A `binary` takes the place of each behaviour's program, whatever its version.
+pub(crate) fn run_with(
+    search: &Search<'_>,
+    binary: Option<&Path>,
+    interrupt: &Interrupt,
+    on_row: &mut dyn FnMut(&Row),
+) -> Result<Vec<Row>, StoreError> {
     let all = search.behaviours;
-    let begin = |at: usize| match all[at].find_program() {
-        Ok(()) => Ok(recipe_for(search, all[at]).begin(Status::Stopped)),
+    let begin = |at: usize| match binary.map_or_else(|| all[at].find_program(), |_| Ok(())) {
+        Ok(()) => Ok(recipe_for(search, all[at], binary).begin(Status::Stopped)),
         Err(error) => Err(Finding::new(Status::Unavailable, error)),
     };
     let mut rows = Vec::new();
@@ -64,13 +74,59 @@ pub fn run(
     Ok(rows)
 }
 
-fn recipe_for<'a>(search: &Search<'a>, known: &'a Behaviour) -> Recipe<'a> {
+/// Returns a recipe as a schedule file. Its comments have the command of the first run.
+pub(crate) fn render_recipe(
+    search: &Search<'_>,
+    known: &Behaviour,
+    binary: Option<&Path>,
+) -> Result<String> {
+    let Recipe {
+        mut options,
+        schedule,
+        ..
+    } = recipe_for(search, known, binary);
+    let (mut schedule, mut file) = (schedule.to_owned(), String::new());
+    if let Some(path) = take_option(&mut options, "--schedule") {
+        let read = std::fs::read_to_string(&path).or_usage(format!("failed to read {path}"));
+        schedule = read.map_err(|why| why.with_hint("run this in a clone of Whitewater"))?;
+    }
+    if let Some(time_ms) = search.time_ms {
+        take_option(&mut options, "--time");
+        options.push(format!("--time={time_ms}ms"));
+    }
+    if !schedule.is_empty() {
+        file = format!("Save this as {}.toml, and run:\n", known.name);
+        options.extend(["--schedule".to_owned(), format!("{}.toml", known.name)]);
+    }
+    let options = shlex::try_join(options.iter().map(String::as_str)).map_err(Error::usage)?;
+    let (about, seed, versions) = (&known.about, search.first_seed, known.versions());
+    let head = format!(
+        "{about}\nExpected: {}, with {versions}. Seen: {}\n{file}whitewater run {options} --seed {seed}",
+        known.expect.name(),
+        known.rate,
+    );
+    let comments = String::from_iter(head.lines().map(|line| format!("# {line}\n")));
+    Ok(format!(
+        "{}\n",
+        format!("{comments}\n{schedule}").trim_end()
+    ))
+}
+
+/// Removes an option, and returns its value.
+fn take_option(words: &mut Vec<String>, option: &str) -> Option<String> {
+    let at = words.windows(2).position(|it| it[0] == option)?;
+    words.drain(at..at + 2).next_back()
+}
+
+fn recipe_for<'a>(search: &Search<'a>, known: &'a Behaviour, binary: Option<&Path>) -> Recipe<'a> {
+    let mut options = Vec::from_iter(known.run_options().split_whitespace().map(expand_home));
+    if let Some(binary) = binary {
+        take_option(&mut options, "--binary");
+        take_option(&mut options, "--versions");
+        options.extend(["--binary".to_owned(), binary.display().to_string()]);
+    }
     Recipe {
-        options: known
-            .run_options()
-            .split_whitespace()
-            .map(expand_home)
-            .collect(),
+        options,
         schedule: search.table.schedule(known),
         run_time_ms: search.time_ms,
         first_seed: search.first_seed,

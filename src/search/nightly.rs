@@ -99,6 +99,9 @@ impl Nightly {
         interrupt: &Interrupt,
         tell: &mut dyn FnMut(Event<'_>),
     ) -> Result<Ended> {
+        for cell in &self.cells {
+            cell.plan.system.clone().find_secrets(&|_| None)?;
+        }
         let (folder, mut summary) = self.open(wanted, tell)?;
         let plans = self.cells.iter().map(|it| &it.plan);
         let is_paced = self.args().jobs.jobs.is_none() && load::can_pace(plans);

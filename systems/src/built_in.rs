@@ -1,5 +1,6 @@
 //! The definitions that come with Whitewater.
 
+use std::borrow::Cow;
 use std::collections::btree_map::{BTreeMap, Entry};
 use std::sync::Arc;
 
@@ -19,22 +20,54 @@ pub const ALL: &[(&str, &str)] = &[
     ("galera", include_str!("../galera.toml")),
 ];
 
+/// Valkey is a fork of Redis. Its definition is this, and then that of Redis from `[ports]` on.
+const VALKEY: &str = r#"# Valkey with Sentinel. docs/systems.md says what every field means.
+name = "valkey"
+about = "Valkey with Sentinel: a master, replicas that follow at some distance, automatic failover"
+workloads = ["register", "kv", "set", "append", "queue", "counter", "lock", "list-append", "rw-register"]
+nodes = 3
+
+[program]
+candidates = ["valkey-server"]
+version = { args = ["--version"], pattern = "v=([0-9.]+)", minimum = "7.2" }
+install = "apt-get install valkey-server"
+
+"#;
+
+/// Returns the names of the built-in systems.
+pub fn names() -> impl Iterator<Item = &'static str> + Clone {
+    ALL.iter().map(|(name, _)| *name).chain(["valkey"])
+}
+
+/// Returns the TOML text of the built-in definition called `name`.
+///
+/// # Errors
+/// Fails if the name is unknown, and suggests the closest one.
+pub fn text(name: &str) -> Result<Cow<'static, str>, Problem> {
+    if name == "valkey" {
+        let redis = text("redis")?;
+        return Ok((VALKEY.to_owned() + &redis[redis.find("[ports]").unwrap_or(0)..]).into());
+    }
+    let found = ALL.iter().find(|(known, _)| *known == name);
+    found.map(|(_, text)| (*text).into()).ok_or_else(|| {
+        let hint = "`whitewater systems` lists them; a file's name has a `/` or ends in .toml";
+        Problem::unknown("system", name, names()).or_hint(hint)
+    })
+}
+
 /// Returns the built-in definition called `name`.
 ///
 /// # Errors
 /// Fails if the name is unknown, and suggests the closest one.
 pub fn named(name: &str) -> Result<Arc<Definition>, Problem> {
     /// By name and number of workloads, because a definition may offer one that is registered later.
-    static READ: Mutex<BTreeMap<(&str, usize), Arc<Definition>>> = Mutex::new(BTreeMap::new());
-    let Some((name, text)) = ALL.iter().find(|(known, _)| *known == name) else {
-        let problem = Problem::unknown("system", name, ALL.iter().map(|(name, _)| *name));
-        let hint = "`whitewater systems` lists them; a file's name has a `/` or ends in .toml";
-        return Err(problem.or_hint(hint));
-    };
-    let key = (*name, workloads::kinds::all().len());
+    static READ: Mutex<BTreeMap<(String, usize), Arc<Definition>>> = Mutex::new(BTreeMap::new());
+    let key = (name.to_owned(), workloads::kinds::all().len());
     Ok(match READ.lock().entry(key) {
         Entry::Occupied(read) => read.get().clone(),
-        Entry::Vacant(place) => place.insert(Definition::parse(text)?.into()).clone(),
+        Entry::Vacant(place) => place
+            .insert(Definition::parse(&text(name)?)?.into())
+            .clone(),
     })
 }
 
@@ -99,8 +132,8 @@ mod tests {
 
     #[test]
     fn every_definition_is_valid_and_matches_its_name() {
-        for (name, text) in ALL.iter().copied() {
-            match Definition::parse(text) {
+        for name in names() {
+            match named(name) {
                 Ok(definition) => assert_eq!(definition.name, name),
                 Err(problem) => panic!("systems/{name}.toml: {problem}"),
             }

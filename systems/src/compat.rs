@@ -34,7 +34,7 @@ released! {
         client: ClientOptions as _,
     } and {
         events: new::Events::default(), image: None, copy: BTreeMap::new(),
-        groups: BTreeMap::new(), client_group: None, group: None,
+        groups: BTreeMap::new(), client_group: None, group: None, tls: None, login: None,
     }
 }
 
@@ -65,7 +65,7 @@ released! {
     #[serde(from = "new::SystemOption", into = "new::SystemOption")]
     pub struct SystemOption => new::SystemOption {
         default: String, help: String,
-    }
+    } and { ..Default::default() }
 }
 released! {
     #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -202,8 +202,16 @@ pub fn builtin(name: &str) -> Result<Arc<Definition>, Problem> {
 
 impl Definition {
     /// Leaves out `[members]` if nodes must be emptied, which the released table cannot say.
-    fn of(mut definition: new::Definition) -> Result<Self, Problem> {
-        if !definition.groups.is_empty() || definition.image.is_some() {
+    /// Likewise `[roles]` that ask by SQL, and options that list their values, which keep their default.
+    fn of(definition: new::Definition) -> Result<Self, Problem> {
+        let defaults = BTreeMap::new();
+        let mut definition = definition.choose(&defaults).map_err(|it| it.problem)?;
+        let has_secrets = definition.options.values().any(|it| it.is_secret());
+        let is_guarded =
+            has_secrets || definition.login.is_some() || definition.tls_with(&defaults).is_some();
+        definition.options.retain(|_, it| it.values.is_empty());
+        (definition.roles).take_if(|it| matches!(it.ask, new::Probe::Sql(_)));
+        if is_guarded || !definition.groups.is_empty() || definition.image.is_some() {
             return Err(Problem::new(TooNew("Definition").to_string()));
         }
         if !definition.readmits() {

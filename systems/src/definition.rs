@@ -1,9 +1,11 @@
 //! The definition of a system, as read from its TOML file.
 
+pub(crate) mod access;
 pub(crate) mod commands;
 pub(crate) mod events;
 pub(crate) mod groups;
 pub(crate) mod members;
+pub(crate) mod options;
 pub(crate) mod probe;
 pub(crate) mod replicas;
 pub(crate) mod roles;
@@ -13,10 +15,12 @@ pub(crate) mod versions;
 
 use std::collections::BTreeMap;
 
+pub use access::{Login, Tls};
 pub use commands::FaultCommand;
 pub use events::{Events, Patterns, Told};
 use faults::kinds::Kind;
 pub use members::{MemberRequests, Members, RaftKvMembers};
+pub use options::{Piece, SystemOption};
 use probe::client;
 pub use probe::{HttpProbe, Probe, TcpProbe};
 pub use replicas::Replicas;
@@ -49,6 +53,9 @@ of_the_system {
     /// The settings that a campaign may vary between runs.
     #[serde(default, skip_serializing_if = "is_default")]
     pub vary: Vary,
+    /// The credentials of the client.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub login: Option<Login>,
     /// The client that speaks to it.
     pub client: ClientOptions,
     /// Groups of nodes by name, for a system whose nodes differ. Each describes its nodes in the
@@ -102,6 +109,9 @@ of_each_group {
     /// How the cluster is started.
     #[serde(default)]
     pub start: Start,
+    /// How the client and the probes speak TLS. Unset if they do not.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tls: Option<Tls>,
     /// The readiness check for a node.
     #[serde(default)]
     pub ready: Ready,
@@ -185,19 +195,6 @@ pub struct Version {
     /// The oldest supported version.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub minimum: Option<String>,
-}
-
-/// An option that a user can set.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields)]
-#[non_exhaustive]
-pub struct SystemOption {
-    /// The default value.
-    pub default: String,
-    /// A one-line description.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub help: String,
 }
 
 /// A list of nodes formatted as a string, such as `n1=10.77.0.1,n2=10.77.0.2`.

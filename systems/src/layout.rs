@@ -10,6 +10,7 @@ use basics::Result;
 use crate::captured::{self, Captured};
 use crate::definition::{Definition, List};
 use crate::scope::{Place, Scope};
+use crate::tls;
 
 /// A definition and the nodes it is filled in for.
 #[derive(Debug, Clone, Copy)]
@@ -27,6 +28,8 @@ pub struct Layout<'a> {
     pub captured: Option<&'a Captured>,
     /// Whether the nodes resolve each other by name.
     pub has_names: bool,
+    /// The folder of this machine that has the clients' throw-away certificate.
+    pub certificates: &'a Path,
     /// The nodes of every group, if the system has groups.
     pub groups: &'a BTreeMap<String, Vec<Place>>,
 }
@@ -48,6 +51,7 @@ impl<'a> Layout<'a> {
             options,
             captured: None,
             has_names: false,
+            certificates: Path::new(tls::FOLDER),
         }
     }
 
@@ -179,6 +183,10 @@ impl<'a> Layout<'a> {
             scope.set("node.ip".to_owned(), node.ip.to_string());
             scope.set("node.host".to_owned(), self.host(node));
             self.add_captured(&mut scope, Some(&node.name));
+            scope.set_files(
+                &node.folder.join(tls::FOLDER),
+                tls::OF_CLIENTS.iter().chain(tls::OF_NODES),
+            );
             scope.set("folder".to_owned(), node.folder.display().to_string());
             scope.set("data".to_owned(), node.data.display().to_string());
         }
@@ -205,6 +213,7 @@ impl<'a> Layout<'a> {
     pub fn common_scope(&self) -> Scope {
         let mut scope = Scope::of_folder(self.here);
         self.add_captured(&mut scope, None);
+        scope.set_files(self.certificates, tls::OF_CLIENTS);
         for (name, port) in &self.definition.ports {
             scope.set(format!("port.{name}"), port.to_string());
         }

@@ -21,6 +21,8 @@ mod read;
 #[cfg(test)]
 mod schema;
 mod scope;
+#[doc(hidden)]
+pub mod tls;
 mod validate;
 
 #[doc(hidden)]

@@ -38,6 +38,7 @@ pub struct Place {
 /// | `{member.id}` | the id that the system gave a member, in the request that removes it |
 /// | `{option.NAME}` | an option of `[options]`, as the user set it |
 /// | `{group.NAME.…}` | `first.…`, `port.…` and `list.…` of a group |
+/// | `{tls.authority}`, `{tls.certificate}`, `{tls.key}`, … | the files of the throw-away certificates |
 /// | `{{`, `}}` | braces |
 #[derive(Debug, Clone)]
 pub struct Scope {

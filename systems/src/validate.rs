@@ -23,8 +23,22 @@ type Check = Result<(), Invalid>;
 impl Definition {
     /// Checks that the definition can be run.
     pub(crate) fn validate(&self) -> Result<(), Invalid> {
+        self.validate_secrets()?;
+        self.choose(&BTreeMap::new())?.validate_chosen()?;
+        for (name, option) in self.listed() {
+            for value in option.values.keys().filter(|it| **it != option.default) {
+                let options = BTreeMap::from([(name.clone(), value.clone())]);
+                self.choose(&options)?.validate_chosen()?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks a definition whose options have put in their pieces.
+    fn validate_chosen(&self) -> Check {
         self.validate_head()?;
         self.validate_groups()?;
+        self.validate_login()?;
         self.validate_client()
     }
 
@@ -200,7 +214,7 @@ impl Definition {
         Ok(())
     }
 
-    fn validate_port(&self, field: &str, name: &str) -> Check {
+    pub(crate) fn validate_port(&self, field: &str, name: &str) -> Check {
         if self.ports.contains_key(name) {
             return Ok(());
         }
@@ -319,6 +333,7 @@ impl Definition {
             }
         }
         self.validate_start(&fill)?;
+        self.validate_tls(&fill)?;
         let ready = self.ready.ask.as_ref().map(|ask| ("ready.ask", ask));
         let roles = self.roles.as_ref().map(|roles| ("roles.ask", &roles.ask));
         let replicas = self.replicas.as_ref();
@@ -367,6 +382,10 @@ impl Definition {
                 let why = "only the client of `[client.program]` takes probes";
                 Err(invalid(format!("{field}.client"), why))
             }
+            Probe::Sql(query) => match self.client.asker(&Default::default(), None) {
+                Some(_) => fill(&format!("{field}.sql"), query),
+                None => Err(invalid(format!("{field}.sql"), "the client speaks no SQL")),
+            },
             Probe::Client(words) => validate_words(&format!("{field}.client"), words, fill),
         }
     }

@@ -150,7 +150,12 @@ fn real_systems_run_on_hosts() {
             "/usr/lib/postgresql",
             "postgresql",
             "h1,h2",
-            &["--workload", "bank", "--rate", "200", "--faults", "none"],
+            &[
+                "--workload=bank",
+                "--rate=200",
+                "--faults=none",
+                "--system-option=tls=on",
+            ],
         ),
     ];
     for (needed, system, hosts, args) in rows {

@@ -51,6 +51,7 @@ mod stores;
 mod support;
 mod systems;
 mod table;
+mod tls;
 mod upgrades;
 mod workloads;
 mod zoo;

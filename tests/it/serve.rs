@@ -7,7 +7,7 @@ use std::process::{Child, Stdio};
 
 use crate::support::{command, store, text, whitewater};
 
-struct Server(Child);
+pub struct Server(pub Child);
 
 impl Drop for Server {
     fn drop(&mut self) {

@@ -50,6 +50,7 @@ registry::built_in![
 
 mod complaints;
 mod effect;
+mod login;
 #[doc(hidden)]
 pub mod options;
 #[doc(hidden)]
@@ -68,9 +69,11 @@ mod testing;
 #[cfg(test)]
 mod tests;
 mod text;
+pub mod tls;
 mod transaction;
 
 use effect::Effect;
+pub use login::Login;
 use position::log_position;
 pub use registry::register;
 #[doc(hidden)]

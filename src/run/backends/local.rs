@@ -191,7 +191,6 @@ fn create_folders(system: &System) -> Result<()> {
 /// Writes the files that the definition gives every node.
 fn write_files(system: &System) -> Result<()> {
     for at in 0..system.nodes_count() {
-        let place = system.place(at);
         for (path, text) in system.files(at)? {
             let written = cluster::write_file(&path, &text);
             written.or_failed(format!("failed to write {}", path.display()))?;
@@ -200,16 +199,16 @@ fn write_files(system: &System) -> Result<()> {
     Ok(())
 }
 
-/// Returns whether `folder` contains a non-empty file other than the standard stream logs. Returns
-/// `true` if it cannot be read.
+/// Returns whether `folder` contains a non-empty file other than the standard stream logs and the
+/// certificates. Returns `true` if it cannot be read.
 fn holds_data(folder: &Path) -> bool {
     let Ok(entries) = fs::read_dir(folder) else {
         return true;
     };
-    let is_printed = |name: &std::ffi::OsStr| name == "stdout.log" || name == "stderr.log";
+    let ours = ["stdout.log", "stderr.log", systems::tls::FOLDER];
     let mut entries = entries
         .flatten()
-        .filter(|entry| !is_printed(&entry.file_name()));
+        .filter(|entry| ours.iter().all(|it| entry.file_name() != *it));
     entries.any(|entry| match entry.metadata() {
         Ok(facts) if facts.is_dir() => holds_data(&entry.path()),
         Ok(facts) => facts.len() > 0,

@@ -10,6 +10,7 @@ use std::sync::OnceLock;
 use basics::{Error, Result};
 
 use crate::notice::Notice;
+use crate::plan::format::Plan;
 use crate::store::RunFolder;
 
 /// The first argument that makes the command execute another program's run.
@@ -27,11 +28,11 @@ pub fn set_program(path: impl Into<PathBuf>) {
 }
 
 /// Has the command execute the run of this folder, and forwards its notices.
-pub(super) fn execute(folder: &RunFolder, watch: &mut dyn FnMut(&Notice)) {
+pub(super) fn execute(plan: &Plan, folder: &RunFolder, watch: &mut dyn FnMut(&Notice)) {
     let variable = std::env::var_os("WHITEWATER").filter(|it| !it.is_empty());
     let named = PROGRAM.get().cloned().or(variable.map(PathBuf::from));
     let program = named.unwrap_or_else(|| "whitewater".into());
-    if let Err(error) = follow(&program, folder, watch) {
+    if let Err(error) = follow(&program, plan, folder, watch) {
         let hint = format!(
             "install the command whitewater {VERSION} in PATH, or set WHITEWATER to its path"
         );
@@ -43,9 +44,15 @@ pub(super) fn execute(folder: &RunFolder, watch: &mut dyn FnMut(&Notice)) {
 }
 
 /// Follows the command until it exits. It enforces the run's time limits itself.
-fn follow(program: &Path, folder: &RunFolder, watch: &mut dyn FnMut(&Notice)) -> io::Result<()> {
+fn follow(
+    program: &Path,
+    plan: &Plan,
+    folder: &RunFolder,
+    watch: &mut dyn FnMut(&Notice),
+) -> io::Result<()> {
     let mut command = Command::new(program);
     command.args([SUBCOMMAND, VERSION]).arg(folder.path());
+    command.envs(plan.system.secret_variables());
     cluster::end_with_parent(&mut command);
     let mut child = command
         .stdin(Stdio::null())

@@ -33,6 +33,7 @@ pub(super) fn execute(
 ) -> Option<(String, String)> {
     let args = [OsString::from(SUBCOMMAND), folder.path().into()];
     let sandbox = Sandbox::new(args)
+        .env(plan.system.secret_variables())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped());
     let mut child = match sandbox.enter() {

@@ -51,7 +51,10 @@ pub fn execute(plan: &Plan, folder: &RunFolder, mode: Mode, watch: &mut dyn FnMu
     let notifier = Notifier(sender);
     let failed = thread::scope(|scope| {
         let work = scope.spawn(move || {
-            let last = start_run_and_stop(plan, folder, mode, &notifier);
+            let plan = plan.revealed().map_err(Failure::from);
+            let last = plan.and_then(|plan| start_run_and_stop(&plan, folder, mode, &notifier));
+            // Only this process knows what the steps have captured.
+            let last = folder.mask_secrets().map_err(Failure::from).and(last);
             notifier.send(last.unwrap_or_else(Notice::Failed));
         });
         for notice in notices {

@@ -86,6 +86,7 @@ fn output(probe: &NodeProbe, entrance: &Entrance, stop: oneshot::Receiver<()>) -
             _ = stop => Err(Error::failed("it was cut short")),
         }
     })?;
+    let output = basics::secrets::hide(&output);
     let output: String = output.trim().chars().take(OUTPUT_CHARS_MAX).collect();
     Ok(output.into())
 }

@@ -42,6 +42,8 @@ pub fn of(
         group.is_main = group.definition.group == main.group;
         group.groups.clone_from(&places);
         group.programs = group.inventory().map_err(|why| group.problem(why))?;
+        group.certificates =
+            (group.issue_certificates(folder)).map_err(|why| group.problem(why))?;
         group.captured = Some(Captured::default());
     }
     let programs = Vec::from_iter(groups.iter().flat_map(|it| &it.programs));

@@ -35,6 +35,8 @@ impl System {
         // A program that is broken as a probe says nothing about the system either.
         let complaints = self.probers.complaints();
         setting.complaints = complaints.clone();
+        setting.connector = self.connector().map_err(|why| self.problem(why))?;
+        setting.login = self.login().map_err(|why| self.problem(why))?;
         let factory = self
             .client()?
             .clients(setting)

@@ -1,4 +1,4 @@
-//! Probes nodes by HTTP, TCP, a command or the client program.
+//! Probes nodes by HTTP, TCP, SQL, a command or the client program.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -11,12 +11,13 @@ use cluster::remote::Shell;
 use systems::Scope;
 use systems::definition::{HttpProbe, Probe, Roles, Status};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
 use tokio::process::Command;
 use tokio::runtime::{Builder, Runtime};
 use tokio::time::{Instant, timeout_at};
 use workloads::clients::http::{Line, Reply, Request};
 use workloads::clients::program::{Probers, ProgramOptions};
+use workloads::clients::protocol::Asker;
+use workloads::clients::tls::Connector;
 
 use super::{System, fill_all};
 
@@ -24,7 +25,7 @@ use super::{System, fill_all};
 const ANSWER_LIMIT_MS: u64 = 300;
 /// The time limit for a command, which needs time to start.
 const COMMAND_LIMIT_MS: u64 = 2_000;
-/// The time limit for the client program, whose library may have to connect first.
+/// The time limit for SQL and for the client program, which may have to connect first.
 const CLIENT_LIMIT_MS: u64 = 500;
 /// How much of an answer is read.
 const ANSWER_BYTES_MAX: u64 = 1 << 20;
@@ -41,8 +42,9 @@ pub struct NodeProbe {
 
 #[derive(Debug, Clone)]
 enum Query {
-    Http(SocketAddr, HttpProbe, Request),
-    Tcp(SocketAddr, String),
+    Http(Connector, SocketAddr, Box<(HttpProbe, Request)>),
+    Tcp(Connector, SocketAddr, String),
+    Sql(Arc<dyn Asker>, SocketAddr, String),
     Command(Vec<String>),
     /// A command that runs in the node's container.
     Remote(Shell, Vec<String>),
@@ -132,14 +134,32 @@ impl NodeProbe {
                     headers: headers(http, scope)?,
                     body: scope.expand(&http.body)?.into(),
                 };
-                Query::Http(address(&http.port), http.clone(), request)
+                Query::Http(
+                    system.connector()?,
+                    address(&http.port),
+                    (http.clone(), request).into(),
+                )
             }
-            Probe::Tcp(tcp) => Query::Tcp(address(&tcp.port), scope.expand(&tcp.send)?),
+            Probe::Tcp(tcp) => Query::Tcp(
+                system.connector()?,
+                address(&tcp.port),
+                scope.expand(&tcp.send)?,
+            ),
+            Probe::Sql(query) => {
+                let asker = system
+                    .client()?
+                    .asker(&system.connector()?, system.login()?.as_ref());
+                let asker = asker.ok_or_else(|| Error::usage("the client speaks no SQL"))?;
+                Query::Sql(asker, address("client"), scope.expand(query)?)
+            }
             Probe::Command(words) => {
-                let mut words = fill_all(scope, words)?;
                 if let Some(shell) = system.shell(at) {
-                    Query::Remote(shell.clone(), words)
+                    Query::Remote(shell.clone(), fill_all(scope, words)?)
                 } else {
+                    let scope = scope
+                        .clone()
+                        .with_certificates_in(&system.certificates.folder);
+                    let mut words = fill_all(&scope, words)?;
                     if let Some(program) = words.first_mut() {
                         *program = system.program_named(program).display().to_string();
                     }
@@ -156,7 +176,7 @@ impl NodeProbe {
         };
         let limit_ms = match query {
             Query::Command(_) | Query::Remote(..) => COMMAND_LIMIT_MS,
-            Query::Client(..) => CLIENT_LIMIT_MS,
+            Query::Client(..) | Query::Sql(..) => CLIENT_LIMIT_MS,
             _ => ANSWER_LIMIT_MS,
         };
         Ok(NodeProbe { query, limit_ms })
@@ -183,8 +203,12 @@ impl NodeProbe {
         let until = Instant::now() + Duration::from_millis(limit_ms);
         let late = |_| Err(Error::failed(format!("no answer within {limit_ms} ms")));
         let answer = match &self.query {
-            Query::Http(address, http, request) => {
-                match Line::default().exchange(*address, request, until).await {
+            Query::Http(connector, address, asked) => {
+                let (http, request) = &**asked;
+                match Line::new(connector.clone())
+                    .exchange(*address, request, until)
+                    .await
+                {
                     Reply::Answer { status, body, .. } if http.accepts(status) => {
                         Ok(String::from_utf8_lossy(&body).into_owned())
                     }
@@ -196,9 +220,14 @@ impl NodeProbe {
                     Reply::NotSent(why) | Reply::Lost(why) => Err(Error::failed(why)),
                 }
             }
-            Query::Tcp(address, text) => timeout_at(until, exchange(*address, text))
+            Query::Sql(asker, address, query) => timeout_at(until, asker.ask(*address, query))
                 .await
                 .unwrap_or_else(late),
+            Query::Tcp(connector, address, text) => {
+                timeout_at(until, exchange(connector, *address, text))
+                    .await
+                    .unwrap_or_else(late)
+            }
             Query::Command(words) => timeout_at(until, output(words)).await.unwrap_or_else(late),
             Query::Client(probers, program, node, words) => {
                 probers.ask(program, node, words, limit_ms).await
@@ -216,6 +245,8 @@ impl NodeProbe {
 
 /// Quotes the beginning of an answer for an error.
 pub(super) fn quoted(answer: &str) -> String {
+    // A secret that is cut in two would no longer be found.
+    let answer = basics::secrets::hide(answer);
     let text: String = answer.trim().chars().take(QUOTED_CHARS_MAX).collect();
     format!("{text:?}")
 }
@@ -236,10 +267,11 @@ pub fn runtime() -> Result<Runtime> {
 }
 
 /// Sends a text and reads until the connection is closed.
-async fn exchange(address: SocketAddr, text: &str) -> Result<String> {
+async fn exchange(connector: &Connector, address: SocketAddr, text: &str) -> Result<String> {
+    let mut stream = connector.connect(address).await?;
     let talk = async {
-        let mut stream = TcpStream::connect(address).await?;
         stream.write_all(text.as_bytes()).await?;
+        stream.flush().await?;
         let mut answer = Vec::new();
         stream
             .take(ANSWER_BYTES_MAX)

@@ -16,6 +16,9 @@ use super::System;
 use super::probe::{NodeProbe, quoted, runtime};
 use crate::units::ms;
 
+/// A captured value of this length is taken for a secret. Masking a shorter one, such as an address
+/// or a number, would garble the logs.
+const SECRET_BYTES_MIN: usize = 16;
 /// The time limit of a step that names none.
 const LIMIT_MS: u64 = 60_000;
 /// The pause before a step is repeated.
@@ -94,6 +97,9 @@ impl System {
         });
         let owner = (step.nodes(moment) != On::First).then_some(&*self.places[at].name);
         for (name, value) in values.collect::<Result<Vec<_>>>()? {
+            if value.len() >= SECRET_BYTES_MIN {
+                basics::secrets::add(&value);
+            }
             if let Some(captured) = &self.captured {
                 captured.insert(name, owner, value);
             }

@@ -42,11 +42,19 @@ impl Request {
             Some(file) if error.file.is_none() => error.in_file(file, None),
             _ => error,
         })?;
+        // The summary is stored, so it gets no secret.
+        let mut options: Vec<String> = Vec::new();
+        for word in &self.options {
+            match plan.system.is_secret_word(word) {
+                true => drop(options.pop_if(|it| it == "--system-option")),
+                false => options.push(word.clone()),
+            }
+        }
         let mut cell = Cell::new(plan, experiments);
         let summary = &mut cell.summary;
-        summary.name += &self.suffix;
+        summary.name += &basics::secrets::hide(&self.suffix);
         summary.version = args.label.clone().unwrap_or(summary.version.clone());
-        (summary.weight, summary.options) = (self.weight, self.options.clone());
+        (summary.weight, summary.options) = (self.weight, options);
         Ok(cell)
     }
 }

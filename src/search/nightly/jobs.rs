@@ -48,6 +48,12 @@ pub(super) fn emit(
         Engine::Gitlab => include_str!("jobs/gitlab.yaml"),
         Engine::Parallel => include_str!("jobs/parallel.sh"),
     };
+    if (typed.iter()).any(|word| cells.iter().any(|it| it.plan.system.is_secret_word(word))) {
+        let error = refusal("the job would contain a secret option");
+        return Err(
+            error.with_hint("leave it out, and give the job the variable WHITEWATER_SECRET_NAME")
+        );
+    }
     let spread = &args.spread;
     let shards = spread.shards.or(spread.shard.map(|it| it.count));
     let shards = shards.unwrap_or(SHARDS_DEFAULT);

@@ -18,6 +18,9 @@ pub enum Probe {
     Command(Vec<String>),
     /// Words (templates) that are put to the program of `[client.program]`, which asks the node.
     Client(Vec<String>),
+    /// A query (a template) that an SQL client puts to the node. The response is the first row,
+    /// with `|` between its columns.
+    Sql(String),
 }
 
 /// An HTTP probe.

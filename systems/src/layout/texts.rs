@@ -30,9 +30,9 @@ const PLAIN_NAMES: [&str; 9] = [
     "here", "folder", "data", "program", "key", "value", "old", "new", "steps",
 ];
 /// What the placeholders of nodes begin with.
-const ROOTS: [&str; 12] = [
+const ROOTS: [&str; 13] = [
     "here", "folder", "data", "program", "node", "first", "asked", "port", "list", "option",
-    "captured", "group",
+    "captured", "group", "tls",
 ];
 
 /// What a string does with a placeholder.
@@ -42,7 +42,7 @@ enum Kind {
     Template,
     /// A client's setting. It expands what all nodes share, and other braces are text.
     Setting,
-    /// Advice on installing. It expands `{here}`, and other braces are text.
+    /// Advice on installing, or a file of this machine. It expands `{here}`, and other braces are text.
     Advice,
     /// A description, which may speak of placeholders.
     Prose,
@@ -71,6 +71,7 @@ impl Kind {
             | ["start", _, _, "command", _]
             | ["start", _, _, "until", "equals"]
             | ["logs", "files", _]
+            | ["tls", "server_name" | "common_name"]
             | ["roles", "leads", "equals"]
             | [
                 "members",
@@ -86,7 +87,8 @@ impl Kind {
             | ["members", "requests", _, probe @ ..] => match probe {
                 ["command" | "client", _]
                 | ["http", "path" | "body" | "headers", ..]
-                | ["tcp", "send"] => Kind::Template,
+                | ["tcp", "send"]
+                | ["sql"] => Kind::Template,
                 _ => Kind::Literal,
             },
             ["client", "http", "operations", _, "stale", request @ ..]
@@ -96,13 +98,20 @@ impl Kind {
                 _ => Kind::Literal,
             },
             ["client", "http", "headers", _]
+            | ["login", _]
+            | [
+                "tls",
+                "authority" | "certificate" | "key" | "client_common_name",
+            ]
             | [
                 "client",
                 _,
                 "user" | "password" | "database" | "master_name",
             ]
             | ["client", _, "dialect", "session", _] => Kind::Setting,
-            ["program", "install"] | ["versions", _, "install"] => Kind::Advice,
+            ["options", _, "file"] | ["program", "install"] | ["versions", _, "install"] => {
+                Kind::Advice
+            }
             ["about"] | ["options", _, "help"] | ["faults", "exclude", _] => Kind::Prose,
             ["options", _, "default"] | ["vary", "options", _, _] => Kind::Value,
             _ => Kind::Literal,
@@ -197,7 +206,10 @@ impl Definition {
     fn own_fields(&self) -> serde_json::Result<Json> {
         let mut json = serde_json::to_value(self)?;
         if let Some(fields) = json.as_object_mut() {
-            fields.retain(|name, _| name != "groups" && (name != "client" || self.has_clients()));
+            fields.retain(|name, _| match name.as_str() {
+                "client" | "login" => self.has_clients(),
+                name => name != "groups",
+            });
         }
         Ok(json)
     }

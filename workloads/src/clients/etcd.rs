@@ -27,6 +27,7 @@
 //! `answer` module lists the errors that are definite failures.
 
 mod answer;
+mod gateway;
 mod keeper;
 mod request;
 #[cfg(test)]
@@ -46,13 +47,13 @@ use serde_json::Value as Json;
 use tokio::time::Instant;
 
 use crate::client::Client;
-use crate::clients::http::Line;
 use crate::clients::protocol::{Protocol, Setting};
 use crate::clients::route::{FAIL_PAUSE_MS, Route};
 use crate::clients::text::{element_text, elements_in, number_in, text_of};
-use crate::clients::{Data, Effect, Node};
+use crate::clients::{Data, Effect, Login, Node};
 use crate::kinds::WorkloadKind;
 use crate::operation::{Completion, Invocation};
+use gateway::Gateway;
 use keeper::LeaseRenewer;
 use request::Condition;
 use watch::Watches;
@@ -127,31 +128,35 @@ impl Protocol for EtcdOptions {
         })
     }
 
+    fn takes(&self, _login: &Login) -> bool {
+        true
+    }
+
     fn client(&self, number: u32, setting: &Setting) -> Box<dyn Client> {
         let options = EtcdOptions {
             data: setting.data(),
             timeout_ms: setting.timeout_ms,
             ..self.clone()
         };
-        Box::new(Etcd::new(
-            setting.seed,
-            number,
-            setting.nodes.clone(),
-            options,
-        ))
+        Box::new(Etcd {
+            gateway: Gateway::new(setting.connector.clone(), setting.login.clone()),
+            ..Etcd::new(setting.seed, number, setting.nodes.clone(), options)
+        })
     }
 }
 
 /// The maximum number of attempts at a read-modify-write. If all of them conflict, the operation
 /// fails without effect.
 const ATTEMPTS_MAX: u32 = 5;
+/// The limit for the first login. All clients log in at once, and etcd hashes each password slowly.
+const FIRST_LOGIN: Duration = Duration::from_secs(10);
 
 /// A client of etcd.
 #[derive(Debug)]
 pub struct Etcd {
     options: EtcdOptions,
     route: Route,
-    line: Line,
+    gateway: Gateway,
     /// The locks that this client believes it holds.
     held: Vec<Held>,
     watches: Watches,
@@ -167,7 +172,7 @@ impl Etcd {
         Etcd {
             route: Route::new(seed, client, nodes, options.fail_pause_ms),
             options,
-            line: Line::default(),
+            gateway: Gateway::default(),
             held: Vec::new(),
             watches: Watches::default(),
             position: Position::default(),
@@ -181,7 +186,7 @@ impl Etcd {
         };
         let until = Instant::now() + Duration::from_millis(self.options.timeout_ms);
         let mut call = Call {
-            line: &mut self.line,
+            gateway: &mut self.gateway,
             node: &node,
             nodes: self.route.nodes(),
             until,
@@ -232,9 +237,21 @@ impl Etcd {
 
 impl Client for Etcd {
     fn open(&mut self, _process: u64) {
-        self.line = Line::default();
+        self.gateway.close();
         self.held.clear();
         self.watches = Watches::default();
+    }
+
+    fn get_ready<'a>(&'a mut self) -> Pin<Box<dyn Future<Output = ()> + Send + 'a>> {
+        Box::pin(async {
+            if let Some(node) = self.route.nodes().get(self.route.home()) {
+                // After a failure, the first operation tries again and reports it.
+                let _ = self
+                    .gateway
+                    .log_in(node.address, Instant::now() + FIRST_LOGIN)
+                    .await;
+            }
+        })
     }
 
     fn invoke<'a>(
@@ -260,7 +277,7 @@ impl Client for Etcd {
 
 /// The requests of one operation. They share a node and a deadline.
 struct Call<'a> {
-    line: &'a mut Line,
+    gateway: &'a mut Gateway,
     node: &'a Node,
     /// All nodes of the cluster.
     nodes: &'a [Node],
@@ -274,12 +291,9 @@ struct Call<'a> {
 impl Call<'_> {
     /// Sends one request and classifies the response.
     async fn send(&mut self, path: &str, body: &Json) -> Step<Json> {
-        let request = request::post(path, body);
-        let reply = self
-            .line
-            .exchange(self.node.address, &request, self.until)
-            .await;
-        answer::classify(reply)
+        self.gateway
+            .send(self.node.address, path, body, self.until)
+            .await
     }
 
     /// Like `send`, for a request without side effects. A missing response is a definite failure.
@@ -309,7 +323,7 @@ impl Call<'_> {
     /// linearizable read with the deadline `until`.
     async fn newest(&mut self, key: &str, until: Instant) -> Step<i64> {
         let mut call = Call {
-            line: &mut *self.line,
+            gateway: &mut *self.gateway,
             node: self.node,
             nodes: self.nodes,
             until,
@@ -540,7 +554,7 @@ async fn acquire(
         revision,
         _keeper: options
             .keep_leases
-            .then(|| LeaseRenewer::start(call.node, call.nodes, lease, ttl_s)),
+            .then(|| LeaseRenewer::start(call.gateway.fork(), call.node, call.nodes, lease, ttl_s)),
     });
     Ok(match options.data {
         Data::FencedLock => Value::Int(revision),

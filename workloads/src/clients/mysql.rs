@@ -22,9 +22,10 @@ use serde::{Deserialize, Serialize};
 
 use super::route::{FAIL_PAUSE_MS, Route};
 use super::sql::{Dialect, Isolation, Pool, Routing, Script, Shape, Syntax};
-use super::{Data, Node};
+use super::tls::Connector;
+use super::{Data, Login, Node};
 use crate::client::Client;
-use crate::clients::protocol::{Protocol, Setting};
+use crate::clients::protocol::{Asker, Protocol, Setting};
 use crate::kinds::WorkloadKind;
 use crate::operation::{Completion, Invocation};
 use session::Session;
@@ -69,6 +70,13 @@ impl Default for MysqlOptions {
 }
 
 impl MysqlOptions {
+    /// Returns the options with the user and the password of a login.
+    fn with(&self, login: Option<&Login>) -> Self {
+        let mut options = self.clone();
+        Login::replace(login, &mut options.user, &mut options.password);
+        options
+    }
+
     /// Returns the SQL for transactions on this data type.
     fn sql(&self, data: Data) -> Script {
         let levels = [self.isolation, self.isolation.of_reads(self.read_replicas)];
@@ -98,16 +106,26 @@ impl Protocol for MysqlOptions {
         Some(self.sql(data))
     }
 
+    fn takes(&self, login: &Login) -> bool {
+        login.password().is_some()
+    }
+
+    fn asker(&self, connector: &Connector, login: Option<&Login>) -> Option<Arc<dyn Asker>> {
+        Some(Arc::new((connector.clone(), self.with(login))))
+    }
+
     fn client(&self, number: u32, setting: &Setting) -> Box<dyn Client> {
         let (nodes, data) = (setting.nodes.clone(), setting.data());
-        Box::new(Mysql::new(
+        let mut client = Mysql::new(
             setting.seed,
             number,
             nodes,
             data,
             setting.timeout_ms,
-            self.clone(),
-        ))
+            self.with(setting.login.as_ref()),
+        );
+        client.pool.connector = setting.connector.clone();
+        Box::new(client)
     }
 }
 

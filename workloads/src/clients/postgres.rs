@@ -24,6 +24,7 @@
 //! statement is sent, only the errors that reject a transaction are. After any other, or if the
 //! server terminates the session (FATAL), the transaction may have committed.
 
+mod connection;
 mod session;
 mod statements;
 #[cfg(test)]
@@ -37,11 +38,12 @@ use histories::{Position, Value};
 use serde::{Deserialize, Serialize};
 
 use crate::client::Client;
-use crate::clients::protocol::{Invalid, Protocol, Setting};
+use crate::clients::protocol::{Asker, Invalid, Protocol, Setting};
 use crate::clients::route::{FAIL_PAUSE_MS, Route};
 pub use crate::clients::sql::Isolation;
 use crate::clients::sql::{Dialect, Pool, Routing, Script, Shape, Syntax};
-use crate::clients::{Data, Node};
+use crate::clients::tls::Connector;
+use crate::clients::{Data, Login, Node};
 use crate::kinds::WorkloadKind;
 use crate::operation::{Completion, Invocation};
 use session::Session;
@@ -94,6 +96,13 @@ impl Default for PostgresOptions {
 }
 
 impl PostgresOptions {
+    /// Returns the options with the user and the password of a login.
+    fn with(&self, login: Option<&Login>) -> Self {
+        let mut options = self.clone();
+        Login::replace(login, &mut options.user, &mut options.password);
+        options
+    }
+
     /// Returns the SQL for transactions on this data type.
     fn sql(&self, data: Data) -> Script {
         let levels = [self.isolation, self.isolation.of_reads(self.read_replicas)];
@@ -131,18 +140,23 @@ impl Protocol for PostgresOptions {
         Some(self.sql(data))
     }
 
+    fn takes(&self, login: &Login) -> bool {
+        login.password().is_some()
+    }
+
+    fn asker(&self, connector: &Connector, login: Option<&Login>) -> Option<Arc<dyn Asker>> {
+        Some(Arc::new((connector.clone(), self.with(login))))
+    }
+
     fn client(&self, number: u32, setting: &Setting) -> Box<dyn Client> {
         let options = PostgresOptions {
             data: setting.data(),
             timeout_ms: setting.timeout_ms,
-            ..self.clone()
+            ..self.with(setting.login.as_ref())
         };
-        Box::new(Postgres::new(
-            setting.seed,
-            number,
-            setting.nodes.clone(),
-            options,
-        ))
+        let mut client = Postgres::new(setting.seed, number, setting.nodes.clone(), options);
+        client.pool.connector = setting.connector.clone();
+        Box::new(client)
     }
 }
 

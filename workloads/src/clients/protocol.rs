@@ -4,13 +4,16 @@ use std::any::Any;
 use std::fmt::{Debug, Display};
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::pin::Pin;
 use std::sync::Arc;
 
 use basics::Error;
 use checkers::analyses::Consistency;
 
 use super::complaints::Complaints;
+use super::login::Login;
 use super::sql::Script;
+use super::tls::Connector;
 use crate::client::Client;
 use crate::data::Data;
 use crate::kinds::{self, WorkloadKind};
@@ -46,6 +49,18 @@ pub trait Protocol: Any + Debug + Send + Sync {
         Ok(())
     }
 
+    /// Returns whether the client logs in with such a [`Setting::login`]. If not, a definition
+    /// that has one is refused.
+    fn takes(&self, _login: &Login) -> bool {
+        false
+    }
+
+    /// Returns what puts SQL to a node for probes, if the client speaks SQL.
+    #[doc(hidden)]
+    fn asker(&self, _connector: &Connector, _login: Option<&Login>) -> Option<Arc<dyn Asker>> {
+        None
+    }
+
     /// Returns the SQL for this data type, which the report of a violation quotes.
     #[doc(hidden)]
     fn script(&self, _data: Data) -> Option<Script> {
@@ -63,6 +78,17 @@ pub trait Protocol: Any + Debug + Send + Sync {
     fn client(&self, number: u32, setting: &Setting) -> Box<dyn Client>;
 }
 
+/// The first row of a result, with `|` between its columns. It is empty if there is none.
+#[doc(hidden)]
+pub type FirstRow<'a> = Pin<Box<dyn Future<Output = Result<String, Error>> + Send + 'a>>;
+
+/// Puts SQL to nodes.
+#[doc(hidden)]
+pub trait Asker: Debug + Send + Sync {
+    /// Runs a query on a new connection. The caller limits the time.
+    fn ask<'a>(&'a self, address: SocketAddr, query: &'a str) -> FirstRow<'a>;
+}
+
 /// The settings that all clients of a run share.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
@@ -75,6 +101,10 @@ pub struct Setting {
     pub workload: Arc<str>,
     /// How long an operation may take before its outcome is unknown, in milliseconds.
     pub timeout_ms: u64,
+    /// Opens connections to the nodes, with TLS if the definition has `[tls]`.
+    pub connector: Connector,
+    /// The credentials of the definition's `[login]`.
+    pub login: Option<Login>,
     /// Collects errors in the clients themselves.
     #[doc(hidden)]
     pub complaints: Complaints,
@@ -98,6 +128,8 @@ impl Setting {
             nodes,
             workload: workload.into(),
             timeout_ms,
+            connector: Connector::default(),
+            login: None,
             complaints: Complaints::default(),
             log_folder,
         }

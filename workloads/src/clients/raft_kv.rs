@@ -106,12 +106,10 @@ impl Protocol for RaftKvOptions {
             timeout_ms: setting.timeout_ms,
             ..self.clone()
         };
-        Box::new(RaftKv::new(
-            setting.seed,
-            number,
-            setting.nodes.clone(),
-            options,
-        ))
+        Box::new(RaftKv {
+            line: Line::new(setting.connector.clone()),
+            ..RaftKv::new(setting.seed, number, setting.nodes.clone(), options)
+        })
     }
 }
 
@@ -262,7 +260,7 @@ impl Client for RaftKv {
     fn open(&mut self, process: u64) {
         self.session = process;
         self.requests = 0;
-        self.line = Line::default();
+        self.line.close();
     }
 
     fn invoke<'a>(

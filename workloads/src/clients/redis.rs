@@ -42,8 +42,9 @@ use crate::client::Client;
 use crate::clients::protocol::{Protocol, Setting};
 use crate::clients::route::{FAIL_PAUSE_MS, Route};
 use crate::clients::tcp::Wire;
+use crate::clients::tls::Connector;
 use crate::clients::transaction::{Transaction, conflict_error};
-use crate::clients::{Data, Effect, Node};
+use crate::clients::{Data, Effect, Login, Node};
 use crate::kinds::WorkloadKind;
 use crate::operation::{Completion, Invocation};
 use answer::Request;
@@ -116,18 +117,21 @@ impl Protocol for RedisOptions {
         )
     }
 
+    fn takes(&self, login: &Login) -> bool {
+        login.password().is_some()
+    }
+
     fn client(&self, number: u32, setting: &Setting) -> Box<dyn Client> {
         let options = RedisOptions {
             data: setting.data(),
             timeout_ms: setting.timeout_ms,
             ..self.clone()
         };
-        Box::new(Redis::new(
-            setting.seed,
-            number,
-            setting.nodes.clone(),
-            options,
-        ))
+        Box::new(Redis {
+            connector: setting.connector.clone(),
+            login: setting.login.clone(),
+            ..Redis::new(setting.seed, number, setting.nodes.clone(), options)
+        })
     }
 }
 
@@ -156,6 +160,8 @@ impl Operation<'_> {
 pub struct Redis {
     options: RedisOptions,
     route: Route,
+    connector: Connector,
+    login: Option<Login>,
     wire: Option<Wire>,
     /// The value that marks a lock as owned by this process.
     mark: String,
@@ -172,6 +178,8 @@ impl Redis {
         Redis {
             route: Route::new(seed, client, nodes, options.fail_pause_ms),
             options,
+            connector: Connector::default(),
+            login: None,
             wire: None,
             mark: format!("process {client}"),
             master: None,
@@ -194,7 +202,7 @@ impl Redis {
             Err(why) => return self.route.refuse(why.into()).await,
         };
         // Sentinel closes the connections of a master that it demotes.
-        if !self.options.keep_connections || !self.wire.as_ref().is_some_and(Wire::is_idle) {
+        if !self.options.keep_connections || !self.wire.as_mut().is_some_and(Wire::is_idle) {
             (self.wire, self.master) = (None, None);
         }
         let until = Instant::now() + Duration::from_millis(self.options.timeout_ms);
@@ -245,8 +253,7 @@ impl Redis {
         for place in (0..nodes.len()).map(|step| (first + step) % nodes.len()) {
             let limit = Instant::now() + Duration::from_millis(SENTINEL_TIMEOUT_MS);
             let sentinel = SocketAddr::new(nodes[place].address.ip(), port);
-            let name = &self.options.master_name;
-            match master_of(sentinel, name, until.min(limit)).await {
+            match self.master_of(sentinel, until.min(limit)).await {
                 Ok(address) => {
                     let found = nodes.iter().position(|node| node.address == address);
                     let found = found.ok_or_else(|| {
@@ -267,7 +274,11 @@ impl Redis {
 
     /// Connects. A Sentinel's view may be stale, so the node must confirm that it is the master.
     async fn connect(&self, address: SocketAddr, until: Instant) -> Result<Wire> {
-        let mut wire = Wire::open(address, until).await?;
+        let mut wire = Wire::open(&self.connector, address, until).await?;
+        if !self.log_in(&mut wire, until).await? && self.connector.is_secure(address) {
+            // A refused certificate shows only in the first answer, which must not be an update's.
+            exchange(&mut wire, &["PING"], until).await?;
+        }
         if self.options.sentinel_port.is_none() || self.route.is_stale() {
             return Ok(wire);
         }
@@ -282,12 +293,42 @@ impl Redis {
         }
     }
 
+    /// Logs in, and returns whether there is a login.
+    async fn log_in(&self, wire: &mut Wire, until: Instant) -> Result<bool> {
+        let parts = match self.login.as_ref().and_then(Login::password) {
+            None => return Ok(false),
+            Some(("", password)) => vec!["AUTH", password],
+            Some((user, password)) => vec!["AUTH", user, password],
+        };
+        match exchange(wire, &parts, until).await? {
+            Resp::Error(error) => Err(Error::failed(format!("the login failed: {error}"))),
+            _ => Ok(true),
+        }
+    }
+
+    /// Asks a Sentinel for the master's address. Logs in only on demand, since Sentinels often lack
+    /// the users of their servers.
+    async fn master_of(&self, sentinel: SocketAddr, until: Instant) -> Result<SocketAddr> {
+        let mut wire = Wire::open(&self.connector, sentinel, until).await?;
+        let name = &self.options.master_name;
+        let parts = ["SENTINEL", "get-master-addr-by-name", name];
+        let mut answer = exchange(&mut wire, &parts, until).await?;
+        if matches!(&answer, Resp::Error(error) if error.starts_with("NOAUTH"))
+            && self.log_in(&mut wire, until).await?
+        {
+            answer = exchange(&mut wire, &parts, until).await?;
+        }
+        master_in(&answer, name)
+    }
+
     /// Sends the operation to the node at index `place`. The connection is reused only after a
     /// complete response, and only if no transaction is left unfinished.
     async fn request(&mut self, place: usize, operation: &Operation<'_>, until: Instant) -> Effect {
         let address = self.route.nodes()[place].address;
-        let kept = self.wire.take();
-        let kept = kept.filter(|wire| wire.address == address && wire.is_idle());
+        let kept = self
+            .wire
+            .take()
+            .take_if(|wire| wire.address == address && wire.is_idle());
         let mut wire = match kept {
             Some(wire) => wire,
             None => match self.connect(address, until).await {
@@ -357,12 +398,9 @@ async fn exchange(wire: &mut Wire, parts: &[&str], until: Instant) -> Result<Res
     wire.receive(until, resp::parse).await
 }
 
-/// Asks a Sentinel for the master's address.
-async fn master_of(sentinel: SocketAddr, name: &str, until: Instant) -> Result<SocketAddr> {
-    let mut wire = Wire::open(sentinel, until).await?;
-    let parts = ["SENTINEL", "get-master-addr-by-name", name];
-    let answer = exchange(&mut wire, &parts, until).await?;
-    let address = match &answer {
+/// Reads the master's address from a Sentinel's answer.
+fn master_in(answer: &Resp, name: &str) -> Result<SocketAddr> {
+    let address = match answer {
         Resp::Array(parts) => match parts.as_slice() {
             [Resp::Bulk(ip), Resp::Bulk(port)] => {
                 let ip = std::str::from_utf8(ip).ok().and_then(|ip| ip.parse().ok());

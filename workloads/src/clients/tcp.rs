@@ -1,13 +1,13 @@
 //! A TCP connection with time and size limits, for the protocols that this crate implements.
 
-use std::io;
 use std::net::SocketAddr;
 
-use basics::{Context, Error, Result};
+use basics::{Error, Result};
 use bytes::{Buf, BytesMut};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout_at};
+
+use super::tls::{Connector, Link};
 
 /// The size limit for a response.
 pub(crate) const ANSWER_BYTES_MAX: usize = 16 << 20;
@@ -17,12 +17,22 @@ pub(crate) fn never_answered(why: &str) -> String {
     format!("{why} (on a new connection: the node does not serve, or the port expects TLS)")
 }
 
+/// Connects before the deadline.
+pub(crate) async fn connect_in_time(
+    connector: &Connector,
+    address: SocketAddr,
+    until: Instant,
+) -> Result<Link> {
+    let connected = timeout_at(until, connector.connect(address)).await;
+    connected.unwrap_or_else(|_| Err(Error::failed("cannot connect: no answer in time")))
+}
+
 /// A connection to one node, with a buffer of unparsed input.
 #[derive(Debug)]
 pub(crate) struct Wire {
     /// The node's address.
     pub address: SocketAddr,
-    stream: TcpStream,
+    stream: Link,
     buffer: BytesMut,
     has_answered: bool,
 }
@@ -32,26 +42,18 @@ impl Wire {
     ///
     /// # Errors
     /// Fails if it cannot connect in time. Nothing was sent in that case.
-    pub async fn open(address: SocketAddr, until: Instant) -> Result<Self> {
-        let stream = match timeout_at(until, TcpStream::connect(address)).await {
-            Ok(Ok(stream)) => stream,
-            Ok(Err(error)) => return Err(Error::failed(format!("cannot connect: {error}"))),
-            Err(_) => return Err(Error::failed("cannot connect: no answer in time")),
-        };
-        stream.set_nodelay(true).or_failed("cannot connect")?;
+    pub async fn open(connector: &Connector, address: SocketAddr, until: Instant) -> Result<Self> {
         Ok(Wire {
             address,
-            stream,
+            stream: connect_in_time(connector, address, until).await?,
             buffer: BytesMut::new(),
             has_answered: false,
         })
     }
 
     /// Returns whether the connection is open and has no unsolicited input.
-    pub fn is_idle(&self) -> bool {
-        let mut byte = [0];
-        let would_block = |error: io::Error| error.kind() == io::ErrorKind::WouldBlock;
-        self.buffer.is_empty() && self.stream.try_read(&mut byte).is_err_and(would_block)
+    pub fn is_idle(&mut self) -> bool {
+        self.buffer.is_empty() && self.stream.is_idle()
     }
 
     /// Sends these bytes.
@@ -59,7 +61,11 @@ impl Wire {
     /// # Errors
     /// Fails on an I/O error or a timeout. Some bytes may have been sent.
     pub async fn send(&mut self, bytes: &[u8], until: Instant) -> Result<()> {
-        match timeout_at(until, self.stream.write_all(bytes)).await {
+        let sent = async {
+            self.stream.write_all(bytes).await?;
+            self.stream.flush().await
+        };
+        match timeout_at(until, sent).await {
             Ok(Ok(())) => Ok(()),
             Ok(Err(error)) => Err(Error::failed(error)),
             Err(_) => Err(Error::failed("not sent in time")),
@@ -99,9 +105,11 @@ impl Wire {
                 Err(_) => return Err(Error::failed("no answer in time")),
             }
         };
-        Err(Error::failed(match self.has_answered {
-            true => why,
-            false => never_answered(&why),
-        }))
+        Err(Error::failed(
+            match self.has_answered || self.stream.refusal().is_some() {
+                true => why,
+                false => never_answered(&why),
+            },
+        ))
     }
 }

@@ -21,7 +21,7 @@ const SOON_MS: u64 = 300;
 
 /// Returns every protocol client, and whether it starts with a handshake. If it does, a silent
 /// server never receives the operation.
-fn clients() -> Vec<(ClientOptions, bool)> {
+pub(super) fn clients() -> Vec<(ClientOptions, bool)> {
     let http = json!({
         "fail_pause_ms": 0,
         "operations": { "write": {
@@ -74,6 +74,8 @@ fn client_of(
         timeout_ms,
         complaints: Complaints::default(),
         log_folder: Default::default(),
+        connector: Default::default(),
+        login: None,
     };
     let mut client = options.factory(setting).client(0);
     client.open(0);

@@ -41,7 +41,7 @@ use crate::client::Client;
 use crate::clients::protocol::{Protocol, Setting};
 use crate::clients::route::{FAIL_PAUSE_MS, Route};
 use crate::clients::text::{element_text, elements_in, number_in, text_of};
-use crate::clients::{Data, Effect, Node, log_position};
+use crate::clients::{Data, Effect, Login, Node, log_position};
 use crate::kinds::WorkloadKind;
 use crate::operation::{Completion, Invocation};
 use jute::{Reader, Writer};
@@ -95,18 +95,20 @@ impl Protocol for ZookeeperOptions {
         None
     }
 
+    fn takes(&self, login: &Login) -> bool {
+        login.password().is_some()
+    }
+
     fn client(&self, number: u32, setting: &Setting) -> Box<dyn Client> {
         let options = ZookeeperOptions {
             data: setting.data(),
             timeout_ms: setting.timeout_ms,
             ..self.clone()
         };
-        Box::new(Zookeeper::new(
-            setting.seed,
-            number,
-            setting.nodes.clone(),
-            options,
-        ))
+        let mut client = Zookeeper::new(setting.seed, number, setting.nodes.clone(), options);
+        client.session.connector = setting.connector.clone();
+        client.session.login = setting.login.clone();
+        Box::new(client)
     }
 }
 
@@ -175,7 +177,7 @@ impl Zookeeper {
 
 impl Client for Zookeeper {
     fn open(&mut self, _process: u64) {
-        self.session = new_session(&self.options);
+        self.session.end();
         self.held.clear();
     }
 
@@ -308,9 +310,14 @@ impl Call<'_> {
 
     /// Creates a znode and returns the `zxid`.
     async fn create(&mut self, path: &str, value: &str, flags: i32) -> Result<i64, RequestError> {
+        // Any password is accepted, so a login matters only for znodes that belong to it.
+        let (scheme, id) = match self.session.login {
+            Some(_) => ("auth", ""),
+            None => ("world", "anyone"),
+        };
         let fields = |writer: Writer| {
             let writer = writer.text(path).text(value).int(1).int(PERMISSIONS_ALL);
-            writer.text("world").text("anyone").int(flags)
+            writer.text(scheme).text(id).int(flags)
         };
         self.alter(Kind::Create, fields).await
     }

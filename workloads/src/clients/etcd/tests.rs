@@ -394,7 +394,7 @@ async fn a_lock_is_leased_and_released_only_by_its_holder() {
 async fn lease_renewal_fails_over_to_another_node() {
     let other = Scripted::start([Act::Close]).await;
     let nodes = nodes(&[refusing().await, other.address]);
-    let _keeper = LeaseRenewer::start(&nodes[0], &nodes, 77, 3);
+    let _keeper = LeaseRenewer::start(Gateway::default(), &nodes[0], &nodes, 77, 3);
     let asked = tokio::time::timeout(Duration::from_millis(NEVER_MS), other.closed.notified());
     asked.await.expect("the other node is asked");
     assert!(other.requests()[0].contains("lease/keepalive"));

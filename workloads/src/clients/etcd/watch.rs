@@ -97,19 +97,16 @@ impl Call<'_> {
 
 impl Watch {
     async fn begin(call: &mut Call<'_>, key: &str, from: i64, place: usize) -> Step<Self> {
-        let request = request::post("watch", &request::watch(key, from));
-        match Stream::open(call.node.address, &request, call.until).await {
-            Ok(stream) => Ok(Watch {
-                key: key.to_owned(),
-                place,
-                next: from,
-                stream,
-            }),
-            Err(reply) => Err(match answer::classify(reply) {
-                Ok(answer) => Effect::NotDone(format!("no stream: {answer}")),
-                Err(effect) => effect.for_read(),
-            }),
-        }
+        let body = request::watch(key, from);
+        Ok(Watch {
+            key: key.to_owned(),
+            place,
+            next: from,
+            stream: call
+                .gateway
+                .watch(call.node.address, &body, call.until)
+                .await?,
+        })
     }
 
     fn fits(&self, key: &str, from: Option<i64>) -> bool {

@@ -17,7 +17,7 @@ use super::steps;
 use crate::client::Client;
 use crate::clients::protocol::{Invalid, Protocol, Setting};
 use crate::clients::route::{Route, pause_if_failed};
-use crate::clients::{Complaints, Data, Node};
+use crate::clients::{Complaints, Data, Login, Node};
 use crate::kinds::WorkloadKind;
 use crate::operation::{Completion, Invocation, Outcome};
 
@@ -37,6 +37,10 @@ impl Protocol for HttpOptions {
 
     fn validate(&self) -> Result<(), Invalid> {
         self.check()
+    }
+
+    fn takes(&self, _login: &Login) -> bool {
+        true
     }
 
     fn client(&self, number: u32, setting: &Setting) -> Box<dyn Client> {
@@ -65,15 +69,17 @@ impl Http {
     /// Creates client number `client` of a run.
     pub(crate) fn of(client: u32, setting: &Setting, options: Arc<HttpOptions>) -> Self {
         let (seed, nodes) = (setting.seed, setting.nodes.clone());
+        let login = setting.login.as_ref();
+        let login = login.map(|it| ("authorization".to_owned(), it.authorization()));
         Http {
             route: Route::new(seed, client, nodes, options.fail_pause_ms),
-            headers: options.headers.clone().into_iter().collect(),
+            headers: options.headers.clone().into_iter().chain(login).collect(),
             options,
             complaints: setting.complaints.clone(),
             has_read: false,
             data: setting.data(),
             timeout: Duration::from_millis(setting.timeout_ms),
-            line: Line::default(),
+            line: Line::new(setting.connector.clone()),
             position: Position::default(),
         }
     }
@@ -233,7 +239,7 @@ impl Http {
 
     /// Returns the index of the node that `location` gives by address, name or one-based number.
     fn place_of(&self, location: &str) -> Option<usize> {
-        let rest = location.strip_prefix("http://").unwrap_or(location);
+        let rest = location.split_once("://").map_or(location, |it| it.1);
         let host = rest.split('/').next()?;
         let nodes = self.route.nodes();
         let is_named = |node: &Node| {
@@ -261,7 +267,7 @@ impl Http {
 
 impl Client for Http {
     fn open(&mut self, _process: u64) {
-        self.line = Line::default();
+        self.line.close();
     }
 
     fn invoke<'a>(

@@ -2,7 +2,6 @@
 
 use std::net::SocketAddr;
 
-use basics::{Error, Result};
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Incoming;
@@ -11,11 +10,11 @@ use hyper::header::{HOST, HeaderMap, LOCATION};
 use hyper::http::response::Parts;
 use hyper::{Method, Response};
 use hyper_util::rt::TokioIo;
-use tokio::net::TcpStream;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, timeout_at};
 
-use crate::clients::tcp::never_answered;
+use crate::clients::tcp::{connect_in_time, never_answered};
+use crate::clients::tls::{Connector, Refusal};
 
 /// An HTTP request.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -54,10 +53,28 @@ const BODY_BYTES_MAX: usize = 1 << 20;
 /// A client's connection to at most one node at a time.
 #[derive(Debug, Default)]
 pub struct Line {
+    connector: Connector,
     connection: Option<Connection>,
 }
 
 impl Line {
+    /// Creates a line that connects with `connector`.
+    pub fn new(connector: Connector) -> Self {
+        Line {
+            connector,
+            connection: None,
+        }
+    }
+
+    /// Closes the connection. The next request opens another.
+    pub(crate) fn close(&mut self) {
+        self.connection = None;
+    }
+
+    pub(crate) fn connector(&self) -> &Connector {
+        &self.connector
+    }
+
     /// Sends the request once and waits for the response until the deadline. The connection is
     /// reused only after a complete response, so a late one is never matched to another request.
     pub async fn exchange(
@@ -77,7 +94,7 @@ impl Line {
                 return reply;
             }
         }
-        match Connection::open_in_time(address, until).await {
+        match Connection::open(&self.connector, address, until).await {
             Ok(connection) => self.send(connection, request, until).await,
             Err(reply) => reply,
         }
@@ -97,7 +114,7 @@ impl Line {
     ) -> Reply {
         match timeout_at(until, connection.sender.ready()).await {
             Ok(Ok(())) => {}
-            Ok(Err(error)) => return Reply::NotSent(describe(&error)),
+            Ok(Err(error)) => return connection.broken(&error, true),
             Err(_) => return Reply::NotSent("no time left to send it".to_owned()),
         }
         match timeout_at(until, connection.answer(request)).await {
@@ -140,6 +157,9 @@ impl Reply {
 #[derive(Debug)]
 pub(super) struct Connection {
     address: SocketAddr,
+    host: String,
+    /// `None` without TLS.
+    refusal: Option<Refusal>,
     sender: SendRequest<Full<Bytes>>,
     connection_task: JoinHandle<()>,
     /// The headers of the last response, if there was one.
@@ -147,30 +167,38 @@ pub(super) struct Connection {
 }
 
 impl Connection {
-    async fn open(address: SocketAddr) -> Result<Self> {
-        let stream = TcpStream::connect(address).await.map_err(Error::failed)?;
-        stream.set_nodelay(true).map_err(Error::failed)?;
-        let (sender, connection) = http1::handshake(TokioIo::new(stream))
+    /// Connects before the deadline, or fails with `Reply::NotSent`.
+    pub async fn open(
+        connector: &Connector,
+        address: SocketAddr,
+        until: Instant,
+    ) -> Result<Self, Reply> {
+        let link = connect_in_time(connector, address, until).await;
+        let link = link.map_err(|why| Reply::NotSent(why.into()))?;
+        let refusal = link.refusal();
+        let (sender, connection) = http1::handshake(TokioIo::new(link))
             .await
-            .map_err(|error| Error::failed(describe(&error)))?;
+            .map_err(|error| Reply::NotSent(format!("cannot connect: {}", describe(&error))))?;
         // Connection errors surface in the pending request.
         let connection_task = tokio::spawn(async move { drop(connection.await) });
         Ok(Connection {
             address,
+            host: connector.host(address),
+            refusal,
             sender,
             connection_task,
             headers: None,
         })
     }
 
-    /// Connects before the deadline, or fails with `Reply::NotSent`.
-    pub async fn open_in_time(address: SocketAddr, until: Instant) -> Result<Self, Reply> {
-        match timeout_at(until, Connection::open(address)).await {
-            Ok(Ok(connection)) => Ok(connection),
-            Ok(Err(why)) => Err(Reply::NotSent(format!("cannot connect: {why}"))),
-            Err(_) => Err(Reply::NotSent(
-                "cannot connect: no answer in time".to_owned(),
-            )),
+    /// Returns what became of a request whose connection broke.
+    fn broken(&self, error: &hyper::Error, is_unsent: bool) -> Reply {
+        let why = describe(error);
+        match self.refusal.as_ref().map(|it| it.get()) {
+            Some(Some(refusal)) => Reply::NotSent(refusal.to_string()),
+            _ if is_unsent => Reply::NotSent(why),
+            None if self.headers.is_none() => Reply::Lost(never_answered(&why)),
+            _ => Reply::Lost(why),
         }
     }
 
@@ -189,17 +217,12 @@ impl Connection {
     /// Sends a request and waits for the response headers.
     pub async fn begin(&mut self, request: &Request) -> Result<Response<Incoming>, Reply> {
         let message =
-            message(self.address, request).map_err(|error| Reply::NotSent(error.to_string()))?;
+            message(&self.host, request).map_err(|error| Reply::NotSent(error.to_string()))?;
         let sent = self.sender.try_send_request(message).await;
         sent.map_err(|mut error| {
             // hyper returns the message only if none of it was written.
             let is_unsent = error.take_message().is_some();
-            let why = describe(error.error());
-            match is_unsent {
-                true => Reply::NotSent(why),
-                false if self.headers.is_none() => Reply::Lost(never_answered(&why)),
-                false => Reply::Lost(why),
-            }
+            self.broken(error.error(), is_unsent)
         })
     }
 }
@@ -211,13 +234,13 @@ impl Drop for Connection {
 }
 
 fn message(
-    address: SocketAddr,
+    host: &str,
     request: &Request,
 ) -> Result<hyper::Request<Full<Bytes>>, hyper::http::Error> {
     let mut builder = hyper::Request::builder()
         .method(request.method.clone())
         .uri(&request.path)
-        .header(HOST, address.to_string());
+        .header(HOST, host);
     for (name, value) in &request.headers {
         builder = builder.header(name, value);
     }

@@ -9,6 +9,7 @@ use tokio::time::{Instant, timeout_at};
 
 use super::line::{Connection, Reply, Request};
 use crate::clients::tcp::ANSWER_BYTES_MAX;
+use crate::clients::tls::Connector;
 
 /// A streaming response. Dropping it closes its connection.
 #[derive(Debug)]
@@ -40,7 +41,17 @@ impl Stream {
         request: &Request,
         until: Instant,
     ) -> Result<Self, Reply> {
-        let mut connection = Connection::open_in_time(address, until).await?;
+        Stream::open_with(&Connector::default(), address, request, until).await
+    }
+
+    /// Like `open`, and connects with `connector`.
+    pub(crate) async fn open_with(
+        connector: &Connector,
+        address: SocketAddr,
+        request: &Request,
+        until: Instant,
+    ) -> Result<Self, Reply> {
+        let mut connection = Connection::open(connector, address, until).await?;
         let beginning = timeout_at(until, connection.begin(request)).await;
         let response = beginning.unwrap_or_else(|_| Err(Reply::late()))?;
         if response.status() != hyper::StatusCode::OK {

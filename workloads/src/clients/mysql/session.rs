@@ -9,9 +9,11 @@ use mysql_async::{Conn, OptsBuilder, Row};
 use tokio::time::{Instant, timeout_at};
 
 use super::MysqlOptions;
+use crate::clients::protocol::{Asker, FirstRow};
 use crate::clients::sql::{self, Id, Ids, Script, Step};
 use crate::clients::tcp::ANSWER_BYTES_MAX;
 use crate::clients::text::number_in;
+use crate::clients::tls::Connector;
 use crate::clients::{Data, Effect};
 use crate::operation::Invocation;
 
@@ -73,21 +75,13 @@ impl Session {
 impl sql::Session for Session {
     type Options = MysqlOptions;
 
-    async fn open(address: SocketAddr, options: &MysqlOptions, script: &Script) -> Result<Self> {
-        let settings = OptsBuilder::default()
-            .ip_or_hostname(address.ip().to_string())
-            .tcp_port(address.port())
-            // The driver would switch to the server's Unix socket, which no network fault reaches.
-            .prefer_socket(false)
-            // An UPDATE counts a row that already has the new value.
-            .client_found_rows(true)
-            .max_allowed_packet(Some(ANSWER_BYTES_MAX))
-            .user(Some(&options.user))
-            .pass(options.password.as_ref())
-            .db_name(Some(&options.database));
-        let connected = Conn::new(settings).await;
-        let mut connection = connected
-            .map_err(|error| Error::failed(format!("cannot connect: {}", describe(&error))))?;
+    async fn open(
+        connector: &Connector,
+        address: SocketAddr,
+        options: &MysqlOptions,
+        script: &Script,
+    ) -> Result<Self> {
+        let mut connection = connect(connector, address, options).await?;
         let mut ask = async |sql: &str| {
             let rows = query(&mut connection, sql).await;
             rows.map_err(|error| Error::failed(format!("{sql}: {}", describe(&error))))
@@ -176,6 +170,51 @@ impl sql::Session for Session {
     }
 }
 
+async fn connect(
+    connector: &Connector,
+    address: SocketAddr,
+    options: &MysqlOptions,
+) -> Result<Conn> {
+    let settings = OptsBuilder::default()
+        .ip_or_hostname(address.ip().to_string())
+        .tcp_port(address.port())
+        // The driver would switch to the server's Unix socket, which no network fault reaches.
+        .prefer_socket(false)
+        // An UPDATE counts a row that already has the new value.
+        .client_found_rows(true)
+        .max_allowed_packet(Some(ANSWER_BYTES_MAX))
+        .ssl_opts(connector.for_mysql(address))
+        .user(Some(&options.user))
+        .pass(options.password.as_ref())
+        .db_name(Some(&options.database));
+    let connected = Conn::new(settings).await;
+    connected.map_err(|error| Error::failed(format!("cannot connect: {}", describe(&error))))
+}
+
+impl Asker for (Connector, MysqlOptions) {
+    fn ask<'a>(&'a self, address: SocketAddr, query: &'a str) -> FirstRow<'a> {
+        Box::pin(async move {
+            let mut connection = connect(&self.0, address, &self.1).await?;
+            let row: Result<Option<Row>, _> = connection.query_first(query).await;
+            // The server would log a connection that just closes.
+            let _ = connection.disconnect().await;
+            let row = row.map_err(|error| Error::failed(describe(&error)))?;
+            let columns = row
+                .iter()
+                .flat_map(|row| (0..row.len()).map(|at| column(row, at).unwrap_or_default()));
+            Ok(Vec::from_iter(columns).join("|"))
+        })
+    }
+}
+
+/// Returns the text in a column, unless it is null.
+fn column(row: &Row, at: usize) -> Option<String> {
+    match row.as_ref(at)? {
+        mysql_async::Value::Bytes(bytes) => Some(String::from_utf8_lossy(bytes).into_owned()),
+        _ => None,
+    }
+}
+
 /// Returns the SQL for a register operation.
 fn of_register(Invocation { f, key, value }: &Invocation) -> Option<String> {
     let id = Id::of(Ids::Text, key.as_ref()?.as_text()?)?;
@@ -199,10 +238,7 @@ fn of_register(Invocation { f, key, value }: &Invocation) -> Option<String> {
 /// Runs one or more statements, and returns the first column of the first result set.
 async fn query(connection: &mut Conn, sql: &str) -> Result<Vec<String>, mysql_async::Error> {
     let rows: Vec<Row> = connection.query(sql).await?;
-    let text = |row: Row| match row.as_ref(0) {
-        Some(mysql_async::Value::Bytes(bytes)) => String::from_utf8_lossy(bytes).into_owned(),
-        _ => "NULL".to_owned(),
-    };
+    let text = |row: Row| column(&row, 0).unwrap_or_else(|| "NULL".to_owned());
     Ok(rows.into_iter().map(text).collect())
 }
 

@@ -3,21 +3,21 @@
 use std::collections::HashMap;
 use std::error::Error as _;
 use std::future::poll_fn;
+use std::iter;
 use std::net::SocketAddr;
-use std::{io, iter};
 
-use basics::{Context, Error, Result};
+use basics::{Error, Result};
 use histories::Value;
-use tokio::net::TcpStream;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, timeout_at};
 use tokio_postgres::error::{DbError, Severity};
 use tokio_postgres::types::{ToSql, Type};
-use tokio_postgres::{AsyncMessage, Client, Config, NoTls, Row, Statement};
+use tokio_postgres::{AsyncMessage, Client, Row, Statement};
 
+use super::connection::connect;
 use super::{PostgresOptions, statements};
 use crate::clients::sql::{self, Id, Script, Step};
-use crate::clients::tcp::never_answered;
+use crate::clients::tls::Connector;
 use crate::clients::{Data, Effect};
 use crate::operation::Invocation;
 
@@ -53,30 +53,13 @@ impl sql::Session for Session {
     type Options = PostgresOptions;
 
     async fn open(
+        connector: &Connector,
         address: SocketAddr,
         options: &PostgresOptions,
         script: &Script,
     ) -> Result<Session> {
-        let stream = TcpStream::connect(address).await;
-        let stream = stream.or_failed("cannot connect")?;
-        stream.set_nodelay(true).or_failed("cannot connect")?;
-        let mut config = Config::new();
-        config
-            .user(&options.user)
-            .dbname(&options.database)
-            .application_name("whitewater");
-        if let Some(password) = &options.password {
-            config.password(password);
-        }
+        let (client, mut connection) = connect(connector, address, options).await?;
         let refused = |error| format!("no session: {}", describe(&error));
-        let connected = config.connect_raw(stream, NoTls).await;
-        let (client, mut connection) = connected.map_err(|error| {
-            let is_broken = error.source().is_some_and(|cause| cause.is::<io::Error>());
-            Error::failed(match is_broken || error.is_closed() {
-                true => never_answered(&refused(error)),
-                false => refused(error),
-            })
-        })?;
         let connection_task = tokio::spawn(async move {
             while let Some(Ok(message)) = poll_fn(|context| connection.poll_message(context)).await
             {
@@ -355,7 +338,7 @@ impl RequestError {
 }
 
 /// Formats an error with its causes, because the top-level message is often vague.
-fn describe(error: &tokio_postgres::Error) -> String {
+pub(super) fn describe(error: &tokio_postgres::Error) -> String {
     let mut text = error.to_string();
     let mut source = error.source();
     while let Some(cause) = source {

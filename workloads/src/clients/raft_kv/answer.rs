@@ -249,7 +249,7 @@ pub(super) fn number(text: &str) -> Option<Value> {
 
 /// The node a `Location: http://IP:PORT/…` points to.
 fn address(location: &str) -> Option<SocketAddr> {
-    let rest = location.strip_prefix("http://")?;
+    let (_, rest) = location.split_once("://")?;
     rest.split('/').next()?.parse().ok()
 }
 

@@ -342,7 +342,7 @@ async fn a_sentinel_says_which_node_is_the_master() {
         short(&client.invoke(&invocation("write", 7)).await),
         "ok nil"
     );
-    while client.wire.as_ref().is_some_and(Wire::is_idle) {
+    while client.wire.as_mut().is_some_and(Wire::is_idle) {
         tokio::task::yield_now().await;
     }
     let found = short(&client.invoke(&invocation("read", Value::Nil)).await);

@@ -9,6 +9,7 @@ use tokio::time::{Instant, timeout_at};
 use super::script::Script;
 use super::session::{Session, transact};
 use crate::clients::route::Route;
+use crate::clients::tls::Connector;
 use crate::clients::{Data, Effect};
 use crate::operation::{Completion, Invocation};
 
@@ -37,6 +38,7 @@ impl Routing {
 #[derive(Debug)]
 pub(crate) struct Pool<S> {
     pub route: Route,
+    pub connector: Connector,
     /// The position of the last completed operation.
     pub position: Position,
     routing: Routing,
@@ -52,6 +54,7 @@ impl<S: Session> Pool<S> {
         Pool {
             sessions: route.nodes().iter().map(|_| None).collect(),
             route,
+            connector: Connector::default(),
             position: Position::default(),
             routing,
             data,
@@ -91,9 +94,12 @@ impl<S: Session> Pool<S> {
         let until = Instant::now() + Duration::from_millis(timeout_ms);
         let opened = match self.sessions[place].take().filter(S::is_idle) {
             Some(session) => Ok(session),
-            None => timeout_at(until, S::open(address, options, &self.script))
-                .await
-                .unwrap_or_else(|_| Err(Error::failed("no session in time"))),
+            None => timeout_at(
+                until,
+                S::open(&self.connector, address, options, &self.script),
+            )
+            .await
+            .unwrap_or_else(|_| Err(Error::failed("no session in time"))),
         };
         let effect = match opened {
             Err(why) => Effect::not_done(why),

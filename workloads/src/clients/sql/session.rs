@@ -9,6 +9,7 @@ use tokio::time::Instant;
 use super::script::{Access, Script};
 use super::table::Id;
 use crate::clients::text::number_in;
+use crate::clients::tls::Connector;
 use crate::clients::{Data, Effect};
 use crate::operation::Invocation;
 
@@ -21,7 +22,12 @@ pub(crate) trait Session: Sized {
     type Options;
 
     /// Connects, and creates missing tables unless the node is a replica.
-    async fn open(address: SocketAddr, options: &Self::Options, script: &Script) -> Result<Self>;
+    async fn open(
+        connector: &Connector,
+        address: SocketAddr,
+        options: &Self::Options,
+        script: &Script,
+    ) -> Result<Self>;
 
     /// Whether the node was a replica when the session began.
     fn is_replica(&self) -> bool;

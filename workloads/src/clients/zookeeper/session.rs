@@ -7,8 +7,9 @@ use basics::{Error, Result};
 use tokio::time::Instant;
 
 use super::jute::{self, Reader, Writer};
-use crate::clients::Effect;
 use crate::clients::tcp::Wire;
+use crate::clients::tls::Connector;
+use crate::clients::{Effect, Login};
 
 /// Error codes that mean the request had no effect.
 pub(super) const NO_NODE: i32 = -101;
@@ -89,16 +90,21 @@ pub(super) enum Kind {
     GetChildren = 8,
     Sync = 9,
     Ping = 11,
+    Auth = 100,
 }
 
 /// The `xid` of watch notifications, which are not responses.
 const NOTIFICATION: i32 = -1;
 /// The `xid` of pings and their responses.
 const PING: i32 = -2;
+/// The `xid` of logins and their responses.
+const AUTH: i32 = -4;
 
 /// A session. It survives a broken connection, and expires if no server hears from it in time.
 #[derive(Debug)]
 pub(super) struct Session {
+    pub connector: Connector,
+    pub login: Option<Login>,
     id: i64,
     password: Vec<u8>,
     timeout_ms: i32,
@@ -121,6 +127,8 @@ impl Session {
     /// Creates a session with this timeout. The first request establishes it.
     pub fn new(timeout_ms: i32) -> Self {
         Session {
+            connector: Connector::default(),
+            login: None,
             id: 0,
             password: vec![0; 16],
             timeout_ms,
@@ -130,6 +138,15 @@ impl Session {
             answered: Instant::now(),
             wire: None,
         }
+    }
+
+    /// Forgets the session. The next request establishes another.
+    pub fn end(&mut self) {
+        *self = Session {
+            connector: self.connector.clone(),
+            login: self.login.take(),
+            ..Session::new(self.timeout_ms)
+        };
     }
 
     /// Returns the session id, or 0 before the session is established.
@@ -144,8 +161,8 @@ impl Session {
 
     /// Whether it is on a connection that is still open.
     #[cfg(test)]
-    pub fn is_connected(&self) -> bool {
-        self.wire.as_ref().is_some_and(Wire::is_idle)
+    pub fn is_connected(&mut self) -> bool {
+        self.wire.as_mut().is_some_and(Wire::is_idle)
     }
 
     /// Sends a request once and waits for the response. The connection is reused only after a
@@ -157,8 +174,10 @@ impl Session {
         fields: impl FnOnce(Writer) -> Writer,
         until: Instant,
     ) -> Result<Reply, RequestError> {
-        let kept = self.wire.take();
-        let kept = kept.filter(|wire| wire.address == address && wire.is_idle());
+        let kept = self
+            .wire
+            .take()
+            .take_if(|wire| wire.address == address && wire.is_idle());
         let mut wire = match kept {
             Some(wire) => wire,
             None => self
@@ -199,7 +218,7 @@ impl Session {
 
     /// Connects, and creates or resumes the session. This does not access any data.
     async fn connect(&mut self, address: SocketAddr, until: Instant) -> Result<Wire> {
-        let mut wire = Wire::open(address, until).await?;
+        let mut wire = Wire::open(&self.connector, address, until).await?;
         let hello = Writer::default()
             .int(0)
             .long(self.last_zxid)
@@ -219,13 +238,35 @@ impl Session {
         };
         if id == 0 || timeout_ms <= 0 {
             // The next operation creates a new session.
-            *self = Session::new(self.timeout_ms);
+            self.end();
             return Err(Error::failed("the session has expired"));
         }
         self.id = id;
         self.ping_every = Duration::from_millis(timeout_ms.unsigned_abs().into()) / 3;
         self.password = password.to_vec();
+        if let Some((user, password)) = self.login.as_ref().and_then(Login::password) {
+            let done = log_in(&mut wire, &format!("{user}:{password}"), until).await;
+            done.map_err(|why| why.within("the login failed"))?;
+        }
         Ok(wire)
+    }
+}
+
+/// Logs in with the scheme `digest`. A login lasts as long as its connection.
+async fn log_in(wire: &mut Wire, credentials: &str, until: Instant) -> Result<()> {
+    let head = Writer::default().int(AUTH).int(Kind::Auth as i32);
+    let request = head.int(0).text("digest").text(credentials);
+    wire.send(&request.frame(), until).await?;
+    let message = wire.receive(until, jute::frame).await?;
+    let mut reader = Reader(&message);
+    match (reader.int(), reader.long(), reader.int()) {
+        (Some(AUTH), _, Some(0)) => Ok(()),
+        (.., code) => {
+            let known = ERRORS.iter().find(|(known, ..)| Some(*known) == code);
+            Err(Error::failed(
+                known.map_or("an unexpected answer", |it| it.1),
+            ))
+        }
     }
 }
 
