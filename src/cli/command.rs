@@ -63,7 +63,7 @@ pub enum Command {
     /// List the defined systems and whether they can run here
     Systems(systems::SystemsArgs),
     /// Create a commented definition for a new system
-    Init(init::InitArgs),
+    Init(init::InitOptions),
     /// Check this machine's capabilities and explain how to enable missing ones
     Doctor(DoctorArgs),
     /// Clean up after killed runs on this machine, on hosts, or in a Docker engine

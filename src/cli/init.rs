@@ -1,5 +1,7 @@
 //! `whitewater init`: creates a commented system definition and, optionally, a client program.
 
+mod compose;
+
 use std::fs::File;
 use std::io::{BufRead, ErrorKind, IsTerminal, Write};
 use std::path::{Path, PathBuf};
@@ -11,8 +13,21 @@ use systems::definition::Definition;
 use super::print;
 use crate::exit::Exit;
 use crate::report::progress::say;
+use crate::terminal::{hanging, harmless};
 
-/// The options of `init`. On a terminal, it prompts for missing options.
+/// The options of `init`.
+#[derive(Debug, Clone, Args)]
+#[non_exhaustive]
+pub struct InitOptions {
+    /// Those of any definition.
+    #[command(flatten)]
+    pub args: InitArgs,
+    /// Describe the services of this Compose file, as groups of containers (docs/compose.md)
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["command", "nodes"])]
+    pub compose: Option<PathBuf>,
+}
+
+/// The options of any definition. On a terminal, `init` prompts for missing options.
 #[derive(Debug, Clone, Args)]
 pub struct InitArgs {
     /// The system's name [default: mine]
@@ -49,6 +64,15 @@ pub enum InitClient {
     Http,
     /// A program in any language that exchanges JSON lines
     Program,
+}
+
+impl InitClient {
+    fn table(self) -> &'static str {
+        match self {
+            InitClient::Http => HTTP,
+            InitClient::Program => PROGRAM,
+        }
+    }
 }
 
 impl std::fmt::Display for InitClient {
@@ -92,7 +116,10 @@ struct Answers {
 }
 
 /// Writes the files. On a terminal, prompts for missing options.
-pub fn init(args: &InitArgs) -> Result<Exit> {
+pub fn init(InitOptions { args, compose }: &InitOptions) -> Result<Exit> {
+    if let Some(file) = compose {
+        return from_compose(args, file);
+    }
     let answers = ask(args).or_usage("failed to read an answer")?;
     let Some(words) = shlex::split(&answers.command).filter(|words| !words.is_empty()) else {
         let command = &answers.command;
@@ -100,12 +127,56 @@ pub fn init(args: &InitArgs) -> Result<Exit> {
         return Err(Error::usage(why));
     };
     let text = definition(&answers, &words, &args.dir);
+    finish(args, &answers, text)
+}
+
+fn from_compose(args: &InitArgs, file: &Path) -> Result<Exit> {
+    let read = compose::Compose::read(file)?;
+    let project = String::from_iter(read.project.replace('_', "-").chars().take(32));
+    let project = Some(project).filter(|it| !it.is_empty());
+    let answers = Answers {
+        name: args
+            .name
+            .clone()
+            .or(project)
+            .unwrap_or_else(|| "mine".to_owned()),
+        command: String::new(),
+        port: args.port.unwrap_or_default(),
+        nodes: 0,
+        workload: args.workload.clone(),
+        client: args.client.unwrap_or(InitClient::Http),
+    };
+    let converted = compose::convert(
+        &read,
+        &answers.name,
+        &args.dir,
+        args.port,
+        args.client.is_some(),
+    );
+    let mut converted =
+        converted.map_err(|why| why.within(format_args!("cannot convert {}", file.display())))?;
+    if !converted.has_client {
+        converted
+            .text
+            .push_str(&filled(answers.client.table(), &answers));
+    }
+    if !converted.remarks.is_empty() {
+        print("Not carried over, or worth a look:\n");
+    }
+    for remark in &converted.remarks {
+        print(&hanging("  - ", &harmless(remark)));
+    }
+    finish(args, &answers, converted.text)
+}
+
+/// Checks a definition, and writes it with its client.
+fn finish(args: &InitArgs, answers: &Answers, text: String) -> Result<Exit> {
     Definition::parse(&text).map_err(Error::usage)?;
     let path = args.dir.join(format!("{}.toml", answers.name));
     let mut files = vec![(path.clone(), text)];
     if answers.client == InitClient::Program {
         let client = args.dir.join(format!("{}-client.py", answers.name));
-        files.push((client, filled(CLIENT, &answers)));
+        files.push((client, filled(CLIENT, answers)));
     }
     write(&files, args.force)?;
     let shown = match path.has_root() || path.components().count() > 1 {
@@ -205,10 +276,7 @@ fn prompt_parsed<T: std::str::FromStr + ToString + Copy>(
 
 fn definition(answers: &Answers, words: &[String], dir: &Path) -> String {
     let single_node = if answers.nodes == 1 { SINGLE_NODE } else { "" };
-    let client = match answers.client {
-        InitClient::Http => HTTP,
-        InitClient::Program => PROGRAM,
-    };
+    let client = answers.client.table();
     let text = format!("{HEAD}{single_node}{client}").replace("MORE_PORTS", &more_ports(answers));
     filled(&text, answers)
         .replace("PROGRAM", &quoted(words[..1].iter(), dir))

@@ -1,5 +1,6 @@
 //! `whitewater systems`: lists the defined systems, whether they can run here, and what they lack.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -41,6 +42,9 @@ struct Listed {
     workloads: Vec<String>,
     client: &'static str,
     nodes: u64,
+    /// Each group's usual number of nodes. The other fields are about the main group.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    groups: BTreeMap<String, u64>,
     /// Whether it can run here.
     available: bool,
     program: Option<String>,
@@ -99,21 +103,33 @@ fn inspect(name: &str) -> Result<Listed, PlanError> {
     let mut system = SystemPlan::default();
     system.choose(name, Path::new(""))?;
     let definition: Arc<Definition> = system.definition()?;
-    let found = programs::find(&definition, None, system.here());
+    let found =
+        programs::find_others(&definition, system.here()).and_then(|()| match definition.image {
+            // Only a run asks the engine.
+            Some(_) => Ok(programs::Found::default()),
+            None => programs::find(&definition, None, system.here()),
+        });
     let (found, missing) = match found {
         Ok(found) => (Some(found), None),
         Err(missing) => (None, Some(missing)),
     };
     let program = found.as_ref().map(|found| match &found.path {
         Some(path) => path.display().to_string(),
-        None => "this executable".to_owned(),
+        None => (definition.image.as_ref()).map_or("this executable".to_owned(), |it| {
+            format!("in the image {it}")
+        }),
     });
     Ok(Listed {
         name: definition.name.clone(),
         about: definition.about.clone(),
         workloads: definition.workloads.clone(),
         client: definition.client.name(),
-        nodes: definition.nodes,
+        nodes: definition.each_group().iter().map(|it| it.nodes).sum(),
+        groups: definition
+            .groups
+            .iter()
+            .map(|(name, it)| (name.clone(), it.nodes))
+            .collect(),
         available: found.is_some(),
         program,
         version: found.and_then(|found| found.version),
@@ -152,6 +168,13 @@ fn describe(system: &Listed, width: usize) -> String {
     if let Some(program) = &system.program {
         let version = system.version.as_deref().unwrap_or_default();
         detail("program", format!("{program} {version}").trim_end());
+    }
+    if !system.groups.is_empty() {
+        let groups = system
+            .groups
+            .iter()
+            .map(|(name, nodes)| format!("{name} ({nodes})"));
+        detail("groups", &Vec::from_iter(groups).join(", "));
     }
     if !system.versions.is_empty() {
         detail("versions", &system.versions.join(", "));

@@ -122,9 +122,26 @@ released! {
         Merge(it: MergeArgs), Shrink(it: ShrinkArgs), Bisect(it: BisectArgs),
         Maelstrom(it: Box<MaelstromArgs>), Demo(it: demo::DemoArgs), Serve(it: serve::ServeArgs),
         Zoo(it: ZooArgs), Known(it: KnownArgs as _), Systems(it: SystemsArgs as _),
-        Init(it: InitArgs),
+        Init(it: InitArgs as _),
         Doctor(it: DoctorArgs), Heal(it: HealArgs), Completions(it: manual::CompletionsArgs),
         Man(it: manual::ManArgs), RaftKv(it: raft_kv::cli::Args),
+    }
+}
+
+impl Released for InitArgs {
+    type Successor = crate::cli::init::InitOptions;
+    type Error = TooNew;
+
+    fn into_successor(self) -> Self::Successor {
+        Self::Successor {
+            args: self,
+            compose: None,
+        }
+    }
+
+    fn from_successor(new: Self::Successor) -> Result<Self, TooNew> {
+        new.compose
+            .map_or(Ok(new.args), |_| Err(TooNew("InitArgs")))
     }
 }
 

@@ -26,16 +26,6 @@ fn released_plan(
     file: Option<&Path>,
     typed_scenarios: Option<&str>,
 ) -> Result<at_root::Plan, PlanError> {
-    let hits_programs = plan.faults.explicit
-        && plan
-            .schedule
-            .faults
-            .iter()
-            .any(|it| it.reach.program.is_some());
-    let definition = plan.system.definition.as_ref();
-    if hits_programs || definition.is_some_and(|it| !it.groups.is_empty() || it.image.is_some()) {
-        return Err(PlanError::new(basics::TooNew("Plan").to_string()));
-    }
     let text = file.and_then(|file| std::fs::read_to_string(file).ok());
     let is_stored = text.is_some_and(|text| parse::has_field(&text, "schedule"));
     let is_drawn =
@@ -54,7 +44,16 @@ fn released_plan(
     if is_drawn {
         plan::draw(&mut plan)?;
     }
-    whole(plan)
+    whole(on_whole_nodes(plan))
+}
+
+/// Lets drawn faults hit whole nodes, since a released fault cannot name a program.
+fn on_whole_nodes(mut plan: format::Plan) -> format::Plan {
+    let is_drawn = !plan.faults.explicit;
+    for fault in plan.schedule.faults.iter_mut().filter(|_| is_drawn) {
+        fault.reach.program = None;
+    }
+    plan
 }
 
 fn make_released(
@@ -228,7 +227,7 @@ pub mod at_root {
     }
 
     pub fn reseed(plan: &Plan, seed: u64) -> Result<Plan, PlanError> {
-        whole(plan.successor().reseed(seed)?)
+        whole(super::on_whole_nodes(plan.successor().reseed(seed)?))
     }
 
     pub fn set_schedule(plan: &mut Plan, text: &str) -> Result<(), PlanError> {

@@ -91,6 +91,18 @@ pub fn find(definition: &Definition, given: Option<&Path>, here: &Path) -> Resul
     })
 }
 
+/// Checks that the groups other than the main one have their programs, unless those are in images.
+///
+/// # Errors
+/// Fails like [`find`].
+pub(crate) fn find_others(main: &Definition, here: &Path) -> Result<(), Missing> {
+    let mut others = main
+        .each_group()
+        .into_iter()
+        .filter(|it| it.group != main.group && it.image.is_none());
+    others.try_for_each(|group| find(&group, None, here).map(drop))
+}
+
 /// Finds the program for a version, from the plan or else the definition.
 ///
 /// # Errors

@@ -154,6 +154,7 @@ impl Behaviour {
         });
         let found = programs::find(&definition, binary.transpose()?.as_deref(), system.here())
             .map_err(Error::failed)?;
+        programs::find_others(&definition, system.here()).map_err(Error::failed)?;
         if self.is_fixed_in(&found) {
             return Err(Error::failed(format!(
                 "{} {} is here, and {} is needed: it is fixed there",

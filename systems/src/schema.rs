@@ -26,10 +26,9 @@ pub(crate) fn purposes(_: &mut SchemaGenerator) -> Schema {
 
 /// A definition describes its nodes at its top, or in groups.
 pub(crate) fn nodes_or_groups(schema: &mut Schema) {
-    let ports = json!({ "ports": { "required": ["client"] } });
     let choices = json!([
-        { "required": ["program", "ports"], "properties": ports },
-        { "required": ["image", "ports"], "properties": ports },
+        { "required": ["program", "ports"] },
+        { "required": ["image", "ports"] },
         { "required": ["groups"] },
     ]);
     schema.insert("anyOf".to_owned(), choices);

@@ -34,6 +34,7 @@ fn definitions_match_their_schema() {
         whitewater(&[&to[..], &[text(folder.path())]].concat()).expect(0);
         files.push(folder.path().join(format!("{name}.toml")));
     }
+    files.push(example("patroni").join("system.toml"));
     assert!(files.len() >= 6, "{files:?}");
     for file in files {
         let definition: serde_json::Value =

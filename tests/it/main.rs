@@ -20,6 +20,7 @@ mod environment_failures;
 mod events;
 mod evidence;
 mod files;
+mod groups;
 mod hosts;
 mod hosts_disturbed;
 mod input;

@@ -17,7 +17,7 @@ use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 
-use super::docker::{self, Image, Lease};
+use super::docker::{self, Container, Image, Lease};
 use super::error::RemoteError;
 use super::host::Host;
 use super::launch::{self, HostOptions, RemoteNode, RemoteNodes};
@@ -142,18 +142,18 @@ impl Remote {
     /// # Errors
     /// Fails if there is no engine or it cannot provide a container. Nothing is left behind.
     pub fn contain(image: &str, names: &[Name]) -> Result<(Self, Vec<NodePlace>), RemoteError> {
-        Remote::contain_each(&vec![image; names.len()], names)
+        Remote::contain_each(&vec![Container::new(image, Vec::new()); names.len()], names)
     }
 
-    /// Like [`Remote::contain`], with an image for each node.
+    /// Like [`Remote::contain`], with containers that may differ.
     ///
     /// # Errors
     /// As [`Remote::contain`].
     pub fn contain_each(
-        images: &[&str],
+        containers: &[Container],
         names: &[Name],
     ) -> Result<(Self, Vec<NodePlace>), RemoteError> {
-        let lease = Lease::take(images, names)?;
+        let lease = Lease::take(containers, names)?;
         let listeners: Listeners = Arc::default();
         let open = |name: &Name| {
             let (session, address) = lease.open(name, forwarder(&listeners, name))?;

@@ -27,6 +27,7 @@ mod lease;
 mod survey;
 
 pub use image::Image;
+pub use lease::Container;
 pub(super) use lease::Lease;
 pub use survey::{EngineFacts, examine, heal};
 

@@ -37,7 +37,15 @@ fn replicas(record: &Record<'_>) -> Option<Check> {
             },
             std::slice::from_ref(event),
         );
-        let check = match checkers::analyses::replicas(reads, event, &record.faults) {
+        let mut compared = checkers::analyses::replicas(reads, event, &record.faults);
+        if let Some(check) = compared
+            .as_mut()
+            .filter(|it| at > 0 && !it.details.is_empty())
+        {
+            // It counts the reads.
+            check.details.remove(0);
+        }
+        let check = match compared {
             Some(check) if check.verdict == Verdict::Invalid => Some(check),
             compared => note.as_ref().and_then(behind).or(compared),
         };

@@ -2,6 +2,7 @@
 
 use basics::Result;
 use cluster::remote::Remote;
+use cluster::remote::docker::Container;
 
 use super::{Setup, Started, Starter, remote};
 
@@ -15,10 +16,16 @@ pub const STARTER: Starter = Starter {
 
 fn start(setup: &Setup<'_>) -> Result<Started> {
     let system = &setup.plan.system;
-    let groups = system.groups()?;
-    let images = groups
-        .iter()
-        .flat_map(|it| vec![it.docker.as_deref().unwrap_or_default(); it.nodes.len()]);
-    let (agents, places) = Remote::contain_each(&Vec::from_iter(images), &system.nodes)?;
+    let mut containers = Vec::new();
+    for group in system.groups()? {
+        let (definition, image) = (
+            group.definition()?,
+            group.docker.as_deref().unwrap_or_default(),
+        );
+        for (at, node) in group.nodes.iter().enumerate() {
+            containers.push(Container::new(image, definition.aliases(node, at)?));
+        }
+    }
+    let (agents, places) = Remote::contain_each(&containers, &system.nodes)?;
     remote::start(setup, agents, &places)
 }

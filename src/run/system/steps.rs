@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use basics::{Context, Error, Result};
 use cluster::{Entrance, OnStart};
 use parking_lot::Mutex;
-use systems::definition::{Moment, On, StartStep};
+use systems::definition::{Moment, On, Probe, StartStep};
 use tokio::sync::oneshot;
 use tokio::time::sleep;
 
@@ -21,6 +21,8 @@ use crate::units::ms;
 const SECRET_BYTES_MIN: usize = 16;
 /// The time limit of a step that names none.
 const LIMIT_MS: u64 = 60_000;
+/// Health checks of images are written for Docker's time limit, and some start a whole runtime.
+const HEALTH_CHECK_LIMIT_MS: u64 = 30_000;
 /// The pause before a step is repeated.
 const RETRY: Duration = Duration::from_millis(100);
 
@@ -195,9 +197,13 @@ impl System {
             return Err(why);
         }
         // The probe is filled in only now, since it may need what the steps have captured.
-        match &self.definition.ready.ask {
-            Some(ask) => NodeProbe::new(ask, self, at)?.ask_blocking().map(drop),
-            None => Ok(()),
-        }
+        let probe = match &self.definition.ready.ask {
+            Some(ask @ Probe::Command(_)) if self.definition.image.is_some() => {
+                NodeProbe::new(ask, self, at)?.within(HEALTH_CHECK_LIMIT_MS)
+            }
+            Some(ask) => NodeProbe::new(ask, self, at)?,
+            None => return Ok(()),
+        };
+        probe.ask_blocking().map(drop)
     }
 }

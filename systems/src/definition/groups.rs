@@ -40,6 +40,10 @@ macro_rules! declare {
             /// The names of its first nodes. The others are named after the group.
             #[serde(default, skip_serializing_if = "Vec::is_empty")]
             pub names: Vec<String>,
+            /// Further host names of each container, with `{node.name}` and `{node.id}`. All of them
+            /// also have the group's name.
+            #[serde(default, skip_serializing_if = "Vec::is_empty")]
+            pub aliases: Vec<String>,
             /// The faults that this group does not tolerate.
             #[serde(default, skip_serializing_if = "Faults::is_empty")]
             pub faults: Faults,
@@ -144,6 +148,21 @@ impl Definition {
     /// Returns what the definition says about this group besides its nodes.
     pub fn as_group(&self) -> Option<&Group> {
         self.groups.get(self.group.as_ref()?)
+    }
+
+    /// Returns the further host names of the node with this name and zero-based index.
+    ///
+    /// # Errors
+    /// Fails on an unknown placeholder.
+    pub fn aliases(&self, node: &str, at: usize) -> basics::Result<Vec<String>> {
+        let mut scope = crate::Scope::of_folder(std::path::Path::new(""));
+        scope.set("node.name".to_owned(), node.to_owned());
+        scope.set("node.id".to_owned(), (at + 1).to_string());
+        let given = self.as_group().into_iter().flat_map(|it| &it.aliases);
+        given
+            .chain(&self.group)
+            .map(|it| scope.expand(it))
+            .collect()
     }
 
     /// Returns the names of so many nodes: `n1`, `n2` and so on, or in a group `etcd-1`, `etcd-2`.

@@ -44,13 +44,17 @@ impl Definition {
             let within = |mut invalid: Invalid| {
                 let table = invalid.field.split('.').next().unwrap_or_default();
                 if let Some(name) = &group.group
-                    && (table == "names" || crate::definition::Group::FIELDS.contains(&table))
+                    && (["names", "aliases"].contains(&table)
+                        || crate::definition::Group::FIELDS.contains(&table))
                 {
                     invalid.field = format!("groups.{name}.{}", invalid.field);
                 }
                 invalid
             };
             group.validate_nodes().map_err(within)?;
+            group
+                .aliases("n1", 0)
+                .map_err(|why| within(invalid("aliases", why)))?;
             for (at, name) in group.node_names(group.nodes).into_iter().enumerate() {
                 let field = format!("names.{at}");
                 if group.as_group().is_some_and(|it| at < it.names.len()) {

@@ -45,6 +45,22 @@ const REMOVE_POLL: Duration = Duration::from_millis(200);
 /// Extra capabilities, so that a container can change its network and its processes' clocks.
 const CAPABILITIES: [&str; 2] = ["NET_ADMIN", "SYS_PTRACE"];
 
+/// What a node's container is made of.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Container {
+    image: String,
+    aliases: Vec<String>,
+}
+
+impl Container {
+    /// Describes one of this image, which other containers also find by these host names.
+    pub fn new(image: &str, aliases: Vec<String>) -> Self {
+        let image = image.to_owned();
+        Container { image, aliases }
+    }
+}
+
 /// A run's Docker resources, which are removed on drop.
 #[derive(Debug)]
 pub(in super::super) struct Lease {
@@ -59,9 +75,9 @@ pub(in super::super) struct Lease {
 
 impl Lease {
     /// Creates a network, and a container of its image for each node. Does not start the agents.
-    pub fn take(images: &[&str], nodes: &[Name]) -> Result<Self, RemoteError> {
+    pub fn take(containers: &[Container], nodes: &[Name]) -> Result<Self, RemoteError> {
         let mut known = BTreeMap::new();
-        for image in images {
+        for Container { image, .. } in containers {
             if !known.contains_key(image) {
                 known.insert(image, image::inspect(image)?);
             }
@@ -69,9 +85,11 @@ impl Lease {
         let bundle = Bundle::find()?;
         let mut lease = Lease::begin()?;
         lease.create_network()?;
-        for (at, (node, image)) in nodes.iter().zip(images).enumerate() {
-            lease.images.insert(node.clone(), known[image].clone());
-            lease.create_container(image, node)?;
+        for (at, (node, container)) in nodes.iter().zip(containers).enumerate() {
+            lease
+                .images
+                .insert(node.clone(), known[&container.image].clone());
+            lease.create_container(container, node)?;
             // The containers share the volume, so one copy is enough.
             if at == 0 {
                 let to = format!("{}:{BUNDLE}", lease.name(node));
@@ -99,7 +117,7 @@ impl Lease {
             &mut write,
         )?;
         lease.create_network()?;
-        lease.create_container(&image, node)?;
+        lease.create_container(&Container::new(&image, Vec::new()), node)?;
         Ok(lease)
     }
 
@@ -161,7 +179,8 @@ impl Lease {
         .map(drop)
     }
 
-    fn create_container(&mut self, image: &str, node: &str) -> Result<(), RemoteError> {
+    fn create_container(&mut self, container: &Container, node: &str) -> Result<(), RemoteError> {
+        let image = container.image.as_str();
         let ([run, by], all, name) = (self.labels(), self.all(), self.name(node));
         let volume = format!("{all}:{BUNDLE}");
         let program = format!("{BUNDLE}/{PROGRAM}");
@@ -193,6 +212,9 @@ impl Lease {
             "--log-driver",
             "none",
         ];
+        for alias in &container.aliases {
+            args.extend(["--network-alias", alias]);
+        }
         for capability in CAPABILITIES {
             args.extend(["--cap-add", capability]);
         }
