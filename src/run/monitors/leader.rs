@@ -204,7 +204,9 @@ impl Seen {
             return Some(leader);
         };
         let (Some(before), Some(term)) = (newest.term, term) else {
-            return Some(leader);
+            // A leader that is shutting down may leave out its term. That is no election.
+            let is_the_same = term.is_none() && newest.node == leader.node;
+            return Some(if is_the_same { newest.clone() } else { leader });
         };
         if term > before {
             return Some(leader);
@@ -448,6 +450,12 @@ mod tests {
         polls.extend([("1 1* 1", "n1 (term 9)"); 5]);
         polls.push(("1 1* 1", "n2 (term 1)"));
         check(&polls);
+    }
+
+    #[test]
+    fn a_leader_that_leaves_out_its_term_is_no_new_one() {
+        let polls = ["4* 4", "x* 4", "4* 4"].map(|it| (it, "n1 (term 4)"));
+        assert_eq!(check(&polls), 1);
     }
 
     #[test]
