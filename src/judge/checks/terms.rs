@@ -56,7 +56,7 @@ fn of_group(record: &Record<'_>, at: usize) -> Option<Check> {
     let faults = record
         .faults
         .iter()
-        .filter(|it| !it.targets.iter().any(is_later));
+        .filter(|it| it.targets.is_empty() || !it.targets.iter().all(is_later));
     let roles = Roles::of_group(&record.nemesis, group);
     let (steps, gaps) = (
         Step::of_group(&record.nemesis, group),

@@ -20,7 +20,13 @@ impl Node {
         let Some(life) = current.as_ref().filter(|life| life.init.status().is_none()) else {
             return Ok(Value::Nil);
         };
-        act(life, at, action).map_err(|error| self.failed("act on a program of", error))
+        let evidence =
+            act(life, at, action).map_err(|error| self.failed("act on a program of", error))?;
+        // The program may need the steps that follow a start, such as an unsealing.
+        if action == ProgramAction::Start {
+            (self.on_start)();
+        }
+        Ok(evidence)
     }
 }
 
