@@ -107,7 +107,7 @@ fn a_secret_is_in_no_file_or_message_and_a_replay_needs_it_again() {
         "--faults=none",
         "--time=1s",
         "--rate=50",
-        "-v",
+        "--verbose",
         &typed,
     ];
     let first = run_in(&runs, &args).expect(1).says(&["leaked ***"]);

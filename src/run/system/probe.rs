@@ -23,10 +23,12 @@ use super::{System, fill_all};
 
 /// How long a node is given to answer, in milliseconds.
 const ANSWER_LIMIT_MS: u64 = 300;
-/// The time limit for a command, which needs time to start.
+/// The time limit for a command or a TLS handshake, which are slow on a busy machine.
 const COMMAND_LIMIT_MS: u64 = 2_000;
 /// The time limit for SQL and for the client program, which may have to connect first.
 const CLIENT_LIMIT_MS: u64 = 500;
+/// The time limit for a role over TLS. Each poll waits this long for a node that is paused.
+const SECURE_ROLE_LIMIT_MS: u64 = 700;
 /// How much of an answer is read.
 const ANSWER_BYTES_MAX: u64 = 1 << 20;
 /// How much of a refusal an error quotes.
@@ -44,12 +46,23 @@ pub struct NodeProbe {
 enum Query {
     Http(Connector, SocketAddr, Box<(HttpProbe, Request)>),
     Tcp(Connector, SocketAddr, String),
-    Sql(Arc<dyn Asker>, SocketAddr, String),
+    Sql(Connector, SocketAddr, Arc<dyn Asker>, String),
     Command(Vec<String>),
     /// A command that runs in the node's container.
     Remote(Shell, Vec<String>),
     /// Words for the client program, about the node of this name.
     Client(Arc<Probers>, Box<ProgramOptions>, String, Vec<String>),
+}
+
+impl Query {
+    fn is_secure(&self) -> bool {
+        match self {
+            Query::Http(connector, address, _)
+            | Query::Tcp(connector, address, _)
+            | Query::Sql(connector, address, ..) => connector.is_secure(*address),
+            _ => false,
+        }
+    }
 }
 
 /// Asks one node for its role.
@@ -101,8 +114,12 @@ impl System {
             return Ok(Vec::new());
         };
         let of_node = |at| {
+            let mut probe = NodeProbe::new(&roles.ask, self, at)?;
+            if probe.query.is_secure() {
+                probe.limit_ms = SECURE_ROLE_LIMIT_MS;
+            }
             Ok(RoleProbe {
-                probe: NodeProbe::new(&roles.ask, self, at)?,
+                probe,
                 roles: roles.filled(&self.scope(at)?)?,
             })
         };
@@ -146,11 +163,10 @@ impl NodeProbe {
                 scope.expand(&tcp.send)?,
             ),
             Probe::Sql(query) => {
-                let asker = system
-                    .client()?
-                    .asker(&system.connector()?, system.login()?.as_ref());
+                let connector = system.connector()?;
+                let asker = system.client()?.asker(&connector, system.login()?.as_ref());
                 let asker = asker.ok_or_else(|| Error::usage("the client speaks no SQL"))?;
-                Query::Sql(asker, address("client"), scope.expand(query)?)
+                Query::Sql(connector, address("client"), asker, scope.expand(query)?)
             }
             Probe::Command(words) => {
                 if let Some(shell) = system.shell(at) {
@@ -175,6 +191,7 @@ impl NodeProbe {
             other => return Err(Error::failed(format!("cannot ask by {other:?}"))),
         };
         let limit_ms = match query {
+            _ if query.is_secure() => COMMAND_LIMIT_MS,
             Query::Command(_) | Query::Remote(..) => COMMAND_LIMIT_MS,
             Query::Client(..) | Query::Sql(..) => CLIENT_LIMIT_MS,
             _ => ANSWER_LIMIT_MS,
@@ -220,7 +237,7 @@ impl NodeProbe {
                     Reply::NotSent(why) | Reply::Lost(why) => Err(Error::failed(why)),
                 }
             }
-            Query::Sql(asker, address, query) => timeout_at(until, asker.ask(*address, query))
+            Query::Sql(_, address, asker, query) => timeout_at(until, asker.ask(*address, query))
                 .await
                 .unwrap_or_else(late),
             Query::Tcp(connector, address, text) => {

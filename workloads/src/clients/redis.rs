@@ -251,8 +251,13 @@ impl Redis {
         let nodes = self.route.nodes();
         let mut why = String::new();
         for place in (0..nodes.len()).map(|step| (first + step) % nodes.len()) {
-            let limit = Instant::now() + Duration::from_millis(SENTINEL_TIMEOUT_MS);
             let sentinel = SocketAddr::new(nodes[place].address.ip(), port);
+            let mut wait = Duration::from_millis(SENTINEL_TIMEOUT_MS);
+            if self.connector.is_secure(sentinel) {
+                // On a busy machine, handshakes that are given up only make room for more of them.
+                wait = wait.max(Duration::from_millis(self.options.timeout_ms) / 2);
+            }
+            let limit = Instant::now() + wait;
             match self.master_of(sentinel, until.min(limit)).await {
                 Ok(address) => {
                     let found = nodes.iter().position(|node| node.address == address);

@@ -124,7 +124,7 @@ impl Connector {
     }
 
     /// Returns whether this port speaks TLS.
-    pub(crate) fn is_secure(&self, address: SocketAddr) -> bool {
+    pub fn is_secure(&self, address: SocketAddr) -> bool {
         self.at(address).is_some()
     }
 
