@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use crate::definition::{On, Start};
+use crate::definition::{Definition, On, Start};
 use crate::scope::Scope;
 
 /// What the placeholders of captured values begin with.
@@ -43,10 +43,20 @@ impl fmt::Debug for Captured {
     }
 }
 
-impl Start {
+impl Definition {
+    /// Returns the `[start]` of every other group.
+    pub(crate) fn other_starts(&self) -> impl Iterator<Item = &Start> {
+        let others = self
+            .groups
+            .iter()
+            .filter(|it| Some(it.0) != self.group.as_ref());
+        others.map(|(_, group)| &group.start)
+    }
+
     /// Like [`Captured::add_to`], with a stand-in for each value that the steps will capture.
     pub(crate) fn add_samples(&self, scope: &mut Scope, node: Option<&str>) {
-        for (moment, _, step) in self.all_steps() {
+        let others = self.other_starts().filter(|_| node.is_none());
+        for (moment, _, step) in others.chain([&self.start]).flat_map(Start::all_steps) {
             if (step.nodes(moment) == On::First) == node.is_none() {
                 for name in step.capture.keys() {
                     scope.set(format!("{PREFIX}{name}"), name.clone());

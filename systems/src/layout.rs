@@ -101,7 +101,7 @@ impl<'a> Layout<'a> {
                 nodes,
                 ..*self
             };
-            // What a group captures is its own.
+            // A list of captured values serves only its own group.
             let shared = definition
                 .lists
                 .iter()
@@ -204,7 +204,7 @@ impl<'a> Layout<'a> {
     fn add_captured(&self, scope: &mut Scope, node: Option<&str>) {
         match self.captured {
             Some(captured) => captured.add_to(scope, node),
-            None => self.definition.start.add_samples(scope, node),
+            None => self.definition.add_samples(scope, node),
         }
     }
 

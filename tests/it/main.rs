@@ -30,6 +30,7 @@ mod kafka;
 mod kills;
 mod known;
 mod library;
+mod life;
 mod limits;
 mod linux_guarantees;
 mod long;

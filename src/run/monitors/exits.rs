@@ -108,8 +108,8 @@ impl Exits {
         if let Some(Restart { delay_ms, .. }) = restart {
             self.excuses.note_restart(&exit.node);
             // A crash loop would fill the screen with last lines. The report has them.
-            let how = text.split(';').next().unwrap_or_default();
-            text = format!("{how}; it is started again in {delay_ms} ms");
+            let NodeExit { node, status, .. } = exit;
+            text = format!("node {node} ended ({status}), and is started again in {delay_ms} ms");
         }
         let at_ms = ms(clock.elapsed());
         let notice = Notice::NodeExit {

@@ -38,13 +38,14 @@ pub fn of(
         .iter()
         .filter_map(|it| Some((it.definition.group.clone()?, it.places.clone())));
     let places = BTreeMap::from_iter(places);
+    let captured = Captured::default();
     for group in &mut groups {
         group.is_main = group.definition.group == main.group;
         group.groups.clone_from(&places);
         group.programs = group.inventory().map_err(|why| group.problem(why))?;
         group.certificates =
             (group.issue_certificates(folder)).map_err(|why| group.problem(why))?;
-        group.captured = Some(Captured::default());
+        group.captured = Some(captured.clone());
     }
     let programs = Vec::from_iter(groups.iter().flat_map(|it| &it.programs));
     let list = serde_json::to_vec_pretty(&programs).map_err(Error::failed)?;

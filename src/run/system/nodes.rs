@@ -43,8 +43,11 @@ impl System {
         }
         let prepare = self.as_user(self.steps(&self.definition.prepare, at, &self.program)?)?;
         let port = self.definition.port(&self.definition.ready.port);
-        // Only a probe that may need captured values has its mistakes found later.
-        if let (Some(ask), []) = (&self.definition.ready.ask, &self.definition.start.each[..]) {
+        // Only a probe that needs captured values has its mistakes found later.
+        let waiting = self.definition.fields_with("{captured.");
+        if let Some(ask) = &self.definition.ready.ask
+            && !waiting.iter().any(|field| field.starts_with("ready."))
+        {
             NodeProbe::new(ask, self, at)?;
         }
         let system = self.clone();

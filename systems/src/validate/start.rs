@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{Check, validate_test};
 use crate::captured::PREFIX;
-use crate::definition::{Definition, Moment, Probe, StartStep};
+use crate::definition::{Definition, Moment, Probe, Start, StartStep};
 use crate::parse::invalid;
 
 /// A point in the start of a run: a moment, and the index of one of its steps.
@@ -13,6 +13,10 @@ type Point = (Moment, usize);
 impl Definition {
     pub(super) fn validate_start(&self, fill: &dyn Fn(&str, &str) -> Check) -> Check {
         let mut captures = BTreeMap::new();
+        let is_of_others = |name: &String| {
+            let mut steps = self.other_starts().flat_map(Start::all_steps);
+            steps.any(|(.., step)| step.capture.contains_key(name))
+        };
         for (moment, at, step) in self.start.all_steps() {
             let table = format!("start.{}.{at}", moment.name());
             self.validate_step(&table, moment, step, fill)?;
@@ -20,8 +24,8 @@ impl Definition {
                 let is_sound = |c: char| c.is_ascii_alphanumeric() || "-_".contains(c);
                 let why = if name.is_empty() || !name.chars().all(is_sound) {
                     "expected a name of letters, digits, dashes or underscores"
-                } else if captures.insert(name, (moment, at)).is_some() {
-                    "an earlier step captures this name already"
+                } else if captures.insert(name, (moment, at)).is_some() || is_of_others(name) {
+                    "another step captures this name already"
                 } else {
                     continue;
                 };
@@ -178,6 +182,22 @@ mod tests {
             let problem = parse(more).expect_err(more);
             assert!(problem.contains(expected), "{more}: {problem}");
         }
+    }
+
+    #[test]
+    fn groups_share_what_their_first_nodes_capture() {
+        let step = "start.before = [{ command = ['a'], capture.a.pattern = '.' }]";
+        let parse = |more: &str| {
+            let group =
+                "ports.client = 1\nprogram.candidates = ['a']\nnode.args = ['{captured.a}']";
+            Definition::parse(&format!(
+                "name = 'a'\nclient_group = 'b'\nclient.postgres.password = '{{captured.a}}'\n\
+                 [groups.a]\n{group}\n{step}\n[groups.b]\n{group}\n{more}"
+            ))
+        };
+        parse("").unwrap();
+        let problem = parse(step).unwrap_err().to_string();
+        assert!(problem.contains("name already"), "{problem}");
     }
 
     #[test]

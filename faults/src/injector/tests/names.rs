@@ -30,7 +30,7 @@ fn a_node_moves_while_it_is_down() {
     let injected = begin_and_inject(&mut injector, 1, action, &cluster);
     assert_eq!(
         injected.evidence.to_string(),
-        r#"{"n1" {"killed" {"gone" [0]} "from" "10.0.0.1" "to" "10.0.0.9"}}"#
+        r#"{"n1" {"killed" {"gone" [0]}, "from" "10.0.0.1", "to" "10.0.0.9"}}"#
     );
     assert_eq!(heal(&mut injector, 1, &cluster).effective, Some(true));
     assert_eq!(

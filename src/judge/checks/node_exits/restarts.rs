@@ -10,7 +10,7 @@ use crate::notes::incidents::NodeExit;
 use crate::units::{amount, span};
 
 const NS_PER_MS: u64 = 1_000_000;
-/// How many exits of a node are quoted.
+/// How many different exits of a node are quoted.
 const QUOTED_MAX: usize = 3;
 
 /// The restarts of each node.
@@ -48,7 +48,7 @@ impl Restarts {
         exits.count += 1;
         exits.early += u64::from(restarted.is_early);
         exits.excused += u64::from(is_excused);
-        if exits.quoted.len() < QUOTED_MAX {
+        if exits.quoted.len() < QUOTED_MAX && !exits.quoted.contains(&exit.text) {
             exits.quoted.push(exit.text.clone());
         }
         if restarted.is_early || is_excused {
@@ -70,9 +70,8 @@ impl Restarts {
                     && healed_ns.saturating_add(gap_ns) >= *first_ns
             };
             let (node, took) = (&exit.node, span(at_ns.saturating_sub(*first_ns)));
-            let how = exit.text.split([';', '\n']).next().unwrap_or_default();
             self.loops[usize::from(faults.iter().any(is_near))].get_or_insert_with(|| {
-                format!("{node} was in a crash loop, with {length} exits in {took}: {how}")
+                format!("{node} was in a crash loop, with {length} exits in {took}")
             });
         }
         true

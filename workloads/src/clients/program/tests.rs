@@ -400,3 +400,40 @@ async fn the_example_in_go_works() {
     assert!(built.success());
     example(vec![text(binary)]).await;
 }
+
+#[tokio::test]
+async fn a_probe_gets_the_programs_value_and_only_a_broken_program_a_complaint() {
+    let can = r#","can":["probe"]"#;
+    for (can, answer, expected, is_broken) in [
+        (
+            can,
+            r#""ok","value":{"lag":0.5}"#,
+            Ok(r#"{"lag":0.5}"#),
+            false,
+        ),
+        (can, r#""ok","value":"a b""#, Ok("a b"), false),
+        (can, r#""fail","error":"down""#, Err("down"), false),
+        (can, r#""good""#, Err("unexpected answer"), true),
+        ("", r#""ok""#, Err("takes no probes"), false),
+    ] {
+        let script = format!(
+            r#"read -r line; echo '{{"type":"ok","id":1{can}}}'; read -r line
+            case "$line" in *'"ask":["status"]'*) echo '{{"id":2,"type":{answer}}}';; esac; read -r line"#
+        );
+        let (client, folder) = shell(&script);
+        let logs = folder.path().join("clients");
+        let probers = Probers::new(Setting::new(1, client.nodes.clone(), "set", 1, logs));
+        let words = ["status".to_owned()];
+        let found = probers.ask(&client.options, "n1", &words, NEVER_MS).await;
+        match (found.map_err(String::from), expected) {
+            (Ok(found), Ok(expected)) => assert_eq!(found, expected),
+            (Err(found), Err(expected)) => assert!(found.contains(expected), "{found}"),
+            (found, _) => panic!("{answer}: {found:?}"),
+        }
+        assert_eq!(
+            probers.complaints().first().is_some(),
+            is_broken,
+            "{answer}"
+        );
+    }
+}
