@@ -161,7 +161,7 @@ fn etcd_runs_from_an_image_that_has_nothing_else() {
         return;
     };
     let (_lock, store) = (cluster_lock(), store());
-    let system = ["--system", "etcd", "--system-option", "tls=on"];
+    let system = ["--system=etcd", "--system-option=tls=on", "--clients=3"];
     let output = run_in_containers(
         &engine,
         &image,

@@ -59,7 +59,8 @@ fn archive(run: &Path) -> Vec<u8> {
     let mut server = Server(serve.stderr(Stdio::piped()).spawn().unwrap());
     let mut said = BufReader::new(server.0.stderr.take().unwrap()).lines();
     let line = said.next().unwrap().unwrap();
-    let address = line.split('/').nth(2).unwrap();
+    let (_, url) = line.split_once("http://").unwrap();
+    let address = url.split('/').next().unwrap();
     let (mut stream, mut bytes) = (TcpStream::connect(address).unwrap(), Vec::new());
     let name = run.file_name().unwrap().display();
     write!(
@@ -78,7 +79,7 @@ fn etcd_runs_over_tls() {
         return;
     }
     let (_lock, store) = (cluster_lock(), store());
-    let args = "--system etcd --system-option tls=on --faults none --time 2s --rate 50 --timeout 5s --recovery-limit 60s";
+    let args = "--system etcd --system-option tls=on --faults none --time 2s --clients 3 --rate 50 --timeout 5s --recovery-limit 60s";
     let output = run_in(store.path(), &Vec::from_iter(args.split(' ')));
     output
         .expect(0)
@@ -107,6 +108,8 @@ fn a_secret_is_in_no_file_or_message_and_a_replay_needs_it_again() {
         "--faults=none",
         "--time=1s",
         "--rate=50",
+        "--clients=2",
+        "--timeout=5s",
         "--verbose",
         &typed,
     ];
