@@ -86,9 +86,15 @@ class Trial:
         if not files:
             return Result(Outcome.MISSED, round(time.time() - began), reason=campaign["reason"] or "")
         first = min(files, key=lambda file: file.stat().st_mtime)
+        # Releases without `replay --here` can be measured too.
+        control = self.store / "control.toml"
+        plan = (first.parent / "plan.toml").read_text()
+        if str(self.server.folder) not in plan:
+            raise Failure(f"the plan of {first.parent} does not name {self.server.folder}")
+        control.write_text(plan.replace(str(self.server.folder), str(self.original.folder)))
 
         def replay() -> Json:
-            run: Json = self.ask("replay", first.parent, "--here", self.original.folder, "--times", "1")["runs"][0]
+            run: Json = self.ask("replay", control, "--times", "1")["runs"][0]
             # As in a campaign, a run passes if all that it lacks is the effect of some kind of fault.
             return run | {"verdict": "valid"} if run["verdict"] == "unknown" and run.get("lacking") else run
 
