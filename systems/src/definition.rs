@@ -236,6 +236,9 @@ pub struct Node {
     /// Extra environment variables (templates).
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub env: BTreeMap<String, String>,
+    /// The folder in which the program starts (a template).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub working_dir: Option<String>,
     /// The user name or ID that the node's processes appear to run as, for programs that refuse to
     /// run as root. File ownership does not change.
     #[serde(skip_serializing_if = "Option::is_none")]

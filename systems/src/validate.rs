@@ -284,6 +284,9 @@ impl Definition {
             let filled = scope.expand(template);
             filled.map(drop).map_err(|why| invalid(field, why))
         };
+        if let Some(folder) = &node.working_dir {
+            fill("node.working_dir", folder)?;
+        }
         for (name, template) in &node.env {
             fill(&format!("node.env.{name}"), template)?;
         }

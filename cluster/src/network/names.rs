@@ -114,7 +114,8 @@ fn answer(socket: &UdpSocket, look_up: impl FnOnce(&str) -> Found) {
 /// `scratch` is a folder for files that exist only for a moment.
 pub(super) fn cover_etc(hosts: &[Host], scratch: &Path) -> Result<(), SystemCall> {
     let names = Vec::from_iter(hosts.iter().map(|it| &*it.name).filter(|it| is_node(it)));
-    let edits: [(&str, &dyn Fn(&str) -> String); 3] = [
+    type Edit<'a> = &'a dyn Fn(&str) -> String;
+    let edits: [(&str, Edit<'_>); 3] = [
         ("resolv.conf", &|_| "nameserver 127.0.0.1\n".to_owned()),
         ("hosts", &|text| without_names(text, &names)),
         ("nsswitch.conf", &with_dns),

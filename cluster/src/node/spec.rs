@@ -91,7 +91,15 @@ impl fmt::Debug for Supervision {
     }
 }
 
+/// Stands among a command's variables for its working folder, since [`NodeCommand`] is released.
+pub(super) const WORKING_DIR: &str = "WHITEWATER_WORKING_DIR";
+
 impl NodeCommand {
+    /// Makes the program start in this folder.
+    pub fn start_in(&mut self, folder: impl Into<OsString>) {
+        self.env.push((WORKING_DIR.into(), folder.into()));
+    }
+
     /// Runs the current executable with these arguments, even if its file has been replaced.
     pub fn own(args: impl IntoIterator<Item = OsString>) -> Self {
         Self {

@@ -18,7 +18,7 @@ use tracing::debug;
 use crate::disk::mount::attach;
 use crate::error::{CallContext, SystemCall};
 use crate::mode::Mode;
-use crate::node::spec::{NodeCommand, User};
+use crate::node::spec::{NodeCommand, User, WORKING_DIR};
 use crate::process::init::{self, Begin, Request};
 use crate::process::lifeline::{ChildEnd, Lifeline, inherit, inherited};
 use crate::process::namespaces::{make_mounts_private, mount_proc};
@@ -87,7 +87,7 @@ pub(crate) fn command(
     for (at, program) in programs.iter().enumerate() {
         for (name, value) in &program.env {
             command.env(format!("{OWN_VARIABLE}{at}_{}", name.display()), value);
-            if at == 0 {
+            if at == 0 && name != WORKING_DIR {
                 command.env(name, value);
             }
         }
@@ -105,7 +105,7 @@ pub(crate) fn take_orders(command: &mut Command, orders: &OwnedFd) {
     inherit(command, orders.as_raw_fd());
 }
 
-/// Gives each program its own variables. One that is given `PWD` starts in that folder.
+/// Gives each program its own variables and working folder.
 fn hand_out_variables(programs: &mut [Command]) {
     for (carrier, value) in std::env::vars_os() {
         let own = carrier
@@ -116,12 +116,11 @@ fn hand_out_variables(programs: &mut [Command]) {
         }
         for (at, program) in programs.iter_mut().enumerate() {
             program.env_remove(&carrier);
-            if let Some(name) = own.and_then(|it| it.strip_prefix(&format!("{at}_"))) {
-                program.env(name, &value);
-                if name == "PWD" {
-                    program.current_dir(&value);
-                }
-            }
+            match own.and_then(|it| it.strip_prefix(&format!("{at}_"))) {
+                Some(WORKING_DIR) => program.current_dir(&value),
+                Some(name) => program.env(name, &value),
+                None => continue,
+            };
         }
     }
 }

@@ -138,12 +138,7 @@ pub(super) fn follow_image(definition: &mut Definition, image: &Image) -> Result
             .display()
             .to_string(),
     );
-    let folder = definition
-        .node
-        .env
-        .entry("PWD".to_owned())
-        .or_insert(folder)
-        .clone();
+    let folder = definition.node.working_dir.get_or_insert(folder).clone();
     if definition.runs_entry_point() {
         let given = std::mem::take(&mut definition.node.args);
         let usual = image.cmd.iter().flatten().filter(|_| given.is_empty());

@@ -90,6 +90,9 @@ impl System {
         for (name, value) in &self.definition.node.env {
             main.env.push((name.into(), scope.expand(value)?.into()));
         }
+        if let Some(folder) = &self.definition.node.working_dir {
+            main.start_in(scope.expand(folder)?);
+        }
         let mut commands = vec![main];
         commands.extend(self.steps(&self.definition.beside, at, program)?);
         self.as_user(commands)

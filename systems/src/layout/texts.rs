@@ -66,6 +66,7 @@ impl Kind {
                 _,
             ]
             | ["copy", _]
+            | ["node", "working_dir"]
             | ["node", "args" | "args_of_first" | "args_of_others", _]
             | ["node", "args_of_new_cluster" | "env" | "pass_option", _]
             | ["start", _, _, "command", _]

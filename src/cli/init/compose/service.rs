@@ -149,6 +149,9 @@ impl Reader<'_> {
         {
             add("node.user", user.into());
         }
+        if let Some(folder) = service["working_dir"].as_str() {
+            add("node.working_dir", self.template(folder).into());
+        }
         let restart = service["restart"]
             .as_str()
             .and_then(|it| it.split(':').next());
@@ -262,11 +265,6 @@ impl Reader<'_> {
             let variable = entry.split_once('=').or_else(inherited);
             env.extend(variable.map(|(name, value)| (name.to_owned(), value.to_owned())));
         }
-        env.extend(
-            self.service["working_dir"]
-                .as_str()
-                .map(|it| ("PWD".to_owned(), it.to_owned())),
-        );
         env
     }
 

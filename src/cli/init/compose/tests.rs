@@ -49,6 +49,7 @@ services:
     environment: { POSTGRES_PASSWORD: secret, B: 4, TAG: , UNSET: }
     volumes: ["./db.conf:/etc/db.conf:ro", "data:/data", "/dev:/dev"]
     healthcheck: { test: [CMD-SHELL, "ready $$HOME"] }
+    working_dir: /srv
     depends_on: { store1: { condition: service_healthy }, schema: { condition: service_completed_successfully } }
   schema: { image: postgres }
   worker: { extends: db, deploy: { replicas: 2 }, image: worker, environment: [B=5] }
@@ -72,6 +73,7 @@ services:
         (&db.after[..], &db.node.args[..]),
         (&["store".to_owned()][..], &["{{json}}".to_owned()][..])
     );
+    assert_eq!(db.node.working_dir.as_deref(), Some("/srv"));
     let env = Vec::from_iter(db.node.env.iter().map(|(name, it)| format!("{name}={it}")));
     assert_eq!(env, ["A=1 2", "B=4", "POSTGRES_PASSWORD=secret", "TAG=7"]);
     assert_eq!(
