@@ -370,7 +370,9 @@ mod tests {
         for options in profiles.chain(systems::BUILTIN.map(|(name, _)| ["--system", name])) {
             let old = Plan::from_options(&options, 7).unwrap();
             let new = format::Plan::from_options(&options, 7).unwrap();
-            assert_eq!(old.to_toml() == new.to_toml(), options[1] != "explore");
+            // Redis has programs that a fault can hit alone.
+            let is_newer = matches!(options[1], "explore" | "redis");
+            assert_eq!(old.to_toml() != new.to_toml(), is_newer, "{options:?}");
             assert_eq!(toml::from_str::<Plan>(&old.to_toml()).unwrap(), old);
             for seed in 0..20 {
                 reseed(&old, seed).unwrap();

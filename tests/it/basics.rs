@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use clap::Parser;
+use clap::CommandFactory;
 use clap::error::ErrorKind;
 use whitewater::cli::args::Cli;
 
@@ -202,7 +202,7 @@ fn every_documented_command_parses() {
         for command in commands(&fs::read_to_string(&document).unwrap()) {
             shown += 1;
             let args = shlex::split(&format!("whitewater {command}")).expect(&command);
-            let error = match Cli::try_parse_from(args) {
+            let error = match Cli::command().try_get_matches_from(args) {
                 Ok(_) => continue,
                 Err(error) => error,
             };

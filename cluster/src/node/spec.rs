@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fmt;
 use std::net::Ipv4Addr;
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -82,6 +83,10 @@ pub struct Supervision {
     /// Called on every start of a node, also the first.
     pub on_start: Option<OnStart>,
 }
+
+// The released `HostOptions` holds one, and had these traits.
+impl UnwindSafe for Supervision {}
+impl RefUnwindSafe for Supervision {}
 
 impl fmt::Debug for Supervision {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
