@@ -95,7 +95,19 @@ fn recognise(group: &Service) -> Option<usize> {
             .iter()
             .position(|it| it.words.iter().any(|word| name.contains(word)))
     };
-    names.iter().find_map(place)
+    // A server's image also serves to run its tools. Such a service has no ports, and its own command.
+    let field = |key: &str| group.fields.iter().find(|it| it.0 == key);
+    let command = ["program.candidates", "node.args"]
+        .into_iter()
+        .filter_map(field);
+    let words = command.filter_map(|it| it.1.as_array()).flatten();
+    let command = Vec::from_iter(words.filter_map(Value::as_str)).join(" ");
+    let is_server = |at: &usize| {
+        let is_usual = command.is_empty() || command.starts_with('-');
+        is_usual || !group.ports.is_empty() || place(&command) == Some(*at)
+    };
+    let [name, image] = &names;
+    place(name).or_else(|| place(image).filter(is_server))
 }
 
 /// Returns the name of the clients' group, and the client's table if its server is known. Puts each

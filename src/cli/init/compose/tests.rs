@@ -44,7 +44,7 @@ services:
   store1: { <<: *store, container_name: my-2, command: "--name store1 --peers 'store0 store1'", depends_on: [store0] }
   db:
     image: postgres
-    entrypoint: [run, "{json}"]
+    entrypoint: [postgres, "{json}"]
     env_file: db.conf
     environment: { POSTGRES_PASSWORD: secret, B: 4, TAG: , UNSET: }
     volumes: ["./db.conf:/etc/db.conf:ro", "data:/data", "/dev:/dev"]
@@ -108,6 +108,22 @@ fn services_that_differ_in_more_than_their_number_stay_apart() {
         remarks.contains("a1, a2 differ in `node.args`"),
         "{remarks}"
     );
+}
+
+#[test]
+fn a_servers_image_with_another_command_is_no_server() {
+    for (command, is_server) in [
+        ("-c fsync=on", true),
+        ("sh -c 'exec postgres'", true),
+        ("psql -f job.sql", false),
+    ] {
+        let yaml = format!(
+            "services:\n  a: {{ image: postgres, command: {command} }}\n  b: {{ image: b, expose: [80] }}"
+        );
+        let (definition, _) = converted(&yaml).unwrap();
+        let has_port = !definition.groups["a"].ports.is_empty();
+        assert_eq!(has_port, is_server, "{command}");
+    }
 }
 
 #[test]
