@@ -24,6 +24,7 @@ import (
 	"encoding/binary"
 	"encoding/gob"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -644,7 +645,7 @@ func (s *server) recover() (state raftpb.HardState) {
 		}
 		// The last record may be torn by a crash. It was never acknowledged.
 		s.log.Close()
-		if err != io.ErrUnexpectedEOF || repaired || !wal.Repair(zap.NewNop(), folder) {
+		if !errors.Is(err, io.ErrUnexpectedEOF) || repaired || !wal.Repair(zap.NewNop(), folder) {
 			must("read the log", err)
 		}
 	}
