@@ -85,6 +85,10 @@ pub struct Args {
     /// an older program would.
     #[arg(long, value_name = "N", default_value = "1")]
     log_format: LogFormat,
+
+    /// Whether the node states Raft's invariants as assertions of the Antithesis SDK.
+    #[arg(long, value_name = "on|off", default_value = "off", value_parser = ["on", "off"])]
+    assertions: String,
 }
 
 /// Runs a node until it fails, or lists the bugs.
@@ -97,7 +101,7 @@ pub fn run(args: Args) -> ExitCode {
         print!("{}", list_bugs());
         return ExitCode::SUCCESS;
     }
-    let log_format = args.log_format;
+    let (log_format, asserts) = (args.log_format, args.assertions == "on");
     let settings = match settings(args) {
         Ok(settings) => settings,
         Err(error) => {
@@ -105,19 +109,20 @@ pub fn run(args: Args) -> ExitCode {
             return ExitCode::from(2);
         }
     };
-    let Err(error) = server::serve_as(log_format, settings, say);
+    let Err(error) = server::serve_with(log_format, asserts, settings, say);
     say(&format!("raft-kv: {error}"));
     ExitCode::FAILURE
 }
 
 /// The options that tune a node, as opposed to those that place it in a cluster.
-const OPTIONS: [&str; 6] = [
+const OPTIONS: [&str; 7] = [
     "heartbeat-ms",
     "election-ms",
     "snapshot-entries",
     "transport",
     "reads",
     "log-format",
+    "assertions",
 ];
 
 /// Checks that a node would accept these options. The names have no leading dashes.

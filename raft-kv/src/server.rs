@@ -20,7 +20,8 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::MissedTickBehavior;
 
 use crate::bugs::Bugs;
-use crate::raft::{Config, Members, Message, Name, Reads, Role, TICK_MS, Time};
+use crate::invariants::Invariants;
+use crate::raft::{Config, Members, Message, Name, Raft, Reads, Role, TICK_MS, Time};
 use crate::replica::{Answer, BadState, Call, Indexes, Output, Replica};
 use crate::storage::{LogFormat, Storage, StorageError};
 use crate::transport::{self, Tcp, Transport, Udp};
@@ -125,15 +126,26 @@ pub fn serve_as(
     settings: Settings,
     report: impl FnMut(&str) + 'static,
 ) -> Result<Infallible, ServerError> {
+    serve_with(format, false, settings, report)
+}
+
+/// As [`serve_as`], for a node that may also state Raft's invariants as assertions.
+pub(crate) fn serve_with(
+    format: LogFormat,
+    asserts: bool,
+    settings: Settings,
+    report: impl FnMut(&str) + 'static,
+) -> Result<Infallible, ServerError> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
         .map_err(ServerError::Runtime)?;
-    tokio::task::LocalSet::new().block_on(&runtime, start(format, settings, report))
+    tokio::task::LocalSet::new().block_on(&runtime, start(format, asserts, settings, report))
 }
 
 async fn start(
     format: LogFormat,
+    asserts: bool,
     settings: Settings,
     report: impl FnMut(&str) + 'static,
 ) -> Result<Infallible, ServerError> {
@@ -160,6 +172,7 @@ async fn start(
     let started = Instant::now();
     let replica = Replica::new(config, recovered, settings.snapshot_entries, now(started))?;
     let (transport, arrivals) = connect(settings.transport, for_peers, peers_address).await?;
+    let invariants = asserts.then(|| Invariants::new(replica.raft()));
     let (calls, called) = mpsc::channel(CALLS_QUEUED_MAX);
     let node = Rc::new(Node {
         settings,
@@ -172,6 +185,7 @@ async fn start(
         storage,
         transport,
         report,
+        invariants,
         started,
         waiting: HashMap::new(),
         next_token: 0,
@@ -251,6 +265,7 @@ struct Driver<R> {
     storage: Storage,
     transport: Box<dyn Transport>,
     report: R,
+    invariants: Option<Invariants>,
     started: Instant,
     waiting: HashMap<u64, oneshot::Sender<IndexedAnswer>>,
     next_token: u64,
@@ -282,6 +297,7 @@ impl<R: FnMut(&str)> Driver<R> {
             // Read the clock after the whole batch arrived: a lease valid now was valid then.
             let now = now(self.started);
             self.node.replica.borrow_mut().tick(now);
+            self.watch(Invariants::observe);
             self.take(first);
             for _ in 0..BATCH_INPUTS_MAX {
                 if let Ok(message) = arrivals.try_recv() {
@@ -298,7 +314,10 @@ impl<R: FnMut(&str)> Driver<R> {
 
     fn take(&mut self, input: Input) {
         match input {
-            Input::Message(message) => self.node.replica.borrow_mut().receive(message),
+            Input::Message(message) => {
+                self.watch(|invariants, raft| invariants.receiving(raft, &message));
+                self.node.replica.borrow_mut().receive(message);
+            }
             Input::Call((_, answer)) if self.waiting.len() >= CALLS_WAITING_MAX => {
                 // This answer promises that the call will never take effect.
                 drop(answer.send((Answer::NotLeader(None), Indexes::default())));
@@ -309,6 +328,13 @@ impl<R: FnMut(&str)> Driver<R> {
                 self.node.replica.borrow_mut().call(self.next_token, call);
             }
             Input::Time => {}
+        }
+        self.watch(Invariants::observe);
+    }
+
+    fn watch(&mut self, check: impl FnOnce(&mut Invariants, &Raft)) {
+        if let Some(invariants) = &mut self.invariants {
+            check(invariants, self.node.replica.borrow().raft());
         }
     }
 
@@ -338,6 +364,7 @@ impl<R: FnMut(&str)> Driver<R> {
                 self.log(&note);
             }
             self.node.replica.borrow_mut().persisted();
+            self.watch(Invariants::observe);
         }
     }
 
@@ -347,6 +374,9 @@ impl<R: FnMut(&str)> Driver<R> {
             cluster, peer_port, ..
         } = &self.node.settings;
         for message in messages {
+            if let Some(invariants) = &mut self.invariants {
+                invariants.sending(&message);
+            }
             let members = replica.raft().members();
             let address = members
                 .get(&message.to)
