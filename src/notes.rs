@@ -3,11 +3,13 @@
 //! Each kind of note is a type. It is stored as a nemesis event with the note's name as `f` and its
 //! JSON as the value. A field that earlier releases did not record has a default.
 
+pub(crate) mod drivers;
 pub(crate) mod ending;
 pub(crate) mod events;
 pub(crate) mod files;
 pub(crate) mod groups;
 pub(crate) mod incidents;
+pub(crate) mod inside;
 pub(crate) mod messages;
 mod ordered;
 pub(crate) mod roles;

@@ -1,7 +1,7 @@
 //! A run from its plan to its reports.
 //!
 //! This file is portable. The controller and all that it uses need Linux. Imports run one way:
-//! `clock` and `phase` < `clients` and `nemesis` < `system` < `monitors` < `backends` <
+//! `clock` and `phase` < `clients` and `nemesis` < `system` < `monitors` < `drivers` and `backends` <
 //! `controller`.
 
 #[cfg(target_os = "linux")]
@@ -12,6 +12,8 @@ mod clients;
 mod clock;
 #[cfg_attr(not(target_os = "linux"), path = "run/elsewhere.rs")]
 pub(crate) mod controller;
+#[cfg(target_os = "linux")]
+mod drivers;
 pub(crate) mod execution;
 #[cfg(target_os = "linux")]
 mod monitors;

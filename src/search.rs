@@ -6,6 +6,7 @@
 
 pub(crate) mod bisect;
 pub(crate) mod campaign;
+pub(crate) mod inside;
 pub(crate) mod junit;
 pub(crate) mod known;
 pub(crate) mod load;

@@ -25,6 +25,9 @@ pub use crate::options::DEFAULT_STORE;
 use crate::plan::PlanError;
 use crate::plan::format::Plan;
 
+/// The part of a run folder that has the logs of the user's own tests.
+pub(crate) const TESTS: &str = "tests";
+
 /// The folder of one run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RunFolder {

@@ -14,6 +14,14 @@ pub(crate) fn amount(count: u64, of: &str) -> String {
     format!("{count} {of}{}", if count == 1 { "" } else { "s" })
 }
 
+/// Joins the first items, and counts the others.
+pub(crate) fn listed(items: &[String], most: usize) -> String {
+    match items.split_at_checked(most) {
+        Some((first, more @ [_, ..])) => format!("{}, and {} more", first.join(", "), more.len()),
+        _ => items.join(", "),
+    }
+}
+
 /// A time of a history: `4.20 s`.
 pub(crate) fn seconds(time_ns: u64) -> String {
     format!("{:.2} s", time_ns as f64 / 1e9)

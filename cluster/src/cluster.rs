@@ -4,6 +4,7 @@ mod disks;
 mod keeper;
 pub(crate) mod replacements;
 mod supervisor;
+mod target;
 pub(crate) mod versions;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,18 +14,16 @@ use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use faults::target::{Names, ProgramAction, Replacements, no_names, no_replacements};
 use faults::{
-    CLIENTS, Clock, Commands, Distortion, LimitShown, Membership, Name, Resource, Target,
-    TargetError, Unavailable,
+    CLIENTS, Clock, Commands, Distortion, Membership, Name, Target, TargetError, Unavailable,
 };
 use histories::Value;
 
 use crate::cluster::keeper::Keeper;
 use crate::disk::NodeDisk;
-use crate::doctor;
 use crate::error::ClusterError;
 use crate::exit::{ExitCallback, tail_text};
+use crate::interfaces::Interfaces;
 use crate::limits::cgroup::TOKEN;
 use crate::limits::janitor::Janitor;
 use crate::mode::Mode;
@@ -32,7 +31,6 @@ use crate::network::entrance::Entrance;
 use crate::network::{Addresses, CONTROL, NameOptions, Network, NetworkSpec};
 use crate::node::running::Node;
 use crate::node::spec::{NodeCommand, NodeSpec, Readiness, Supervision};
-use crate::process::scope::{evidence, gone};
 use crate::trace::OrWarn;
 use basics::{Context, Error, Result};
 pub(crate) use disks::no_disks;
@@ -116,8 +114,9 @@ pub struct Cluster {
     clocks_tried: OnceLock<Result<(), Unavailable>>,
     /// The cached result of the trial for time namespaces.
     boots_tried: OnceLock<Result<(), Unavailable>>,
-    membership: Option<Box<dyn Membership + Send + Sync>>,
-    commands: Option<Box<dyn Commands + Send + Sync>>,
+    /// The system's own interfaces.
+    #[doc(hidden)]
+    pub interfaces: Interfaces,
     joining: BTreeMap<Name, Joining>,
     programs: ProgramNames,
     /// Each node's restart commands, until its first start.
@@ -192,8 +191,7 @@ impl Cluster {
             clocks_tried: OnceLock::new(),
             boots_tried: OnceLock::new(),
             disks,
-            membership: None,
-            commands: None,
+            interfaces: Interfaces::default(),
             joining: options.joining,
             programs: options.programs,
             restarts: Mutex::new(options.restarts),
@@ -251,12 +249,12 @@ impl Cluster {
 
     /// Enables membership changes through the interface of the system under test.
     pub fn set_membership(&mut self, membership: Box<dyn Membership + Send + Sync>) {
-        self.membership = Some(membership);
+        self.interfaces.membership = Ok(membership);
     }
 
     /// Enables sending these commands to the system under test.
     pub fn set_commands(&mut self, commands: Box<dyn Commands + Send + Sync>) {
-        self.commands = Some(commands);
+        self.interfaces.commands = Ok(commands);
     }
 
     /// Returns the address assignments.
@@ -394,174 +392,10 @@ impl Cluster {
     }
 }
 
-impl Target for Cluster {
-    fn nodes(&self) -> Vec<Name> {
-        self.nodes
-            .iter()
-            .map(|node| node.spec.name.clone())
-            .collect()
-    }
-
-    fn kill(&self, node: &str) -> Result<Value, TargetError> {
-        Ok(Value::Map(vec![gone(&self.node(node)?.kill()?.processes)]))
-    }
-
-    fn terminate(&self, node: &str, grace_ms: u64) -> Result<Value, TargetError> {
-        let grace = Duration::from_millis(grace_ms);
-        Ok(self.node(node)?.terminate(grace)?.evidence())
-    }
-
-    fn start(&self, node: &str) -> Result<Value, TargetError> {
-        let init = i64::from(self.node(node)?.start()?.as_raw());
-        Ok(Value::Map(vec![("init".into(), init.into())]))
-    }
-
-    fn pause(&self, node: &str) -> Result<Value, TargetError> {
-        Ok(evidence(&self.node(node)?.pause()?))
-    }
-
-    fn resume(&self, node: &str) -> Result<Value, TargetError> {
-        Ok(evidence(&self.node(node)?.resume()?))
-    }
-
-    fn on_program(
-        &self,
-        node: &str,
-        program: &str,
-        action: ProgramAction,
-    ) -> Result<Value, TargetError> {
-        let at = self.programs.get(node).and_then(|it| it.get(program));
-        let at = at.ok_or_else(|| TargetError(format!("{node} has no program {program}")))?;
-        Ok(self.node(node)?.on_program(*at, action)?)
-    }
-
-    fn disks(&self) -> Result<&dyn faults::Disks, Unavailable> {
-        self.disks.clone().map(|()| self as &dyn faults::Disks)
-    }
-
-    fn commands(&self) -> Result<&dyn Commands, Unavailable> {
-        match &self.commands {
-            Some(commands) => Ok(&**commands),
-            None => Err(faults::no_commands()),
-        }
-    }
-
-    fn versions(&self) -> Result<&dyn faults::Versions, Unavailable> {
-        match self.version_names.len() {
-            0 | 1 => Err(faults::no_versions()),
-            _ => Ok(self),
-        }
-    }
-
-    fn membership(&self) -> Result<&dyn Membership, Unavailable> {
-        match &self.membership {
-            Some(membership) => Ok(&**membership),
-            None => Err(no_membership()),
-        }
-    }
-
-    fn replacements(&self) -> Result<&dyn Replacements, Unavailable> {
-        match self.joining.is_empty() {
-            true => Err(no_replacements()),
-            false => Ok(self),
-        }
-    }
-
-    fn network(&self) -> Result<&dyn faults::Network, Unavailable> {
-        match &self.network {
-            Some(network) => Ok(network),
-            None => Err(in_plain_mode(
-                "the nodes share the loopback interface, and there is no network between them to break",
-            )),
-        }
-    }
-
-    fn names(&self) -> Result<&dyn Names, Unavailable> {
-        let network = self.network.as_ref().ok_or_else(no_names)?;
-        network.try_lookup().map(|()| network as &dyn Names)
-    }
-
-    fn clocks(&self) -> Result<&dyn faults::Clocks, Unavailable> {
-        let tried = self.clocks_tried.get_or_init(doctor::try_clocks);
-        tried.clone().map(|()| self as &dyn faults::Clocks)
-    }
-
-    fn boots(&self) -> Result<&dyn faults::Boots, Unavailable> {
-        if self.addresses.mode() == Mode::Plain {
-            return Err(in_plain_mode(
-                "nodes have no namespaces, and so no clocks of elapsed time of their own",
-            ));
-        }
-        let tried = self.boots_tried.get_or_init(doctor::try_boots);
-        tried.clone().map(|()| self as &dyn faults::Boots)
-    }
-
-    fn limits(&self) -> Result<&dyn faults::Limits, Unavailable> {
-        Ok(self)
-    }
-}
-
-impl faults::Clocks for Cluster {
-    fn set_distortions(
-        &self,
-        node: &str,
-        clock: Clock,
-        distortions: &[(u64, Distortion)],
-    ) -> Result<Value, TargetError> {
-        Ok(self.distort(node, clock, distortions)?)
-    }
-}
-
-impl faults::Boots for Cluster {
-    fn start_booted(&self, node: &str, uptime_ms: u64) -> Result<Value, TargetError> {
-        let begin = Instant::now();
-        let (init, shown) = self
-            .node(node)?
-            .start_booted(Duration::from_millis(uptime_ms))?;
-        let ms = |duration: Duration| i64::try_from(duration.as_millis()).unwrap_or(i64::MAX);
-        let mut evidence = vec![("init".into(), i64::from(init.as_raw()).into())];
-        if let Some(shown) = shown {
-            evidence.push(("uptime_ms".into(), ms(shown).into()));
-            evidence.push(("passed_ms".into(), ms(begin.elapsed()).into()));
-        }
-        Ok(Value::Map(evidence))
-    }
-}
-
-impl faults::Limits for Cluster {
-    fn limit(
-        &self,
-        node: &str,
-        resource: Resource,
-        amount: Option<u64>,
-    ) -> Result<LimitShown, TargetError> {
-        Ok(self.node(node)?.limit(resource, amount)?)
-    }
-}
-
 impl Drop for Cluster {
     fn drop(&mut self) {
         // Any process that survives this dies with the controller.
         self.kill_all().or_warn("stop the nodes");
-    }
-}
-
-/// Returns the reason why a fault needs the sandbox.
-fn in_plain_mode(cause: &str) -> Unavailable {
-    Unavailable {
-        cause: format!("in plain mode {cause}"),
-        remedy:
-            "run without --plain on a machine that allows namespaces; `whitewater doctor` says \
-                 what this one lacks"
-                .into(),
-    }
-}
-
-/// Returns the reason why membership changes are unavailable.
-pub(crate) fn no_membership() -> Unavailable {
-    Unavailable {
-        cause: "this system defines no way to change its members".into(),
-        remedy: "choose a system whose members can be changed, such as raft-kv".into(),
     }
 }
 

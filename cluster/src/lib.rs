@@ -13,9 +13,9 @@
 //! | `node`, `sandbox` | one node's processes; the namespaces in which a controller cannot leak |
 //! | `network` | a namespace, an address and a cable for each node |
 //! | `switch`, `clock`, `disk`, `limits` | the faults of packets, time, files and resources |
-//! | `process` | starts, finds, signals and waits for processes |
+//! | `process`, `sdk` | starts, finds, signals and waits for processes; the files for their assertions |
 //! | `error` | the errors |
-//! | `exit`, `mode`, `programs`, `trace` | what all of these share |
+//! | `exit`, `interfaces`, `mode`, `programs`, `trace` | what all of these share |
 //!
 //! A program that uses this crate must call `hidden::run` first in `main`. The crate re-executes
 //! the program for the sandbox stages, the node inits and the doctor's trials.
@@ -45,6 +45,9 @@ pub mod remote;
 #[cfg(target_os = "linux")]
 #[doc(hidden)]
 pub mod sandbox;
+#[cfg(target_os = "linux")]
+#[doc(hidden)]
+pub mod sdk;
 #[cfg_attr(not(target_os = "linux"), path = "switch/elsewhere.rs")]
 #[doc(hidden)]
 pub mod switch;
@@ -66,6 +69,8 @@ mod exit;
 #[cfg(target_os = "linux")]
 mod files;
 #[cfg(target_os = "linux")]
+mod interfaces;
+#[cfg(target_os = "linux")]
 mod limits;
 #[cfg(target_os = "linux")]
 mod mode;
@@ -82,8 +87,10 @@ pub use {
     error::{ClusterError, SystemCall},
     exit::RestartPolicy,
     files::write_file,
+    interfaces::Interfaces,
     mode::Mode,
     network::{Addresses, Backend, Entrance, NetworkSpec},
+    node::log::Logs,
     node::piped::{Pipes, Program, ProgramSpec},
     node::spec::{OnStart, Supervision},
     node::{ExitCallback, NodeCommand, NodeExit, NodeSpec, Readiness, StartCallback, User},

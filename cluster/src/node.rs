@@ -4,7 +4,7 @@
 //! below the init of `stage`. `piped` runs a program below the same init, without a cluster.
 
 mod life;
-mod log;
+pub(crate) mod log;
 pub(crate) mod piped;
 pub(crate) mod running;
 pub(crate) mod spec;

@@ -6,13 +6,13 @@
 mod losses;
 
 use histories::{FaultSpan, Value, from_value};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 pub use losses::{Losses, NameChange};
 
 use crate::aim::Shape;
 use crate::kinds::common::members::Reported;
-use crate::target::{DiskOperation, FileAccess, Name, Part};
+use crate::target::{Arming, DiskOperation, FileAccess, Name, Part};
 
 /// The recorded parameters of a fault, with the choices that were made when it began.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
@@ -33,6 +33,8 @@ pub struct Parameters {
     pub learner: bool,
     /// The one program of each node that it hit. The nodes ran on.
     pub program: Option<Name>,
+    /// The failpoint that it armed, unless it left the choice to the run.
+    pub point: Option<String>,
     /// The groups at the other end of its links, if not all were.
     pub with: Vec<Name>,
     /// Whether a partition isolated a whole group.
@@ -51,6 +53,7 @@ impl Parameters {
         let words = [
             shape.map(|it| it.to_string()),
             self.program.as_ref().map(|it| format!("of {it}")),
+            self.point.clone(),
             (!targets.is_empty()).then(|| format!("{on}{}", targets.join(" "))),
             (!self.with.is_empty()).then(|| format!("(links with {})", self.with.join(", "))),
         ];
@@ -84,6 +87,38 @@ pub struct DiskHits {
 }
 
 impl DiskHits {
+    /// Reads one node's part of the evidence of a healing. Returns `None` for other faults.
+    pub fn on(node: &str, evidence: &Value) -> Option<Self> {
+        from_value(evidence.get(node)?)
+    }
+}
+
+/// What a failpoint did on one node, reported when it is disarmed.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct FailpointHit {
+    /// The point's name.
+    pub point: String,
+    /// Whether it is known to have acted.
+    pub fired: bool,
+    /// Whether that was a crash.
+    pub crashed: bool,
+    /// How often it was passed while armed, if its library counts that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub passes: Option<u64>,
+}
+
+impl FailpointHit {
+    /// Describes a point that was armed in this way.
+    pub fn new(arming: Arming, fired: bool, passes: Option<u64>) -> Self {
+        FailpointHit {
+            crashed: fired && arming.sleep_ms.is_none(),
+            point: arming.point,
+            fired,
+            passes,
+        }
+    }
+
     /// Reads one node's part of the evidence of a healing. Returns `None` for other faults.
     pub fn on(node: &str, evidence: &Value) -> Option<Self> {
         from_value(evidence.get(node)?)

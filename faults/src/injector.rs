@@ -237,13 +237,17 @@ impl Injector {
             .map(|active| (active.id, active.action.kind(), &*active.prepared.targets))
     }
 
-    /// Returns whether this open fault is a rule on disks that has fired on any of its targets. A
-    /// disk that cannot be asked counts as quiet; healing reports its error.
+    /// Returns whether this open fault is a failpoint or a rule on disks that has fired on any of its
+    /// targets. A disk that cannot be asked counts as quiet; healing reports its error.
     pub fn has_fired(&self, id: u64, target: &dyn Target) -> bool {
-        let active = self.active.iter().filter(|active| active.id == id);
-        let mut nodes = active.flat_map(|active| &active.prepared.targets);
-        let disks = target.disks();
-        disks.is_ok_and(|disks| nodes.any(|node| disks.has_fired(node, id).unwrap_or(false)))
+        let mut active = self.active.iter().filter(|active| active.id == id);
+        active.any(|active| {
+            let has_fired = |node: &Name| match active.action.kind().needs_failpoints() {
+                true => (target.failpoints()).is_ok_and(|it| it.has_fired(node, id)),
+                false => (target.disks()).is_ok_and(|it| it.has_fired(node, id).unwrap_or(false)),
+            };
+            active.prepared.targets.iter().any(has_fired)
+        })
     }
 
     /// Returns the ledger of pending undos.

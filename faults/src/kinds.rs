@@ -17,6 +17,7 @@ mod delete_file;
 mod disk_full;
 mod dns_failure;
 mod duplicate;
+pub(crate) mod failpoint;
 mod fd_limit;
 mod io_error;
 mod kill;
@@ -51,6 +52,8 @@ use strum::{IntoStaticStr, VariantArray};
 pub use common::{Family, Processes, Profile, Undo};
 #[doc(hidden)]
 pub use crash_point::{CrashKind, Moment, Point};
+#[doc(hidden)]
+pub use failpoint::FailpointAction;
 
 use crate::names::by_name;
 use common::{About, Draws, FaultKind};
@@ -146,4 +149,5 @@ kinds! {
     replace::Replace,
     dns_failure::DnsFailure,
     new_address::NewAddress,
+    failpoint::Failpoint,
 }

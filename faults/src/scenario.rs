@@ -6,6 +6,7 @@ mod commands;
 mod disks;
 mod draw;
 mod elections;
+mod failpoints;
 mod files;
 mod logs;
 mod members;
@@ -269,6 +270,18 @@ scenarios! {
     CrashInSnapshot = "crash-in-snapshot", files::crash_in_snapshot,
         with [CrashPoint] and [Kill], nodes 3..=ANY, weight 3,
         load Writes, aim CrashedAtOperation;
+    /// Nodes crash or sleep at failpoints while they serve and take snapshots.
+    FailpointInService = "failpoint-in-service", failpoints::in_service,
+        with [Failpoint] and [], nodes 3..=ANY, weight 12,
+        load Writes, aim FailpointFired;
+    /// The same while a follower receives a snapshot.
+    FailpointInCatchUp = "failpoint-in-catch-up", failpoints::in_catch_up,
+        with [Failpoint] and [Partition], nodes 3..=ANY, weight 6,
+        load Writes, aim FailpointFired;
+    /// The same during an election, and while the old leader rejoins.
+    FailpointInElection = "failpoint-in-election", failpoints::in_election,
+        with [Failpoint] and [Partition], nodes 3..=ANY, weight 6,
+        load Any, aim FailpointFired;
 }
 
 impl Scenario {

@@ -191,7 +191,9 @@ impl Schedule {
                         None => problem(field, format!("there is no fault {id}")),
                         Some(kind) if must_fire && !kind.fires() => problem(
                             field,
-                            format!("fault {id} is a {kind}, which waits for no file operation"),
+                            format!(
+                                "fault {id} is a {kind}, which waits for no file operation or failpoint"
+                            ),
                         ),
                         Some(_) if id == planned.id && !(must_fire && field == "until") => {
                             problem(field, "a fault cannot wait for itself".to_owned());

@@ -2,6 +2,7 @@
 
 mod administration;
 mod disks;
+mod failpoints;
 #[cfg(test)]
 pub(crate) mod fake;
 mod files;
@@ -19,6 +20,7 @@ pub use administration::{
     Commands, Job, Membership, Part, Purpose, Replacements, no_commands, no_replacements,
 };
 pub use disks::{Crash, Damage, DiskOperation, DiskRule, Disks, Spot};
+pub use failpoints::{Arming, Failpoints, no_failpoints};
 pub use files::{Census, FileAccess, FileOperation, Harm, Trap};
 pub use names::{Names, no_names};
 pub use network::{
@@ -56,6 +58,11 @@ pub trait Target: Send + Sync {
     /// Starts a node on its existing data, without waiting for it to serve. It is not an error if
     /// the node is already running. Returns details of the new process, such as its pid.
     fn start(&self, node: &str) -> Result<Value, TargetError>;
+
+    /// Gives the node's program this variable at every later start. An empty value takes that back.
+    fn set_variable(&self, node: &str, name: &str, _value: &str) -> Result<(), TargetError> {
+        Err(TargetError(format!("cannot give {node} a variable {name}")))
+    }
 
     /// Stops every process of the node by SIGSTOP.
     ///
@@ -102,6 +109,11 @@ pub trait Target: Send + Sync {
     /// Returns the system's administrative commands, or the reason they are unavailable.
     fn commands(&self) -> Result<&dyn Commands, Unavailable> {
         Err(no_commands())
+    }
+
+    /// Returns the system's failpoints, or the reason they are unavailable.
+    fn failpoints(&self) -> Result<&dyn Failpoints, Unavailable> {
+        Err(no_failpoints())
     }
 
     /// Returns the program versions that nodes can run, or the reason there is only one.

@@ -38,6 +38,9 @@ pub struct ZooArgs {
     /// Run those campaigns like `campaign --fixed`: single faults and fixed settings
     #[arg(long, requires = "drawn")]
     pub fixed: bool,
+    /// Set an option of raft-kv in those campaigns (repeatable), e.g. assertions=on
+    #[arg(long = "system-option", value_name = "NAME=VALUE", requires = "drawn")]
+    pub system_options: Vec<String>,
     /// Number of bugs to search for in parallel
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=64))]
     pub jobs: u64,
@@ -68,7 +71,7 @@ pub fn zoo(args: &ZooArgs) -> Result<Exit> {
         (true, false) => Method::Drawn,
         (true, true) => Method::DrawnFixed,
     };
-    let rows = zoo::search(
+    let rows = zoo::search_with(
         &Zoo {
             bugs: &bugs,
             correct: args.correct,
@@ -78,6 +81,7 @@ pub fn zoo(args: &ZooArgs) -> Result<Exit> {
             folder: &args.store.store,
         },
         method,
+        &args.system_options,
         args.jobs,
         &interrupt()?,
         &mut report_row,

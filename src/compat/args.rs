@@ -13,8 +13,7 @@ pub use crate::cli::init::{InitArgs, InitClient};
 pub use crate::cli::merge::MergeArgs;
 pub use crate::cli::runs::{RunFilter, RunsArgs};
 pub use crate::cli::shrink::ShrinkArgs;
-pub use crate::cli::zoo::ZooArgs;
-use crate::cli::{check, command, convert, demo, known, manual, replay, serve, systems};
+use crate::cli::{check, command, convert, demo, known, manual, replay, serve, systems, zoo};
 use crate::import::options::CheckOptions;
 pub use crate::import::options::{FailedCasArg, KeysArg, NilReadsArg};
 use crate::options::GlobalArgs;
@@ -72,7 +71,8 @@ options!(
     SystemsArgs,
     PlanArgs,
     ReplayArgs,
-    RunArgs
+    RunArgs,
+    ZooArgs
 );
 parsed!(Command);
 
@@ -121,7 +121,7 @@ released! {
         Replay(it: ReplayArgs as _), Runs(it: RunsArgs), Campaign(it: CampaignArgs as _),
         Merge(it: MergeArgs), Shrink(it: ShrinkArgs), Bisect(it: BisectArgs),
         Maelstrom(it: Box<MaelstromArgs>), Demo(it: demo::DemoArgs), Serve(it: serve::ServeArgs),
-        Zoo(it: ZooArgs), Known(it: KnownArgs as _), Systems(it: SystemsArgs as _),
+        Zoo(it: ZooArgs as _), Known(it: KnownArgs as _), Systems(it: SystemsArgs as _),
         Init(it: InitArgs as _),
         Doctor(it: DoctorArgs), Heal(it: HealArgs), Completions(it: manual::CompletionsArgs),
         Man(it: manual::ManArgs), RaftKv(it: raft_kv::cli::Args),
@@ -165,6 +165,14 @@ released! {
         input: PathBuf, output: PathBuf, from: String, to: String, keys: KeysArg,
         failed_cas: Option<FailedCasArg>, force: bool,
     } and { more_files: Vec::new(), records: Default::default() }
+}
+
+released! {
+    #[derive(Debug, Clone)]
+    pub struct ZooArgs => zoo::ZooArgs {
+        bugs: Vec<String>, runs: u64, total_time: u64, seed: u64, drawn: bool, fixed: bool,
+        jobs: u64, correct: bool, junit: Option<PathBuf>, store: StoreArgs, output: OutputArgs,
+    } and { system_options: Vec::new() }
 }
 
 /// The successor has some of the fields in `options`.

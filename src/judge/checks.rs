@@ -13,11 +13,13 @@ use super::record::{Record, settled_index};
 use crate::units::ms;
 
 pub(crate) mod analyses;
+pub(crate) mod assertions;
 pub(crate) mod assumptions;
 pub(crate) mod availability;
 pub(crate) mod checkpoints;
 pub(crate) mod criteria;
 pub(crate) mod digests;
+pub(crate) mod drivers;
 pub(crate) mod durability;
 pub(crate) mod environment;
 pub(crate) mod failover;
@@ -38,6 +40,8 @@ pub(super) const ALL: &[Checker] = &[
     assumptions::CHECK,
     node_exits::CHECK,
     logs::CHECK,
+    assertions::CHECK,
+    drivers::CHECK,
     environment::CHECK,
     nodes::CHECK,
     terms::CHECK,

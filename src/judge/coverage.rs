@@ -5,10 +5,12 @@ pub(crate) mod aims;
 mod states;
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
-use histories::{FaultSpan, History, Operations};
+use histories::{Event, FaultSpan, History, Operations};
 use serde::Serialize;
 
+use crate::notes::drivers::TestEnded;
 use crate::notes::roles::Roles;
 
 /// A leader change is attributed to a fault that is active or was healed at most this long before.
@@ -24,7 +26,7 @@ pub struct KindCoverage {
     pub injected: u64,
     /// How often its evidence shows an effect.
     pub effective: u64,
-    /// The number of operations that overlapped an effective fault.
+    /// The number of operations that overlapped an effective fault. Without any, that of tests.
     pub overlapped: u64,
     /// The number of leader changes during an effective fault or within a second after it.
     pub leader_changes: u64,
@@ -43,6 +45,7 @@ pub fn coverage(history: &History) -> Vec<KindCoverage> {
         &history.operations(),
         &history.faults(),
         &Roles::of(history),
+        &Vec::from_iter(history.events.nemesis()),
     )
 }
 
@@ -50,7 +53,9 @@ pub(super) fn among(
     operations: &Operations<'_>,
     faults: &[FaultSpan],
     roles: &Roles,
+    nemesis: &[Event],
 ) -> Vec<KindCoverage> {
+    let tests_ns = TestEnded::spans_ns(nemesis);
     let mut kinds: BTreeMap<&str, Vec<&FaultSpan>> = BTreeMap::new();
     for fault in faults.iter().filter(|fault| fault.inject.is_some()) {
         kinds.entry(&fault.kind).or_default().push(fault);
@@ -66,7 +71,10 @@ pub(super) fn among(
             kind: kind.to_owned(),
             injected: spans.len() as u64,
             effective: effective.len() as u64,
-            overlapped: overlapped(&effective, operations),
+            overlapped: match operations.is_empty() {
+                true => overlapped_tests(&effective, &tests_ns),
+                false => overlapped(&effective, operations),
+            },
             leader_changes: changes_ns
                 .iter()
                 .filter(|at_ns| effective.iter().any(|span| is_attributed_to(span, **at_ns)))
@@ -99,6 +107,18 @@ fn overlapped(spans: &[&FaultSpan], operations: &Operations<'_>) -> u64 {
             .is_some_and(|(inject, _)| *inject <= ends)
     };
     (0..operations.len()).filter(touches).count() as u64
+}
+
+/// Counts the starts of tests that overlap any of these faults.
+fn overlapped_tests(spans: &[&FaultSpan], tests_ns: &[Range<u64>]) -> u64 {
+    let meets = |span: &FaultSpan, test: &Range<u64>| {
+        span.inject.is_some_and(|it| it.time_ns <= test.end)
+            && span.heal.is_none_or(|it| test.start <= it.time_ns)
+    };
+    let met = tests_ns
+        .iter()
+        .filter(|test| spans.iter().any(|span| meets(span, test)));
+    met.count() as u64
 }
 
 /// Merges the spans into sorted, disjoint index ranges.

@@ -5,6 +5,7 @@
 
 mod causes;
 mod fsync;
+pub(crate) mod inside;
 mod onset;
 mod protocol;
 mod repeats;

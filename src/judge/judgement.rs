@@ -93,7 +93,12 @@ pub(crate) fn run_checks(
     Ok(Judged {
         report,
         elapsed_ms: ms(start.elapsed()),
-        coverage: coverage::among(&record.operations, &record.faults, &record.roles),
+        coverage: coverage::among(
+            &record.operations,
+            &record.faults,
+            &record.roles,
+            &record.nemesis,
+        ),
         messages: record.note().map(|Messages(counts)| counts),
     })
 }

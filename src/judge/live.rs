@@ -1,15 +1,16 @@
 //! The live check, which runs while the history is recorded.
 //!
 //! A thread outside the sandbox tails the history. It checks it against the model or as
-//! transactions, and checks the positions in the system's log. At the first violation it creates
-//! the stop file, as Ctrl-C does, unless the plan says to keep going. The verdict comes from the
-//! final check of the whole history. A live violation that the final check does not confirm is
+//! transactions, and checks the positions in the system's log, its assertions and its tests. At the
+//! first violation it creates the stop file, as Ctrl-C does, unless the plan says to keep going. The
+//! verdict comes from the final check of the whole history. A live violation that it does not confirm is
 //! reported as a defect ([`confirm`]).
 //!
 //! Once the history is too long for memory, a second thread judges its finished parts as the final
 //! check would. The final check does not load those again.
 
 mod follower;
+mod inside;
 mod parts;
 mod transactions;
 

@@ -6,6 +6,7 @@ use checkers::Contention;
 use histories::{Event, FaultSpan, History, Operations, RunInfo};
 use maelstrom::Challenge;
 
+use crate::notes::drivers::Tests;
 use crate::notes::ending::Settled;
 use crate::notes::groups::Group;
 use crate::notes::messages::{MessageCounts, Messages};
@@ -84,6 +85,11 @@ impl<'a> Record<'a> {
     /// Whether Whitewater recorded the history, so that it also tells about the cluster.
     pub fn is_run(&self) -> bool {
         self.run.is_some()
+    }
+
+    /// Whether the user's tests drove the cluster without clients, so that there are no operations.
+    pub fn has_only_tests(&self) -> bool {
+        self.run.is_some_and(|it| it.clients == 0) && self.has::<Tests>()
     }
 
     /// Whether this is a run with a note of this kind, even a malformed one.

@@ -32,8 +32,13 @@ pub(super) fn amend(record: &Record<'_>, check: Check) -> Check {
     })
 }
 
-/// Amends the report of an invalid run. Its verdict and its reason stay.
+/// Amends the report of a run. Its verdict stays.
 pub(super) fn conclude(record: &Record<'_>, report: &mut Report) {
+    if record.has_only_tests() {
+        report
+            .reason
+            .get_or_insert_with(|| assumptions::NO_HISTORY.to_owned());
+    }
     if report.verdict != Verdict::Invalid || !record.is_run() {
         return;
     }
@@ -116,6 +121,7 @@ fn a_cluster_that_never_served_cannot_fail_to_recover(
 ) -> Option<Check> {
     let applies = violated(check)? == recovery::NAME
         && record.conventions.has_client_settings
+        && !record.has_only_tests()
         && record.operations.iter().all(|it| it.outcome != Outcome::Ok);
     applies.then(|| {
         Check::unknown(check.name, "the cluster never served").with_details(check.details.clone())

@@ -15,6 +15,7 @@ use systems::parse;
 use workloads::clients::options::ClientOptions;
 use workloads::{Mix, TransactionOptions};
 
+use super::drivers::TestPlan;
 use super::make::{self, parse_options};
 use super::model_program::{MODEL_NAME, ModelProgram};
 use super::scenarios::ScenarioPlan;
@@ -50,6 +51,9 @@ pub struct Plan {
     pub system: SystemPlan,
     /// The client workload.
     pub workload: WorkloadPlan,
+    /// The user's own tests. With them, the workload may have no clients.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tests: Option<TestPlan>,
     /// The parameters for generating faults.
     pub faults: FaultPlan,
     /// How the history is judged.
@@ -381,6 +385,7 @@ impl Default for Plan {
             network: NetworkPlan::default(),
             system: SystemPlan::default(),
             workload: WorkloadPlan::default(),
+            tests: None,
             faults: FaultPlan::default(),
             check: CheckPlan::default(),
             maelstrom: None,

@@ -138,6 +138,13 @@ pub(super) fn follow_system(plan: &mut Plan, text: &str, file: &Path) -> Result<
     if !parse::has_field(text, "workload.name") {
         plan.workload.name = definition.usual_workload().to_owned();
     }
+    if let Some(tests) = &mut plan.tests {
+        let folder = file.with_file_name("").join(&tests.folder);
+        tests.folder = std::path::absolute(Path::new(".").join(&folder)).unwrap_or(folder);
+        if plan.workload.clients == 0 || !parse::has_field(text, "workload") {
+            plan.leave_out_clients();
+        }
+    }
     Ok(())
 }
 

@@ -98,8 +98,16 @@ fn validate_log_conditions(plan: &Plan) -> Result<(), PlanError> {
         };
         let refuse = |why| PlanError::new(format!("schedule[{entry}]: {why}"));
         for condition in planned.conditions() {
-            if let Some(Sign::Pattern(pattern)) = condition.sign() {
+            if let Some(Sign::Pattern(pattern) | Sign::Reached(pattern)) = condition.sign() {
                 Pattern::try_from(pattern).map_err(refuse)?;
+            }
+            let counts = matches!(
+                condition,
+                Condition::Writes(_) | Condition::Reads(_) | Condition::Operations(_)
+            );
+            if counts && plan.has_only_tests() {
+                let why = format!("it waits for \"{condition}\", and tests make no operations");
+                return Err(refuse(why).with_hint("wait for a time or an event, or add --workload"));
             }
             if let Condition::Logs(event, node) = condition
                 && !shows(*event, node)
@@ -119,6 +127,18 @@ fn validate_system_and_workload(plan: &Plan) -> Result<(), PlanError> {
     let definition = plan.system.definition()?;
     plan.system.validate_groups()?;
     validate_system(plan, &definition)?;
+    if plan.has_only_tests() {
+        return Ok(());
+    }
+    if !definition.has_client() {
+        let error = PlanError::new(format!(
+            "the definition of {} has no client",
+            definition.name
+        ));
+        return Err(error.with_hint(
+            "add a table [client.NAME] to it (docs/clients.md), or use --tests without --workload",
+        ));
+    }
     let workloads = kinds::names();
     if !workloads.contains(&plan.workload.name.as_str()) {
         return Err(PlanError::unknown(

@@ -10,6 +10,7 @@ use clap::Args;
 use faults::Profile;
 use faults::kinds::Kind;
 
+use super::drivers::{self, TestArgs};
 use super::format::{FaultPlan, Plan};
 use super::model_program::ModelProgram;
 use super::{DiskKind, HistoryFormat, NetworkBackend, PlanError, SandboxMode, versions};
@@ -74,7 +75,10 @@ pub struct PlanArgs {
     /// first in the system definition, register for raft-kv]
     #[arg(long, value_name = "NAME")]
     pub workload: Option<String>,
-    /// Number of concurrent clients [default: 10]
+    /// The user's own tests.
+    #[command(flatten)]
+    pub tests: TestArgs,
+    /// Number of concurrent clients [default: 10]; with --tests alone, of parallel drivers [default: 4]
     #[arg(long, value_name = "N")]
     pub clients: Option<u64>,
     /// Scheduled arrival rate over all clients, in operations per second [default: as fast as the
@@ -246,8 +250,10 @@ impl PlanArgs {
 
 /// Copies into the plan what was typed. `Plan::make` has the options that depend on each other.
 pub(super) fn overlay(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
+    let had_only_tests = plan.has_only_tests();
     overlay_system(plan, args)?;
     overlay_workload(plan, args)?;
+    drivers::overlay(plan, args, had_only_tests)?;
     overlay_faults(plan, args)?;
     if args.plain {
         plan.sandbox = SandboxMode::Plain;

@@ -12,6 +12,7 @@ use std::path::{Component, Path, PathBuf};
 use serde_json::Value;
 
 use crate::plan::PlanError;
+use crate::plan::drivers::TestPlan;
 use crate::plan::format::{Plan, SystemPlan};
 use crate::plan::model_program::ModelProgram;
 
@@ -127,6 +128,9 @@ pub(crate) fn find(plan: &mut Plan, places: &Places<'_>) -> Result<Vec<Moved>, P
     if let Some(program) = &mut plan.check.program {
         moved.extend(find_model(program, places));
     }
+    if let Some(tests) = plan.tests.as_mut().filter(|it| !it.folder.is_dir()) {
+        moved.push(find_tests(tests, places));
+    }
     if system.is_here() {
         let all = binaries(system);
         let versions = system
@@ -173,6 +177,18 @@ fn find_here(system: &mut SystemPlan, places: &Places<'_>) -> Result<Option<Move
     let names = named_files(system);
     let here = system.here.as_mut();
     Ok(here.and_then(|here| find_folder(here, &names, places, "--here DIR")))
+}
+
+/// Replaces a folder of tests that this machine lacks.
+fn find_tests(tests: &mut TestPlan, places: &Places<'_>) -> Moved {
+    let from = tests.folder.clone();
+    let to = places.candidates(&from).into_iter().find(|folder| {
+        tests.folder.clone_from(folder);
+        folder.is_dir() && tests.templates().is_ok()
+    });
+    tests.folder = to.clone().unwrap_or(from.clone());
+    let option = "a plan file, which has it under [tests]".to_owned();
+    Moved { from, to, option }
 }
 
 /// Replaces the folder of a model program, and the files that its command names by their whole path.

@@ -32,6 +32,9 @@ pub struct ScenarioPlan {
     /// The points to crash at, the most wanted first. A campaign learns them from its runs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub points: Vec<Point>,
+    /// The failpoints to arm, the most wanted first. A campaign learns them too.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub failpoints: Vec<String>,
     /// The system's commands.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub commands: Vec<Offer>,
@@ -47,6 +50,7 @@ impl ScenarioPlan {
             timing,
             events: Vec::new(),
             points: Vec::new(),
+            failpoints: Vec::new(),
             commands: Vec::new(),
             scenes: Vec::new(),
         }
@@ -69,6 +73,7 @@ impl ScenarioPlan {
         let mut staging = Staging::new(&self.among, self.timing, every_kind);
         staging.events = &self.events;
         staging.points = &self.points;
+        staging.failpoints = &self.failpoints;
         staging.commands = &self.commands;
         let (schedule, scenes) = Schedule::draw_scenarios(draw, &staging)?;
         self.scenes = scenes;
@@ -222,6 +227,7 @@ pub(super) fn narrow_explored(plan: &mut Plan) {
     plan.faults.kinds.retain(|kind, _| {
         (definition.readmits() || *kind != Kind::MemberChange)
             && (takes_kills || *kind != Kind::CrashPoint)
+            && (takes_kills && definition.failpoints.is_some() || !kind.needs_failpoints())
             && (can_replace || !kind.empties_nodes())
             && (!definition.commands.is_empty() || !kind.needs_commands())
             && (has_disks || !kind.needs_disk())

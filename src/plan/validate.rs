@@ -12,6 +12,7 @@ impl Plan {
                 "`version` is {found}, this build reads version {PLAN_VERSION}"
             )));
         }
+        let tests = self.tests.clone().unwrap_or_default();
         for (field, value, range) in [
             ("duration_ms", self.duration_ms, 1..=7 * 24 * 3_600_000),
             (
@@ -24,7 +25,13 @@ impl Plan {
                 self.system.log_limit_mib(),
                 1..=1_048_576,
             ),
-            ("workload.clients", self.workload.clients, 1..=1_000),
+            (
+                "workload.clients",
+                self.workload.clients,
+                u64::from(self.tests.is_none())..=1_000,
+            ),
+            ("tests.at_once", tests.at_once, 1..=100),
+            ("tests.limit_ms", tests.limit_ms, 1..=86_400_000),
             (
                 "workload.rate_per_s",
                 self.workload.rate_per_s,

@@ -9,14 +9,16 @@ mod remote;
 use std::time::Instant;
 
 use basics::{Error, Result};
-use cluster::{Entrance, Mode};
+use cluster::{Entrance, Interfaces, Mode};
 use faults::Target;
 use histories::Recorder;
 use systems::Place;
 
 use super::clients::load::Load;
 use super::monitors::exits::Exits;
-use super::system::System;
+use super::system::commands::SystemCommands;
+use super::system::failpoints::SystemFailpoints;
+use super::system::{System, members};
 use crate::plan::format::Plan;
 use crate::store::RunFolder;
 
@@ -27,6 +29,21 @@ const ALL: &[Starter] = &[pipes::STARTER, containers::STARTER, hosts::STARTER];
 pub fn of(plan: &Plan) -> &'static Starter {
     let asked = ALL.iter().find(|it| (it.is_asked_for)(plan));
     asked.unwrap_or(&local::STARTER)
+}
+
+/// Returns what faults can do through the system itself. `entrance` leads to a host that reaches
+/// every node.
+fn interfaces(system: &System, entrance: Entrance, folder: &RunFolder) -> Result<Interfaces> {
+    let mut interfaces = Interfaces::default();
+    if let Some(commands) = SystemCommands::of(system, entrance.clone())? {
+        interfaces.commands = Ok(Box::new(commands));
+    }
+    if let Some(members) = members::of(system, entrance.clone())? {
+        interfaces.membership = Ok(members);
+    }
+    interfaces.failpoints =
+        SystemFailpoints::of(system, entrance, folder).map(|it| Box::new(it) as _);
+    Ok(interfaces)
 }
 
 /// What is known of a backend before its nodes run.

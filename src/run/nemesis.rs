@@ -10,6 +10,7 @@ use faults::scenario::Scene;
 use faults::schedule::{Agenda, Next, Observed, Planned, Schedule, Sightings};
 use histories::{Fault, FaultPhase, Value};
 
+use super::drivers::quiet::Quiet;
 use super::monitors::disks::DiskWatch;
 use super::phase::{Phase, Signal};
 use crate::units::ms;
@@ -33,6 +34,10 @@ pub struct Nemesis<'a> {
     pub target: &'a dyn Target,
     /// When the run started.
     pub start: Instant,
+    /// When its time is over. A quiet period that lasts beyond it ends the schedule.
+    pub end: Instant,
+    /// The tests' requests for a time without faults.
+    pub quiet: Option<&'a Quiet>,
     /// Ends the schedule early.
     pub signal: &'a Signal,
     /// Returns the leaders and operations observed so far. The nemesis adds the faults.
@@ -62,7 +67,18 @@ pub fn follow(nemesis: &Nemesis<'_>, injector: &mut Injector) -> Vec<Fault> {
     // The election at the start meets no condition.
     (nemesis.logged)(&mut Sightings::default(), true);
     let mut disks = DiskWatch::new(nemesis.schedule, nemesis.target);
+    let mut start = nemesis.start;
     loop {
+        if nemesis.quiet.is_some_and(Quiet::is_asked_for) && !agenda.end_all(ms(start.elapsed())) {
+            // The schedule's time stands still, so that its faults do not pile up.
+            let now = Instant::now();
+            let next_poll = now + Duration::from_millis(POLL_MS);
+            if now > nemesis.end || !nemesis.signal.wait_until(next_poll, Phase::Main) {
+                break;
+            }
+            start += now.elapsed();
+            continue;
+        }
         let awaits_log = agenda.awaits_log();
         (nemesis.logged)(agenda.sightings(), awaits_log);
         let mut observed = (nemesis.observed)();
@@ -75,7 +91,7 @@ pub fn follow(nemesis: &Nemesis<'_>, injector: &mut Injector) -> Vec<Fault> {
         add_faults(&mut observed);
         observed.groups.values_mut().for_each(add_faults);
         agenda.set_all_follow((nemesis.all_follow)());
-        match agenda.next(ms(nemesis.start.elapsed()), &observed) {
+        match agenda.next(ms(start.elapsed()), &observed) {
             Next::Inject(at) => {
                 if inject(nemesis, injector, &agenda.resolve_aliases(&faults[at])) {
                     faults_seen.injected.insert(faults[at].id);
@@ -112,8 +128,8 @@ pub fn follow(nemesis: &Nemesis<'_>, injector: &mut Injector) -> Vec<Fault> {
                 let next_poll = Instant::now() + Duration::from_millis(poll_ms);
                 let until = match next {
                     Next::At(at_ms) => {
-                        let at = nemesis.start + Duration::from_millis(at_ms);
-                        if agenda.is_waiting() {
+                        let at = start + Duration::from_millis(at_ms);
+                        if agenda.is_waiting() || nemesis.quiet.is_some() {
                             at.min(next_poll)
                         } else {
                             at

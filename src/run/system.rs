@@ -2,6 +2,7 @@
 
 mod access;
 pub mod commands;
+pub mod failpoints;
 pub mod groups;
 mod inventory;
 mod load;
@@ -10,7 +11,7 @@ mod nodes;
 pub mod probe;
 mod steps;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -252,6 +253,16 @@ impl System {
         let scope = self.scope(at)?;
         let files = self.definition.logs.files.iter();
         files.map(|file| Ok(scope.expand(file)?.into())).collect()
+    }
+
+    /// Returns the local paths of all that node `at` logs.
+    pub fn log_files(&self, folder: &RunFolder, at: usize) -> BTreeSet<PathBuf> {
+        // Paths with invalid placeholders were rejected before the nodes started.
+        let own = self.own_logs(at).unwrap_or_default();
+        let own = own.iter().map(|log| self.kept(folder, at, log));
+        let node = folder.node_path(&self.places[at].name);
+        own.chain(["stdout.log", "stderr.log"].map(|name| node.join(name)))
+            .collect()
     }
 
     /// Returns the local path of one of node `at`'s logs.

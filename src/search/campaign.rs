@@ -14,6 +14,7 @@ mod measure;
 pub(crate) mod night;
 pub(crate) mod options;
 mod plays;
+mod rare;
 mod reach;
 pub(crate) mod report;
 mod runs;

@@ -106,6 +106,9 @@ fn join(mut parts: Vec<Summary>) -> Summary {
         all.runs.extend(part.runs);
         all.remarks.extend(part.remarks);
         all.note(part.failures);
+        for (cell, inside) in &part.inside {
+            all.count_inside(cell, inside);
+        }
         for (cell, untried) in part.untried {
             all.untried
                 .entry(cell)

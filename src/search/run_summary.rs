@@ -19,6 +19,7 @@ use crate::notes::files::FileOperations;
 use crate::notice::UnavailableFault;
 use crate::plan::format::Plan;
 use crate::report::text::not_tried;
+use crate::search::inside::Inside;
 use crate::search::signature::{Signature, misses_update};
 
 /// The result of one run.
@@ -99,6 +100,9 @@ pub struct RunSummary {
     /// Whether the violation shows a log that lacks an update.
     #[serde(skip)]
     pub(crate) misses_update: bool,
+    /// Its assertions and failpoints, until a campaign has added them to its own.
+    #[serde(skip)]
+    pub(crate) inside: Inside,
 }
 
 pub(super) fn verdict<'de, D: Deserializer<'de>>(from: D) -> Result<Verdict, D::Error> {
@@ -140,6 +144,7 @@ impl Default for RunSummary {
             counterexample_operations: None,
             is_refused: false,
             misses_update: false,
+            inside: Inside::default(),
         }
     }
 }
@@ -246,6 +251,7 @@ impl RunSummary {
                 .unwrap_or_default()
                 .0,
             crash_points: crash_points(outcome),
+            inside: judged.map_or_else(Inside::default, |it| Inside::of(&it.0)),
             settings: as_options(&outcome.plan),
             scenarios,
             reached,
@@ -292,6 +298,10 @@ pub(super) fn as_options(plan: &Plan) -> String {
         "--values {} --timeout {}ms",
         load.values, load.timeout_ms
     ));
+    if plan.has_only_tests() {
+        // Only the nodes are left.
+        words.truncate(1);
+    }
     let options = plan.system.options.iter();
     words.extend(options.map(|(name, value)| format!("--system-option {name}={value}")));
     words.join(" ")

@@ -8,7 +8,7 @@ use checkers::{Pattern, Verdict};
 use histories::History;
 use serde::{Deserialize, Serialize};
 
-use crate::judge::diagnosis::diagnose;
+use crate::judge::diagnosis::{Scene, diagnose};
 use crate::judge::outcome::Outcome;
 use crate::plan::format::Plan;
 
@@ -23,6 +23,7 @@ pub struct Signature {
     /// The workload's name.
     pub workload: String,
     /// What the clients saw: a pattern such as `stale read`, or the violated check and its anomaly.
+    /// A failed assertion has its message here, and a failed test its name.
     pub pattern: String,
     /// The name of the first [cause](crate::judge::diagnosis::Cause).
     pub cause: String,
@@ -40,8 +41,9 @@ impl Signature {
 
     pub(crate) fn new(plan: &Plan, history: &History, report: &Report) -> Self {
         let bare = Signature::unexplained(&plan.system.name, &plan.workload.name);
+        let reported = Scene::new(history, report).reported().map(|it| it.name);
         Signature {
-            pattern: pattern(report).unwrap_or(bare.pattern),
+            pattern: reported.or_else(|| pattern(report)).unwrap_or(bare.pattern),
             cause: diagnose(history, report)
                 .first()
                 .map_or(bare.cause, |it| it.name.to_owned()),

@@ -58,9 +58,21 @@ pub fn search(
     interrupt: &Interrupt,
     on_row: &mut dyn FnMut(&Row),
 ) -> Result<Vec<Row>, StoreError> {
+    search_with(zoo, method, &[], jobs, interrupt, on_row)
+}
+
+/// Like [`search`], with `NAME=VALUE` options of raft-kv for the campaigns.
+pub(crate) fn search_with(
+    zoo: &Zoo<'_>,
+    method: Method,
+    options: &[String],
+    jobs: u64,
+    interrupt: &Interrupt,
+    on_row: &mut dyn FnMut(&Row),
+) -> Result<Vec<Row>, StoreError> {
     let begin = |at: usize| match method {
         Method::Recipes => Ok(recipe_for(zoo, zoo.bugs[at]).begin(recipe::Status::NotAsKnown)),
-        _ => drawn::begin(zoo, zoo.bugs[at], method == Method::DrawnFixed),
+        _ => drawn::begin(zoo, zoo.bugs[at], method == Method::DrawnFixed, options),
     };
     let mut rows = BTreeMap::new();
     let ended = &mut |at: usize, searched| {

@@ -3,6 +3,7 @@
 pub(crate) mod access;
 pub(crate) mod commands;
 pub(crate) mod events;
+pub(crate) mod failpoints;
 pub(crate) mod groups;
 pub(crate) mod members;
 pub(crate) mod options;
@@ -18,6 +19,7 @@ use std::collections::BTreeMap;
 pub use access::{Login, Tls};
 pub use commands::FaultCommand;
 pub use events::{Events, Patterns, Told};
+pub use failpoints::{FailpointLibrary, FailpointRequests, Failpoints};
 use faults::kinds::Kind;
 pub use members::{MemberRequests, Members, RaftKvMembers};
 pub use options::{Piece, SystemOption};
@@ -30,6 +32,7 @@ pub use start::{Moment, Restart, RestartWhen, Start, StartStep};
 pub use vary::{Setting, Times, Vary};
 pub use versions::{ProgramVersion, is_version_name, version_numbers};
 use workloads::Pattern;
+use workloads::clients::none::NoClient;
 use workloads::clients::options::ClientOptions;
 
 groups::declare! {
@@ -41,7 +44,7 @@ of_the_system {
     pub about: String,
     /// The workloads that it offers. The first is the default. A file that leaves this out offers
     /// all that its client can run.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(test, schemars(length(min = 1)))]
     pub workloads: Vec<String>,
     /// The options that a user can set with `--system-option NAME=VALUE`.
@@ -56,8 +59,12 @@ of_the_system {
     /// The credentials of the client.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub login: Option<Login>,
-    /// The client that speaks to it.
+    /// The client that speaks to it. Without one, only `--tests` can drive the system.
+    #[serde(default = "no_client")]
     pub client: ClientOptions,
+    /// What the programs of `--tests` are told.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub tests: Tests,
     /// Groups of nodes by name, for a system whose nodes differ. Each describes its nodes in the
     /// fields that a system without groups has at its top.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -133,6 +140,9 @@ of_each_group {
     /// Administrative commands by name. The `command` fault runs one of them against a node.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub commands: BTreeMap<String, FaultCommand>,
+    /// The failpoints in its code. The `failpoint` fault arms one of them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failpoints: Option<Failpoints>,
     /// The system's timing parameters.
     #[serde(default, skip_serializing_if = "is_default")]
     pub timing: Times,
@@ -141,6 +151,20 @@ of_each_group {
 
 fn is_default<T: Default + PartialEq>(table: &T) -> bool {
     *table == T::default()
+}
+
+fn no_client() -> ClientOptions {
+    ClientOptions::new(NoClient::default())
+}
+
+/// What the user's own test programs are told.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
+pub struct Tests {
+    /// Further environment variables (templates, as for the first node that clients talk to).
+    pub env: BTreeMap<String, String>,
 }
 
 /// Restrictions on the faults for a system.
@@ -395,6 +419,11 @@ impl Definition {
         self.image.is_some()
             && self.program.candidates.is_empty()
             && self.program.embedded.is_none()
+    }
+
+    /// Returns whether a client can drive the system.
+    pub fn has_client(&self) -> bool {
+        self.client.of::<NoClient>().is_none()
     }
 
     /// Returns the client port.

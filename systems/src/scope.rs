@@ -36,6 +36,7 @@ pub struct Place {
 /// | `{list.NAME}` | a list of `[lists]` |
 /// | `{asked.name}`, `{asked.ip}` | the node that receives a request about another node |
 /// | `{member.id}` | the id that the system gave a member, in the request that removes it |
+/// | `{failpoint.name}`, `{failpoint.actions}` | a failpoint and what it is to do, in requests about it |
 /// | `{option.NAME}` | an option of `[options]`, as the user set it |
 /// | `{group.NAME.…}` | `first.…`, `port.…` and `list.…` of a group |
 /// | `{tls.authority}`, `{tls.certificate}`, `{tls.key}`, … | the files of the throw-away certificates |
@@ -77,6 +78,13 @@ impl Scope {
     /// Adds `{member.id}`, for the request that removes a member.
     pub fn of_member(mut self, id: &str) -> Self {
         self.set("member.id".to_owned(), id.to_owned());
+        self
+    }
+
+    /// Adds `{failpoint.name}` and `{failpoint.actions}`, for a request about a failpoint.
+    pub fn of_failpoint(mut self, name: &str, actions: &str) -> Self {
+        self.set("failpoint.name".to_owned(), name.to_owned());
+        self.set("failpoint.actions".to_owned(), actions.to_owned());
         self
     }
 

@@ -124,7 +124,7 @@ impl Definition {
             ));
         }
         let known = workloads::kinds::names();
-        if self.workloads.is_empty() {
+        if self.workloads.is_empty() && self.has_client() {
             return Err(invalid(
                 "workloads",
                 format!("expected at least one of {}", known.join(", ")),
@@ -289,6 +289,9 @@ impl Definition {
         }
         for (name, template) in &node.env {
             fill(&format!("node.env.{name}"), template)?;
+        }
+        for (name, template) in self.tests.env.iter().filter(|_| self.has_clients()) {
+            fill(&format!("tests.env.{name}"), template)?;
         }
         for (table, steps) in [
             ("prepare", &self.prepare),

@@ -24,6 +24,7 @@ mod groups;
 mod hosts;
 mod hosts_disturbed;
 mod input;
+mod inside;
 mod interruptions;
 mod jepsen_checks;
 mod kafka;

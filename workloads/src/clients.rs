@@ -27,6 +27,8 @@ pub mod http;
 #[doc(hidden)]
 pub mod mysql;
 #[doc(hidden)]
+pub mod none;
+#[doc(hidden)]
 pub mod postgres;
 #[doc(hidden)]
 pub mod program;
@@ -46,6 +48,7 @@ registry::built_in![
     postgres::PostgresOptions,
     program::ProgramOptions,
     mysql::MysqlOptions,
+    none::NoClient,
 ];
 
 mod complaints;

@@ -9,7 +9,8 @@ use faults::target::{Census, FileAccess, Harm, Trap};
 use faults::{DiskRule, Spot, TargetError, Unavailable};
 use histories::Value;
 
-use super::{Cluster, in_plain_mode};
+use super::Cluster;
+use super::target::in_plain_mode;
 use crate::disk::{NodeDisk, Rule};
 use crate::doctor;
 use crate::error::ClusterError;

@@ -12,7 +12,7 @@ const TAIL_BYTES: u64 = 16 << 10;
 
 /// The two log files of a node, and where in them the current process began to write.
 #[derive(Debug, Clone)]
-pub(super) struct Logs {
+pub struct Logs {
     stdout: Log,
     stderr: Log,
 }
@@ -25,7 +25,7 @@ struct Log {
 
 impl Logs {
     /// Opens both files for a new process, which appends to them.
-    pub fn open(folder: &Path) -> io::Result<(Self, File, File)> {
+    pub(super) fn open(folder: &Path) -> io::Result<(Self, File, File)> {
         let (stdout, stdout_file) = Log::open(folder.join("stdout.log"))?;
         let (stderr, stderr_file) = Log::open(folder.join("stderr.log"))?;
         Ok((Self { stdout, stderr }, stdout_file, stderr_file))

@@ -6,8 +6,8 @@
 
 use std::ffi::OsString;
 use std::io;
-use std::path::PathBuf;
-use std::process::{ChildStderr, ChildStdin, ChildStdout, ExitStatus, Stdio};
+use std::path::{Path, PathBuf};
+use std::process::{Child, ChildStderr, ChildStdin, ChildStdout, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
 use faults::Name;
@@ -16,6 +16,7 @@ use nix::sys::signal::Signal;
 
 use crate::error::ClusterError;
 use crate::mode::Mode;
+use crate::node::log::Logs;
 use crate::node::spec::NodeCommand;
 use crate::node::stage;
 use crate::process::init::{Begin, pid_of};
@@ -23,6 +24,7 @@ use crate::process::lifeline::Lifeline;
 use crate::process::scope::{Ended, Scope, evidence, gone, is_alive};
 use crate::process::uptime::Uptime;
 use crate::process::watched::Watched;
+use crate::sdk;
 use crate::trace::OrWarn;
 
 /// How long a killed program's processes may take to exit.
@@ -69,10 +71,48 @@ impl Program {
     /// Fails if no process can be created.
     pub fn start(spec: ProgramSpec) -> Result<(Self, Pipes), ClusterError> {
         let name = spec.name.clone();
-        Self::launch(spec).map_err(|error| failed(&name, "start", error))
+        let connect = |command: &mut Command| {
+            command
+                .stdin(Stdio::piped())
+                .stdout(Stdio::piped())
+                .stderr(Stdio::piped());
+        };
+        let take = |child: &mut Child| {
+            Some(Pipes {
+                stdin: child.stdin.take()?,
+                stdout: child.stdout.take()?,
+                stderr: child.stderr.take()?,
+            })
+        };
+        Self::launch(spec, connect, take).map_err(|error| failed(&name, "start", error))
     }
 
-    fn launch(spec: ProgramSpec) -> io::Result<(Self, Pipes)> {
+    /// Like `start`, with further variables, and with the logs of a node in `home` instead of pipes.
+    /// The program runs in the network of the calling thread.
+    ///
+    /// # Errors
+    /// Fails if the logs cannot be opened, or no process can be created.
+    pub fn start_logged(
+        spec: ProgramSpec,
+        env: &[(OsString, OsString)],
+        home: &Path,
+    ) -> Result<(Self, Logs), ClusterError> {
+        let name = spec.name.clone();
+        let started = Logs::open(home).and_then(|(logs, stdout, stderr)| {
+            let connect = |command: &mut Command| {
+                command.envs(env.iter().cloned()).env(sdk::HOME, home);
+                command.stdin(Stdio::null()).stdout(stdout).stderr(stderr);
+            };
+            Self::launch(spec, connect, |_| Some(logs))
+        });
+        started.map_err(|error| failed(&name, "start", error))
+    }
+
+    fn launch<T: Send + 'static>(
+        spec: ProgramSpec,
+        connect: impl FnOnce(&mut Command),
+        take: impl FnOnce(&mut Child) -> Option<T> + Send + 'static,
+    ) -> io::Result<(Self, T)> {
         let lifeline = Lifeline::new().map_err(io::Error::other)?;
         let mut command = stage::command(
             Mode::Plain,
@@ -88,21 +128,11 @@ impl Program {
                 user: None,
             }],
         )?;
-        command
-            .current_dir(&spec.folder)
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped());
+        connect(command.current_dir(&spec.folder));
         let start = move || {
             let mut child = command.spawn()?;
-            let pipes = match (child.stdin.take(), child.stdout.take(), child.stderr.take()) {
-                (Some(stdin), Some(stdout), Some(stderr)) => Pipes {
-                    stdin,
-                    stdout,
-                    stderr,
-                },
-                _ => return Err(io::Error::other("its pipes are missing")),
-            };
+            let pipes =
+                take(&mut child).ok_or_else(|| io::Error::other("its pipes are missing"))?;
             let scope = Scope::below(pid_of(&child), Mode::Plain)?;
             Ok((child, (pipes, scope)))
         };

@@ -2,8 +2,10 @@
 
 mod impairments;
 mod programs;
+mod steps;
 mod supervision;
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs;
 use std::io;
@@ -20,6 +22,7 @@ use nix::sched::{CloneFlags, unshare};
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 use parking_lot::Mutex;
+pub(crate) use steps::PREPARE_LIMIT;
 use tracing::debug;
 
 use super::life::{Life, PROGRAM_LIMIT};
@@ -30,7 +33,7 @@ use super::versions::{Running, Versions, make_path_absolute};
 use crate::clock::NodeClocks;
 use crate::disk::NodeDisk;
 use crate::error::ClusterError;
-use crate::exit::{ExitCallback, NodeExit, RestartPolicy, tail_text};
+use crate::exit::{ExitCallback, NodeExit, RestartPolicy};
 use crate::limits::NodeLimits;
 use crate::limits::cgroup::TOKEN;
 use crate::mode::Mode;
@@ -41,9 +44,7 @@ use crate::process::orders::Orders;
 use crate::process::scope::{Ended, Process, Scope, is_alive};
 use crate::process::uptime::Uptime;
 use crate::process::watched::Watched;
-
-/// How long one command that prepares a node may take.
-pub(crate) const PREPARE_LIMIT: Duration = Duration::from_secs(60);
+use crate::sdk;
 
 /// A node that can be repeatedly started, killed, paused and resumed.
 pub(crate) struct Node {
@@ -66,6 +67,8 @@ pub(crate) struct Node {
     restarted: OnceLock<Vec<NodeCommand>>,
     /// Extra arguments of its program, once it was emptied.
     join_args: OnceLock<Vec<OsString>>,
+    /// Extra variables of its program.
+    variables: Mutex<BTreeMap<String, String>>,
     pub restart_policy: Option<RestartPolicy>,
     /// Called after every start.
     on_start: Box<dyn Fn() + Send + Sync>,
@@ -108,6 +111,7 @@ impl Node {
             versions: Mutex::default(),
             restarted: OnceLock::new(),
             join_args: OnceLock::new(),
+            variables: Mutex::default(),
             restart_policy: None,
             on_start: Box::new(|| ()),
         }
@@ -123,6 +127,13 @@ impl Node {
     /// Adds arguments to the program of every later start. Only the first call counts.
     pub fn join_with(&self, args: &[OsString]) {
         let _ = self.join_args.set(args.to_vec());
+    }
+
+    /// Gives the program a variable at every later start. An empty value takes that back.
+    pub fn set_variable(&self, name: &str, value: &str) {
+        let mut variables = self.variables.lock();
+        variables.insert(name.to_owned(), value.to_owned());
+        variables.retain(|_, value| !value.is_empty());
     }
 
     /// Lets the current processes end without a report.
@@ -185,8 +196,11 @@ impl Node {
         let commands = version.as_ref().map(|version| &version.commands);
         let restarted = self.restarted.get().unwrap_or(&self.spec.commands);
         let mut commands = commands.unwrap_or(restarted).clone();
-        if let (Some(main), Some(args)) = (commands.first_mut(), self.join_args.get()) {
-            main.args.extend_from_slice(args);
+        if let Some(main) = commands.first_mut() {
+            main.args
+                .extend(self.join_args.get().into_iter().flatten().cloned());
+            let variables = self.variables.lock().clone().into_iter();
+            (main.env).extend(variables.map(|(name, value)| (name.into(), value.into())));
         }
         self.versions.lock().note_start(&self.spec.name);
         let launched = self.launch(&commands, begin, limits, clocks.uptime());
@@ -199,61 +213,6 @@ impl Node {
         // Started earlier, the governor could resume a program whose clocks are not patched yet.
         life.govern(limits).map_err(failed)?;
         Ok(life.init.pid())
-    }
-
-    /// Runs the `prepare` commands in the node's environment.
-    pub fn prepare(&self) -> Result<(), ClusterError> {
-        self.run_steps("prepare", &self.spec.prepare)?;
-        // A real installation reaches the disk long before the first power loss.
-        if let Some(disk) = &self.disk {
-            disk.sync_all();
-        }
-        Ok(())
-    }
-
-    /// Runs these commands where the node ran, after its last stop.
-    pub fn tear_down(&self, commands: &[NodeCommand]) -> Result<(), ClusterError> {
-        self.run_steps("tear down", commands)
-            .map_err(|error| match error {
-                ClusterError::NotPrepared {
-                    command, how, tail, ..
-                } => self.failed(
-                    "tear down",
-                    io::Error::other(format!("`{command}`: {how}{tail}")),
-                ),
-                error => error,
-            })
-    }
-
-    fn run_steps(
-        &self,
-        action: &'static str,
-        commands: &[NodeCommand],
-    ) -> Result<(), ClusterError> {
-        let failed = |error| self.failed(action, error);
-        for command in commands {
-            let uptime = self.clocks.lock().uptime();
-            let programs = std::slice::from_ref(command);
-            let life = self.launch(programs, Begin::Running, &self.limits.lock(), uptime);
-            let life = life.map_err(failed)?;
-            life.is_end_expected.store(true, Ordering::SeqCst);
-            let status = life.init.wait_within(PREPARE_LIMIT);
-            if status.is_none() {
-                life.end(self.disk.as_ref()).map_err(failed)?;
-            }
-            let how = match status {
-                Some(status) if status.success() => continue,
-                Some(status) => status.to_string(),
-                None => format!("it did not end within {} s", PREPARE_LIMIT.as_secs()),
-            };
-            return Err(ClusterError::NotPrepared {
-                node: self.spec.name.to_string(),
-                command: command.to_string(),
-                how,
-                tail: tail_text(&life.logs.last_lines()),
-            });
-        }
-        Ok(())
     }
 
     /// Kills every process of the node and waits until they are gone. After a power failure, also
@@ -505,6 +464,7 @@ impl Node {
             self.mode, lifeline, begin, &spec.name, mount, uptime, programs,
         )?;
         command.env_remove(TOKEN).current_dir(&spec.data_dir);
+        command.env(sdk::HOME, &spec.log_dir);
         Ok(command)
     }
 

@@ -12,6 +12,7 @@ use tracing::debug;
 
 use crate::process::hold;
 use crate::process::orders::{Order, Orders};
+use crate::sdk;
 
 /// A request sent to the init by a signal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -50,14 +51,14 @@ pub(crate) fn run(
     sigprocmask(SigmaskHow::SIG_BLOCK, Some(&signals), None)?;
     let unblock = || Ok(SigSet::empty().thread_set_mask()?);
     let mut running = Vec::new();
-    for program in &mut *programs {
+    for (at, program) in programs.iter_mut().enumerate() {
         // SAFETY: between fork and exec the closure makes one system call (rt_sigprocmask), which is
         // async-signal-safe; it allocates nothing and takes no lock.
         unsafe { program.pre_exec(unblock) };
         if begin == Begin::Stopped {
             hold::stop_at_exec(program);
         }
-        running.push(start(program, begin)?);
+        running.push(start(program, at, begin)?);
     }
     let mut started = running.clone();
     let (mut first_code, mut is_terminating) = (None, false);
@@ -78,7 +79,7 @@ pub(crate) fn run(
             match (order, pid) {
                 (Order::Release, _) => running.retain(|it| it != last),
                 (Order::Start, None) if !is_terminating => {
-                    *last = start(program, begin)?;
+                    *last = start(program, at, begin)?;
                     kill(*last, Signal::SIGCONT)?;
                     running.push(*last);
                     return Ok(Some(*last));
@@ -99,9 +100,10 @@ pub(crate) fn run(
     }
 }
 
-fn start(program: &mut Command, begin: Begin) -> io::Result<Pid> {
+fn start(program: &mut Command, at: usize, begin: Begin) -> io::Result<Pid> {
     let name = program.get_program().display().to_string();
     let cannot_run = |error| io::Error::other(format!("cannot run {name}: {error}"));
+    sdk::renew(program, at).map_err(cannot_run)?;
     let pid = pid_of(&program.spawn().map_err(cannot_run)?);
     if begin == Begin::Stopped {
         hold::leave_stopped(pid)?;

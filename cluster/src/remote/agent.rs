@@ -44,6 +44,7 @@ use crate::error::CallContext;
 use crate::network::connections;
 use crate::process::bundled::is_bundled;
 use crate::process::stage::{StageError, stage_command};
+use crate::sdk::Collector;
 use crate::{doctor, trace};
 
 /// The maximum number of concurrent requests. A controller has at most one per thread.
@@ -109,6 +110,8 @@ struct Agent {
     ledger: Mutex<Ledger>,
     /// The node's logs. Set before the node exists, because its prepare steps write to them too.
     logs: OnceLock<Vec<PathBuf>>,
+    /// Makes one of them from the files of the SDK.
+    sdk: Mutex<Option<Collector>>,
     /// Set by the launch request.
     node: OnceLock<Launched>,
     network: Mutex<network::Network>,
@@ -159,6 +162,7 @@ impl Agent {
             },
             ledger: Mutex::new(ledger),
             logs: OnceLock::new(),
+            sdk: Mutex::default(),
             node: OnceLock::new(),
             network: Mutex::default(),
             capture: Mutex::default(),
@@ -223,6 +227,13 @@ impl Agent {
                 answer(id, self.on(|node, name| node.terminate(name, grace_ms)));
             }
             Ask::Start => answer(id, self.start()),
+            Ask::SetVariable { name, value } => {
+                let set = |node: &Cluster, at: &str| node.set_variable(at, &name, &value);
+                answer(
+                    id,
+                    self.on(|node, at| set(node, at).map(|()| histories::Value::Nil)),
+                );
+            }
             Ask::Pause => answer(id, self.on(|node, name| node.pause(name))),
             Ask::Resume => answer(id, self.on(|node, name| node.resume(name))),
             Ask::OnProgram { program, action } => {
@@ -353,6 +364,10 @@ impl Agent {
     }
 
     fn tail(&self, from: &[u64]) -> Result<Tail> {
+        let collected = self.sdk.lock().as_mut().map(Collector::collect);
+        collected
+            .transpose()
+            .or_failed("failed to read the output of the SDK")?;
         let logs = self.logs.get().map_or(&[][..], |logs| logs);
         let piece = |(path, from): (&PathBuf, &u64)| {
             let piece = read_from(path, *from);

@@ -27,6 +27,7 @@ use super::session::{OnLife, Session};
 use super::ssh;
 use super::wire::{Ask, Examined, HostRules, Life, from_json};
 use crate::exit::{ExitCallback, NodeExit};
+use crate::interfaces::Interfaces;
 use crate::network::Entrance;
 use crate::network::links::source_towards;
 use crate::node::running::PREPARE_LIMIT;
@@ -46,8 +47,9 @@ pub struct Remote {
     rules: Mutex<Vec<HostRules>>,
     options: OnceLock<HostOptions>,
     examined: OnceLock<Result<Vec<Examined>, RemoteError>>,
-    membership: Option<Box<dyn Membership + Send + Sync>>,
-    commands: Option<Box<dyn Commands + Send + Sync>>,
+    /// The system's own interfaces.
+    #[doc(hidden)]
+    pub interfaces: Interfaces,
     listeners: Listeners,
     /// The Docker resources, if the nodes run in containers. Must be dropped last.
     lease: Option<Lease>,
@@ -195,8 +197,7 @@ impl Remote {
             nodes: nodes.collect(),
             map,
             examined: OnceLock::new(),
-            membership: None,
-            commands: None,
+            interfaces: Interfaces::default(),
             listeners,
             lease,
         };
@@ -273,12 +274,12 @@ impl Remote {
 
     /// Enables membership changes through the system's own interface.
     pub fn set_membership(&mut self, membership: Box<dyn Membership + Send + Sync>) {
-        self.membership = Some(membership);
+        self.interfaces.membership = Ok(membership);
     }
 
     /// Makes the system's commands available to faults.
     pub fn set_commands(&mut self, commands: Box<dyn Commands + Send + Sync>) {
-        self.commands = Some(commands);
+        self.interfaces.commands = Ok(commands);
     }
 
     /// Returns the error of the first host that stopped answering, if any. Its node's state is then

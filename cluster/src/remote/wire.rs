@@ -44,6 +44,8 @@ pub(super) enum Ask {
     Terminate { grace_ms: u64 },
     /// Restarts the node. Returns evidence.
     Start,
+    /// Sets a variable for the later starts of the node's program.
+    SetVariable { name: String, value: String },
     /// Suspends every process of the node. Returns evidence.
     Pause,
     /// Resumes the node's processes. Returns evidence.

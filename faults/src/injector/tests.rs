@@ -11,6 +11,7 @@ use crate::target::{DiskOperation, Resource};
 
 mod administration;
 mod disks;
+mod failpoints;
 mod names;
 mod network;
 mod processes;

@@ -28,6 +28,8 @@ pub struct Staging<'a> {
     pub events: &'a [Event],
     /// The points to crash at, the most wanted first. Without any, scenarios go by operation alone.
     pub points: &'a [Point],
+    /// The failpoints to arm, the most wanted first. Without any, the run picks from its list.
+    pub failpoints: &'a [String],
     /// The system's commands.
     pub commands: &'a [Offer],
 }
@@ -41,6 +43,7 @@ impl<'a> Staging<'a> {
             every_kind,
             events: &[],
             points: &[],
+            failpoints: &[],
             commands: &[],
         }
     }

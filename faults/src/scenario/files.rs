@@ -27,18 +27,18 @@ const STALL_MS_MAX: u64 = 300;
 
 /// The points that are due. Each scenario starts with the first, since one operation can be part
 /// of different work: a snapshot is written when it is taken, and when it is received.
-pub(super) struct Points<'a> {
-    due: &'a [Point],
+pub(super) struct Points<'a, P> {
+    due: &'a [P],
     taken: BTreeMap<Scenario, usize>,
 }
 
-impl<'a> Points<'a> {
-    pub fn new(due: &'a [Point]) -> Self {
+impl<'a, P: Clone> Points<'a, P> {
+    pub fn new(due: &'a [P]) -> Self {
         let taken = BTreeMap::new();
         Points { due, taken }
     }
 
-    fn take(&mut self, scenario: Scenario) -> Option<Point> {
+    pub fn take(&mut self, scenario: Scenario) -> Option<P> {
         let taken = self.taken.entry(scenario).or_default();
         *taken += 1;
         self.due.iter().cycle().nth(*taken - 1).cloned()
@@ -115,7 +115,7 @@ impl Script<'_> {
     }
 
     /// Sometimes lets a node lead, so that clients see what it has recovered.
-    fn show(&mut self, node: &Name) {
+    pub(super) fn show(&mut self, node: &Name) {
         if self.has(Kind::Partition) && self.one_in(2) {
             self.settle();
             self.make_leader(node);

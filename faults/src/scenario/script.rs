@@ -9,7 +9,7 @@ use super::files::Points;
 use super::{Offer, Staging, Timing};
 use crate::aim::{Direction, Peers, Role, Shape};
 use crate::kinds::common::{Draws, cards};
-use crate::kinds::{Action, Kind};
+use crate::kinds::{Action, Kind, Point};
 use crate::liveness;
 use crate::schedule::{Alias, Condition, Event, Planned};
 use crate::target::Name;
@@ -32,7 +32,8 @@ pub(super) struct Script<'a> {
     pub kinds: &'a BTreeMap<Kind, u32>,
     pub commands: &'a [Offer],
     pub faults: Vec<Planned>,
-    pub points: Points<'a>,
+    pub points: Points<'a, Point>,
+    pub failpoints: Points<'a, String>,
     /// How long the script takes on a cluster that reacts promptly.
     pub expected_ms: u64,
     timing: Timing,
@@ -55,6 +56,7 @@ impl<'a> Script<'a> {
             commands: staging.commands,
             faults: Vec::new(),
             points: Points::new(staging.points),
+            failpoints: Points::new(staging.failpoints),
             expected_ms: 0,
             timing: staging.timing,
             events: staging.events,
@@ -102,7 +104,7 @@ impl<'a> Script<'a> {
         (planned.until, planned.for_ms) = (until, self.limit_ms - began_ms);
     }
 
-    /// Lets a rule on disks end beside the script's steps: as soon as it has fired, or after this
+    /// Lets a rule on disks or a failpoint end beside the script's steps: as soon as it has fired, or after this
     /// many election timeouts and a start.
     pub fn end_when_fired(&mut self, Begun(place): Begun, timeouts: f64) {
         self.open.remove(&place);

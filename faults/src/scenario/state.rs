@@ -51,6 +51,8 @@ pub enum State {
     TransferAsked,
     /// A declared command ran.
     CommandRan,
+    /// A node crashed or slept at a failpoint.
+    FailpointFired,
 }
 by_name!(State, "state");
 

@@ -131,6 +131,14 @@ impl Agenda {
         met.iter().any(is_all_follow) || self.due.iter().any(|it| it.1 == index && it.0 <= now_ms)
     }
 
+    /// Lets every active fault end by `now_ms`. Returns whether any is left to heal.
+    pub fn end_all(&mut self, now_ms: u64) -> bool {
+        for open in &mut self.open {
+            open.ends_ms = open.ends_ms.min(now_ms);
+        }
+        !self.open.is_empty()
+    }
+
     /// Records whether every node answers and all agree on one leader.
     pub fn set_all_follow(&mut self, all_follow: bool) {
         self.progress.all_follow = all_follow;

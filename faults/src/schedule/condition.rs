@@ -17,7 +17,7 @@ use crate::target::{FileAccess, FileOperation, Name};
 /// `"1000 ok writes"`, `"500 ok reads"`, `"2000 ok operations"`, `"fault 2 injected"`,
 /// `"fault 2 healed"`, `"fault 2 began"`, `"fault 2 ended"`, `"all nodes follow"`, `"300ms"`,
 /// `"n1 logs vote"`, `"any node logs /compacted \d+/"`, `"n1 does rename snap/*"`,
-/// `"fault 2 fired"`, `"leader elected or 2s"`.
+/// `"n1 reaches /snapshot/"`, `"any program reaches /commit/"`, `"fault 2 fired"`, `"leader elected or 2s"`.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 #[non_exhaustive]
@@ -54,8 +54,11 @@ pub enum Condition {
     LogsLine(String, Option<Name>),
     /// This node, or any, made such a file operation.
     Does(FileAccess, Option<Name>),
-    /// The disk fault with this ID has met an operation. If that crashed a node, the node is dead.
+    /// The disk fault or the failpoint with this ID has acted on a node.
     Fired(u64),
+    /// This node, or any node or test, sent an event or passed an assertion that matches this
+    /// regular expression.
+    Reaches(String, Option<Name>),
 }
 
 impl Condition {
@@ -76,9 +79,10 @@ impl Condition {
     pub fn node(&self) -> Option<&Name> {
         match self {
             Condition::Leads(node) => Some(node),
-            Condition::Logs(_, node) | Condition::LogsLine(_, node) | Condition::Does(_, node) => {
-                node.as_ref()
-            }
+            Condition::Logs(_, node)
+            | Condition::LogsLine(_, node)
+            | Condition::Reaches(_, node)
+            | Condition::Does(_, node) => node.as_ref(),
             Condition::Within(condition, _) => condition.node(),
             _ => None,
         }
@@ -107,6 +111,7 @@ impl Condition {
         match self {
             Condition::Logs(event, _) => Some(Sign::Event(*event)),
             Condition::LogsLine(pattern, _) => Some(Sign::Pattern(pattern.clone())),
+            Condition::Reaches(pattern, _) => Some(Sign::Reached(pattern.clone())),
             Condition::Does(access, _) => Some(Sign::File(access.clone())),
             Condition::Within(condition, _) => condition.sign(),
             _ => None,
@@ -121,7 +126,8 @@ impl Condition {
      leads\", \"2 nodes lead\", \"1000 ok writes\", \"1000 ok reads\", \"1000 ok operations\", \
      \"fault 2 injected\", \"fault 2 healed\", \"fault 2 began\", \"fault 2 ended\", \"all nodes \
      follow\", \"300ms\", \"n1 logs EVENT\", \"any node logs /PATTERN/\", \
-     \"n1 does rename PATH\", \"fault 2 fired\", \"leader elected or 2s\"; \
+     \"any program reaches /PATTERN/\", \"n1 does rename PATH\", \
+     \"fault 2 fired\", \"leader elected or 2s\"; \
      the events are {events})",
     events = Vec::from_iter(Event::ALL.iter().map(|it| it.name())).join(", ")
 )]
@@ -132,19 +138,25 @@ impl FromStr for Condition {
 
     fn from_str(text: &str) -> Result<Self, UnknownCondition> {
         // A pattern is one word, from the first slash to the last, whatever it holds.
+        let takes_pattern =
+            |head: &str| matches!(head.split_whitespace().last(), Some("logs" | "reaches"));
         let (head, pattern, tail) = match (text.find('/'), text.rfind('/')) {
-            (Some(from), Some(to)) if text[..from].trim_end().ends_with(" logs") => {
+            (Some(from), Some(to)) if takes_pattern(&text[..from]) => {
                 (&text[..from], Some(&text[from..=to]), &text[to + 1..])
             }
             _ => (text, None, ""),
         };
         let words = head.split_whitespace().chain(pattern);
         let words: Vec<&str> = words.chain(tail.split_whitespace()).collect();
-        let logs = |what: &str, node| match what.strip_prefix('/') {
-            Some(rest) => (rest.strip_suffix('/').filter(|it| !it.is_empty()))
-                .map(|pattern| Condition::LogsLine(pattern.to_owned(), node)),
+        let in_slashes = |word: &str| {
+            let pattern = word.strip_prefix('/')?.strip_suffix('/')?;
+            (!pattern.is_empty()).then(|| pattern.to_owned())
+        };
+        let logs = |what: &str, node| match in_slashes(what) {
+            Some(pattern) => Some(Condition::LogsLine(pattern, node)),
             None => what.parse().ok().map(|event| Condition::Logs(event, node)),
         };
+        let reaches = |what, node| Some(Condition::Reaches(in_slashes(what)?, node));
         let does = |operation: &str, path: &str, node| {
             let operation: FileOperation = operation.parse().ok()?;
             Some(Condition::Does(FileAccess::new(operation, path), node))
@@ -160,6 +172,8 @@ impl FromStr for Condition {
             ["all", "nodes", "follow"] => Some(Condition::AllFollow),
             ["any", "node", "logs", what] => logs(what, None),
             [node, "logs", what] => logs(what, Some(node.into())),
+            ["any", "program", "reaches", what] => reaches(what, None),
+            [node, "reaches", what] => reaches(what, Some(node.into())),
             ["any", "node", "does", operation, path] => does(operation, path, None),
             [node, "does", operation, path] => does(operation, path, Some(node.into())),
             ["fault", id, "fired"] => number(id).map(Condition::Fired),
@@ -186,6 +200,8 @@ impl fmt::Display for Condition {
         match self {
             Condition::Logs(event, _) => write!(f, "{who} logs {event}"),
             Condition::LogsLine(pattern, _) => write!(f, "{who} logs /{pattern}/"),
+            Condition::Reaches(pattern, None) => write!(f, "any program reaches /{pattern}/"),
+            Condition::Reaches(pattern, _) => write!(f, "{who} reaches /{pattern}/"),
             Condition::Does(access, _) => write!(f, "{who} does {access}"),
             Condition::Fired(id) => write!(f, "fault {id} fired"),
             Condition::Leaders(1) => f.write_str("leader elected"),
@@ -300,6 +316,7 @@ impl Baseline {
         let (sign, wanted) = (condition.sign()?, condition.node());
         let is_wanted = |node| match wanted {
             Some(wanted) => progress.aliases.node(wanted) == Some(node),
+            None if matches!(sign, Sign::Reached(_)) => true,
             None => now.nodes.is_empty() || now.nodes.contains(node),
         };
         let lines = progress.sightings.after(self.line, &sign);
@@ -328,9 +345,10 @@ impl Baseline {
             Condition::Ended(id) => progress.ended.contains(id),
             Condition::AllFollow => progress.all_follow,
             Condition::Fired(id) => now.fired.contains(id),
-            Condition::Logs(..) | Condition::LogsLine(..) | Condition::Does(..) => {
-                self.sighting(condition, now, progress).is_some()
-            }
+            Condition::Logs(..)
+            | Condition::LogsLine(..)
+            | Condition::Reaches(..)
+            | Condition::Does(..) => self.sighting(condition, now, progress).is_some(),
             Condition::Time(time_ms) => passed_ms >= *time_ms,
             Condition::Within(first, limit_ms) => {
                 passed_ms >= *limit_ms || self.has_met(first, now, progress)
@@ -413,6 +431,8 @@ mod tests {
             "leader@old leads or 1500ms",
             "any node logs snapshot_begun",
             "follower1@old logs vote or 20ms",
+            "n1 reaches /a b/",
+            "any program reaches /^x/ or 20ms",
             "n1 logs /a  or b/c or 1s/",
             "any node logs / x / or 20ms",
         ] {
@@ -435,6 +455,7 @@ mod tests {
             "n1 logs votes",
             "n1 logs /",
             "n1 logs //",
+            "n1 reaches vote",
             "n1 logs /a",
             "logs /a/",
             "leader elected or n1 leads",

@@ -13,7 +13,10 @@ impl Kind {
     /// Returns whether it goes through the system's own interfaces, which a run has only for its
     /// main group.
     fn needs_main_group(self) -> bool {
-        self.needs_membership() || self.needs_commands() || self.needs_versions()
+        self.needs_membership()
+            || self.needs_commands()
+            || self.needs_versions()
+            || self.needs_failpoints()
     }
 
     fn can_hit_one_program(self) -> bool {

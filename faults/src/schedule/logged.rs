@@ -37,6 +37,8 @@ pub enum Sign {
     Event(Event),
     /// A match of this regular expression.
     Pattern(String),
+    /// An event or an assertion of the SDK, whose name or message matches this regular expression.
+    Reached(String),
     /// Not a line, but an operation on the node's disk.
     File(FileAccess),
 }

@@ -1,6 +1,7 @@
 //! A cluster in memory, for tests: it keeps the state a real one would have, and records calls.
 
 mod administration;
+mod failpoints;
 mod names;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -90,6 +91,8 @@ struct State {
     disk_rules: BTreeMap<(Name, u64), i64>,
     /// The same for failed lookups.
     failed_lookups: BTreeMap<(Name, u64), u64>,
+    /// Each armed failpoint, and whether it has fired.
+    failpoints: BTreeMap<(Name, u64), (super::Arming, bool)>,
     parts: BTreeMap<Name, Part>,
     /// The commands that wait for a stopped node.
     blocked: BTreeMap<Name, Sender<Result<Value, TargetError>>>,
@@ -124,6 +127,7 @@ impl Fake {
             unsynced_bytes: 0,
             disk_rules: BTreeMap::new(),
             failed_lookups: BTreeMap::new(),
+            failpoints: BTreeMap::new(),
             parts: names
                 .iter()
                 .map(|name| (name.clone(), Part::Voter))
@@ -249,6 +253,14 @@ impl Fake {
 impl Target for Fake {
     fn nodes(&self) -> Vec<Name> {
         self.names.clone()
+    }
+
+    fn failpoints(&self) -> Result<&dyn super::Failpoints, Unavailable> {
+        Ok(self)
+    }
+
+    fn set_variable(&self, node: &str, name: &str, _: &str) -> Result<(), TargetError> {
+        self.call(format!("set {name} of {node}")).map(drop)
     }
 
     fn names(&self) -> Result<&dyn super::Names, Unavailable> {

@@ -8,8 +8,9 @@ mod restarts;
 use checkers::Verdict;
 use checkers::results::Check;
 use checkers::results::Concern;
+use faults::evidence::FailpointHit;
 use faults::kinds::Kind;
-use histories::FaultSpan;
+use histories::{FaultSpan, Point};
 
 use super::{Checker, Method, Scope};
 use crate::judge::record::Record;
@@ -43,13 +44,16 @@ fn node_exits(record: &Record<'_>) -> Option<Check> {
         let text = exit
             .note
             .map_or_else(|value| value.to_string(), |it| it.text);
+        // Histories store the node's last log lines in the same text. They go in the details.
+        let summary = text.split([';', '\n']).next().unwrap_or_default();
         if let Some(FaultSpan { id, kind, .. }) = excuse {
+            // The stack of a panic that was asked for says nothing.
+            let is_asked_for = **kind == *Kind::Failpoint.name();
+            let text = if is_asked_for { summary } else { &text };
             details.push(format!("under fault {id} ({kind}): {text}"));
             continue;
         }
         if check.verdict == Verdict::Valid {
-            // Histories store the node's last log lines in the same text. They go in the details.
-            let summary = text.split([';', '\n']).next().unwrap_or_default();
             check =
                 Check::unknown(NAME, summary).with_hint("the node's logs are in the run folder");
         }
@@ -67,16 +71,31 @@ fn is_excused_by(exit: &Noted<NodeExit>, fault: &FaultSpan) -> bool {
     let Ok(NodeExit { node, died_of, .. }) = &exit.note else {
         return false;
     };
-    let kind: Option<Kind> = fault.kind.parse().ok();
-    let may_end = kind.is_some_and(Kind::may_end_nodes);
-    let began = fault.begin.is_some_and(|begin| begin.index < exit.index);
-    // Corruption outlasts its fault. For other faults, allow for the detection delay.
-    let is_over = !kind.is_some_and(Kind::damage_lasts)
-        && fault
-            .heal
-            .is_some_and(|heal| heal.time_ns + NOTICED_LIMIT_NS < exit.time_ns);
-    let hit = fault.targets.iter().any(|target| **target == **node);
-    may_end && hit && began && (!is_over || *died_of == Some(fault.id))
+    may_end(fault, node, exit) || *died_of == Some(fault.id)
+}
+
+/// Returns whether a correct node may give up under this fault, at the time of a note.
+pub(super) fn may_end<N>(fault: &FaultSpan, node: &str, noted: &Noted<N>) -> bool {
+    let Ok(kind) = fault.kind.parse::<Kind>() else {
+        return false;
+    };
+    let began = fault.begin.is_some_and(|begin| begin.index < noted.index);
+    let hit = fault.targets.iter().any(|target| **target == *node);
+    let is_in_force = |heal: Point| match kind.needs_failpoints() {
+        // Only its own crash is excused. What follows the restart is what it is after.
+        true => {
+            noted.index < heal.index
+                && FailpointHit::on(node, &fault.heal_evidence).is_some_and(|it| it.crashed)
+        }
+        // Corruption outlasts its fault. For other faults, allow for the detection delay.
+        false => {
+            kind.damage_lasts() || noted.time_ns <= heal.time_ns.saturating_add(NOTICED_LIMIT_NS)
+        }
+    };
+    (kind.may_end_nodes() || kind.needs_failpoints())
+        && hit
+        && began
+        && fault.heal.is_none_or(is_in_force)
 }
 
 #[cfg(test)]

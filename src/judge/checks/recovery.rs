@@ -8,13 +8,13 @@ use histories::Outcome;
 
 use super::{Checker, Method, Scope};
 use crate::judge::record::Record;
-use crate::notes::ending::Nodes;
+use crate::notes::ending::{Nodes, Recovery};
 
 pub(crate) const NAME: &str = "recovery";
 
 pub(super) const CHECK: Checker = Checker {
     name: NAME,
-    applies: |record| record.is_run(),
+    applies: |record| record.is_run() && (!record.has_only_tests() || record.has::<Recovery>()),
     concern: None,
     scope: Scope::WholeRun,
     method: Method::Read(recovery),
@@ -23,6 +23,11 @@ pub(super) const CHECK: Checker = Checker {
 fn recovery(record: &Record<'_>) -> Option<Check> {
     let unchecked = || Check::unknown(NAME, "the run ended before recovery could be checked");
     let mut check = checkers::analyses::recovery(&record.nemesis).unwrap_or_else(unchecked);
+    if record.has_only_tests() {
+        check
+            .details
+            .push("without clients, a leader counts as service".to_owned());
+    }
     if check.verdict == Verdict::Invalid {
         check.details.extend(last_errors(record));
     }

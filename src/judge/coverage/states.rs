@@ -194,6 +194,7 @@ impl Part<'_> {
             State::WriteTorn => lost(|it| it.torn_bytes > 0),
             State::FileDamaged => any(&|it| it.kind.damage_lasts() && it.took_effect()),
             State::CrashedAtOperation => effect(Kind::CrashPoint),
+            State::FailpointFired => effect(Kind::Failpoint),
             State::MembersChanged => effect(Kind::MemberChange),
             State::NodeReplaced => {
                 any(&|it| it.kind.empties_nodes() && it.took_effect() && it.span.heal.is_some())

@@ -66,9 +66,17 @@ impl Onset {
             })?;
             Some(between(from_ns, to_ns, None))
         };
-        (of_operations().or_else(of_terms).or_else(of_digests))
-            .or_else(of_node)
-            .or_else(of_service)
+        let of_report = || {
+            scene
+                .reported()
+                .map(|it| between(it.from_ns, it.to_ns, None))
+        };
+        (of_operations()
+            .or_else(of_report)
+            .or_else(of_terms)
+            .or_else(of_digests))
+        .or_else(of_node)
+        .or_else(of_service)
     }
 }
 

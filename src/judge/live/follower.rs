@@ -15,6 +15,7 @@ use checkers::{Cancel, Limits};
 use histories::Tail;
 use parking_lot::Mutex;
 
+use super::inside::Inside;
 use super::transactions::Transactions;
 use super::{Findings, PAUSE_PER_CHECK, POLL_INTERVAL};
 use crate::interrupt::STOP_FILE;
@@ -70,6 +71,7 @@ pub(super) struct Follower {
     program: Option<Result<LiveProgram>>,
     /// None where the workload has no transactions.
     transactions: Option<Transactions>,
+    inside: Inside,
     /// The earliest time of the next check.
     next_check: Instant,
     /// Dropped when it exceeds the memory limit, which leaves positions to the final check.
@@ -99,13 +101,14 @@ impl Follower {
             _ => by_model(plan, &criteria),
         };
         let transactions = Transactions::of(criteria);
-        if let (Err(why), None) = (&model, &transactions) {
+        if let (Err(why), None, false) = (&model, &transactions, plan.has_only_tests()) {
             findings.lock().ended = Some(why.to_string());
         }
         Follower {
             model: model.ok(),
             program,
             transactions,
+            inside: Inside::default(),
             next_check: Instant::now(),
             positions: Some(positions),
             memory_bytes: limits(plan).memory_bytes,
@@ -195,6 +198,7 @@ impl Follower {
             program.describe(events.iter());
         }
         for (at, event) in events.iter().enumerate() {
+            self.inside.push(&event);
             if let Some(model) = &mut self.model {
                 model.push(&event).map_err(Error::usage)?;
             }
@@ -252,6 +256,9 @@ impl Follower {
                 findings.stopped = std::fs::write(stop, "").is_ok();
             }
         }
+        findings.violations = findings
+            .violations
+            .max(self.inside.violation.is_some().into());
         let is_too_much = |bytes: usize| bytes as u64 > self.memory_bytes;
         if (self.positions.as_ref()).is_some_and(|positions| is_too_much(positions.bytes())) {
             self.positions = None;
@@ -266,6 +273,9 @@ impl Follower {
 
     /// Returns a violation from any of the checks, as [`Findings`] holds it.
     fn violation(&self) -> Option<(Option<&'static str>, String)> {
+        if let Some((check, why)) = &self.inside.violation {
+            return Some((Some(check), why.clone()));
+        }
         let by_model = self.model.as_ref().and_then(Live::violation);
         if let Some(violation) = by_model {
             return Some((None, describe(violation)));

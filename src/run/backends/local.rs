@@ -10,7 +10,7 @@ use std::time::Instant;
 use basics::{Context, Error, Result};
 use cluster::network::Network;
 use cluster::{
-    Addresses, CaptureSpec, Cluster, ClusterOptions, ClusterSpec, Entrance, Mode, NetworkSpec,
+    Addresses, CaptureSpec, Cluster, ClusterOptions, ClusterSpec, Entrance, Mode, NetworkSpec, sdk,
 };
 use faults::Target;
 use histories::Recorder;
@@ -21,8 +21,7 @@ use super::{Backend, Setup, Started, Starter};
 use crate::notes::Note;
 use crate::notes::incidents::Disturbance;
 use crate::plan::{DiskKind, NetworkPlan};
-use crate::run::system::commands::SystemCommands;
-use crate::run::system::{System, groups, members};
+use crate::run::system::{System, groups};
 
 pub const STARTER: Starter = Starter {
     name: "local",
@@ -106,13 +105,7 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
         let on_start = exits.versions().begin(&versions);
         cluster.set_versions(&versions, &on_start)?;
     }
-    let commands = SystemCommands::of(system, cluster.control_entrance())?;
-    if let Some(commands) = commands {
-        cluster.set_commands(Box::new(commands));
-    }
-    if let Some(members) = members::of(system, cluster.control_entrance())? {
-        cluster.set_membership(members);
-    }
+    cluster.interfaces = super::interfaces(system, cluster.control_entrance(), folder)?;
     Ok(Started {
         load: served.load(plan, folder)?,
         groups,
@@ -199,13 +192,19 @@ fn write_files(system: &System) -> Result<()> {
     Ok(())
 }
 
-/// Returns whether `folder` contains a non-empty file other than the standard stream logs and the
+/// Returns whether `folder` contains a non-empty file other than our logs and the
 /// certificates. Returns `true` if it cannot be read.
 fn holds_data(folder: &Path) -> bool {
     let Ok(entries) = fs::read_dir(folder) else {
         return true;
     };
-    let ours = ["stdout.log", "stderr.log", systems::tls::FOLDER];
+    let ours = [
+        "stdout.log",
+        "stderr.log",
+        sdk::LOG,
+        sdk::FOLDER,
+        systems::tls::FOLDER,
+    ];
     let mut entries = entries
         .flatten()
         .filter(|entry| ours.iter().all(|it| entry.file_name() != *it));

@@ -14,8 +14,7 @@ use super::{Backend, Setup, Started};
 use crate::notes::Note;
 use crate::notes::incidents::Disturbance;
 use crate::plan::DiskKind;
-use crate::run::system::commands::SystemCommands;
-use crate::run::system::{System, groups, members};
+use crate::run::system::{System, groups};
 use crate::store::RunFolder;
 
 /// Has the connected agents start their nodes.
@@ -67,12 +66,7 @@ pub fn start(setup: &Setup<'_>, mut remote: Remote, places: &[NodePlace]) -> Res
         started.or_failed("failed to start the cluster")?;
         group.run_steps(Moment::Bootstrap)
     })?;
-    if let Some(commands) = SystemCommands::of(system, Entrance::plain())? {
-        remote.set_commands(Box::new(commands));
-    }
-    if let Some(members) = members::of(system, Entrance::plain())? {
-        remote.set_membership(members);
-    }
+    remote.interfaces = super::interfaces(system, Entrance::plain(), folder)?;
     Ok(Started {
         load: served.load(plan, folder)?,
         groups,
@@ -84,7 +78,8 @@ fn nodes(system: &System, folder: &RunFolder) -> Result<Vec<RemoteNode>> {
     let nodes = system.nodes()?.into_iter().enumerate().map(|(at, spec)| {
         let here = folder.node_path(&spec.name);
         let streams = ["stdout.log", "stderr.log"].map(|name| here.join(name));
-        let logs = system.own_logs(at)?;
+        let mut logs = system.own_logs(at)?;
+        logs.push(spec.log_dir.join(cluster::sdk::LOG));
         let kept = logs.iter().map(|log| system.kept(folder, at, log));
         Ok(RemoteNode {
             fetched: streams.into_iter().chain(kept).collect(),

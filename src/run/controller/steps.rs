@@ -7,6 +7,7 @@ mod injection;
 mod notes;
 mod progress;
 mod setup;
+mod testing;
 
 use std::fs::File;
 use std::sync::{Arc, mpsc};
@@ -29,6 +30,7 @@ use crate::plan::format::Plan;
 use crate::run::backends::{self, Backend, Setup, Started};
 use crate::run::clients::{Clients, Milestones};
 use crate::run::clock::Clock;
+use crate::run::drivers::quiet::Quiet;
 use crate::run::monitors::exits::Exits;
 use crate::run::monitors::leader::{Change, LeaderMonitor};
 use crate::run::monitors::logs::{Excuses, Keeper};
@@ -36,7 +38,7 @@ use crate::run::monitors::outages;
 use crate::run::monitors::replicas::Probes;
 use crate::run::phase::{Phase, Signal};
 use crate::run::system::System;
-use crate::store::RunFolder;
+use crate::store::{RunFolder, TESTS};
 use crate::units::ms;
 
 /// The polling interval for a stop request.
@@ -119,6 +121,10 @@ fn start_run_and_stop(
     exits.record_from_now(recorder.clone(), clock.clone(), notifier.clone());
     let after_ms = ms(begun.elapsed());
     notifier.send(Notice::Ready { after_ms });
+    let quiet = plan
+        .tests
+        .as_ref()
+        .map(|_| Quiet::new(&folder.path().join(TESTS)));
     let run = Run {
         plan,
         folder,
@@ -129,6 +135,8 @@ fn start_run_and_stop(
         logs: &logs,
         available,
         active: Mutex::default(),
+        quiet: quiet.transpose()?,
+        led: Mutex::default(),
         reconnected: Mutex::new(begun),
         excuses: &exits.excuses,
         signal,
@@ -139,6 +147,7 @@ fn start_run_and_stop(
     };
     run.note_beginning()?;
     run.note_events(recorder.clone());
+    logs.record_assertions(recorder.clone());
     let stopped = run.go_through_phases();
     run.note_end();
     // A lost cluster is the cause of any later error, so report the loss.
@@ -165,6 +174,9 @@ fn start_run_and_stop(
     for events in logs.events {
         events.record(&recorder);
     }
+    if let Some(assertions) = logs.assertions {
+        assertions.record(&recorder);
+    }
     let recorded = recorder.finish();
     let stopped = stopped?;
     let events = recorded.map_err(Error::failed)?.events;
@@ -186,6 +198,9 @@ struct Run<'a> {
     /// The kinds of faults that can be injected.
     available: Vec<Kind>,
     active: Mutex<Vec<injection::Active>>,
+    /// `None` without tests.
+    quiet: Option<Quiet>,
+    led: Mutex<testing::Led>,
     /// When the nodes will have tried again to reach each other, after the faults so far.
     reconnected: Mutex<Instant>,
     /// The log ranges in which a fault explains failures.
@@ -253,6 +268,7 @@ impl Run<'_> {
                 spawn(scope, "leaders", || self.watch_leaders(group))?;
             }
             self.await_service(before)?;
+            let drivers = self.begin_tests()?;
             // Two versions of a program need not compute the same digest.
             let has_versions = self.available.iter().any(|kind| kind.needs_versions());
             let is_alike = |it: &Probes<'_>| !(has_versions && it.system.is_main);
@@ -267,6 +283,12 @@ impl Run<'_> {
                 spawn(scope, "outages", || self.watch_outages())?;
             }
             let zero = self.schedule_zero();
+            let drive = |mut drivers| {
+                spawn(scope, "tests", move || {
+                    self.drive_tests(&mut drivers).map(|()| drivers)
+                })
+            };
+            let tests = drivers.map(drive).transpose()?;
             let nemesis = spawn(scope, "nemesis", move || {
                 if !self.is_over() {
                     self.inject_faults(zero, &mut injector, replicated);
@@ -278,8 +300,10 @@ impl Run<'_> {
             self.signal.advance(Phase::Heal);
             let mut injector = nemesis.join().map_err(|_| bug("the nemesis"))?;
             self.heal(&mut injector)?;
-            let never_served =
-                stopped && !self.groups.is_empty() && !self.clients.tally.has_served();
+            let drivers = tests
+                .map(|it| it.join().map_err(|_| bug("the tests"))?)
+                .transpose()?;
+            let never_served = stopped && self.must_serve() && !self.clients.tally.has_served();
             self.signal.advance(match self.is_broken() || never_served {
                 true => Phase::Over,
                 false => Phase::Recover,
@@ -291,7 +315,11 @@ impl Run<'_> {
                     self.finish_healing(&mut injector)?;
                 }
                 self.await_nodes(has_recovered)?;
-                self.run_final_reads(&clients, &probes, has_recovered)?;
+                drivers.map_or(Ok(()), |it| self.finish_tests(it, has_recovered))?;
+                match self.plan.has_only_tests() {
+                    true => drop(self.compare_replicas(&probes, 0)?),
+                    false => self.run_final_reads(&clients, &probes, has_recovered)?,
+                }
             }
             self.signal.advance(Phase::Over);
             clients.join().map_err(|_| bug("a client"))??;
@@ -333,6 +361,11 @@ impl Run<'_> {
     /// Returns whether a broken client or a lost cluster keeps the run from continuing.
     fn is_broken(&self) -> bool {
         self.clients.load.complaints.first().is_some() || self.backend.lost().is_some()
+    }
+
+    /// Returns whether clients must get answers. Only a system with a definition promises that.
+    fn must_serve(&self) -> bool {
+        !self.groups.is_empty() && !self.plan.has_only_tests()
     }
 
     fn is_asked_to_stop(&self) -> bool {

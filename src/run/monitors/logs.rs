@@ -1,14 +1,15 @@
-//! Finds the failures and events that a definition names in the nodes' logs, and reads log tails.
+//! Finds failures, events and assertions in the logs of nodes and tests, and reads log tails.
 
+mod assertions;
 mod events;
 mod excuses;
 mod keeper;
+mod log;
 mod search;
 
-use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use crate::run::system::System;
 use crate::store::RunFolder;
@@ -51,24 +52,11 @@ fn last_of<'a>(lines: &'a [&'a str]) -> &'a [&'a str] {
     &lines[from..lines.len().min(from + LAST_LINES)]
 }
 
-/// Returns the paths of a node's logs.
-pub fn files(system: &System, folder: &RunFolder, at: usize) -> BTreeSet<PathBuf> {
-    let mut files = BTreeSet::new();
-    // Paths with invalid placeholders were rejected before the nodes started.
-    let own = system.own_logs(at).unwrap_or_default();
-    files.extend(own.iter().map(|log| system.kept(folder, at, log)));
-    let node = folder.node_path(&system.place(at).name);
-    files.extend(["stdout.log", "stderr.log"].map(|name| node.join(name)));
-    files
-}
-
-/// Returns the path relative to the `nodes` folder, such as `n1/stderr.log`.
+/// Returns the path relative to the `nodes` folder, such as `n1/stderr.log`, or else to the run's.
 fn shown(folder: &RunFolder, path: &Path) -> String {
-    let nodes = folder.path().join("nodes");
-    path.strip_prefix(nodes)
-        .unwrap_or(path)
-        .display()
-        .to_string()
+    let below = path.strip_prefix(folder.path().join("nodes"));
+    let below = below.or_else(|_| path.strip_prefix(folder.path()));
+    below.unwrap_or(path).display().to_string()
 }
 
 #[cfg(test)]

@@ -7,18 +7,21 @@ use std::time::{Duration, Instant};
 use crate::run::system::System;
 
 /// How long a node may take to accept a connection.
-const CONNECT_LIMIT: Duration = Duration::from_millis(300);
+const CONNECT_LIMIT_MS: u64 = 300;
+/// How long the last probe of a node may take. A slow answer is not a missing one.
+const LAST_LIMIT_MS: u64 = 5_000;
 /// How often nodes that do not serve yet are asked.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Returns the error if node `at` does not serve.
-fn problem(system: &System, at: usize) -> Option<String> {
+fn problem(system: &System, at: usize, patience_ms: u64) -> Option<String> {
     let port = system.definition.port(&system.definition.ready.port);
     let address = SocketAddr::from((system.place(at).ip, port));
-    let connect = || TcpStream::connect_timeout(&address, CONNECT_LIMIT);
+    let limit = Duration::from_millis(CONNECT_LIMIT_MS.max(patience_ms));
+    let connect = || TcpStream::connect_timeout(&address, limit);
     // A worker has no port.
     match (port > 0).then(connect).transpose() {
-        Ok(_) => system.check_ready(at).err().map(String::from),
+        Ok(_) => system.check_ready(at, patience_ms).err().map(String::from),
         Err(error) => Some(format!("{address}: {error}")),
     }
 }
@@ -32,8 +35,11 @@ pub fn await_all(
 ) -> Vec<Option<String>> {
     let end = Instant::now() + Duration::from_millis(limit_ms);
     loop {
-        let problems = Vec::from_iter(nodes.iter().map(|(system, at)| problem(system, *at)));
-        if problems.iter().all(Option::is_none) || Instant::now() >= end || is_over() {
+        let is_last = Instant::now() >= end;
+        let patience_ms = if is_last { LAST_LIMIT_MS } else { 0 };
+        let ask = |(system, at): &(&System, usize)| problem(system, *at, patience_ms);
+        let problems = Vec::from_iter(nodes.iter().map(ask));
+        if problems.iter().all(Option::is_none) || is_last || is_over() {
             return problems;
         }
         thread::sleep(POLL_INTERVAL);

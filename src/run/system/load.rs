@@ -1,13 +1,14 @@
 //! The clients that a system's definition names.
 
+use std::ffi::OsString;
 use std::sync::Arc;
 
 use basics::Result;
-use workloads::KeyRing;
-use workloads::Workload;
 use workloads::clients::Node;
+use workloads::clients::none::NoClient;
 use workloads::clients::program::Probers;
 use workloads::clients::protocol::Setting;
+use workloads::{Client, KeyRing, Workload};
 
 use super::System;
 use crate::notes::setup::Consistency;
@@ -28,24 +29,43 @@ pub(super) fn probers(shared: &Setting, nodes: Arc<[Node]>) -> Arc<Probers> {
 }
 
 impl System {
+    /// Returns the variables that the definition gives the user's tests.
+    pub fn test_variables(&self) -> Result<Vec<(OsString, OsString)>> {
+        let scope = self
+            .scope(0)?
+            .with_certificates_in(&self.certificates.folder);
+        let variables = self.definition.tests.env.iter();
+        variables
+            .map(|(name, value)| Ok((name.into(), scope.expand(value)?.into())))
+            .collect()
+    }
+
     /// Returns the plan's workload with this system's clients.
     pub fn load(&self, plan: &Plan, folder: &RunFolder) -> Result<Load> {
-        let workload = workloads::kinds::named(&plan.workload.name)?;
+        let workload = match plan.has_only_tests() {
+            // No client draws from it.
+            true => &workloads::kinds::REGISTER,
+            false => workloads::kinds::named(&plan.workload.name)?,
+        };
         let mut setting = setting(plan, folder, self.client_nodes());
         // A program that is broken as a probe says nothing about the system either.
         let complaints = self.probers.complaints();
         setting.complaints = complaints.clone();
         setting.connector = self.connector().map_err(|why| self.problem(why))?;
         setting.login = self.login().map_err(|why| self.problem(why))?;
-        let factory = self
-            .client()?
-            .clients(setting)
-            .map_err(|error| self.problem(error))?;
+        let factory = match plan.has_only_tests() {
+            true => Box::new(|_: u32| Box::new(NoClient::default()) as Box<dyn Client>),
+            false => self
+                .client()?
+                .clients(setting)
+                .map_err(|why| self.problem(why))?,
+        };
         let options = load::options(plan, workload.defaults())?;
         // Placeholders stay, since the history records the script.
         let client = self.plan.client()?;
         let lacking = client
             .support(workload)
+            .filter(|_| !plan.has_only_tests())
             .map_or_else(Vec::new, |it| it.lacking);
         let consistency = match &plan.check.consistency[..] {
             [] => Consistency {

@@ -1,6 +1,7 @@
 //! The commands that start each node of a system.
 
 use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use basics::{Context, Error, Result};
@@ -51,7 +52,7 @@ impl System {
             NodeProbe::new(ask, self, at)?;
         }
         let system = self.clone();
-        let readiness = Readiness::Answer(port, Arc::new(move |_| Ok(system.check_ready(at)?)));
+        let readiness = Readiness::Answer(port, Arc::new(move |_| Ok(system.check_ready(at, 0)?)));
         Ok(NodeSpec {
             name: place.name.as_str().into(),
             commands,
@@ -86,6 +87,20 @@ impl System {
         let mut main = NodeCommand::own(args);
         if let Some(path) = &program.path {
             main.program.clone_from(path);
+        }
+        if let Some(port) = self
+            .definition
+            .failpoints
+            .iter()
+            .find_map(|it| it.port.as_ref())
+        {
+            // A node with a network of its own may get another address.
+            let ip = match self.has_names {
+                true => Ipv4Addr::UNSPECIFIED,
+                false => self.places[at].ip,
+            };
+            let address = format!("{ip}:{}", self.definition.port(port));
+            main.env.push(("GOFAIL_HTTP".into(), address.into()));
         }
         for (name, value) in &self.definition.node.env {
             main.env.push((name.into(), scope.expand(value)?.into()));

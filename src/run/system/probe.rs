@@ -204,6 +204,12 @@ impl NodeProbe {
         NodeProbe { limit_ms, ..self }
     }
 
+    /// Raises the time limit, if it is lower.
+    pub fn at_least(self, limit_ms: u64) -> Self {
+        let limit_ms = limit_ms.max(self.limit_ms);
+        self.within(limit_ms)
+    }
+
     /// Runs the probe on a new runtime and blocks until it completes.
     pub fn ask_blocking(&self) -> Result<String> {
         runtime()?.block_on(self.ask())

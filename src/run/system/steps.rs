@@ -191,8 +191,8 @@ impl System {
     }
 
     /// Checks that the steps of node `at`'s last start are done, and that it answers `ready.ask`.
-    /// Call it on a thread whose network reaches the node.
-    pub fn check_ready(&self, at: usize) -> Result<()> {
+    /// It gets at least `patience_ms` for that. Call it on a thread whose network reaches the node.
+    pub fn check_ready(&self, at: usize, patience_ms: u64) -> Result<()> {
         if let Some(why) = self.lives.lock().get(&at).and_then(|it| it.pending.clone()) {
             return Err(why);
         }
@@ -204,6 +204,6 @@ impl System {
             Some(ask) => NodeProbe::new(ask, self, at)?,
             None => return Ok(()),
         };
-        probe.ask_blocking().map(drop)
+        probe.at_least(patience_ms).ask_blocking().map(drop)
     }
 }

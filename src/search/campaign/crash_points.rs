@@ -7,6 +7,7 @@ use faults::target::{Census, FileAccess};
 use seeds::{Purpose, Stream};
 
 use crate::search::run_summary::RunSummary;
+use crate::units::listed;
 
 /// The most kinds of operations that are kept.
 const KINDS_MAX: usize = 256;
@@ -91,14 +92,14 @@ impl CrashPoints {
                 _ => never.push(format!("at {kind}")),
             }
         }
-        let (kinds, more) = (self.census.len(), never.len().saturating_sub(NAMED_MAX));
-        never.truncate(NAMED_MAX);
-        never.extend((more > 0).then(|| format!("and {more} more")));
+        let kinds = self.census.len();
         let mut lines = vec![format!(
             "crashed at {reached} of {} points, before and after each kind of file operation",
             Moment::ALL.len() * kinds
         )];
-        lines.extend((!never.is_empty()).then(|| format!("never crashed {}", never.join(", "))));
+        lines.extend(
+            (!never.is_empty()).then(|| format!("never crashed {}", listed(&never, NAMED_MAX))),
+        );
         lines
     }
 

@@ -1,6 +1,7 @@
 //! Generates a different plan for each run of a campaign from the campaign's seed.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use faults::kinds::Kind;
 use faults::scenario::{Load, Scenario, State};
@@ -10,12 +11,14 @@ use faults::{Profile, Timing};
 use super::crash_points::CrashPoints;
 use super::decks::Decks;
 use super::plays::{self, Plays};
+use super::rare::Rare;
 use super::untried::THIN_PERCENT;
 use super::{Untried, measure, settings};
 use crate::plan::format::Plan;
 use crate::plan::options::PlanArgs;
 use crate::plan::scenarios::{self, ScenarioPlan};
 use crate::plan::{self, DiskKind, PlanError};
+use crate::search::inside::Inside;
 use crate::search::run_summary::RunSummary;
 
 /// The length of a short run in election timeouts, clamped to `SHORT_MS`.
@@ -26,6 +29,8 @@ const LONG_EVERY: u64 = 16;
 const LONG_FACTOR: u64 = 4;
 /// One run in this many has single faults at fixed times instead of scenarios.
 const TIMED_EVERY: u64 = 10;
+/// One run in this many varies a plan that reached a rare assertion, if there is one.
+const RARE_EVERY: u64 = 3;
 /// The maximum number of optional fault kinds in a run with timed faults.
 const TIMED_KINDS_MAX: usize = 4;
 /// The fallback election timeout for choosing rates and run lengths.
@@ -44,6 +49,9 @@ pub struct Experiments {
     plays: Plays,
     played: BTreeSet<Scenario>,
     crash_points: CrashPoints,
+    /// The sums of all runs so far.
+    pub(super) inside: Inside,
+    rare: Rare,
     /// The kinds of faults that have taken effect.
     exercised: BTreeSet<Kind>,
     /// The election timeout and the start-up time, in milliseconds.
@@ -108,6 +116,8 @@ impl Experiments {
             runs: 0,
             played: BTreeSet::new(),
             crash_points: CrashPoints::default(),
+            inside: Inside::default(),
+            rare: Rare::default(),
             plays: Plays::of(wanted),
             exercised: BTreeSet::new(),
             measured: None,
@@ -162,7 +172,11 @@ impl Experiments {
             }
         }
         self.runs += 1;
-        self.vary(&mut plan, left_ms)?;
+        let is_turn = self.runs.is_multiple_of(RARE_EVERY);
+        match is_turn.then(|| self.rare.due(left_ms)).flatten() {
+            Some(rare) => plan = redrawn(rare, seed),
+            None => self.vary(&mut plan, left_ms)?,
+        }
         plan.validate()?;
         plan::draw(&mut plan)?;
         self.plays.draw(&plan);
@@ -182,10 +196,12 @@ impl Experiments {
         );
         self.played.extend(&run.scenarios);
         self.crash_points.learn(run);
+        self.inside.add(&run.inside);
     }
 
     /// Records which scenes of a run reached their state, where the definition can show that.
-    pub(super) fn learn_aims(&mut self, run: &RunSummary, plan: &Plan) {
+    pub(super) fn learn_aims(&mut self, run: &RunSummary, plan: &Arc<Plan>) {
+        self.rare.learn(&run.inside, plan);
         for (scenario, has_reached) in run.scenes() {
             if !run.unshown.contains_key(&scenario.aim()) {
                 self.plays.learn(scenario, has_reached, plan);
@@ -277,6 +293,13 @@ impl Experiments {
                 {
                     scenarios.points = self.crash_points.due(plan.crashes(), plan.seed);
                 }
+                if scenarios
+                    .among
+                    .iter()
+                    .any(|it| it.aim() == State::FailpointFired)
+                {
+                    scenarios.failpoints = self.inside.due_failpoints(plan.seed);
+                }
                 plan.faults.scenarios = Some(scenarios);
             }
             None => {
@@ -355,6 +378,16 @@ impl Experiments {
             plan.faults.kinds.retain(|kind, _| !kind.needs_disk());
         }
     }
+}
+
+/// Returns a plan with the settings, kinds and scenarios of another, and without a schedule.
+fn redrawn(other: &Plan, seed: u64) -> Plan {
+    let mut plan = other.clone();
+    (plan.seed, plan.schedule) = (seed, Schedule::default());
+    if let Some(scenarios) = &mut plan.faults.scenarios {
+        scenarios.among = scenarios.scenes.iter().map(|it| it.scenario).collect();
+    }
+    plan
 }
 
 #[cfg(test)]

@@ -169,6 +169,9 @@ fn notes(summary: &Summary) -> Vec<String> {
         runs.into_iter().for_each(|run| points.learn(run));
         notes.extend(points.lines().iter().map(|it| summary.about(cell, it)));
     }
+    for (cell, inside) in &summary.inside {
+        notes.extend(inside.lines().iter().map(|it| summary.about(cell, it)));
+    }
     let untested = summary
         .by_cell()
         .into_iter()

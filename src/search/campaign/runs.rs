@@ -97,6 +97,13 @@ impl Campaign {
             {
                 cell.experiments.iter_mut().for_each(|it| it.learn(run));
             }
+            if let Some((experiments, inside)) = cell
+                .experiments
+                .as_mut()
+                .zip(summary.inside.get(&cell.summary.name))
+            {
+                experiments.inside.add(inside);
+            }
         }
         Campaign {
             sequence: Sequence::new(summary.seed, summary.runs_asked),

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Failure, Reach, Shard, Untried};
 use crate::exit::Exit;
+use crate::search::inside::Inside;
 use crate::search::run_summary::RunSummary;
 use crate::search::signature::Signature;
 
@@ -83,6 +84,9 @@ pub struct Summary {
     /// The states that the runs reached or were after, by cell.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub states: BTreeMap<String, BTreeMap<State, Reach>>,
+    /// The assertions and failpoints that the runs reached or not, by cell.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub inside: BTreeMap<String, Inside>,
     /// The result of each run.
     pub runs: Vec<RunSummary>,
 }
@@ -129,6 +133,7 @@ impl Summary {
             remarks: Vec::new(),
             untried: BTreeMap::new(),
             states: BTreeMap::new(),
+            inside: BTreeMap::new(),
             runs: Vec::new(),
         }
     }
@@ -175,10 +180,17 @@ impl Summary {
         self.conclude();
     }
 
-    pub(crate) fn add(&mut self, run: RunSummary) {
+    pub(crate) fn add(&mut self, mut run: RunSummary) {
+        self.count_inside(&run.cell, &std::mem::take(&mut run.inside));
         self.note(Failure::of(&run, SystemTime::now()));
         self.runs.push(run);
         self.conclude();
+    }
+
+    pub(crate) fn count_inside(&mut self, cell: &str, inside: &Inside) {
+        if !inside.is_empty() {
+            self.inside.entry(cell.to_owned()).or_default().add(inside);
+        }
     }
 
     /// Adds failures, or joins them with those of the same signature.

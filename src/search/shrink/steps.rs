@@ -329,6 +329,7 @@ fn fewer_keys(plan: &Plan, _: &Original) -> Vec<Plan> {
         plan.workload.keys
     };
     fewer(keys)
+        .filter(|_| !plan.has_only_tests())
         .map(|count| changed(plan, |it| it.workload.keys = count))
         .collect()
 }

@@ -66,6 +66,7 @@ impl Kind {
                 _,
             ]
             | ["copy", _]
+            | ["tests", "env", _]
             | ["node", "working_dir"]
             | ["node", "args" | "args_of_first" | "args_of_others", _]
             | ["node", "args_of_new_cluster" | "env" | "pass_option", _]
@@ -85,6 +86,7 @@ impl Kind {
             ["ready" | "roles" | "replicas", "ask", probe @ ..]
             | ["start", _, _, "ask", probe @ ..]
             | ["commands", _, "ask", probe @ ..]
+            | ["failpoints", "list" | "arm" | "disarm", probe @ ..]
             | ["members", "requests", _, probe @ ..] => match probe {
                 ["command" | "client", _]
                 | ["http", "path" | "body" | "headers", ..]
@@ -208,7 +210,7 @@ impl Definition {
         let mut json = serde_json::to_value(self)?;
         if let Some(fields) = json.as_object_mut() {
             fields.retain(|name, _| match name.as_str() {
-                "client" | "login" => self.has_clients(),
+                "client" | "login" | "tests" => self.has_clients(),
                 name => name != "groups",
             });
         }

@@ -1,7 +1,7 @@
-//! Validation of `[commands]` and `[members]`.
+//! Validation of `[commands]`, `[failpoints]` and `[members]`.
 
 use super::Check;
-use crate::definition::{Definition, FaultCommand, MemberRequests, Members};
+use crate::definition::{Definition, Failpoints, FaultCommand, MemberRequests, Members};
 use crate::parse::invalid;
 use crate::scope::{Place, Scope};
 
@@ -20,6 +20,9 @@ impl Definition {
         for (name, command) in &self.commands {
             self.validate_command(&format!("commands.{name}"), command, scope)?;
         }
+        if let Some(failpoints) = &self.failpoints {
+            self.validate_failpoints(failpoints, own)?;
+        }
         match &self.members {
             Some(Members::Requests(requests)) => self.validate_members(requests, own, scope),
             _ => Ok(()),
@@ -36,6 +39,24 @@ impl Definition {
         if !(1..=600_000).contains(&command.limit_ms) {
             let why = format!("found {}, expected 1 to 600000", command.limit_ms);
             return Err(invalid(format!("{table}.limit_ms"), why));
+        }
+        Ok(())
+    }
+
+    fn validate_failpoints(&self, failpoints: &Failpoints, own: &Scope) -> Check {
+        if let Some((field, why)) = failpoints.problem() {
+            return Err(invalid(format!("failpoints.{field}"), why));
+        }
+        if let Some(port) = &failpoints.port {
+            self.validate_port("failpoints.port", port)?;
+        }
+        let of_point = &own.clone().of_failpoint("name", "off");
+        for (name, probe, scope) in [
+            ("failpoints.list", &failpoints.list, own),
+            ("failpoints.arm", &failpoints.arm, of_point),
+            ("failpoints.disarm", &failpoints.disarm, of_point),
+        ] {
+            (probe.iter()).try_for_each(|it| self.validate_probe(name, it, &filler(scope)))?;
         }
         Ok(())
     }

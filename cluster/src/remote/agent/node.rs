@@ -20,6 +20,7 @@ use crate::process::bundled::is_bundled;
 use crate::programs;
 use crate::remote::ledger::{self, Note, TOKEN};
 use crate::remote::wire::{self, AgentMessage, DiskRequest, Exit, Launch, Life};
+use crate::sdk::Collector;
 
 impl Agent {
     pub(super) fn launch(&self, launch: Launch) -> Result<()> {
@@ -64,6 +65,7 @@ impl Agent {
         };
         // A second launch is refused below.
         let _ = self.logs.set(logs);
+        (self.sdk.lock()).get_or_insert_with(|| Collector::new(&launch.log_dir));
         let spec = ClusterSpec {
             addresses,
             nodes: vec![NodeSpec {

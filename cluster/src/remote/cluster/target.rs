@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use faults::target::{Census, FileAccess, Harm, ProgramAction, Trap};
+use faults::target::{Census, Failpoints, FileAccess, Harm, ProgramAction, Trap};
 use faults::{
     Clock, Commands, DiskRule, Distortion, LimitShown, Membership, Name, NetworkAbility, Resource,
     Rule, RuleCounts, Spot, Target, TargetError, Treatment, Unavailable,
@@ -33,6 +33,11 @@ impl Target for Remote {
 
     fn start(&self, node: &str) -> Result<Value, TargetError> {
         self.evidence(node, Ask::Start, 0)
+    }
+
+    fn set_variable(&self, node: &str, name: &str, value: &str) -> Result<(), TargetError> {
+        let (name, value) = (name.to_owned(), value.to_owned());
+        (self.evidence(node, Ask::SetVariable { name, value }, 0)).map(drop)
     }
 
     fn pause(&self, node: &str) -> Result<Value, TargetError> {
@@ -80,17 +85,15 @@ impl Target for Remote {
     }
 
     fn membership(&self) -> Result<&dyn Membership, Unavailable> {
-        match &self.membership {
-            Some(membership) => Ok(&**membership),
-            None => Err(crate::cluster::no_membership()),
-        }
+        self.interfaces.membership()
     }
 
     fn commands(&self) -> Result<&dyn Commands, Unavailable> {
-        match &self.commands {
-            Some(commands) => Ok(&**commands),
-            None => Err(faults::no_commands()),
-        }
+        self.interfaces.commands()
+    }
+
+    fn failpoints(&self) -> Result<&dyn Failpoints, Unavailable> {
+        self.interfaces.failpoints()
     }
 
     fn boots(&self) -> Result<&dyn faults::Boots, Unavailable> {

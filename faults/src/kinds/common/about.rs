@@ -55,6 +55,7 @@ pub(crate) enum Needs {
     /// Changes of members, and a way for an empty node to join.
     Replacements,
     Commands,
+    Failpoints,
     Versions,
     Names,
     /// Names, and nodes that do not depend on their addresses.
@@ -115,6 +116,7 @@ impl Kind {
             Needs::Membership => target.membership()?.can_readmit(),
             Needs::Replacements => target.membership().and(target.replacements()).map(drop),
             Needs::Commands => target.commands().map(drop),
+            Needs::Failpoints => target.failpoints().map(drop),
             Needs::Versions => target.versions().map(drop),
             Needs::Names => target.names().map(drop),
             Needs::Addresses => target.names()?.can_move(),
@@ -192,9 +194,16 @@ impl Kind {
         matches!(self.about().needs, Needs::Disks)
     }
 
-    /// Returns whether the fault is a rule on disks, which fires when an operation meets it.
+    /// Returns whether the fault is a failpoint or a rule on disks, which fire when a node meets them.
     pub fn fires(self) -> bool {
-        self.needs_disk() && !self.silences_nodes() && !self.damage_lasts()
+        self.needs_failpoints()
+            || self.needs_disk() && !self.silences_nodes() && !self.damage_lasts()
+    }
+
+    /// Returns whether the fault needs failpoints in the system's code. A node that crashes at one
+    /// exits by itself.
+    pub fn needs_failpoints(self) -> bool {
+        matches!(self.about().needs, Needs::Failpoints)
     }
 
     /// Returns whether the fault needs several versions of the nodes' program.

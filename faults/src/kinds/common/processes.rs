@@ -39,14 +39,19 @@ impl Site<'_> {
         let mut effect = Effect::on_each(self.nodes(), |node| {
             // Held even if the call fails: some of its processes may be gone.
             self.holds.down.hold(node, self.id);
-            let pids = self.target.kill(node)?;
-            // The stopped processes are gone; those of a restart will run.
-            self.holds.stopped.release_all(node);
-            Ok(pids)
+            self.end(node)
         });
         // A node that was down already has no pids to show.
         effect.effective = Some(effect.any(lists_killed_process));
         effect
+    }
+
+    /// Kills a node without holding it down.
+    pub fn end(&mut self, node: &Name) -> Result<Value, TargetError> {
+        let pids = self.target.kill(node)?;
+        // The stopped processes are gone; those of a restart will run.
+        self.holds.stopped.release_all(node);
+        Ok(pids)
     }
 
     /// Shuts a node down gracefully. A paused node cannot handle SIGTERM, so it gets no time.

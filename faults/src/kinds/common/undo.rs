@@ -36,4 +36,6 @@ pub enum Undo {
     Replace(Vec<Name>),
     /// Let these nodes resolve names again, and restart those that exited.
     Resolve(Vec<Name>),
+    /// Disarm the failpoint on these nodes, and restart those that crashed.
+    Disarm(Vec<Name>),
 }

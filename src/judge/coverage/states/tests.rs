@@ -132,6 +132,10 @@ const HISTORIES: &[(State, &str)] = &[
         State::CommandRan,
         "+1 command n2 | :effective true => +1 command n2",
     ),
+    (
+        State::FailpointFired,
+        "+1 failpoint n2 | :effective true => +1 failpoint n2",
+    ),
 ];
 
 #[test]

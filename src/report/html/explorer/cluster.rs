@@ -12,9 +12,11 @@ use crate::judge::diagnosis::Scene;
 use crate::notes::Note;
 use crate::notes::events::Step;
 use crate::notes::groups::Group;
+use crate::notes::inside::FailedAssertion;
 use crate::notes::roles::Roles;
 use crate::notes::setup::Capture;
 use crate::report::html::facts::Facts;
+use crate::store::TESTS;
 use crate::store::log_times::{self, Line};
 
 const LOG_MARGIN_MS: u64 = 500;
@@ -26,7 +28,7 @@ const LINES_MAX: usize = 1_200;
 const EVENTS_MAX: usize = 2_000;
 
 /// Returns each node with its group, its roles, `[from, role, term]`, its logged events,
-/// `[time, text]`, and its exits.
+/// `[time, text]`, and its exits and failed assertions in the same form.
 pub(super) fn nodes(scene: &Scene<'_>, facts: &Facts) -> Json {
     let names: Vec<&str> = match &scene.history.header.run {
         Some(run) => run.nodes.iter().map(String::as_str).collect(),
@@ -57,14 +59,19 @@ pub(super) fn nodes(scene: &Scene<'_>, facts: &Facts) -> Json {
             })
             .collect();
         roles.dedup_by_key(|(_, role, term)| (*role, *term));
-        let exits: Json = facts
-            .exits
-            .iter()
-            .filter(|exit| exit.node == name)
-            .map(|exit| us(exit.at_ns))
-            .collect();
+        let exits = facts.exits.iter().filter(|exit| exit.node == name);
+        let exits = exits.map(|exit| json!([us(exit.at_ns), "exited"]));
+        let failed = FailedAssertion::all(&nemesis).filter_map(|noted| {
+            let at = us(noted.time_ns);
+            let failed = noted.ok().filter(|it| it.who == name)?;
+            Some(json!([
+                at,
+                text(&format!("failed: {}", failed.message), 80)
+            ]))
+        });
+        let failures: Json = exits.chain(failed).collect();
         let group = group.name.as_deref().map(|it| text(it, 80));
-        json!({ "name": text(name, 300), "group": group, "roles": roles, "events": events(scene, steps, name), "exits": exits })
+        json!({ "name": text(name, 300), "group": group, "roles": roles, "events": events(scene, steps, name), "failures": failures })
     };
     let lanes = |group: &Group| {
         let (roles, steps) = (
@@ -130,14 +137,20 @@ pub(super) fn logs(folder: &Path, moments_ns: Vec<u64>) -> Json {
     };
     let moments: BTreeSet<u64> = moments_ns.iter().map(|ns| ns / 1_000_000).collect();
     let nodes = folder.join("nodes");
-    let logs = log_times::logs_in(&nodes);
+    let logs = [
+        log_times::logs_in(&nodes),
+        log_times::logs_in(&folder.join(TESTS)),
+    ]
+    .concat();
     let mut rows = Vec::new();
     for log in &logs {
         let mut lines = around(log_times::read(log).into_iter().flatten(), &moments);
         lines.sort_by_key(|line| line.time_ms.abs_diff(first_ms));
         lines.truncate(LINES_MAX / logs.len());
         let file = text(
-            &log.strip_prefix(&nodes).unwrap_or(log).to_string_lossy(),
+            &(log.strip_prefix(&nodes).or(log.strip_prefix(folder)))
+                .unwrap_or(log)
+                .to_string_lossy(),
             120,
         );
         rows.extend(lines.into_iter().map(|line| {

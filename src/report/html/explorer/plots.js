@@ -152,7 +152,7 @@ function coreTrack(operation, nodes) {
   };
 }
 
-function nodeTrack({ name, roles, events, exits }, faults) {
+function nodeTrack({ name, roles, events, failures }, faults) {
   const hits = faults.filter((it) => it.nodes.split(' ').includes(name));
   return {
     label: name,
@@ -167,8 +167,8 @@ function nodeTrack({ name, roles, events, exits }, faults) {
       for (const fault of hits.filter((it) => it.state)) {
         pen.bar(`f${fault.style}`, fault, y + 20, 14, fault.state);
       }
-      for (const time of exits.filter((it) => isVisible({ from: it, to: it }))) {
-        pen.text('bad', '× exited', pen.x(time) - 4, y + 28);
+      for (const [time, label] of failures.filter(([it]) => isVisible({ from: it, to: it }))) {
+        pen.text('bad', `× ${label}`, pen.x(time) - 4, y + 28);
       }
       events.forEach(([time, label], at) => {
         if (!isVisible({ from: time, to: time })) return;

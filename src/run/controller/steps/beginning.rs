@@ -72,8 +72,7 @@ impl Run<'_> {
     /// # Errors
     /// Fails if all updates fail, or a node does not replicate.
     pub(super) fn await_service(&self, replicas: Vec<(&Probes<'_>, Vec<State>)>) -> Result<()> {
-        // Only a system with a definition promises to answer.
-        if self.groups.is_empty() {
+        if !self.must_serve() {
             return Ok(());
         }
         self.await_first_update()?;

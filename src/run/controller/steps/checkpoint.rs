@@ -3,7 +3,6 @@
 //!
 //! It asks what the ending asks. On a problem it only ends the run, and the ending judges it.
 
-use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use basics::{Error, Result};
@@ -57,7 +56,7 @@ impl Run<'_> {
         let (served, stall) = self.watching(|watch| self.await_update(limit_ms, watch));
         if served.is_none() {
             // At a low rate, no update may have been tried.
-            return match self.clients.tally.counts().ends_with(&[fail, info]) {
+            return match self.must_serve() && self.clients.tally.counts().ends_with(&[fail, info]) {
                 true => Err(Error::failed("the clients made no update")),
                 false => Ok(Some(Problem::Service)),
             };
@@ -66,7 +65,8 @@ impl Run<'_> {
         if unready?.iter().any(Option::is_some) {
             return Ok(Some(Problem::Nodes));
         }
-        if probes.is_empty() {
+        // Tests cannot be held, so the replicas would never stand still.
+        if probes.is_empty() || self.plan.tests.is_some() {
             return Ok(None);
         }
         self.clients.hold(true);
@@ -91,9 +91,8 @@ impl Run<'_> {
 
     /// Waits until one more update has succeeded, and returns how long that took.
     fn await_update(&self, limit_ms: u64, watch: &Watch) -> Option<u64> {
-        let updates = || self.clients.tally.ok_writes.load(Ordering::Relaxed);
-        let (begun, before) = (Instant::now(), updates());
-        while updates() == before {
+        let (begun, before) = (Instant::now(), self.updates());
+        while self.updates() == before {
             if ms(begun.elapsed()) >= limit_ms + watch.granted_ms() || self.is_over() {
                 return None;
             }

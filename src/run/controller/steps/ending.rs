@@ -97,8 +97,9 @@ impl Run<'_> {
     /// Waits until an update invoked after healing succeeds, and records the delay. Returns whether
     /// one succeeded within the limit, or `None` if the run is broken.
     pub(super) fn await_recovery(&self, recoveries: &mpsc::Receiver<()>) -> Option<bool> {
-        // A checkpoint has seen the recovery, and has ended the run with idle clients.
-        if self.clients.is_held() {
+        // A checkpoint may have seen the recovery, and have ended the run with idle clients.
+        let is_only_ready = self.plan.has_only_tests() && self.has_leader().is_none();
+        if self.clients.is_held() || is_only_ready {
             return Some(true);
         }
         let (usual_ms, mut healed) = (self.recovery_limit_ms(), Instant::now());
@@ -112,6 +113,9 @@ impl Run<'_> {
                 let left = Duration::from_millis(limit_ms).saturating_sub(healed.elapsed());
                 let poll_interval = left.min(Duration::from_millis(POLL_MS));
                 match recoveries.recv_timeout(poll_interval) {
+                    _ if self.plan.has_only_tests() && self.has_leader() == Some(true) => {
+                        return Some(true);
+                    }
                     Ok(()) => return Some(true),
                     // Broken clients cannot observe a recovery.
                     Err(_) if self.is_broken() => return None,
@@ -274,7 +278,7 @@ impl Run<'_> {
 
     /// Compares the nodes of each group, and records the result. The clients' group comes last,
     /// since the final reads follow its note, and its digests are returned.
-    fn compare_replicas(
+    pub(super) fn compare_replicas(
         &self,
         probes: &[Probes<'_>],
         keys: u64,
@@ -287,7 +291,8 @@ impl Run<'_> {
         let mut last = (None, Stall::default());
         for system in groups {
             let probes = probes.iter().find(|it| it.system.group() == system.group());
-            if probes.is_none() && !system.definition.has_clients() {
+            if probes.is_none() && (!system.definition.has_clients() || self.plan.has_only_tests())
+            {
                 continue;
             }
             let (digests, stall) =

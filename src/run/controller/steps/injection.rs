@@ -4,6 +4,7 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use faults::injector::Injector;
+use faults::kinds::Kind;
 use faults::liveness::BACK_OFF_MAX_MS;
 use faults::schedule::Observed;
 use histories::{Fault, FaultPhase};
@@ -11,8 +12,8 @@ use histories::{Fault, FaultPhase};
 use super::{Group, Run};
 use crate::notes::files::FileOperations;
 use crate::notice::Notice;
+use crate::run::monitors::disks;
 use crate::run::monitors::replicas::Probes;
-use crate::run::monitors::{disks, logs};
 use crate::run::nemesis::{self, Nemesis};
 use crate::run::phase::Phase;
 use crate::units::ms;
@@ -37,6 +38,8 @@ impl Run<'_> {
             available: &self.available,
             target: self.backend.target(),
             start,
+            end: start + Duration::from_millis(self.plan.duration_ms),
+            quiet: self.quiet.as_ref(),
             signal: &self.signal,
             observed: &|| {
                 let mut observed = self.observe(self.main());
@@ -92,18 +95,21 @@ impl Run<'_> {
             observed.leading = leaders.leading();
             observed.nodes = system.names().to_vec();
         }
-        observed.ok_writes = tally.ok_writes.load(Ordering::Relaxed);
+        observed.ok_writes = self.updates();
         observed.ok_reads = tally.ok_reads.load(Ordering::Relaxed);
         observed
     }
 
     pub(super) fn record(&self, fault: &Fault) {
+        if (fault.kind.parse()).is_ok_and(|it: Kind| it.may_end_nodes() || it.needs_failpoints()) {
+            self.logs.flush_assertions();
+        }
         if !self.groups.is_empty() {
             self.excuses.note(fault, Instant::now(), |node| {
                 let places = self
                     .places()
                     .filter(|(system, at)| system.place(*at).name == node);
-                Vec::from_iter(places.flat_map(|(system, at)| logs::files(system, self.folder, at)))
+                Vec::from_iter(places.flat_map(|(system, at)| system.log_files(self.folder, at)))
             });
         }
         let mut active = self.active.lock();

@@ -12,6 +12,7 @@ use super::{Group, Run};
 use crate::notes::Note;
 use crate::notes::groups::{self, Groups};
 use crate::notes::incidents::{CutShort, Disturbance};
+use crate::notes::inside::FailpointNames;
 use crate::notes::roles::{LeaderChange, RoleChange, storable};
 use crate::notes::setup::{Availability, Capture, Disk, Failover, Sql};
 use crate::notes::watch::Liveness;
@@ -44,6 +45,9 @@ impl Run<'_> {
                 self.note_leader(group, Some(&leader));
             }
         }
+        if let Ok(failpoints) = self.backend.target().failpoints() {
+            self.note(FailpointNames(failpoints.points().to_vec()));
+        }
         if self.plan.expects_failover() {
             let election_ms = self.plan.election_ms();
             self.note(Failover { election_ms });
@@ -64,7 +68,8 @@ impl Run<'_> {
 
     /// Returns the limit for serving under faults, unless the run has none.
     pub(super) fn liveness(&self) -> Option<Liveness> {
-        let (system, typed) = (self.main()?.system, self.plan.faults.liveness_limit_ms);
+        let main = self.main().filter(|_| self.must_serve())?;
+        let (system, typed) = (main.system, self.plan.faults.liveness_limit_ms);
         let default = self.plan.default_liveness_limit_ms(&system.definition);
         let default = default.map(|it| it.max(self.recovery_limit_ms()));
         Some(Liveness {

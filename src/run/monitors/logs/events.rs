@@ -9,6 +9,7 @@ use parking_lot::Mutex;
 use systems::definition::Events;
 use workloads::Pattern;
 
+use super::assertions::Book;
 use crate::notes::events::{LogEvents, Logged};
 use crate::notes::roles::storable;
 use crate::units::ms;
@@ -23,6 +24,9 @@ type Listener = Box<dyn Fn(Logged) + Send>;
 pub struct Follower {
     groups: Vec<Followed>,
     patterns: Vec<Pattern>,
+    /// Those for the events and assertions of the SDK.
+    reached: Vec<Pattern>,
+    pub(super) book: Mutex<Book>,
     found: Mutex<Found>,
 }
 
@@ -48,14 +52,20 @@ impl Follower {
     pub fn new(groups: Vec<Followed>, schedule: &Schedule) -> Self {
         let conditions = schedule.faults.iter().flat_map(Planned::conditions);
         let signs: BTreeSet<Sign> = conditions.filter_map(Condition::sign).collect();
-        let patterns = signs.iter().filter_map(|sign| match sign {
+        let (mut patterns, mut reached) = (Vec::new(), Vec::new());
+        for sign in signs {
             // A plan with an invalid pattern was refused.
-            Sign::Pattern(pattern) => Pattern::try_from(pattern.clone()).ok(),
-            _ => None,
-        });
+            match sign {
+                Sign::Pattern(pattern) => patterns.extend(Pattern::try_from(pattern)),
+                Sign::Reached(pattern) => reached.extend(Pattern::try_from(pattern)),
+                _ => {}
+            }
+        }
         Follower {
             groups,
-            patterns: patterns.collect(),
+            patterns,
+            reached,
+            book: Mutex::default(),
             found: Mutex::default(),
         }
     }
@@ -110,6 +120,17 @@ impl Follower {
                 found.pass_on(logged, since);
             }
             found.sight(Sign::Event(told.event), node);
+        }
+    }
+
+    /// Reads a line that a node or a test wrote for the SDK.
+    pub(super) fn read_sdk(&self, who: &Name, line: &str) {
+        let names = self.book.lock().read(who, line);
+        for pattern in &self.reached {
+            if names.iter().any(|it| pattern.regex().is_match(it)) {
+                let sign = Sign::Reached(pattern.to_string());
+                self.found.lock().sight(sign, who);
+            }
         }
     }
 

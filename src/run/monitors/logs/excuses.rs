@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use faults::evidence::DiskHits;
+use faults::evidence::{DiskHits, FailpointHit};
 use faults::kinds::Kind;
 use histories::{Fault, FaultPhase};
 use parking_lot::Mutex;
@@ -30,6 +30,8 @@ struct Excuse {
     /// it hit had ended.
     lengths: BTreeMap<PathBuf, [u64; 3]>,
     process: Process,
+    /// Whether it is a failpoint at which the node is not known to have crashed.
+    is_void: bool,
     /// Whether the node logged a failure during the fault.
     has_failed: bool,
     /// Whether the process outlived the fault, and died of it.
@@ -69,7 +71,10 @@ impl Excuses {
         };
         let mut excuses = self.0.lock();
         let is_new = excuses.iter().all(|it| it.fault != fault.id);
-        if kind.may_end_nodes() && is_new && fault.phase != FaultPhase::Error {
+        if (kind.may_end_nodes() || kind.needs_failpoints())
+            && is_new
+            && fault.phase != FaultPhase::Error
+        {
             excuses.extend(fault.targets.iter().map(|node| {
                 let lengths = logs(node).into_iter().map(|log| {
                     let length = length(&log);
@@ -81,6 +86,7 @@ impl Excuses {
                     node: node.clone(),
                     lengths: lengths.collect(),
                     process: Process::UnderFault,
+                    is_void: kind.needs_failpoints(),
                     has_failed: false,
                     has_died: false,
                     awaits_start: false,
@@ -92,7 +98,11 @@ impl Excuses {
             // The damage of a flipped bit is never healed.
             if excuse.fault == fault.id && fault.phase == FaultPhase::Heal && !kind.damage_lasts() {
                 let disk = DiskHits::on(&excuse.node, &fault.evidence);
-                excuse.heal(is_effective && disk.is_none_or(|it| it.hits > 0), now);
+                let point = FailpointHit::on(&excuse.node, &fault.evidence);
+                excuse.is_void &= point.is_none_or(|it| !it.crashed);
+                // The healing of a failpoint has ended the process that it hit.
+                let may_die = is_effective && !kind.needs_failpoints();
+                excuse.heal(may_die && disk.is_none_or(|it| it.hits > 0), now);
             } else if fault.targets.contains(&excuse.node) {
                 if kind.ends_nodes() && is_effective {
                     excuse.end(now);
@@ -159,7 +169,7 @@ impl Excuses {
                     excuse: at,
                     is_late,
                 };
-                covers.push(((!is_late, excuse.has_failed), cover));
+                covers.push(((!is_late, !excuse.is_void, excuse.has_failed), cover));
             }
         }
         // The excuse that is likeliest to hold, and of equal ones the latest.
@@ -169,7 +179,7 @@ impl Excuses {
     /// Names the fault, such as `fault 3 (io-error)`, if the excuse holds. Call it after the run.
     pub(super) fn name(&self, cover: Cover) -> Option<String> {
         let excuse = &self.0.lock()[cover.excuse];
-        (!cover.is_late || excuse.has_died)
+        (!excuse.is_void && (!cover.is_late || excuse.has_died))
             .then(|| format!("fault {} ({})", excuse.fault, excuse.kind))
     }
 }
@@ -238,7 +248,11 @@ mod tests {
         let (excuses, mut now, mut found) = (Excuses::default(), Instant::now(), Vec::new());
         let path = log.path().to_owned();
         let note = |id, kind: &str, phase, hits: i64, now| {
-            let evidence = Value::Map(vec![("hits".into(), hits.into())]);
+            let evidence = format!(
+                "{{:hits {hits} :point :p :fired true :crashed {}}}",
+                hits > 0
+            );
+            let evidence = histories::edn::parse_value(&evidence).unwrap();
             let fault = Fault {
                 id,
                 kind: kind.into(),
@@ -256,6 +270,9 @@ mod tests {
                 "begin" => note(1, "io-error", FaultPhase::Begin, 0, now),
                 "heal" => note(1, "io-error", FaultPhase::Heal, 1, now),
                 "missed" => note(1, "io-error", FaultPhase::Heal, 0, now),
+                "arm" => note(3, "failpoint", FaultPhase::Begin, 0, now),
+                "crashed" => note(3, "failpoint", FaultPhase::Heal, 1, now),
+                "slept" => note(3, "failpoint", FaultPhase::Heal, 0, now),
                 "kill" => note(2, "kill", FaultPhase::Inject, 0, now),
                 "start" => note(2, "kill", FaultPhase::Heal, 0, now),
                 "restart" => excuses.note_restart("n1"),
@@ -300,6 +317,10 @@ mod tests {
             ("begin fatal heal much-later fatal exit", &[yes, no, no]),
             ("begin heal later fatal exit", &[no, no]),
             ("begin missed fatal exit", &[no, no]),
+            // A failpoint excuses only its own crash.
+            ("arm fatal crashed fatal exit", &[yes, no, no]),
+            ("arm fatal slept", &[no]),
+            ("begin arm fatal slept heal", &[yes]),
         ] {
             assert_eq!(play(steps), expected, "{steps}");
         }

@@ -28,6 +28,8 @@ pub(super) struct Search {
     /// None if there are no failures to search for.
     definition: Option<Arc<Definition>>,
     feed: Option<Feed>,
+    /// Whether its lines are those of the SDK.
+    pub is_sdk: bool,
     offset: u64,
     /// The number of complete lines before the offset.
     lines: u64,
@@ -59,7 +61,7 @@ impl Search {
 
     /// Also passes the lines to `follower`, as those that `node` wrote after `begun`.
     pub fn feeding(mut self, follower: &Arc<Follower>, node: &str, begun: Instant) -> Self {
-        self.feed = follower.is_needed().then(|| Feed {
+        self.feed = (self.is_sdk || follower.is_needed()).then(|| Feed {
             follower: follower.clone(),
             node: node.into(),
             begun,
@@ -89,6 +91,11 @@ impl Search {
         Some(format!("{}: {}", self.name, self.unread.as_ref()?))
     }
 
+    /// Notes why a part of the log is missing.
+    pub fn miss(&mut self, error: &io::Error) {
+        self.unread = Some(error.to_string());
+    }
+
     /// Starts at the beginning again, and keeps the failures found.
     pub fn rewind(&mut self) {
         (self.offset, self.lines) = (0, 0);
@@ -116,7 +123,7 @@ impl Search {
     /// Searches the lines that begin before `end`. An unfinished line waits for `u64::MAX`.
     pub fn read(&mut self, path: &Path, end: u64, excuses: &Excuses) {
         if let Err(error) = self.read_lines(path, end, excuses) {
-            self.unread = Some(error.to_string());
+            self.miss(&error);
         }
     }
 
@@ -126,13 +133,17 @@ impl Search {
         }
         let (mut reader, mut bytes) = (BufReader::new(File::open(path)?), Vec::new());
         reader.seek(SeekFrom::Start(self.offset))?;
+        let line_bytes_max = match self.is_sdk {
+            true => cluster::sdk::LINE_BYTES_MAX as u64 + 1,
+            false => LINE_BYTES_MAX,
+        };
         while self.offset < end
             && (&mut reader)
-                .take(LINE_BYTES_MAX)
+                .take(line_bytes_max)
                 .read_until(b'\n', &mut bytes)?
                 > 0
         {
-            let is_whole = bytes.ends_with(b"\n") || bytes.len() as u64 == LINE_BYTES_MAX;
+            let is_whole = bytes.ends_with(b"\n") || bytes.len() as u64 == line_bytes_max;
             if !is_whole && end < u64::MAX {
                 break;
             }
@@ -141,7 +152,10 @@ impl Search {
             // A line without its end may stop in the middle of a term.
             if let Some(feed) = self.feed.as_ref().filter(|_| line.ends_with('\n')) {
                 let line = line.trim_end_matches(['\r', '\n']);
-                feed.follower.read(&feed.node, line, feed.since);
+                match self.is_sdk {
+                    true => feed.follower.read_sdk(&feed.node, line),
+                    false => feed.follower.read(&feed.node, line, feed.since),
+                }
             }
             if (self.definition.as_ref()).is_some_and(|it| it.logs.is_failure(&line)) {
                 let under = excuses.note_failure(path, self.offset);

@@ -1,0 +1,174 @@
+//! The cluster as faults see it.
+
+use std::time::{Duration, Instant};
+
+use faults::target::{Failpoints, Names, ProgramAction, Replacements, no_names, no_replacements};
+use faults::{
+    Clock, Commands, Distortion, LimitShown, Membership, Name, Resource, Target, TargetError,
+    Unavailable,
+};
+use histories::Value;
+
+use super::Cluster;
+use crate::doctor;
+use crate::mode::Mode;
+use crate::process::scope::{evidence, gone};
+
+impl Target for Cluster {
+    fn nodes(&self) -> Vec<Name> {
+        self.nodes
+            .iter()
+            .map(|node| node.spec.name.clone())
+            .collect()
+    }
+
+    fn kill(&self, node: &str) -> Result<Value, TargetError> {
+        Ok(Value::Map(vec![gone(&self.node(node)?.kill()?.processes)]))
+    }
+
+    fn terminate(&self, node: &str, grace_ms: u64) -> Result<Value, TargetError> {
+        let grace = Duration::from_millis(grace_ms);
+        Ok(self.node(node)?.terminate(grace)?.evidence())
+    }
+
+    fn start(&self, node: &str) -> Result<Value, TargetError> {
+        let init = i64::from(self.node(node)?.start()?.as_raw());
+        Ok(Value::Map(vec![("init".into(), init.into())]))
+    }
+
+    fn set_variable(&self, node: &str, name: &str, value: &str) -> Result<(), TargetError> {
+        self.node(node)?.set_variable(name, value);
+        Ok(())
+    }
+
+    fn pause(&self, node: &str) -> Result<Value, TargetError> {
+        Ok(evidence(&self.node(node)?.pause()?))
+    }
+
+    fn resume(&self, node: &str) -> Result<Value, TargetError> {
+        Ok(evidence(&self.node(node)?.resume()?))
+    }
+
+    fn on_program(
+        &self,
+        node: &str,
+        program: &str,
+        action: ProgramAction,
+    ) -> Result<Value, TargetError> {
+        let at = self.programs.get(node).and_then(|it| it.get(program));
+        let at = at.ok_or_else(|| TargetError(format!("{node} has no program {program}")))?;
+        Ok(self.node(node)?.on_program(*at, action)?)
+    }
+
+    fn disks(&self) -> Result<&dyn faults::Disks, Unavailable> {
+        self.disks.clone().map(|()| self as &dyn faults::Disks)
+    }
+
+    fn commands(&self) -> Result<&dyn Commands, Unavailable> {
+        self.interfaces.commands()
+    }
+
+    fn failpoints(&self) -> Result<&dyn Failpoints, Unavailable> {
+        self.interfaces.failpoints()
+    }
+
+    fn versions(&self) -> Result<&dyn faults::Versions, Unavailable> {
+        match self.version_names.len() {
+            0 | 1 => Err(faults::no_versions()),
+            _ => Ok(self),
+        }
+    }
+
+    fn membership(&self) -> Result<&dyn Membership, Unavailable> {
+        self.interfaces.membership()
+    }
+
+    fn replacements(&self) -> Result<&dyn Replacements, Unavailable> {
+        match self.joining.is_empty() {
+            true => Err(no_replacements()),
+            false => Ok(self),
+        }
+    }
+
+    fn network(&self) -> Result<&dyn faults::Network, Unavailable> {
+        match &self.network {
+            Some(network) => Ok(network),
+            None => Err(in_plain_mode(
+                "the nodes share the loopback interface, and there is no network between them to break",
+            )),
+        }
+    }
+
+    fn names(&self) -> Result<&dyn Names, Unavailable> {
+        let network = self.network.as_ref().ok_or_else(no_names)?;
+        network.try_lookup().map(|()| network as &dyn Names)
+    }
+
+    fn clocks(&self) -> Result<&dyn faults::Clocks, Unavailable> {
+        let tried = self.clocks_tried.get_or_init(doctor::try_clocks);
+        tried.clone().map(|()| self as &dyn faults::Clocks)
+    }
+
+    fn boots(&self) -> Result<&dyn faults::Boots, Unavailable> {
+        if self.addresses.mode() == Mode::Plain {
+            return Err(in_plain_mode(
+                "nodes have no namespaces, and so no clocks of elapsed time of their own",
+            ));
+        }
+        let tried = self.boots_tried.get_or_init(doctor::try_boots);
+        tried.clone().map(|()| self as &dyn faults::Boots)
+    }
+
+    fn limits(&self) -> Result<&dyn faults::Limits, Unavailable> {
+        Ok(self)
+    }
+}
+
+impl faults::Clocks for Cluster {
+    fn set_distortions(
+        &self,
+        node: &str,
+        clock: Clock,
+        distortions: &[(u64, Distortion)],
+    ) -> Result<Value, TargetError> {
+        Ok(self.distort(node, clock, distortions)?)
+    }
+}
+
+impl faults::Boots for Cluster {
+    fn start_booted(&self, node: &str, uptime_ms: u64) -> Result<Value, TargetError> {
+        let begin = Instant::now();
+        let (init, shown) = self
+            .node(node)?
+            .start_booted(Duration::from_millis(uptime_ms))?;
+        let ms = |duration: Duration| i64::try_from(duration.as_millis()).unwrap_or(i64::MAX);
+        let mut evidence = vec![("init".into(), i64::from(init.as_raw()).into())];
+        if let Some(shown) = shown {
+            evidence.push(("uptime_ms".into(), ms(shown).into()));
+            evidence.push(("passed_ms".into(), ms(begin.elapsed()).into()));
+        }
+        Ok(Value::Map(evidence))
+    }
+}
+
+impl faults::Limits for Cluster {
+    fn limit(
+        &self,
+        node: &str,
+        resource: Resource,
+        amount: Option<u64>,
+    ) -> Result<LimitShown, TargetError> {
+        Ok(self.node(node)?.limit(resource, amount)?)
+    }
+}
+
+/// Returns the reason why a fault needs the sandbox.
+pub(super) fn in_plain_mode(cause: &str) -> Unavailable {
+    Unavailable {
+        cause: format!("in plain mode {cause}"),
+        remedy:
+            "run without --plain on a machine that allows namespaces; `whitewater doctor` says \
+                 what this one lacks"
+                .into(),
+    }
+}

@@ -1,0 +1,71 @@
+//! The commands that run where a node does, before its first start and after its last stop.
+
+use std::io;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use super::Node;
+use crate::error::ClusterError;
+use crate::exit::tail_text;
+use crate::node::spec::NodeCommand;
+use crate::process::init::Begin;
+
+/// How long one command that prepares a node may take.
+pub(crate) const PREPARE_LIMIT: Duration = Duration::from_secs(60);
+
+impl Node {
+    /// Runs the `prepare` commands in the node's environment.
+    pub fn prepare(&self) -> Result<(), ClusterError> {
+        self.run_steps("prepare", &self.spec.prepare)?;
+        // A real installation reaches the disk long before the first power loss.
+        if let Some(disk) = &self.disk {
+            disk.sync_all();
+        }
+        Ok(())
+    }
+
+    /// Runs these commands where the node ran, after its last stop.
+    pub fn tear_down(&self, commands: &[NodeCommand]) -> Result<(), ClusterError> {
+        self.run_steps("tear down", commands)
+            .map_err(|error| match error {
+                ClusterError::NotPrepared {
+                    command, how, tail, ..
+                } => self.failed(
+                    "tear down",
+                    io::Error::other(format!("`{command}`: {how}{tail}")),
+                ),
+                error => error,
+            })
+    }
+
+    fn run_steps(
+        &self,
+        action: &'static str,
+        commands: &[NodeCommand],
+    ) -> Result<(), ClusterError> {
+        let failed = |error| self.failed(action, error);
+        for command in commands {
+            let uptime = self.clocks.lock().uptime();
+            let programs = std::slice::from_ref(command);
+            let life = self.launch(programs, Begin::Running, &self.limits.lock(), uptime);
+            let life = life.map_err(failed)?;
+            life.is_end_expected.store(true, Ordering::SeqCst);
+            let status = life.init.wait_within(PREPARE_LIMIT);
+            if status.is_none() {
+                life.end(self.disk.as_ref()).map_err(failed)?;
+            }
+            let how = match status {
+                Some(status) if status.success() => continue,
+                Some(status) => status.to_string(),
+                None => format!("it did not end within {} s", PREPARE_LIMIT.as_secs()),
+            };
+            return Err(ClusterError::NotPrepared {
+                node: self.spec.name.to_string(),
+                command: command.to_string(),
+                how,
+                tail: tail_text(&life.logs.last_lines()),
+            });
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,193 @@
+//! Checks the assertions that nodes and tests made through the Antithesis SDK.
+//!
+//! A failure is listed but is no violation if a fault would have excused the node's exit.
+
+use std::collections::BTreeSet;
+
+use checkers::Verdict;
+use checkers::results::{Check, Concern};
+use histories::{Event, FaultSpan};
+
+use super::node_exits::may_end;
+use super::{Checker, Method, Scope};
+use crate::judge::record::Record;
+use crate::notes::inside::{Assertions, FailedAssertion};
+use crate::notes::{Note, Noted};
+use crate::units::{amount, listed, seconds};
+
+pub(crate) const NAME: &str = "assertions";
+
+pub(super) const CHECK: Checker = Checker {
+    name: NAME,
+    applies: |record| record.has::<Assertions>() || record.has::<FailedAssertion>(),
+    concern: Some((Verdict::Invalid, Concern::NodeState)),
+    scope: Scope::WholeRun,
+    method: Method::Read(assertions),
+};
+
+/// How many failures are described, and how many assertions named.
+const LISTED_MAX: usize = 10;
+
+/// A failed assertion in a history.
+pub(crate) struct Failure<'a> {
+    pub at_ns: u64,
+    pub assertion: FailedAssertion,
+    pub excuse: Option<&'a FaultSpan>,
+}
+
+impl<'a> Failure<'a> {
+    /// Returns the failures among nemesis events, those without an excuse first.
+    pub fn all(nemesis: &[Event], faults: &'a [FaultSpan]) -> Vec<Self> {
+        let failures = FailedAssertion::all(nemesis).map(|noted| Failure::of(&noted, faults));
+        let mut failures = Vec::from_iter(failures);
+        failures.sort_by_key(|it| it.excuse.is_some());
+        failures
+    }
+
+    pub fn of(noted: &Noted<FailedAssertion>, faults: &'a [FaultSpan]) -> Self {
+        let assertion = noted.note.clone().unwrap_or_else(|value| FailedAssertion {
+            message: value.to_string(),
+            ..FailedAssertion::default()
+        });
+        Failure {
+            at_ns: noted.time_ns,
+            excuse: faults.iter().find(|it| may_end(it, &assertion.who, noted)),
+            assertion,
+        }
+    }
+
+    /// Says what failed, where and when.
+    pub fn describe(&self) -> String {
+        let FailedAssertion {
+            who,
+            message,
+            place,
+            ..
+        } = &self.assertion;
+        let place = if place.is_empty() {
+            String::new()
+        } else {
+            format!(" ({place})")
+        };
+        format!(
+            "\"{message}\" failed in {who} at {}{place}",
+            seconds(self.at_ns)
+        )
+    }
+
+    pub fn reason(&self) -> String {
+        format!("the assertion {}", self.describe())
+    }
+}
+
+fn assertions(record: &Record<'_>) -> Option<Check> {
+    let failures = Failure::all(&record.nemesis, &record.faults);
+    let (noted, mut details) = (record.note::<Assertions>(), Vec::new());
+    let check = match (failures.first().filter(|it| it.excuse.is_none()), &noted) {
+        (Some(first), _) => Check::invalid(NAME, first.reason())
+            .with_hint("each program's lines are in the run folder, in its sdk.log"),
+        (None, None) => Check::unknown(NAME, "the run ended before all assertions were read"),
+        (None, Some(noted)) => match noted.unread.first() {
+            Some(why) => Check::unknown(
+                NAME,
+                format!("a failed assertion may have been missed: {why}"),
+            ),
+            None => Check::valid(NAME),
+        },
+    };
+    let mut seen = BTreeSet::new();
+    let different = (failures.iter()).filter(|it| {
+        seen.insert((
+            &it.assertion.message,
+            &it.assertion.who,
+            it.excuse.is_some(),
+        ))
+    });
+    let different = Vec::from_iter(different);
+    for failure in different.iter().take(LISTED_MAX) {
+        let under = failure
+            .excuse
+            .map(|it| format!("under fault {} ({}): ", it.id, it.kind));
+        let text = under.unwrap_or_default() + &failure.describe();
+        details.push(match &*failure.assertion.details {
+            "" => text,
+            more => format!("{text}: {more}"),
+        });
+    }
+    let more = different.len().saturating_sub(LISTED_MAX);
+    details.extend((more > 0).then(|| format!("and {more} more")));
+    details.extend(noted.iter().flat_map(coverage));
+    Some(check.with_details(details))
+}
+
+fn coverage(noted: &Assertions) -> Vec<String> {
+    let reached = noted.stated.iter().filter(|it| it.is_reached).count();
+    let mut lines = vec![format!(
+        "reached {reached} of {}",
+        amount(noted.stated.len() as u64, "assertion")
+    )];
+    let missed = noted
+        .stated
+        .iter()
+        .filter(|it| it.is_wanted && !it.is_reached);
+    let missed = Vec::from_iter(missed.map(|it| format!("\"{}\"", it.message)));
+    lines.extend(
+        (!missed.is_empty()).then(|| format!("not reached: {}", listed(&missed, LISTED_MAX))),
+    );
+    let ignored = amount(noted.ignored, "line");
+    lines.extend((noted.ignored > 0).then(|| format!("ignored {ignored} without a JSON object")));
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use checkers::Verdict::{Invalid, Unknown, Valid};
+
+    use super::*;
+    use crate::judge::tests::verdict;
+
+    #[test]
+    fn a_failure_is_excused_as_an_exit_is() {
+        let failed = "failed-assertion {:who :n1 :message :m :place :p :details :d}\n";
+        for (kind, node, crashed, is_late, expected) in [
+            ("io-error", "n1", false, false, Valid),
+            ("io-error", "n2", false, false, Invalid),
+            ("io-error", "n1", false, true, Valid),
+            ("kill", "n1", false, false, Invalid),
+            ("failpoint", "n1", true, false, Valid),
+            ("failpoint", "n1", false, false, Invalid),
+            // What a node finds when it recovers is what a crash is made for.
+            ("failpoint", "n1", true, true, Invalid),
+        ] {
+            let evidence = format!("{{:n1 {{:point :p :fired true :crashed {crashed}}}}}");
+            let phase = |phase| {
+                format!(
+                    "{kind} {{:id 1 :phase :{phase} :targets [:{node}] :evidence {evidence}}}\n"
+                )
+            };
+            let mut steps = ["begin", "inject", "heal"].map(phase).to_vec();
+            steps.insert(if is_late { 3 } else { 2 }, failed.to_owned());
+            let steps = steps.concat() + "assertions {:stated [] :unread [] :ignored 0}";
+            assert_eq!(verdict(NAME, &steps), Some(expected), "{steps}");
+        }
+    }
+
+    #[test]
+    fn only_what_was_not_read_is_a_doubt() {
+        let missed = "[{:message :m :is_wanted true :is_reached false}]";
+        for (steps, expected) in [
+            (
+                &*format!("assertions {{:stated {missed} :unread [] :ignored 3}}"),
+                Valid,
+            ),
+            (
+                "assertions {:stated [] :unread [:torn] :ignored 0}",
+                Unknown,
+            ),
+            ("assertions 7", Unknown),
+            ("failed-assertion 7", Invalid),
+        ] {
+            assert_eq!(verdict(NAME, steps), Some(expected), "{steps}");
+        }
+    }
+}

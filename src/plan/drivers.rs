@@ -1,0 +1,269 @@
+//! The user's own test programs: a folder in the layout of an Antithesis test template, or a command.
+
+#[cfg(test)]
+mod tests;
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use serde::{Deserialize, Serialize};
+
+use super::PlanError;
+use super::format::{Plan, WorkloadPlan};
+use super::options::{PlanArgs, set};
+use crate::units::time_ms;
+
+/// What a plan and a history's header have in place of a workload's name.
+const WORKLOAD_NAME: &str = "tests";
+/// The most tests of a template.
+const TESTS_MAX: usize = 500;
+
+/// The options for the user's own tests.
+#[derive(Debug, Clone, Default, Args)]
+pub struct TestArgs {
+    /// Drive the cluster with your own programs: a folder in the layout of an Antithesis test
+    /// template, or one shell command. Clients run beside them only with --workload (docs/inside.md)
+    #[arg(long, value_name = "FOLDER|COMMAND")]
+    pub tests: Option<String>,
+    /// How long the run waits for a test whose result it needs [default: 10m]
+    #[arg(long, value_name = "TIME", value_parser = time_ms)]
+    pub test_limit: Option<u64>,
+}
+
+/// The user's own tests.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
+pub struct TestPlan {
+    /// A template, a folder of templates, or the folder in which `command` runs.
+    pub folder: PathBuf,
+    /// A shell command, which runs once as the only driver.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub command: Option<String>,
+    /// How many parallel drivers run at once.
+    pub at_once: u64,
+    /// How long the run waits for a test whose result it needs, in milliseconds.
+    pub limit_ms: u64,
+}
+
+impl Default for TestPlan {
+    fn default() -> Self {
+        TestPlan {
+            folder: PathBuf::new(),
+            command: None,
+            at_once: 4,
+            limit_ms: 600_000,
+        }
+    }
+}
+
+/// When a test runs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Part {
+    First,
+    Parallel,
+    Serial,
+    Singleton,
+    Anytime,
+    Eventually,
+    Finally,
+}
+
+const PREFIXES: [(&str, Part); 7] = [
+    ("first_", Part::First),
+    ("parallel_driver_", Part::Parallel),
+    ("serial_driver_", Part::Serial),
+    ("singleton_driver_", Part::Singleton),
+    ("anytime_", Part::Anytime),
+    ("eventually_", Part::Eventually),
+    ("finally_", Part::Finally),
+];
+
+impl Part {
+    pub fn is_driver(self) -> bool {
+        matches!(self, Part::Parallel | Part::Serial | Part::Singleton)
+    }
+}
+
+/// One of the user's programs.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Test {
+    pub name: String,
+    pub part: Part,
+    pub program: PathBuf,
+    pub args: Vec<OsString>,
+}
+
+/// The tests of one run.
+#[derive(Debug, Default)]
+pub(crate) struct Template {
+    pub tests: Vec<Test>,
+    /// The programs of its folder whose names have no known prefix.
+    pub unknown: Vec<String>,
+}
+
+impl Template {
+    fn read(folder: &Path) -> Result<Self, PlanError> {
+        let mut template = Template::default();
+        for (name, program) in entries(folder)? {
+            let is_program = cluster::programs::is_program(&program);
+            match PREFIXES.iter().find(|it| name.starts_with(it.0)) {
+                Some(_) if program.is_dir() => {}
+                Some(&(_, part)) if is_program => template.tests.push(Test {
+                    name,
+                    part,
+                    program,
+                    args: Vec::new(),
+                }),
+                Some(_) => {
+                    let error = refusal(&program, "it is not executable");
+                    return Err(error.with_hint("chmod +x, or a name that begins with helper_"));
+                }
+                None if is_program && !name.starts_with("helper_") => template.unknown.push(name),
+                None => {}
+            }
+        }
+        let mut parts = template.tests.iter().map(|it| it.part);
+        match template.tests.len() {
+            0 => Ok(template),
+            1..=TESTS_MAX if parts.any(|it| it.is_driver() || it == Part::Anytime) => Ok(template),
+            1..=TESTS_MAX => Err(
+                refusal(folder, "no test would run under the faults").with_hint(
+                    "add a parallel_driver_, serial_driver_, singleton_driver_ or anytime_ program",
+                ),
+            ),
+            _ => Err(refusal(folder, &format!("it has over {TESTS_MAX} tests"))),
+        }
+    }
+}
+
+fn refusal(path: &Path, why: &str) -> PlanError {
+    PlanError::new(format!("--tests: {}: {why}", path.display()))
+}
+
+/// Returns the names and paths in a folder, in order.
+fn entries(folder: &Path) -> Result<Vec<(String, PathBuf)>, PlanError> {
+    let entries = folder
+        .read_dir()
+        .and_then(Iterator::collect::<Result<Vec<_>, _>>);
+    let entries = entries.map_err(|error| refusal(folder, &error.to_string()))?;
+    let named = entries
+        .iter()
+        .map(|it| (it.file_name().to_string_lossy().into_owned(), it.path()));
+    let mut named = Vec::from_iter(named);
+    named.sort();
+    Ok(named)
+}
+
+impl TestPlan {
+    /// Takes `--tests`, which is a command unless it names a folder.
+    fn choose(&mut self, typed: &str) -> Result<(), PlanError> {
+        let path = Path::new(typed);
+        let is_one_word = !typed.trim().contains(char::is_whitespace);
+        if is_one_word && !path.is_dir() && cluster::programs::find(typed).is_none() {
+            let error = refusal(path, "there is no such folder or program");
+            return Err(error.with_hint("a program of this folder is written ./NAME"));
+        }
+        let folder = std::path::absolute(if path.is_dir() { path } else { Path::new(".") });
+        self.folder = folder.map_err(|error| refusal(path, &error.to_string()))?;
+        self.command = (!path.is_dir()).then(|| typed.to_owned());
+        self.templates().map(drop)
+    }
+
+    /// Returns the templates, of which a run takes one.
+    ///
+    /// # Errors
+    /// Fails if there is none, or if one cannot run.
+    pub(crate) fn templates(&self) -> Result<Vec<Template>, PlanError> {
+        if let Some(command) = &self.command {
+            let tests = vec![Test {
+                name: "command".to_owned(),
+                part: Part::Singleton,
+                program: "/bin/sh".into(),
+                args: vec!["-c".into(), command.into()],
+            }];
+            let unknown = Vec::new();
+            return Ok(vec![Template { tests, unknown }]);
+        }
+        let mut found = vec![Template::read(&self.folder)?];
+        if found[0].tests.is_empty() {
+            for (name, folder) in entries(&self.folder)? {
+                if folder.is_dir() && !name.starts_with("helper_") {
+                    found.push(Template::read(&folder)?);
+                }
+            }
+        }
+        found.retain(|it| !it.tests.is_empty());
+        if found.is_empty() {
+            let prefixes = PREFIXES.map(|it| it.0).join(", ");
+            let error = refusal(
+                &self.folder,
+                "it has no tests, and neither have its folders",
+            );
+            return Err(error.with_hint(format!("their names begin with {prefixes}")));
+        }
+        Ok(found)
+    }
+}
+
+impl Plan {
+    /// Returns whether tests drive the cluster without clients, so that there are no operations.
+    pub(crate) fn has_only_tests(&self) -> bool {
+        self.tests.is_some() && self.workload.clients == 0
+    }
+
+    pub(super) fn leave_out_clients(&mut self) {
+        self.workload = WorkloadPlan {
+            name: WORKLOAD_NAME.to_owned(),
+            clients: 0,
+            ..self.workload.clone()
+        };
+        self.check.model.clear();
+    }
+}
+
+/// Applies `--tests` to a plan that has its workload's options. `had_only_tests` is from before those.
+pub(super) fn overlay(
+    plan: &mut Plan,
+    args: &PlanArgs,
+    had_only_tests: bool,
+) -> Result<(), PlanError> {
+    if let Some(typed) = &args.tests.tests {
+        plan.tests.get_or_insert_default().choose(typed)?;
+    }
+    let Some(tests) = &mut plan.tests else {
+        let error = || Err(PlanError::new("--test-limit is for --tests"));
+        return args.tests.test_limit.map_or(Ok(()), |_| error());
+    };
+    set(&mut tests.limit_ms, args.tests.test_limit);
+    if args.workload.is_some() || args.plan.is_some() && !had_only_tests {
+        if had_only_tests && args.clients.is_none() {
+            plan.workload.clients = WorkloadPlan::default().clients;
+        }
+        return Ok(());
+    }
+    set(&mut tests.at_once, args.clients);
+    let of_clients = [
+        ("--rate", args.rate.is_some()),
+        ("--keys", args.keys.is_some()),
+        ("--ops-per-key", args.ops_per_key.is_some()),
+        ("--values", args.values.is_some()),
+        ("--timeout", args.timeout.is_some()),
+        ("--reads", args.mix.reads.is_some()),
+        ("--availability", args.availability.is_some()),
+        (
+            "--liveness-limit",
+            args.liveness_limit.is_some_and(|it| it > 0),
+        ),
+        ("--model-program", args.model_program.is_some()),
+    ];
+    if let Some((option, _)) = of_clients.iter().find(|it| it.1) {
+        let error = PlanError::new(format!(
+            "{option} is for clients, and only --tests would run"
+        ));
+        return Err(error.with_hint("--workload NAME runs clients beside them"));
+    }
+    plan.leave_out_clients();
+    Ok(())
+}

@@ -1,0 +1,346 @@
+//! Runs the user's own tests. Call every method on a thread in the clients' network.
+
+pub mod quiet;
+
+use std::collections::BTreeSet;
+use std::ffi::OsString;
+use std::fs;
+use std::os::unix::process::ExitStatusExt;
+use std::path::PathBuf;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use basics::{Context, Error, Result};
+use cluster::{Logs, Program, ProgramSpec};
+use seeds::{Purpose, Stream};
+
+use super::clock::Clock;
+use super::monitors::logs::Keeper;
+use crate::notes::drivers::{TestEnd, TestEnded, Tests};
+use crate::plan::drivers::{Part, Test, TestPlan};
+use crate::store::{RunFolder, TESTS};
+use crate::units::ms;
+
+/// The polling interval, and so the least time between two starts.
+const POLL: Duration = Duration::from_millis(20);
+/// The pause between two `anytime_` tests.
+const ANYTIME_GAP: Duration = Duration::from_millis(200);
+/// How long a serial driver waits for the others to end. Some never do.
+const SERIAL_WAIT: Duration = Duration::from_secs(5);
+/// How long tests get whose result the run does not need, or all of them once it is asked to stop.
+const GRACE: Duration = Duration::from_secs(10);
+/// The exit codes of a program that could not be run, as in shells.
+const CANNOT_RUN: [i32; 2] = [126, 127];
+const LAST_LINES: usize = 8;
+const LINE_CHARS_MAX: usize = 300;
+
+/// What the tests need of their run.
+pub struct Surroundings<'a> {
+    pub folder: &'a RunFolder,
+    pub logs: &'a Keeper,
+    pub clock: &'a Clock,
+    pub env: Vec<(OsString, OsString)>,
+    pub record: Box<dyn Fn(TestEnded) + Send + Sync + 'a>,
+    pub is_asked_to_stop: Box<dyn Fn() -> bool + Send + Sync + 'a>,
+}
+
+/// The tests of a run.
+pub struct Drivers<'a> {
+    plan: &'a TestPlan,
+    around: Surroundings<'a>,
+    /// All of the template.
+    tests: Vec<Test>,
+    stream: Stream,
+    working_dir: PathBuf,
+    running: Vec<Running>,
+    /// The folders of logs that exist.
+    homes: BTreeSet<String>,
+    /// When the run was first seen to be asked to stop.
+    asked: Option<Instant>,
+    has_failed: bool,
+    /// Whether its only driver has ended.
+    pub is_done: bool,
+    /// What was left out, and why.
+    pub remarks: Vec<String>,
+}
+
+struct Running {
+    test: Test,
+    /// The folder of its logs, within the run folder. No other running test has it.
+    home: String,
+    began_ms: u64,
+    program: Program,
+    logs: Logs,
+}
+
+impl<'a> Drivers<'a> {
+    /// Chooses a template by the seed.
+    pub fn new(plan: &'a TestPlan, seed: u64, mut around: Surroundings<'a>) -> Result<Self> {
+        // No client has this number.
+        let mut stream = Stream::new(seed, Purpose::Client, u32::MAX);
+        let mut templates = plan.templates()?;
+        let template = templates.swap_remove(stream.below(templates.len() as u64) as usize);
+        // Tests share state through files, which runs side by side must not.
+        let work = around.folder.path().join(TESTS).join("work");
+        fs::create_dir_all(&work).or_failed(format!("failed to create {}", work.display()))?;
+        around
+            .env
+            .insert(0, ("WHITEWATER_WORK".into(), work.clone().into()));
+        let unknown = template.unknown.iter();
+        Ok(Drivers {
+            plan,
+            around,
+            remarks: unknown
+                .map(|it| format!("{it} has no known prefix, and did not run"))
+                .collect(),
+            tests: template.tests,
+            stream,
+            working_dir: plan.command.as_ref().map_or(work, |_| plan.folder.clone()),
+            running: Vec::new(),
+            homes: BTreeSet::new(),
+            asked: None,
+            has_failed: false,
+            is_done: false,
+        })
+    }
+
+    pub fn to_note(&self) -> Tests {
+        let names = self.tests.iter().map(|it| it.name.clone()).collect();
+        Tests { names }
+    }
+
+    /// Runs one `first_` test, if there is any. Returns whether the others can follow.
+    pub fn run_first(&mut self) -> Result<bool> {
+        match self.draw(|part| part == Part::First) {
+            Some(first) => self.run_alone(first),
+            None => Ok(true),
+        }
+    }
+
+    /// Keeps tests running while `goes_on`, or until the only driver has ended if `ends_early`.
+    pub fn drive(&mut self, goes_on: &dyn Fn() -> bool, ends_early: bool) -> Result<()> {
+        let singleton = self
+            .draw(Part::is_driver)
+            .filter(|it| it.part == Part::Singleton);
+        let is_repeated = |part| matches!(part, Part::Parallel | Part::Serial);
+        let has_singleton = singleton.map(|it| self.start(it)).transpose()?.is_some();
+        let (mut next, mut anytime_due) = (None, Instant::now());
+        while goes_on() && !(ends_early && self.is_done) {
+            if self.count(|part| part == Part::Anytime) > 0 {
+                anytime_due = Instant::now() + ANYTIME_GAP;
+            } else if Instant::now() >= anytime_due
+                && let Some(test) = self.draw(|part| part == Part::Anytime)
+            {
+                self.start(test)?;
+            }
+            next.take_if(|(_, drawn): &mut (Test, Instant)| drawn.elapsed() > SERIAL_WAIT);
+            if next.is_none() && !has_singleton {
+                next = self.draw(is_repeated).zip(Some(Instant::now()));
+            }
+            if let Some((test, _)) = next.take_if(|it| self.has_room_for(it.0.part)) {
+                self.start(test)?;
+            }
+            thread::sleep(POLL);
+            self.reap()?;
+            self.is_done = has_singleton && self.count(Part::is_driver) == 0;
+        }
+        Ok(())
+    }
+
+    /// Ends the drivers, and runs the last tests unless there is a reason not to.
+    pub fn finish(&mut self, why_not: Option<&str>) -> Result<()> {
+        // A driver that never ends counts on an `eventually_` test to judge its work.
+        let has_judge = self.tests.iter().any(|it| it.part == Part::Eventually);
+        let is_needed = self.count(|part| part == Part::Singleton) > 0 && !has_judge;
+        let have_ended = match why_not {
+            Some(_) => self.stop_all(&TestEnd::Stopped).map(|()| false),
+            None => self.wait(Part::is_driver, is_needed),
+        }?;
+        self.stop_all(&TestEnd::Stopped)?;
+        for part in [Part::Finally, Part::Eventually] {
+            for test in self.tests.clone().into_iter().filter(|it| it.part == part) {
+                let is_too_late = self.asked.is_some_and(|it| it.elapsed() > GRACE);
+                let why_not = why_not
+                    .or(self.has_failed.then_some("a test had failed"))
+                    .or(is_too_late.then_some("the run was asked to stop"))
+                    .or((part == Part::Finally && !have_ended)
+                        .then_some("a driver did not end by itself"));
+                match why_not {
+                    Some(why) => self
+                        .remarks
+                        .push(format!("{} did not run: {why}", test.name)),
+                    None => drop(self.run_alone(test)?),
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn draw(&mut self, is_wanted: impl Fn(Part) -> bool) -> Option<Test> {
+        let wanted = Vec::from_iter(self.tests.iter().filter(|it| is_wanted(it.part)));
+        self.stream.pick(&wanted).map(|it| (*it).clone())
+    }
+
+    fn count(&self, is_wanted: impl Fn(Part) -> bool) -> u64 {
+        self.running
+            .iter()
+            .filter(|it| is_wanted(it.test.part))
+            .count() as u64
+    }
+
+    fn has_room_for(&self, part: Part) -> bool {
+        let at_once = if part == Part::Serial {
+            1
+        } else {
+            self.plan.at_once
+        };
+        self.count(Part::is_driver) < at_once && self.count(|it| it == Part::Serial) == 0
+    }
+
+    /// Runs a test to its end. Returns whether it passed.
+    fn run_alone(&mut self, test: Test) -> Result<bool> {
+        self.start(test)?;
+        Ok(self.wait(|_| true, true)? && !self.has_failed)
+    }
+
+    /// Waits for such tests, and returns whether they have ended by themselves. If not, stops all.
+    fn wait(&mut self, is_awaited: fn(Part) -> bool, is_needed: bool) -> Result<bool> {
+        let (begun, limit) = (Instant::now(), Duration::from_millis(self.plan.limit_ms));
+        loop {
+            self.reap()?;
+            if (self.around.is_asked_to_stop)() {
+                self.asked.get_or_insert_with(Instant::now);
+            }
+            // Leave half of the time to the last tests.
+            let grace = if self.count(Part::is_driver) > 0 {
+                GRACE / 2
+            } else {
+                GRACE
+            };
+            let end = if self.count(is_awaited) == 0 {
+                return Ok(true);
+            } else if is_needed && begun.elapsed() >= limit {
+                TestEnd::TooLong(self.plan.limit_ms)
+            } else if !is_needed && begun.elapsed() >= limit.min(GRACE)
+                || self.asked.is_some_and(|it| it.elapsed() > grace)
+            {
+                TestEnd::Stopped
+            } else {
+                thread::sleep(POLL);
+                continue;
+            };
+            return self.stop_all(&end).map(|()| false);
+        }
+    }
+
+    fn start(&mut self, test: Test) -> Result<()> {
+        let mut home = format!("{TESTS}/{}", test.name);
+        for copy in 2.. {
+            if self.running.iter().all(|it| it.home != home) {
+                break;
+            }
+            home = format!("{TESTS}/{}.{copy}", test.name);
+        }
+        let path = self.around.folder.path().join(&home);
+        fs::create_dir_all(&path).or_failed(format!("failed to create {}", path.display()))?;
+        let spec = ProgramSpec {
+            name: test.name.as_str().into(),
+            program: test.program.clone(),
+            args: test.args.clone(),
+            folder: self.working_dir.clone(),
+        };
+        let mut env = self.around.env.clone();
+        let seed = self.stream.below(1_000_000_000).to_string();
+        env.push(("WHITEWATER_SEED".into(), seed.into()));
+        let began_ms = ms(self.around.clock.elapsed());
+        let (program, logs) = Program::start_logged(spec, &env, &path)?;
+        if self.homes.insert(home.clone()) {
+            (self.around.logs).add_test(self.around.folder, &test.name, &path);
+        }
+        self.running.push(Running {
+            test,
+            home,
+            began_ms,
+            program,
+            logs,
+        });
+        Ok(())
+    }
+
+    /// Records the tests that have ended.
+    ///
+    /// # Errors
+    /// Fails if one could not be run, which says nothing about the system.
+    fn reap(&mut self) -> Result<()> {
+        while let Some((at, status)) =
+            (self.running.iter().enumerate()).find_map(|(at, it)| Some((at, it.program.exit()?)))
+        {
+            let ended = self.running.remove(at);
+            let status = status
+                .code()
+                .unwrap_or_else(|| 128 + status.signal().unwrap_or(0));
+            if status == 0 {
+                self.record(&ended, TestEnd::Passed);
+                continue;
+            }
+            let last_lines = last_lines(&ended.logs);
+            if CANNOT_RUN.contains(&status) {
+                let (name, said) = (&ended.test.name, last_lines.join(" | "));
+                let error = Error::failed(format!(
+                    "the test {name} ended with exit status {status}: {said}"
+                ));
+                return Err(error.with_hint("that status means that a program could not be run"));
+            }
+            self.has_failed = true;
+            let logs = ended.home.clone();
+            self.record(
+                &ended,
+                TestEnd::Failed {
+                    status,
+                    logs,
+                    last_lines,
+                },
+            );
+        }
+        Ok(())
+    }
+
+    /// Kills the running tests. No run needs the result of an `anytime_` test.
+    fn stop_all(&mut self, end: &TestEnd) -> Result<()> {
+        self.reap()?;
+        for running in std::mem::take(&mut self.running) {
+            running.program.kill()?;
+            self.record(
+                &running,
+                match running.test.part {
+                    Part::Anytime => TestEnd::Stopped,
+                    _ => end.clone(),
+                },
+            );
+        }
+        Ok(())
+    }
+
+    fn record(&self, running: &Running, end: TestEnd) {
+        (self.around.record)(TestEnded {
+            name: running.test.name.clone(),
+            began_ms: running.began_ms,
+            is_first: running.test.part == Part::First,
+            end,
+        });
+    }
+}
+
+fn last_lines(logs: &Logs) -> Vec<String> {
+    let mut lines = logs.last_lines();
+    lines.retain(|line| !line.trim().is_empty());
+    let lines = lines[lines.len().saturating_sub(LAST_LINES)..].iter();
+    // A secret that is cut in two would no longer be found.
+    let cut = |line: &String| {
+        basics::secrets::hide(line)
+            .chars()
+            .take(LINE_CHARS_MAX)
+            .collect()
+    };
+    lines.map(cut).collect()
+}

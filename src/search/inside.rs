@@ -1,0 +1,176 @@
+//! What runs have reached inside the system: its assertions and its failpoints.
+
+use std::collections::BTreeMap;
+
+use faults::evidence::FailpointHit;
+use histories::History;
+use seeds::{Purpose, Stream};
+use serde::{Deserialize, Serialize};
+
+use crate::notes::inside::{Assertions, FailpointNames};
+use crate::notes::{Note, Noted};
+use crate::units::{amount, listed};
+
+/// The most assertions, and the most failpoints, that are counted.
+const COUNTED_MAX: usize = 10_000;
+/// How many of each the summary names. `campaign.json` has all.
+const NAMED_MAX: usize = 40;
+/// How many failpoints a run is given.
+const DUE_MAX: usize = 32;
+/// A firing counts as much as this many waits in vain. A point that no scenario can provoke thereby
+/// makes way for others.
+const FIRING_TURNS: u64 = 2;
+
+/// The counts of one run, or the sums of several.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Inside {
+    /// For each assertion that should be reached, by its message, how many runs reached it.
+    pub assertions: BTreeMap<String, u64>,
+    /// How each failpoint fared.
+    pub failpoints: BTreeMap<String, Tries>,
+}
+
+/// In how many faults a failpoint was armed.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Tries {
+    /// Those in which it fired.
+    pub fired: u64,
+    /// The others.
+    pub missed: u64,
+}
+
+impl Inside {
+    pub(super) fn of(history: &History) -> Self {
+        let (nemesis, mut inside) = (Vec::from_iter(history.events.nemesis()), Inside::default());
+        let stated = Assertions::last(&nemesis)
+            .and_then(Noted::ok)
+            .unwrap_or_default();
+        for assertion in stated.stated.into_iter().filter(|it| it.is_wanted) {
+            *inside.assertions.entry(assertion.message).or_default() |=
+                u64::from(assertion.is_reached);
+        }
+        let Some(FailpointNames(names)) = FailpointNames::last(&nemesis).and_then(Noted::ok) else {
+            return inside;
+        };
+        inside
+            .failpoints
+            .extend(names.into_iter().map(|it| (it, Tries::default())));
+        for fault in history.faults() {
+            let hits = fault
+                .targets
+                .iter()
+                .filter_map(|it| FailpointHit::on(it, &fault.heal_evidence));
+            if let Some(hit) = hits.max_by_key(|it| it.fired) {
+                let tries = inside.failpoints.entry(hit.point).or_default();
+                tries.fired += u64::from(hit.fired);
+                tries.missed += u64::from(!hit.fired);
+            }
+        }
+        inside
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.assertions.is_empty() && self.failpoints.is_empty()
+    }
+
+    pub(super) fn add(&mut self, other: &Inside) {
+        merge(&mut self.assertions, &other.assertions, |sum, runs| {
+            *sum = sum.saturating_add(*runs)
+        });
+        merge(&mut self.failpoints, &other.failpoints, |sum, tries| {
+            sum.fired = sum.fired.saturating_add(tries.fired);
+            sum.missed = sum.missed.saturating_add(tries.missed);
+        });
+    }
+
+    /// Returns the failpoints to arm next, the least tried first.
+    pub(super) fn due_failpoints(&self, seed: u64) -> Vec<String> {
+        let mut due = Vec::from_iter(&self.failpoints);
+        Stream::new(seed, Purpose::Campaign, 4).shuffle(&mut due);
+        due.sort_by_key(|(_, it)| {
+            it.fired
+                .saturating_mul(FIRING_TURNS)
+                .saturating_add(it.missed)
+        });
+        due.into_iter()
+            .take(DUE_MAX)
+            .map(|it| it.0.clone())
+            .collect()
+    }
+
+    /// Says how much was reached, and names the rest.
+    pub(super) fn lines(&self) -> Vec<String> {
+        let unreached = self.assertions.iter().filter(|it| *it.1 == 0);
+        let unreached = Vec::from_iter(unreached.map(|it| format!("\"{}\"", it.0)));
+        let silent = self.failpoints.iter().filter(|it| it.1.fired == 0);
+        let silent = Vec::from_iter(
+            silent.map(|(name, it)| format!("{name} ({})", amount(it.missed, "attempt"))),
+        );
+        let rows = [
+            ("assertions", "reached", self.assertions.len(), unreached),
+            ("failpoints", "fired", self.failpoints.len(), silent),
+        ];
+        let mut lines = Vec::new();
+        for (what, done, all, left) in rows.into_iter().filter(|it| it.2 > 0) {
+            lines.push(format!("{what} {done}: {} of {all}", all - left.len()));
+            lines.extend(
+                (!left.is_empty())
+                    .then(|| format!("{what} never {done}: {}", listed(&left, NAMED_MAX))),
+            );
+        }
+        lines
+    }
+}
+
+fn merge<T: Default>(
+    sums: &mut BTreeMap<String, T>,
+    more: &BTreeMap<String, T>,
+    add: fn(&mut T, &T),
+) {
+    for (name, value) in more {
+        if sums.len() < COUNTED_MAX || sums.contains_key(name) {
+            add(sums.entry(name.clone()).or_default(), value);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_failpoint_gets_its_turn_and_those_that_never_fired_are_named() {
+        let mut all = Inside::default();
+        all.failpoints
+            .extend(["a", "b", "never"].map(|it| (it.to_owned(), Tries::default())));
+        for seed in 0..4 {
+            let point = all.due_failpoints(seed).remove(0);
+            let missed = u64::from(point == "never");
+            all.add(&Inside {
+                assertions: [
+                    ("rare".to_owned(), u64::from(seed == 1)),
+                    ("no".to_owned(), 0),
+                ]
+                .into(),
+                failpoints: [(
+                    point,
+                    Tries {
+                        fired: 1 - missed,
+                        missed,
+                    },
+                )]
+                .into(),
+            });
+        }
+        let expected = [
+            "assertions reached: 1 of 2",
+            "assertions never reached: \"no\"",
+            "failpoints fired: 2 of 3",
+            "failpoints never fired: never (2 attempts)",
+        ];
+        assert_eq!(all.lines(), expected);
+    }
+}

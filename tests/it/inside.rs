@@ -1,0 +1,143 @@
+//! Assertions, failpoints and the user's own tests, on the tutorial's server.
+
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+
+use serde_json::{Value, json};
+
+use crate::support::{
+    Output, assert_nothing_left, cluster_lock, has_namespaces, only_run, read_json, run_in, store,
+    text,
+};
+use crate::systems::example;
+
+/// Runs the server after this line of Python, with these further tables, and returns the verdict too.
+fn run(here: &Path, line: &str, tables: &str, args: &[&str]) -> (Output, Value) {
+    let server = fs::read_to_string(example("python-kv/server.py")).unwrap();
+    let server = server.replace("def main():\n", &format!("def main():\n    {line}\n"));
+    fs::write(here.join("server.py"), server).unwrap();
+    let single = fs::read_to_string(example("python-kv/single.toml")).unwrap();
+    let [system, runs] = ["mine.toml", "runs"].map(|it| here.join(it));
+    fs::write(&system, single + tables).unwrap();
+    let output = run_in(&runs, &[&["--system", text(&system)], args].concat());
+    assert_nothing_left(here);
+    (output, read_json(&only_run(&runs).join("verdict.json")))
+}
+
+fn check(verdict: &Value, name: &str) -> String {
+    let mut checks = verdict["checks"].as_array().unwrap().iter();
+    checks.find(|it| it["name"] == name).unwrap().to_string()
+}
+
+fn assertion(kind: &str, message: &str, condition: bool) -> Value {
+    let place = json!({"file": "a.py", "begin_line": 7});
+    json!({"antithesis_assert": {
+        "id": message, "message": message, "assert_type": kind, "display_type": kind, "hit": true,
+        "must_hit": true, "condition": condition, "location": place, "details": {"term": 3},
+    }})
+}
+
+fn template(here: &Path, tests: &[(&str, &str)]) -> String {
+    let folder = here.join("template");
+    fs::create_dir(&folder).unwrap();
+    for (name, script) in tests {
+        fs::write(folder.join(name), format!("#!/bin/sh\n{script}\n")).unwrap();
+        fs::set_permissions(folder.join(name), Permissions::from_mode(0o755)).unwrap();
+    }
+    text(&folder).to_owned()
+}
+
+#[test]
+fn an_assertion_that_fails_after_a_restart_ends_the_run() {
+    if !has_namespaces() {
+        return;
+    }
+    let (_lock, here) = (cluster_lock(), store());
+    let (held, failed) = (
+        assertion("always", "<b>first start", true),
+        assertion("always", "<b>first start", false),
+    );
+    let line = format!(
+        "again = os.path.exists(__file__ + '.ran'); open(__file__ + '.ran', 'w'); \
+         print('{failed}' if again else '{held}', flush=True, \
+         file=open(os.environ['ANTITHESIS_SDK_LOCAL_OUTPUT'], 'a'))"
+    );
+    let args = ["--time", "10m", "--rate", "50", "--faults", "kill"];
+    let (output, verdict) = run(here.path(), &line, "", &args);
+    output
+        .expect(1)
+        .says(&["\"<b>first start\" failed in n1", "a.py:7"]);
+    assert!(check(&verdict, "assertions").contains("term"), "{verdict}");
+    let report = only_run(&here.path().join("runs")).join("report.html");
+    assert!(!fs::read_to_string(report).unwrap().contains("<b>first"));
+}
+
+#[test]
+fn a_template_runs_in_order_and_only_a_failure_is_a_violation() {
+    if !has_namespaces() {
+        return;
+    }
+    let missed = assertion("sometimes", "rare", false);
+    let driver = format!(
+        "test -f ready && test $PORT = 8000 && echo '{missed}' >>$ANTITHESIS_OUTPUT_DIR/sdk.jsonl && touch driven"
+    );
+    for (last, code, said) in [
+        ("test -f driven", 0, "no history was checked"),
+        ("echo lost it; exit 3", 1, "lost it"),
+    ] {
+        let (_lock, here) = (cluster_lock(), store());
+        let tests = [
+            ("first_a", "touch ready"),
+            ("singleton_driver_b", &driver),
+            ("finally_c", last),
+            ("helper_d", "exit 1"),
+        ];
+        let folder = template(here.path(), &tests);
+        let args = ["--time", "10m", "--faults", "none", "--tests", &folder];
+        let tables = "[tests.env]\nPORT = '{port.client}'";
+        let (output, verdict) = run(here.path(), "pass", tables, &args);
+        output.expect(code).says(&[said]);
+        assert!(check(&verdict, "assertions").contains("not reached"));
+    }
+}
+
+#[test]
+fn a_failpoint_that_is_armed_by_a_restart_crashes_the_node_with_an_excuse() {
+    if !has_namespaces() {
+        return;
+    }
+    let (_lock, here) = (cluster_lock(), store());
+    // What the crate `fail` does at a point that every start passes.
+    let line = "armed = os.environ.get('FAILPOINTS', ''); \
+        armed.startswith('boot=') and (print(armed.split('(')[1], flush=True), os._exit(101))";
+    let tables = "[failpoints]\nlibrary = 'fail-rs'\npoints = ['boot']";
+    let file = here.path().join("faults.toml");
+    let schedule =
+        "[[schedule]]\nat = '0s'\nfault = 'failpoint'\nfor = '5m'\nuntil = ['fault 1 fired']";
+    fs::write(&file, schedule).unwrap();
+    let history = here.path().join("runs/*/history.jsonl");
+    let until_healed = format!(
+        "until grep -q '\"fired\":true' {}; do sleep 0.1; done",
+        history.display()
+    );
+    let args = ["--time", "10m", "--schedule", text(&file)];
+    let args = [&args[..], &["--tests", &until_healed]].concat();
+    let (output, verdict) = run(here.path(), line, tables, &args);
+    output.expect(0);
+    assert!(check(&verdict, "node-exits").contains("valid"), "{verdict}");
+}
+
+#[test]
+fn tests_that_cannot_run_are_refused() {
+    for (tests, why) in [
+        (&[("notes", "")], "it has no tests"),
+        (&[("first_a", "")], "no test would run under the faults"),
+    ] {
+        let here = store();
+        let folder = template(here.path(), tests);
+        run_in(here.path(), &["--tests", &folder])
+            .expect(2)
+            .says(&[why]);
+    }
+}
