@@ -620,7 +620,7 @@ fn the_real_folder_matches_the_nodes_view() {
         .filter(|name| !name.starts_with("out.") && !name.starts_with("cmd."))
         .collect();
     left.sort();
-    assert_eq!(left, ["data", "stderr.log", "stdout.log"]);
+    assert_eq!(left, ["data", "sdk", "stderr.log", "stdout.log"]);
 }
 
 fn an_armed_power_loss_waits_for_unsynced_data() {
