@@ -171,7 +171,7 @@ impl TestPlan {
         self.templates().map(drop)
     }
 
-    /// Returns the templates, of which a run takes one.
+    /// Returns all test templates. Each run selects one by its seed.
     ///
     /// # Errors
     /// Fails if there is none, or if one cannot run.

@@ -23,7 +23,7 @@ pub trait Failpoints {
     /// Returns the variable that arms a node as it should be now, if only a start can arm it.
     fn variable(&self, node: &str) -> Option<(&'static str, String)>;
 
-    /// Arms a point. After an error it may be armed all the same.
+    /// Arms a point. If this returns an error, the point may still be armed.
     fn arm(&self, node: &str, fault: u64, arming: &Arming) -> Result<(), TargetError>;
 
     /// Returns whether the point is known to have acted.
