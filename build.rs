@@ -1,8 +1,36 @@
-//! Linker options of the executable.
+//! The manual's pages and the linker options of the executable.
 
-fn main() {
+use std::path::Path;
+use std::{env, fs, io};
+
+fn main() -> io::Result<()> {
     println!("cargo::rerun-if-changed=build.rs");
-    let target = |key| std::env::var(format!("CARGO_CFG_TARGET_{key}")).unwrap_or_default();
+    println!("cargo::rerun-if-changed=docs");
+    set_linker_options();
+    list_pages()
+}
+
+/// Writes the table that `whitewater docs` prints from.
+fn list_pages() -> io::Result<()> {
+    let mut rows = Vec::new();
+    for entry in fs::read_dir("docs")? {
+        let file = entry?.file_name().to_string_lossy().into_owned();
+        // SUMMARY.md is the book's table of contents.
+        if let Some(name) = file.strip_suffix(".md").filter(|it| *it != "SUMMARY") {
+            let path = format!(r#"concat!(env!("CARGO_MANIFEST_DIR"), "/docs/", {file:?})"#);
+            rows.push(format!("({name:?}, include_str!({path}))"));
+        }
+    }
+    rows.sort();
+    let folder = env::var_os("OUT_DIR").unwrap_or_default();
+    fs::write(
+        Path::new(&folder).join("pages.rs"),
+        format!("&[{}]", rows.join(",")),
+    )
+}
+
+fn set_linker_options() {
+    let target = |key| env::var(format!("CARGO_CFG_TARGET_{key}")).unwrap_or_default();
     let option = match (&*target("OS"), &*target("ENV")) {
         // In a container, the program's libraries lie beside it (`cluster/src/remote/docker/bundle.rs`).
         ("linux", _) if !target("FEATURE").contains("crt-static") => "-Wl,-rpath,$ORIGIN",

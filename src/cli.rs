@@ -13,7 +13,9 @@ pub(crate) mod demo;
 mod doctor;
 #[cfg(target_os = "linux")]
 mod heal;
+mod help;
 pub(crate) mod init;
+mod inputs;
 pub(crate) mod known;
 pub(crate) mod manual;
 pub(crate) mod merge;
@@ -31,8 +33,9 @@ use std::cell::RefCell;
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-use basics::{Context, Error, Result};
-use clap::{ArgMatches, CommandFactory, FromArgMatches};
+use basics::{Context, Error, ErrorKind, Result};
+use clap::error::ContextKind;
+use clap::{ArgMatches, FromArgMatches};
 
 use crate::exit::Exit;
 use crate::interrupt::Interrupt;
@@ -77,7 +80,10 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
     }
     let (cli, matches) = match parse(&args) {
         Ok(parsed) => parsed,
-        Err(error) => {
+        Err(mut error) => {
+            // The error lists all values, and the most similar may be the opposite of what was
+            // meant, as `valid` is for `failed`.
+            error.remove(ContextKind::SuggestedValue);
             // clap returns help and version output as errors, but they are not failures.
             let _ = error.print();
             return End::Command(if error.use_stderr() {
@@ -105,6 +111,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
         cluster::trace::init(cli.global.verbose);
     }
     ENDING.set(Ending::Silent);
+    let inputs = inputs::of(&cli.command);
     let ended = match cli.command {
         _ if !cfg!(target_os = "linux") && starts_nodes(&cli.command) => {
             Err(Error::failed(crate::run::NEEDS_LINUX))
@@ -131,11 +138,15 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
         Command::Heal(args) => heal::heal(&args),
         #[cfg(not(target_os = "linux"))]
         Command::Doctor(_) | Command::Heal(_) => Err(Error::failed(crate::run::NEEDS_LINUX)),
+        Command::Docs(args) => manual::docs(&args),
         Command::Completions(args) => manual::completions(&args),
         Command::Man(args) => manual::man(&args),
         Command::RaftKv(args) => return End::Stage(raft_kv::cli::run(args)),
     };
-    let exit = ended.unwrap_or_else(complain);
+    let exit = ended.unwrap_or_else(|error| {
+        let mut suspects = inputs.iter().filter(|_| error.kind() == ErrorKind::Usage);
+        complain(suspects.find_map(inputs::Input::mismatch).unwrap_or(error))
+    });
     if let Ending::Failed(error) = ENDING.replace(Ending::Silent)
         && exit != Exit::Usage
         && matches!(matches.try_get_one("json"), Ok(Some(&true)))
@@ -163,7 +174,7 @@ fn interrupt() -> Result<Interrupt> {
 
 /// Returns the command line, and the options of its command by name.
 fn parse(args: &[OsString]) -> Result<(Cli, ArgMatches), clap::Error> {
-    let mut matches = Cli::command().try_get_matches_from(args)?;
+    let mut matches = help::command().try_get_matches_from(args)?;
     let cli = Cli::from_arg_matches(&matches)?;
     Ok((cli, matches.remove_subcommand().unwrap_or_default().1))
 }

@@ -6,7 +6,7 @@ use basics::{Error, Result};
 use checkers::Limits;
 use clap::Args;
 
-use crate::units::time_ms;
+use crate::units::{size_mib, time_ms};
 
 /// The default store, relative to the working directory.
 pub const DEFAULT_STORE: &str = "runs";
@@ -14,11 +14,14 @@ pub const DEFAULT_STORE: &str = "runs";
 /// The options of every command.
 #[derive(Debug, Clone, Default, Args)]
 pub struct GlobalArgs {
-    /// Show no progress; run, replay, maelstrom and check print only the verdict's line
+    /// Show no progress
+    ///
+    /// run, replay, maelstrom and check print only the verdict's line.
     #[arg(long, short, global = true)]
     pub quiet: bool,
-    /// Trace each step to standard error, and a run's also into its trace.log; RUST_LOG selects
-    /// other events
+    /// Trace each step to standard error
+    ///
+    /// A run's trace also goes into its trace.log. RUST_LOG selects other events.
     #[arg(long, global = true)]
     pub verbose: bool,
 }
@@ -39,7 +42,7 @@ pub(crate) fn parse<'a, A: Args>(
 /// How a verdict is printed.
 #[derive(Debug, Clone, Default, Args)]
 pub struct OutputArgs {
-    /// Print the verdict as one JSON document on standard output, and nothing else there
+    /// Print only one JSON document
     #[arg(long)]
     pub json: bool,
 }
@@ -47,7 +50,7 @@ pub struct OutputArgs {
 /// Where runs are kept.
 #[derive(Debug, Clone, Args)]
 pub struct StoreArgs {
-    /// The folder that holds the run folders
+    /// Where runs are kept
     #[arg(long, value_name = "DIR", default_value = DEFAULT_STORE)]
     pub store: PathBuf,
 }
@@ -55,11 +58,13 @@ pub struct StoreArgs {
 /// Limits of a check.
 #[derive(Debug, Clone, Default, Args)]
 pub struct LimitArgs {
-    /// How long the check may take [default: 60s]
+    /// Time for the check [default: 60s]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub check_time: Option<u64>,
-    /// How much memory the check may take, in MiB [default: 2048]
-    #[arg(long, value_name = "MIB")]
+    /// Memory for the check [default: 2GiB]
+    ///
+    /// A bare number is in MiB.
+    #[arg(long, value_name = "SIZE", value_parser = size_mib)]
     pub check_memory: Option<u64>,
 }
 

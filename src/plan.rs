@@ -18,6 +18,7 @@ pub(crate) mod model_program;
 pub(crate) mod named_models;
 mod names;
 pub(crate) mod options;
+mod origin;
 pub(crate) mod programs;
 pub(crate) mod relocate;
 pub(crate) mod scenarios;

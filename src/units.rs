@@ -1,4 +1,4 @@
-//! Converts and formats times and counts.
+//! Converts and formats times, sizes and counts.
 
 use basics::{Error, Result};
 
@@ -47,9 +47,51 @@ pub(crate) fn time_ms(text: &str) -> Result<u64> {
     }
 }
 
+/// Parses a size that has a unit into bytes. `2G` is 2,000,000,000, and `2GiB` is 2³¹.
+pub(crate) fn with_unit(text: &str) -> Option<u64> {
+    let size = text.parse::<bytesize::ByteSize>().ok()?;
+    text.ends_with(char::is_alphabetic).then_some(size.as_u64())
+}
+
+/// Parses a size into bytes.
+pub(crate) fn size_bytes(text: &str) -> Result<u64> {
+    size_in(text, 1).ok_or_else(|| Error::usage("expected a size, e.g. 100 or 4KiB"))
+}
+
+/// Parses a size into MiB. A bare number is in MiB already.
+pub(crate) fn size_mib(text: &str) -> Result<u64> {
+    size_in(text, 1 << 20).ok_or_else(|| Error::usage("expected a size, e.g. 500M, 2G or 2GiB"))
+}
+
+/// Rounds up, so that a small limit does not become 0.
+fn size_in(text: &str, unit_bytes: u64) -> Option<u64> {
+    let bare = text.parse().ok();
+    bare.or_else(|| Some(with_unit(text)?.div_ceil(unit_bytes)))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn sizes_take_units_and_bare_numbers_keep_their_meaning() {
+        for (text, mib) in [
+            ("512", 512),
+            ("2GiB", 2_048),
+            ("2G", 1_908),
+            ("1.5gib", 1_536),
+            ("1k", 1),
+        ] {
+            assert_eq!(size_mib(text).ok(), Some(mib), "{text}");
+        }
+        assert_eq!(
+            ["100", "4KiB"].map(|it| size_bytes(it).ok()),
+            [Some(100), Some(4_096)]
+        );
+        for wrong in ["", "1.5", "-1", "-1G", "2X", "G"] {
+            assert!(size_mib(wrong).is_err(), "{wrong}");
+        }
+    }
 
     #[test]
     fn times_need_a_unit_and_a_bound() {

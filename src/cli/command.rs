@@ -14,7 +14,7 @@ use crate::search::campaign::options::CampaignArgs;
 /// Starts a real cluster, injects faults, and checks whether a correct system could have produced
 /// the results that its clients saw.
 #[derive(Debug, Parser)]
-#[command(name = "whitewater", version, about, max_term_width = 100, after_help = EXIT_CODES)]
+#[command(name = "whitewater", version, about, max_term_width = 100)]
 pub struct Cli {
     /// The command to run.
     #[command(subcommand)]
@@ -24,15 +24,11 @@ pub struct Cli {
     pub global: GlobalArgs,
 }
 
-const EXIT_CODES: &str = "\
-Exit codes: 0 valid, 1 violation found, 2 usage or unreadable input, 3 undecided, 4 the run could \
-not be made.";
-
 /// The commands.
 #[derive(Debug, Subcommand)]
 #[allow(clippy::large_enum_variant, reason = "there is one value per process")]
 pub enum Command {
-    /// Start a cluster, run a workload under faults, and check the history
+    /// Run a cluster under load and faults, and check its history
     Run(RunArgs),
     /// Check a history recorded by Whitewater or another tool
     Check(check::CheckArgs),
@@ -42,37 +38,39 @@ pub enum Command {
     Replay(replay::ReplayArgs),
     /// List the stored runs with their verdicts
     Runs(runs::RunsArgs),
-    /// Search for bugs within a time budget, varying faults and settings, e.g. in a nightly job
+    /// Search for bugs for a time, varying faults and settings
     Campaign(CampaignArgs),
-    /// Join the shards of a campaign, and group their failures into new and known ones
+    /// Join a campaign's shards, and tell new failures from known ones
     Merge(merge::MergeArgs),
     /// Find a smaller plan that fails as an invalid run did
     Shrink(shrink::ShrinkArgs),
     /// Find the first commit or binary at which a plan fails
     Bisect(bisect::BisectArgs),
-    /// Run Maelstrom node programs, which exchange JSON messages on standard input and output
+    /// Test a node program that was written for Maelstrom
     Maelstrom(Box<MaelstromArgs>),
-    /// Run the example nodes for Maelstrom's workloads; needs python3
+    /// Run the example nodes for Maelstrom; needs python3
     Demo(demo::DemoArgs),
     /// Show the stored runs in a browser
     Serve(serve::ServeArgs),
-    /// Search for every raft-kv bug, and report which were found and how quickly
+    /// Search for every bug of raft-kv, and say how long each took
     Zoo(zoo::ZooArgs),
-    /// List or reproduce known behaviours of real systems (docs/known.md)
+    /// List or reproduce known behaviours of real systems
     Known(known::KnownArgs),
     /// List the defined systems and whether they can run here
     Systems(systems::SystemsArgs),
     /// Create a commented definition for a new system
     Init(init::InitOptions),
-    /// Check this machine's capabilities and explain how to enable missing ones
+    /// Say what this machine allows, and how to get the rest
     Doctor(DoctorArgs),
-    /// Clean up after killed runs on this machine, on hosts, or in a Docker engine
+    /// Clean up after killed runs: here, on hosts or in Docker
     Heal(HealArgs),
+    /// Print a page of the manual, or list the pages
+    Docs(manual::DocsArgs),
     /// Print a completion script for a shell
     Completions(manual::CompletionsArgs),
     /// Write the man pages into a folder
     Man(manual::ManArgs),
-    /// Serve as one node of the embedded system under test, a small Raft key-value store
+    /// Serve as a node of the built-in Raft key-value store
     RaftKv(raft_kv::cli::Args),
 }
 
@@ -117,16 +115,4 @@ pub struct HealPlace {
     /// Clean up the Docker engine
     #[arg(long)]
     pub docker: bool,
-}
-
-#[cfg(test)]
-mod tests {
-    use clap::CommandFactory;
-
-    use super::*;
-
-    #[test]
-    fn the_command_line_is_consistent() {
-        Cli::command().debug_assert();
-    }
 }

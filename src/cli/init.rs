@@ -22,7 +22,8 @@ pub struct InitOptions {
     /// Those of any definition.
     #[command(flatten)]
     pub args: InitArgs,
-    /// Describe the services of this Compose file, as groups of containers (docs/compose.md)
+    /// Describe the services of this Compose file, as groups of containers (see `whitewater docs
+    /// compose`)
     #[arg(long, value_name = "FILE", conflicts_with_all = ["command", "nodes"])]
     pub compose: Option<PathBuf>,
 }

@@ -49,7 +49,7 @@ pub struct ReplayArgs {
 #[derive(Debug, Clone, Default, Args)]
 pub struct ProgramArgs {
     /// The node program on this machine; VERSION=FILE for each version to replace [default: the
-    /// plan's, or else found as docs/failures.md says]
+    /// plan's, or else found as `whitewater docs failures` says]
     #[arg(long, value_name = "[VERSION=]FILE")]
     binary: Vec<PathBuf>,
     /// The folder of the system's definition on this machine, which {here} stands for

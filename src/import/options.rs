@@ -11,22 +11,22 @@ use crate::options::LimitArgs;
 #[derive(Debug, Clone, Args)]
 #[non_exhaustive]
 pub struct CheckOptions {
-    /// More files of the same history, such as one for each client (docs/records.md)
+    /// More files of the same history, e.g. one for each client
     #[arg(value_name = "MORE")]
     pub more_files: Vec<PathBuf>,
-    /// The consistency model, e.g. register, cas-register, kv, append-list, fifo-queue, mutex
-    /// (docs/histories.md) [default: the model named in a Whitewater history]
+    /// A model, e.g. cas-register, kv, mutex [default: the one that the history names]
     #[arg(long, value_name = "MODEL")]
     pub model: Option<String>,
-    /// A program that implements the model, e.g. "python3 model.py" (docs/models.md)
+    /// Your own model, e.g. "python3 model.py"
+    ///
+    /// `whitewater docs models` has the protocol.
     #[arg(
         long,
         value_name = "COMMAND",
         conflicts_with_all = ["model", "workload", "checks", "consistency_models", "initial", "nil_reads"]
     )]
     pub model_program: Option<String>,
-    /// A workload whose model and checks judge the history, e.g. set, queue, lock, bank
-    /// (docs/workloads.md lists them)
+    /// Judge as this workload does, e.g. set, queue, bank, list-append
     #[arg(long, value_name = "WORKLOAD", conflicts_with_all = ["model", "checks"])]
     pub workload: Option<String>,
     /// A specialised check, with or without a model (repeatable): set, log, queue, unordered-queue,
@@ -47,8 +47,10 @@ pub struct CheckOptions {
     /// violation in full even if that takes longer than the verdict
     #[arg(long)]
     pub all: bool,
-    /// The file's format: auto, jsonl, binary, jepsen-log, edn, elle-json, porcupine-kv,
-    /// json-records, csv or polysi
+    /// The file's format
+    ///
+    /// One of auto, jsonl, binary, jepsen-log, edn, elle-json, porcupine-kv, json-records, csv or
+    /// polysi.
     #[arg(long, value_name = "FORMAT", default_value = "auto")]
     pub format: String,
     /// Where to find keys: `tuple` reads values as `[key value]`, as in Jepsen's independent tests;

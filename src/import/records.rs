@@ -14,7 +14,7 @@ use histories::{Format, History, Value};
 use super::input::{Source, history_file, suggest};
 use crate::plan::criteria::Criteria;
 
-const HEADING: &str = "Records of whole operations (docs/records.md)";
+const HEADING: &str = "Records of whole operations (see `whitewater docs records`)";
 
 /// What can be asked of a history without real time.
 pub const UNTIMED_HINT: &str =
@@ -33,8 +33,10 @@ const PLACES_MAX: usize = 20;
 #[derive(Debug, Clone, Default, Args)]
 #[non_exhaustive]
 pub struct RecordOptions {
-    /// The field or column that has a role (repeatable), e.g. call=timing.start,key=request.id.
-    /// Roles include client, call, return, op, key, value, result, status, error and ignore
+    /// Map a role to a field of your own log
+    ///
+    /// Repeatable, e.g. call=timing.start,key=request.id. Roles include client, call, return, op,
+    /// key, value, result, status, error and ignore.
     #[arg(long = "field", value_name = "ROLE=PATH", value_delimiter = ',')]
     #[arg(help_heading = HEADING)]
     pub fields: Vec<String>,

@@ -23,7 +23,8 @@ const TESTS_MAX: usize = 500;
 #[derive(Debug, Clone, Default, Args)]
 pub struct TestArgs {
     /// Drive the cluster with your own programs: a folder in the layout of an Antithesis test
-    /// template, or one shell command. Clients run beside them only with --workload (docs/inside.md)
+    /// template, or one shell command. Clients run beside them only with --workload (see
+    /// `whitewater docs inside`)
     #[arg(long, value_name = "FOLDER|COMMAND")]
     pub tests: Option<String>,
     /// How long the run waits for a test whose result it needs [default: 10m]

@@ -12,6 +12,7 @@ use workloads::Workload;
 
 use super::PlanError;
 use super::format::Plan;
+use super::origin::Origin;
 use crate::plan::named_models;
 
 /// The system's name in plans and histories.
@@ -31,7 +32,11 @@ pub(crate) fn is_of_links(fault: &str) -> bool {
 }
 
 /// Rejects settings that a Maelstrom run does not support.
-pub(super) fn validate(plan: &Plan, options: &MaelstromOptions) -> Result<(), PlanError> {
+pub(super) fn validate(
+    plan: &Plan,
+    options: &MaelstromOptions,
+    origin: Origin,
+) -> Result<(), PlanError> {
     if plan.system.name != SYSTEM {
         let name = &plan.system.name;
         return Err(PlanError::new(format!(
@@ -65,28 +70,25 @@ pub(super) fn validate(plan: &Plan, options: &MaelstromOptions) -> Result<(), Pl
     }
     if let Some(node) = plan.system.nodes.iter().find(|node| is_reserved(node)) {
         return Err(PlanError::new(format!(
-            "`system.nodes` has the name {node:?}, and names that begin with c are those of \
+            "{} has the name {node:?}, and names that begin with c are those of \
              clients, {} those of services",
+            origin.name("system.nodes"),
             maelstrom::SERVICES.join(", ")
         )));
     }
-    for (field, value, most) in [
-        ("latency.mean_ms", options.latency.mean_ms, 3_600_000),
-        ("loss_ppm", u64::from(options.loss_ppm), 1_000_000),
-        ("max_txn_length", options.max_txn_length, 1_000),
-        ("max_writes_per_key", options.max_writes_per_key, 1_000_000),
-        ("settle_ms", options.settle_ms, 3_600_000),
-        ("init_limit_ms", options.init_limit_ms, 3_600_000),
+    for (field, value, range) in [
+        ("latency.mean_ms", options.latency.mean_ms, 0..=3_600_000),
+        ("loss_ppm", u64::from(options.loss_ppm), 0..=1_000_000),
+        ("max_txn_length", options.max_txn_length, 1..=1_000),
+        (
+            "max_writes_per_key",
+            options.max_writes_per_key,
+            1..=1_000_000,
+        ),
+        ("settle_ms", options.settle_ms, 0..=3_600_000),
+        ("init_limit_ms", options.init_limit_ms, 1..=3_600_000),
     ] {
-        let least = u64::from(matches!(
-            field,
-            "max_txn_length" | "max_writes_per_key" | "init_limit_ms"
-        ));
-        if !(least..=most).contains(&value) {
-            return Err(PlanError::new(format!(
-                "`maelstrom.{field}` is {value}, expected {least} to {most}"
-            )));
-        }
+        origin.bound(&format!("maelstrom.{field}"), value, range)?;
     }
     Ok(())
 }

@@ -100,7 +100,7 @@ pub enum HistoryFormat {
     /// Human-readable JSON lines.
     #[default]
     Jsonl,
-    /// Binary chunks, a tenth of the size.
+    /// Compact binary chunks.
     Binary,
 }
 

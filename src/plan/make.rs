@@ -12,6 +12,7 @@ use workloads::{Workload, kinds};
 
 use super::format::Plan;
 use super::options::{PlanArgs, RunArgs, overlay, set};
+use super::origin::Origin;
 use super::{DiskKind, PlanError, for_maelstrom, scenarios, versions};
 
 impl Plan {
@@ -66,7 +67,7 @@ impl Plan {
         if !is_explicit && (!from_file || schedule_inputs != self::schedule_inputs(&plan)) {
             // Discard the stale schedule and validate the rest before generating a new one.
             plan.schedule = Schedule::default();
-            plan.validate()?;
+            plan.validate_from(Origin::Run)?;
             draw(&mut plan)?;
         }
         if !plan.disk_faults && plan.faults.kinds.keys().any(|kind| kind.needs_disk()) {
@@ -80,7 +81,7 @@ impl Plan {
             let error = PlanError::new("--disk: the nodes have no disks of their own in this run");
             return Err(error.with_hint("add --disk-faults, or --faults with a fault of disks"));
         }
-        plan.validate()?;
+        plan.validate_from(Origin::Run)?;
         Ok(plan)
     }
 

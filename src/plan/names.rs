@@ -12,6 +12,7 @@ use workloads::kinds::{self, WorkloadKind};
 use workloads::{Pattern, TransactionOptions, Values, Workload};
 
 use super::format::Plan;
+use super::origin::Origin;
 use super::{PlanError, for_maelstrom, scenarios, versions};
 use crate::plan::criteria::Criteria;
 
@@ -35,14 +36,14 @@ fn validate_mix(plan: &Plan) -> Result<(), PlanError> {
 
 /// Rejects unknown consistency models and invalid transaction options. Also rejects either setting
 /// for a workload without transactions.
-fn validate_transactions(plan: &Plan) -> Result<(), PlanError> {
+fn validate_transactions(plan: &Plan, origin: Origin) -> Result<(), PlanError> {
     let (models, drawn) = (&plan.check.consistency, &plan.workload.transactions);
     for model in models {
         Consistency::from_str(model).map_err(|error| PlanError::new(error.to_string()))?;
     }
-    drawn
-        .validate()
-        .map_err(|why| PlanError::new(format!("`workload.transactions`: {why}")))?;
+    drawn.validate().map_err(|why| {
+        PlanError::new(format!("{}: {why}", origin.name("workload.transactions")))
+    })?;
     let options = match *drawn == TransactionOptions::default() {
         true if models.is_empty() => return Ok(()),
         true => "--consistency-model is",
@@ -59,17 +60,17 @@ fn validate_transactions(plan: &Plan) -> Result<(), PlanError> {
 }
 
 /// Rejects unknown names and suggests the closest match.
-pub(super) fn validate_names(plan: &Plan) -> Result<(), PlanError> {
+pub(super) fn validate_names(plan: &Plan, origin: Origin) -> Result<(), PlanError> {
     match &plan.maelstrom {
-        Some(options) => for_maelstrom::validate(plan, options)?,
-        None => validate_system_and_workload(plan)?,
+        Some(options) => for_maelstrom::validate(plan, options, origin)?,
+        None => validate_system_and_workload(plan, origin)?,
     }
     if !plan.check.model.is_empty() && plan.check.program.is_none() {
         ModelKind::from_str(&plan.check.model)
             .map_err(|error| PlanError::new(error.to_string()))?;
     }
-    validate_transactions(plan)?;
-    validate_nodes(plan)?;
+    validate_transactions(plan, origin)?;
+    validate_nodes(plan, origin)?;
     validate_mix(plan)?;
     validate_log_conditions(plan)?;
     scenarios::validate(plan.faults.scenarios.as_ref().map(|it| it.timing))?;
@@ -123,10 +124,10 @@ fn validate_log_conditions(plan: &Plan) -> Result<(), PlanError> {
     Ok(())
 }
 
-fn validate_system_and_workload(plan: &Plan) -> Result<(), PlanError> {
+fn validate_system_and_workload(plan: &Plan, origin: Origin) -> Result<(), PlanError> {
     let definition = plan.system.definition()?;
     plan.system.validate_groups()?;
-    validate_system(plan, &definition)?;
+    validate_system(plan, &definition, origin)?;
     if plan.has_only_tests() {
         return Ok(());
     }
@@ -136,7 +137,8 @@ fn validate_system_and_workload(plan: &Plan) -> Result<(), PlanError> {
             definition.name
         ));
         return Err(error.with_hint(
-            "add a table [client.NAME] to it (docs/clients.md), or use --tests without --workload",
+            "add a table [client.NAME] to it (see `whitewater docs clients`), or use --tests \
+             without --workload",
         ));
     }
     let workloads = kinds::names();
@@ -160,29 +162,31 @@ fn validate_system_and_workload(plan: &Plan) -> Result<(), PlanError> {
         .map_err(|error| PlanError::new(error.to_string()))
 }
 
-fn validate_nodes(plan: &Plan) -> Result<(), PlanError> {
+fn validate_nodes(plan: &Plan, origin: Origin) -> Result<(), PlanError> {
+    let nodes = origin.name("system.nodes");
     let mut names: Vec<&Name> = plan.system.nodes.iter().collect();
     names.sort_unstable();
     names.dedup();
     if names.len() != plan.system.nodes.len() {
-        return Err(PlanError::new("`system.nodes` names a node twice"));
+        return Err(PlanError::new(format!("{nodes} names a node twice")));
     }
     if let Some(name) = names.iter().find(|name| !is_node_name(name)) {
         return Err(PlanError::new(format!(
-            "`system.nodes` has the name {name:?}, expected 1 to 32 letters, digits or dashes"
+            "{nodes} has the name {name:?}, expected 1 to 32 letters, digits or dashes"
         )));
     }
     Ok(())
 }
 
 /// Refuses bugs and options that the system does not have.
-fn validate_system(plan: &Plan, definition: &Definition) -> Result<(), PlanError> {
-    versions::validate(&plan.system, definition)?;
+fn validate_system(plan: &Plan, definition: &Definition, origin: Origin) -> Result<(), PlanError> {
+    versions::validate(&plan.system, definition, origin)?;
     let is_embedded = definition.program.embedded.is_some();
     for bug in &plan.system.bugs {
         if !is_embedded {
             let error = PlanError::new(format!(
-                "`system.bugs`: {} has no bugs to switch on",
+                "{}: {} has no bugs to switch on",
+                origin.name("system.bugs"),
                 definition.name
             ));
             return Err(error.with_hint("only raft-kv, the embedded system, has"));
@@ -195,7 +199,7 @@ fn validate_system(plan: &Plan, definition: &Definition) -> Result<(), PlanError
     plan.system.client()?;
     if is_embedded && plan.system.binary.is_none() {
         return raft_kv::cli::check_options(&plan.system.options)
-            .map_err(|why| PlanError::new(format!("`system.options`: {why}")));
+            .map_err(|why| PlanError::new(format!("{}: {why}", origin.name("system.options"))));
     }
     if !definition.node.pass_option.is_empty() {
         return Ok(());

@@ -15,13 +15,13 @@ use super::format::{FaultPlan, Plan};
 use super::model_program::ModelProgram;
 use super::{DiskKind, HistoryFormat, NetworkBackend, PlanError, SandboxMode, versions};
 use crate::options::{LimitArgs, OutputArgs, StoreArgs};
-use crate::units::time_ms;
+use crate::units::{size_bytes, size_mib, time_ms};
 pub use transactions::TransactionArgs;
 
 /// `run`.
 #[derive(Debug, Clone, Args)]
 pub struct RunArgs {
-    /// How long to run the workload, e.g. 30s or 5m [default: 30s, or 15 election timeouts]
+    /// How long the workload runs, e.g. 5m [default: 30s, or 15 election timeouts]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub time: Option<u64>,
     /// Number of runs, with consecutive seeds; stops at the first that is not valid
@@ -44,19 +44,18 @@ pub struct PlanArgs {
     /// Read the plan from a TOML file, as found in a run folder; other options override it
     #[arg(long, value_name = "FILE")]
     pub plan: Option<PathBuf>,
-    /// The system under test: a name from `whitewater systems`, or a definition file such as
-    /// ./mine.toml (docs/systems.md) [default: raft-kv]
+    /// A name from `whitewater systems`, or a definition such as ./mine.toml [default: raft-kv]
     #[arg(long, value_name = "NAME|FILE")]
     pub system: Option<String>,
     /// In a system with groups, the only one that faults and scenarios hit. --nodes, --binary and
-    /// --versions are then for this group (docs/groups.md) [default: faults hit all]
+    /// --versions are then for this group (see `whitewater docs groups`) [default: faults hit all]
     #[arg(long, value_name = "NAME")]
     pub group: Option<String>,
-    /// Number of nodes [default: set by the system, 5 for raft-kv]
+    /// Number of nodes [default: the system's]
     #[arg(long, value_name = "N")]
     pub nodes: Option<u64>,
     /// Run one node on each of these hosts over ssh: HOST, HOST=ADDRESS or sudo:HOST, separated by
-    /// commas (docs/hosts.md)
+    /// commas (see `whitewater docs hosts`)
     #[arg(long, value_name = "HOSTS", value_delimiter = ',')]
     pub hosts: Vec<cluster::remote::Host>,
     /// Keep each node's data below this folder of its host [default: a temporary one]
@@ -65,35 +64,34 @@ pub struct PlanArgs {
     /// Leave the data in --data-dir after the run
     #[arg(long)]
     pub keep_data: bool,
-    /// Limit on each node's stored output, in MiB; the start and the end are kept [default: 64]
-    #[arg(long, value_name = "MIB")]
+    /// Limit on each node's stored output; the start and the end are kept. A bare number is in MiB
+    /// [default: 64MiB]
+    #[arg(long, value_name = "SIZE", value_parser = size_mib)]
     pub log_limit: Option<u64>,
-    /// Run each node in a container of this image, using `docker` (docs/docker.md)
+    /// Run each node in a container of this image, using `docker` (see `whitewater docs docker`)
     #[arg(long, value_name = "IMAGE", conflicts_with = "hosts")]
     pub docker: Option<String>,
-    /// The workload, e.g. register, kv, set, queue, lock, bank (docs/workloads.md) [default: the
-    /// first in the system definition, register for raft-kv]
+    /// What the clients do, e.g. register, kv, set, bank [default: the system's first]
     #[arg(long, value_name = "NAME")]
     pub workload: Option<String>,
     /// The user's own tests.
     #[command(flatten)]
     pub tests: TestArgs,
-    /// Number of concurrent clients [default: 10]; with --tests alone, of parallel drivers [default: 4]
+    /// Number of concurrent clients; with --tests alone, of parallel drivers [default: 10; 4
+    /// drivers]
     #[arg(long, value_name = "N")]
     pub clients: Option<u64>,
-    /// Scheduled arrival rate over all clients, in operations per second [default: as fast as the
-    /// cluster responds]
+    /// Operations per second over all clients [default: as fast as the cluster answers]
     #[arg(long, value_name = "N")]
     pub rate: Option<u64>,
-    /// Seed for all random choices [default: a new seed, which is printed]
+    /// Seed for all random choices [default: new]
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
-    /// The fault profile: gentle, default, hostile, disk, clock or explore [default: default; in a
-    /// campaign, explore]
+    /// The fault profile: gentle, default, hostile, disk, clock or explore [default: default]
     #[arg(long, value_name = "NAME")]
     pub profile: Option<String>,
-    /// Fault kinds, separated by commas and optionally weighted (kill,partition:3), or none
-    /// (docs/faults.md) [default: the profile's]
+    /// Kinds of faults with optional weights, e.g. kill,partition:3, or none [default: the
+    /// profile's]
     #[arg(long, value_name = "KINDS")]
     pub faults: Option<String>,
     /// Exit with code 4 before the run starts if any of these fault kinds is unavailable on this
@@ -104,7 +102,7 @@ pub struct PlanArgs {
     #[command(flatten)]
     pub scenarios: ScenarioArgs,
     /// Read faults from a TOML file of `schedule` tables instead of generating them
-    /// (docs/faults.md)
+    /// (see `whitewater docs faults`)
     #[arg(long, value_name = "FILE")]
     pub schedule: Option<PathBuf>,
     /// Mean time between fault starts [default: the profile's]
@@ -116,12 +114,16 @@ pub struct PlanArgs {
     /// Maximum number of faults active at once [default: the profile's]
     #[arg(long, value_name = "N")]
     pub fault_overlap: Option<u32>,
-    /// Enable a raft-kv bug (repeatable; see `whitewater raft-kv --list-bugs`)
+    /// Switch on a bug of raft-kv
+    ///
+    /// Repeatable. `whitewater raft-kv --list-bugs` names them.
     #[arg(long = "bug", value_name = "NAME")]
     pub bugs: Vec<String>,
-    /// Run this node program instead of the one in the system definition. For upgrades, give one
-    /// per version, oldest first: --binary 3.4.23=/usr/bin/etcd --binary 3.5.1=./etcd
-    #[arg(long = "binary", value_name = "[VERSION=]FILE")]
+    /// The node program [default: the system's]
+    ///
+    /// For upgrades, give VERSION=FILE for each version, oldest first: --binary
+    /// 3.4.23=/usr/bin/etcd --binary 3.5.1=./etcd
+    #[arg(long = "binary", value_name = "FILE")]
     pub binaries: Vec<PathBuf>,
     /// A single `--binary` value, for callers that build these options in code.
     #[arg(skip)]
@@ -179,7 +181,8 @@ pub struct PlanArgs {
     /// history and stop]
     #[arg(long)]
     pub keep_going: bool,
-    /// Judge by the model that this program implements, instead of the workload's (docs/models.md)
+    /// Judge by the model that this program implements, instead of the workload's (see `whitewater
+    /// docs models`)
     #[arg(long, value_name = "COMMAND")]
     pub model_program: Option<String>,
     /// Consistency model for list-append and rw-register, e.g. serializable (repeatable) [default:
@@ -187,8 +190,8 @@ pub struct PlanArgs {
     #[arg(long = "consistency-model", value_name = "MODEL")]
     pub consistency_models: Vec<String>,
     /// Give each node a fault-injecting disk and add the faults power-loss, crash-point,
-    /// torn-write, io-error, disk-full and slow-fsync (docs/faults.md). Not needed if --faults
-    /// names one of these, bit-flip or lying-fsync
+    /// torn-write, io-error, disk-full and slow-fsync. Not needed if --faults names one of these,
+    /// bit-flip or lying-fsync
     #[arg(long)]
     pub disk_faults: bool,
     /// Whether fsync on those disks persists only the file, or also earlier directory entries as
@@ -198,12 +201,12 @@ pub struct PlanArgs {
     /// Run on loopback addresses without namespaces; supports process faults only
     #[arg(long)]
     pub plain: bool,
-    /// History format: readable JSON lines, or binary at an eighth of the size [default: jsonl]
+    /// History format: readable JSON lines, or compact binary [default: jsonl]
     #[arg(long, value_name = "FORMAT")]
     pub history_format: Option<HistoryFormat>,
     /// Packet forwarding: `switch` is Whitewater's and supports every fault; `bridge` is the
     /// kernel's with nf_tables, for partitions and resets at near-native speed [default: switch]
-    #[arg(long, value_name = "WHO")]
+    #[arg(long, value_name = "KIND")]
     pub network: Option<NetworkBackend>,
     /// Capture every frame between nodes and clients into packets.pcapng of the run folder; dropped
     /// packets go to a separate interface
@@ -217,13 +220,11 @@ pub struct PlanArgs {
 /// Which scenarios are drawn.
 #[derive(Debug, Clone, Default, Args)]
 pub struct ScenarioArgs {
-    /// Fault scenarios, such as isolating and reconnecting the leader (docs/scenarios.md): all,
-    /// none, or names separated by commas [default: all in a campaign and with --profile explore,
-    /// otherwise none]
+    /// Scripted faults: all, none, or names such as deposed-leader [default: none; all with
+    /// --profile explore]
     #[arg(long, value_name = "NAMES")]
     pub scenarios: Option<String>,
-    /// The system's shortest election timeout, which times the faults [default: set by the system
-    /// definition, otherwise measured by a campaign]
+    /// The system's shortest election timeout, which times the faults [default: the definition's]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub election_timeout: Option<u64>,
 }
@@ -234,8 +235,8 @@ pub struct MixArgs {
     /// Percentage of register and kv operations that are reads [default: 45]
     #[arg(long, value_name = "PERCENT")]
     pub reads: Option<u64>,
-    /// Pad kv values to this many bytes [default: no padding]
-    #[arg(long, value_name = "N")]
+    /// Pad kv values to this size, e.g. 100 or 4KiB [default: no padding]
+    #[arg(long, value_name = "SIZE", value_parser = size_bytes)]
     pub value_bytes: Option<u64>,
 }
 
@@ -296,9 +297,9 @@ fn overlay_system(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
             plan.workload.name = definition.usual_workload().to_owned();
         }
     }
-    // Bound the allocation. `validate` rejects a count that is too high.
     if let Some(count) = args.nodes {
-        plan.system.set_nodes(Some(count.min(1_000)));
+        plan.bound_nodes("--nodes", count)?;
+        plan.system.set_nodes(Some(count));
     }
     if !args.hosts.is_empty() {
         plan.system.hosts.clone_from(&args.hosts);

@@ -57,21 +57,21 @@ fn invalid_options_are_refused_by_name() {
                 nodes: Some(0),
                 ..default()
             },
-            "system.nodes",
+            "--nodes is 0",
         ),
         (
             PlanArgs {
                 nodes: Some(5_000),
                 ..default()
             },
-            "system.nodes",
+            "--nodes is 5000",
         ),
         (
             PlanArgs {
                 clients: Some(0),
                 ..default()
             },
-            "workload.clients",
+            "--clients is 0",
         ),
         (
             PlanArgs {

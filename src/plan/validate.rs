@@ -1,25 +1,37 @@
 //! Plan validation.
 
 use super::format::Plan;
+use super::origin::{self, Origin};
 use super::{NetworkBackend, PLAN_VERSION, PlanError, SandboxMode, names};
 
 impl Plan {
     /// Checks that the plan can run. The error names the invalid field.
     pub fn validate(&self) -> Result<(), PlanError> {
+        self.validate_from(Origin::File)
+    }
+
+    /// Refuses a number of nodes that this kind of run cannot have.
+    pub(super) fn bound_nodes(&self, name: &str, nodes: u64) -> Result<(), PlanError> {
+        let most = self.maelstrom.as_ref().map_or(31, |_| maelstrom::NODES_MAX);
+        origin::bound(name, nodes, 1..=most, origin::count)
+    }
+
+    /// Like `validate`, but the error names what the user wrote.
+    pub(super) fn validate_from(&self, origin: Origin) -> Result<(), PlanError> {
         if self.version != PLAN_VERSION {
             let found = self.version;
             return Err(PlanError::new(format!(
                 "`version` is {found}, this build reads version {PLAN_VERSION}"
             )));
         }
+        let nodes = match origin {
+            Origin::File => "the length of `system.nodes`",
+            _ => "the number of nodes",
+        };
+        self.bound_nodes(nodes, self.system.nodes.len() as u64)?;
         let tests = self.tests.clone().unwrap_or_default();
         for (field, value, range) in [
             ("duration_ms", self.duration_ms, 1..=7 * 24 * 3_600_000),
-            (
-                "system.nodes (how many)",
-                self.system.nodes.len() as u64,
-                1..=self.maelstrom.as_ref().map_or(31, |_| maelstrom::NODES_MAX),
-            ),
             (
                 "system.log_limit_mib",
                 self.system.log_limit_mib(),
@@ -101,22 +113,16 @@ impl Plan {
                 1..=1_048_576,
             ),
         ] {
-            if !range.contains(&value) {
-                return Err(PlanError::new(format!(
-                    "`{field}` is {value}, expected {} to {}",
-                    range.start(),
-                    range.end()
-                )));
-            }
+            origin.bound(field, value, range)?;
         }
         self.network.validate(self.sandbox)?;
-        self.validate_hosts()?;
-        names::validate_names(self)
+        self.validate_hosts(origin)?;
+        names::validate_names(self, origin)
     }
 
     /// Checks that a remote run has one host per node, that a container run has no hosts, and that
     /// neither uses sandbox-only features.
-    fn validate_hosts(&self) -> Result<(), PlanError> {
+    fn validate_hosts(&self, origin: Origin) -> Result<(), PlanError> {
         let (hosts, nodes) = (self.system.hosts.len(), self.system.nodes.len());
         match &self.system.data_dir {
             Some(_) if hosts == 0 => {
@@ -136,10 +142,10 @@ impl Plan {
             return Ok(());
         }
         let (place, page) = match &self.system.docker {
-            None => ("on hosts", "docs/hosts.md lists what is supported on hosts"),
+            None => ("on hosts", "`whitewater docs hosts` says what works there"),
             Some(_) => (
                 "in containers",
-                "docs/docker.md lists what is supported in containers",
+                "`whitewater docs docker` says what works there",
             ),
         };
         if let Some(image) = &self.system.docker
@@ -147,14 +153,17 @@ impl Plan {
         {
             let why = match hosts {
                 0 => format!("{image:?} is no image"),
-                _ => "`system.hosts` and `system.docker`: a node runs on a host or in a container"
-                    .to_owned(),
+                _ => format!(
+                    "{} and an image: a node runs on a host or in a container",
+                    origin.name("system.hosts")
+                ),
             };
             return Err(PlanError::new(why));
         }
         if hosts > 0 && hosts != nodes {
             let error = PlanError::new(format!(
-                "`system.hosts` has {hosts} hosts for {nodes} nodes, expected one for each"
+                "{} has {hosts} hosts for {nodes} nodes, expected one for each",
+                origin.name("system.hosts")
             ));
             return Err(error.with_hint("leave out `--nodes`, or `nodes` in the plan"));
         }

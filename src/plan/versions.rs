@@ -9,6 +9,7 @@ use systems::is_version_name;
 
 use super::PlanError;
 use super::format::{Plan, SystemPlan};
+use super::origin::Origin;
 
 /// A version of the system's program.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -102,7 +103,7 @@ pub(super) fn settle(plan: &mut Plan) -> Result<(), PlanError> {
             ));
             Err(error.with_hint(
                 "name them, the oldest first: --binary OLD=FILE --binary NEW=FILE, or [versions] in \
-                 the system's definition (docs/systems.md)",
+                 the system's definition (see `whitewater docs systems`)",
             ))
         }
         // A rollback needs an earlier upgrade.
@@ -123,12 +124,20 @@ pub(super) fn settle(plan: &mut Plan) -> Result<(), PlanError> {
 }
 
 /// Refuses versions that the system does not have.
-pub(super) fn validate(system: &SystemPlan, definition: &Definition) -> Result<(), PlanError> {
+pub(super) fn validate(
+    system: &SystemPlan,
+    definition: &Definition,
+    origin: Origin,
+) -> Result<(), PlanError> {
     for (at, version) in system.versions.iter().enumerate() {
         let name = &version.name;
+        let versions = match (origin, &version.binary) {
+            (Origin::Run, Some(_)) => origin.name("system.binary"),
+            _ => origin.name("system.versions"),
+        };
         if !is_version_name(name) {
             return Err(PlanError::new(format!(
-                "`system.versions` has the name {name:?}, expected 1 to 32 letters, digits, dots or \
+                "{versions} has the name {name:?}, expected 1 to 32 letters, digits, dots or \
                  dashes"
             )));
         }
@@ -136,9 +145,7 @@ pub(super) fn validate(system: &SystemPlan, definition: &Definition) -> Result<(
             .iter()
             .any(|other| other.name == *name)
         {
-            return Err(PlanError::new(format!(
-                "`system.versions` names {name} twice"
-            )));
+            return Err(PlanError::new(format!("{versions} names {name} twice")));
         }
         if version.binary.is_none() && !definition.versions.contains_key(name) {
             let what = format!("version of {}", definition.name);
@@ -146,9 +153,11 @@ pub(super) fn validate(system: &SystemPlan, definition: &Definition) -> Result<(
         }
     }
     match (&system.binary, system.versions.first()) {
-        (Some(_), Some(_)) => Err(PlanError::new(
-            "`system.binary` and `system.versions` both say which program runs",
-        )),
+        (Some(_), Some(_)) => Err(PlanError::new(format!(
+            "{} and {} both say which program runs",
+            origin.name("system.binary"),
+            origin.name("system.versions")
+        ))),
         _ => Ok(()),
     }
 }

@@ -12,12 +12,13 @@ use crate::judge::coverage::KindCoverage;
 use crate::judge::diagnosis::diagnose;
 use crate::judge::judgement::Judged;
 use crate::notes::Note;
+use crate::notes::drivers::TestEnded;
 use crate::notes::setup::Disk;
 use crate::notes::versions::{VersionSpan, told, versions};
 use crate::notice::UnavailableFault;
 use crate::plan::DiskKind;
 use crate::terminal::{hanging, harmless, one_line, one_message};
-use crate::units::amount;
+use crate::units::{amount, listed};
 
 /// Run metadata for the report. Empty if a history was checked without a run.
 #[derive(Debug, Default)]
@@ -53,6 +54,16 @@ pub(crate) fn render_with_keys(
 ) -> String {
     let report = &judged.report;
     let mut text = headline(report, context.failure);
+    if report.verdict == Verdict::Valid && context.failure.is_none() && context.run.is_some() {
+        text.push_str(&exercised(judged, history, context.stopped));
+        // Scripts read the line that begins with `report:`, and expect one.
+        text.extend(
+            context
+                .report
+                .iter()
+                .map(|it| format!("details: {}\n", one_line(it))),
+        );
+    }
     text.extend(not_tried(context.unavailable).map(|lost| format!("{lost}\n")));
     text.extend(idle(judged).map(|idle| format!("{idle}\n")));
     text.extend(
@@ -106,6 +117,22 @@ pub(crate) fn render_with_keys(
         }
     }
     text
+}
+
+/// Says in one line what a valid verdict rests on.
+fn exercised(judged: &Judged, history: &History, is_cut_short: bool) -> String {
+    let tests = TestEnded::spans_ns(history.events.nemesis()).len() as u64;
+    let load = [(judged.report.operations, "operation"), (tests, "test")];
+    let load = load.iter().filter(|it| it.0 > 0);
+    let mut parts = Vec::from_iter(load.map(|&(count, of)| amount(count, of)));
+    let kinds = judged.coverage.iter().filter(|kind| kind.is_exercised());
+    let names = Vec::from_iter(kinds.clone().map(|it| one_line(&it.kind)));
+    parts.push(match kinds.map(|it| it.effective).sum() {
+        0 => "no fault".to_owned(),
+        faults => format!("{} ({})", amount(faults, "fault"), listed(&names, 4)),
+    });
+    parts.extend(is_cut_short.then(|| "ended early".to_owned()));
+    format!("exercised: {}\n", parts.join(", "))
 }
 
 /// Lists the unavailable fault kinds with the first cause. Returns `None` if there are none.

@@ -21,7 +21,7 @@ pub const ALL: &[(&str, &str)] = &[
 ];
 
 /// Valkey is a fork of Redis. Its definition is this, and then that of Redis from `[ports]` on.
-const VALKEY: &str = r#"# Valkey with Sentinel. docs/systems.md says what every field means.
+const VALKEY: &str = r#"# Valkey with Sentinel. `whitewater docs systems` says what every field means.
 name = "valkey"
 about = "Valkey with Sentinel: a master, replicas that follow at some distance, automatic failover"
 workloads = ["register", "kv", "set", "append", "queue", "counter", "lock", "list-append", "rw-register"]

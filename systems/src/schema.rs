@@ -1,4 +1,6 @@
-//! Generates `docs/system.schema.json` from the types of a definition.
+//! Generates `docs/system.schema.json` and `docs/fields.md` from the types of a definition.
+
+mod fields;
 
 use std::path::Path;
 use std::{env, fs};
@@ -71,12 +73,17 @@ fn the_published_schema_is_that_of_the_types() {
         .into_root_schema_for::<Definition>();
     schema.insert("title".to_owned(), "Whitewater system definition".into());
     let text = serde_json::to_string_pretty(&schema).expect("plain data") + "\n";
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/system.schema.json");
-    if env::var_os("RENEW_SCHEMA").is_some() {
-        fs::write(&file, &text).expect("it can be written");
+    let page = fields::page(schema.as_value());
+    for (name, text) in [("system.schema.json", text), ("fields.md", page)] {
+        let file = Path::new(env!("CARGO_MANIFEST_DIR"))
+            .join("../docs")
+            .join(name);
+        if env::var_os("RENEW_SCHEMA").is_some() {
+            fs::write(&file, &text).expect("it can be written");
+        }
+        assert!(
+            fs::read_to_string(&file).is_ok_and(|published| published == text),
+            "docs/{name} is stale: run `RENEW_SCHEMA=1 cargo test -p systems schema`"
+        );
     }
-    assert!(
-        fs::read_to_string(&file).is_ok_and(|published| published == text),
-        "docs/system.schema.json is stale: run `RENEW_SCHEMA=1 cargo test -p systems schema`"
-    );
 }

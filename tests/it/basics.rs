@@ -199,6 +199,9 @@ fn every_documented_command_parses() {
     let documents = documents.map(|entry| entry.unwrap().path());
     let mut shown = 0;
     for document in documents.chain([root.join("README.md"), root.join("ARCHITECTURE.md")]) {
+        if document.is_dir() {
+            continue;
+        }
         for command in commands(&fs::read_to_string(&document).unwrap()) {
             shown += 1;
             let args = shlex::split(&format!("whitewater {command}")).expect(&command);

@@ -308,7 +308,7 @@ fn mistakes_in_a_plan_are_named_with_line_and_suggestion() {
             "registr|did you mean `register`?",
         ),
         ("[faults]\nkinds = { kil = 1 }\n", ":2: |kil"),
-        ("[system]\nnodes = []\n", "system.nodes|is 0"),
+        ("[system]\nnodes = []\n", "`system.nodes` is 0"),
         ("[system]\nnodes = [\"a\", \"a\"]\n", "system.nodes|twice"),
         (
             "[system]\nnodes = [\"../../etc\"]\n",

@@ -11,6 +11,7 @@ mod campaigns;
 mod certificates;
 mod clients;
 mod clocks;
+mod command_line;
 mod convert;
 mod definitions;
 mod dialects;

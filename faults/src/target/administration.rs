@@ -47,7 +47,7 @@ pub trait Membership {
 pub fn no_replacements() -> Unavailable {
     Unavailable {
         cause: "the system's definition does not say how an empty node joins, or its nodes run on hosts".into(),
-        remedy: "add `join_args` to [members.requests] (docs/systems.md)".into(),
+        remedy: "add `join_args` to [members.requests] (see `whitewater docs systems`)".into(),
     }
 }
 
@@ -68,7 +68,7 @@ pub trait Replacements {
 pub fn no_commands() -> Unavailable {
     Unavailable {
         cause: "the system's definition has no commands, or its nodes run on hosts".into(),
-        remedy: "add a table [commands.NAME] to it (docs/systems.md)".into(),
+        remedy: "add a table [commands.NAME] to it (see `whitewater docs systems`)".into(),
     }
 }
 

@@ -40,6 +40,6 @@ pub trait Failpoints {
 pub fn no_failpoints() -> Unavailable {
     Unavailable {
         cause: "the system's definition has no failpoints".into(),
-        remedy: "add a table [failpoints] to it (docs/inside.md)".into(),
+        remedy: "add a table [failpoints] to it (see `whitewater docs inside`)".into(),
     }
 }

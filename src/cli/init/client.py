@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The client of NAME for Whitewater: one line of JSON in, one line out (docs/clients.md).
+"""The client of NAME for Whitewater: one line of JSON in, one line out (`whitewater docs clients`).
 
 Whitewater starts one of these for each client. The system-specific code is in `operate`. Try it by hand,
 with a server on 127.0.0.1:PORT:
@@ -31,7 +31,7 @@ class Client:
         self.timeout_s = opened["timeout_ms"] / 1000
 
     def operate(self, f, key, value):
-        """Does one operation of the workload (docs/workloads.md) and returns its result."""
+        """Does one operation (`whitewater docs workloads`) and returns its result."""
         path = "/kv/" + urllib.parse.quote(key, safe="")
         if f == "read":
             status, answer = self.request("GET", path)

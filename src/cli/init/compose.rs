@@ -58,7 +58,7 @@ pub(super) fn convert(
         ));
     }
     let mut text = String::from(
-        "# From a Compose file. docs/groups.md and docs/docker.md say what the fields mean.\n",
+        "# From a Compose file. See `whitewater docs groups` and `whitewater docs docker`.\n",
     );
     for remark in &remarks {
         _ = writeln!(text, "# - {}", remark.replace(char::is_control, " "));

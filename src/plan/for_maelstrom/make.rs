@@ -15,12 +15,13 @@ use workloads::Workload;
 use super::options::MaelstromArgs;
 use super::{SYSTEM, is_of_links, kinds};
 use crate::plan::format::Plan;
+use crate::plan::origin::{self, Origin};
 use crate::plan::{self, PlanError};
 
 /// The default response timeout, in milliseconds.
 const TIMEOUT_MS: u64 = 5_000;
-/// The lower bound of the default timeout for `lin-kv`.
-const LIN_KV_TIMEOUT_MS: u64 = 1_000;
+/// The bounds of the default timeout for `lin-kv`.
+const LIN_KV_TIMEOUT_MS: (u64, u64) = (1_000, 600_000);
 
 /// Builds the plan and schedule for run `number`, counted from 0.
 pub(crate) fn plan_of(
@@ -45,7 +46,9 @@ pub(crate) fn plan_of(
     (plan.workload.rate_per_s, plan.workload.rate_thousandths) = (rate / 1_000, rate % 1_000);
     plan.workload.keys = args.key_count.unwrap_or(0);
     plan.workload.timeout_ms = args.timeout.unwrap_or_else(|| match workload.name() {
-        "lin-kv" => LIN_KV_TIMEOUT_MS.max(args.latency.saturating_mul(10)),
+        "lin-kv" => {
+            (args.latency.saturating_mul(10)).clamp(LIN_KV_TIMEOUT_MS.0, LIN_KV_TIMEOUT_MS.1)
+        }
         _ => TIMEOUT_MS,
     });
     plan.check.model = workload.model().unwrap_or("").to_owned();
@@ -58,9 +61,9 @@ pub(crate) fn plan_of(
     }
     let partitions = faults(args, &mut plan)?;
     plan.maelstrom = Some(options(args, partitions)?);
-    plan.validate()?;
+    plan.validate_from(Origin::Maelstrom)?;
     plan::draw(&mut plan)?;
-    plan.validate()?;
+    plan.validate_from(Origin::Maelstrom)?;
     Ok(plan)
 }
 
@@ -145,11 +148,15 @@ fn is_link_fault(fault: &str) -> bool {
 
 fn nodes(args: &MaelstromArgs) -> Result<Vec<Name>, PlanError> {
     match (args.node_count, &args.nodes[..]) {
-        (Some(0), _) => Err(PlanError::new("--node-count is 0, expected at least 1")),
-        // Bound the allocation. Plan validation rejects a count that is too high.
-        (Some(count), _) => Ok((0..count.min(1_000))
-            .map(|n| format!("n{n}").into())
-            .collect()),
+        (Some(count), _) => {
+            origin::bound(
+                "--node-count",
+                count,
+                1..=maelstrom::NODES_MAX,
+                origin::count,
+            )?;
+            Ok((0..count).map(|n| format!("n{n}").into()).collect())
+        }
         (None, []) => Ok((1..=5).map(|n| format!("n{n}").into()).collect()),
         (None, names) => Ok(names.iter().map(|name| name.trim().into()).collect()),
     }
@@ -211,6 +218,12 @@ fn faults(args: &MaelstromArgs, plan: &mut Plan) -> Result<Partitions, PlanError
         kinds.insert(kind, 1);
     }
     let interval_ms = args.nemesis_interval;
+    origin::bound(
+        "--nemesis-interval",
+        interval_ms,
+        1..=43_200_000,
+        origin::time,
+    )?;
     plan.faults.required = true;
     plan.faults.explicit = false;
     plan.faults.overlap_max = u32::try_from(kinds.len()).unwrap_or(1).clamp(1, 2);

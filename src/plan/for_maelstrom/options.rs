@@ -17,8 +17,10 @@ pub struct MaelstromArgs {
     /// The program's arguments
     #[arg(value_name = "ARG")]
     pub words: Vec<String>,
-    /// The workload: echo, broadcast, g-set, g-counter, pn-counter, unique-ids, lin-kv,
-    /// txn-list-append, txn-rw-register or kafka
+    /// The workload
+    ///
+    /// One of echo, broadcast, g-set, g-counter, pn-counter, unique-ids, lin-kv, txn-list-append,
+    /// txn-rw-register or kafka.
     #[arg(short, long, value_name = "NAME", default_value = "lin-kv")]
     pub workload: String,
     /// The program that runs as each node
@@ -39,13 +41,17 @@ pub struct MaelstromArgs {
         value_delimiter = ','
     )]
     pub nodes: Vec<String>,
-    /// How long to run the workload, in seconds or with a unit
+    /// How long the workload runs
+    ///
+    /// In seconds or with a unit.
     #[arg(long, value_name = "TIME", value_parser = seconds, default_value = "60")]
     pub time_limit: u64,
     /// Number of runs, with consecutive seeds; stops at the first that is not valid
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
     pub test_count: u64,
-    /// Operations per second over all clients; 0 for as fast as the nodes respond [default: 5]
+    /// Operations per second [default: 5]
+    ///
+    /// The rate is over all clients. 0 is as fast as the nodes respond.
     #[arg(long = "rate", value_name = "RATE", value_parser = thousandths)]
     pub rate_thousandths: Option<u64>,
     /// The rate to use without `--rate`.
@@ -54,8 +60,9 @@ pub struct MaelstromArgs {
     /// Number of concurrent clients; 4n means four per node
     #[arg(long, value_name = "N", default_value = "1n")]
     pub concurrency: String,
-    /// Mean latency between nodes and services, in milliseconds or with a unit; client messages
-    /// have no latency
+    /// Mean latency between nodes
+    ///
+    /// In milliseconds or with a unit. It applies to services too, but not to clients.
     #[arg(long, value_name = "TIME", value_parser = milliseconds, default_value = "0")]
     pub latency: u64,
     /// Latency distribution: constant, uniform (from 0 to twice the mean) or exponential
@@ -65,8 +72,10 @@ pub struct MaelstromArgs {
     /// Fraction of messages between nodes and services to drop, e.g. 0.05
     #[arg(long, value_name = "P", default_value = "0")]
     pub p_loss: String,
-    /// Faults, separated by commas: partition, one-way, kill, pause, loss, duplicate, reorder,
-    /// delay, restart, crash-loop, kill-at-start (docs/faults.md)
+    /// Faults, e.g. partition,kill
+    ///
+    /// Some of partition, one-way, kill, pause, loss, duplicate, reorder, delay, restart,
+    /// crash-loop and kill-at-start.
     #[arg(long, value_name = "FAULTS", value_delimiter = ',')]
     pub nemesis: Vec<String>,
     /// Mean duration of a fault and of the gap before the next, in seconds or with a unit

@@ -14,7 +14,7 @@ use crate::units::time_ms;
 /// The options of `campaign`.
 #[derive(Debug, Clone, Args)]
 pub struct CampaignArgs {
-    /// A campaign file: these options in TOML, with lists for several cells (docs/campaigns.md)
+    /// These options in TOML, with lists for several cells
     #[arg(value_name = "FILE")]
     pub file: Option<PathBuf>,
     /// Maximum number of runs over all shards; with --time alone, as many as fit
@@ -25,13 +25,13 @@ pub struct CampaignArgs {
         default_value_if("total_time", IsPresent, "1000000")
     )]
     pub runs: u64,
-    /// Time budget for all runs, e.g. 15m
+    /// Time for all runs
     #[arg(long = "time", value_name = "TIME", value_parser = time_ms, default_value = "15m")]
     pub total_time: u64,
     /// Workload duration of each run [default: mostly short runs, and a few long ones]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub run_time: Option<u64>,
-    /// Change only the seed from run to run, and keep the defaults of `run` (docs/campaigns.md)
+    /// Change only the seed from run to run, and keep the defaults of `run`
     #[arg(long)]
     pub fixed: bool,
     /// Stop after the first run with a violation
@@ -40,7 +40,7 @@ pub struct CampaignArgs {
     /// Keep the folders of valid runs too
     #[arg(long)]
     pub keep_all: bool,
-    /// Where to write the JUnit XML [default: junit.xml in the campaign's folder]
+    /// Write JUnit XML here [default: in the campaign's folder]
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
     /// How often to replay a new failure, within a quarter of the time
@@ -89,7 +89,9 @@ pub struct JobsArgs {
 #[derive(Debug, Clone, Default, Args)]
 #[non_exhaustive]
 pub struct SpreadArgs {
-    /// Make only this machine's part of the runs; I may count from 0 or 1 (docs/ci.md)
+    /// Make only this machine's part of the runs
+    ///
+    /// I may count from 0 or 1. `whitewater docs ci` has the whole job.
     #[arg(long, value_name = "I/N")]
     pub shard: Option<Shard>,
     /// Number of shards, with the index from the variables of Kubernetes, Slurm, AWS Batch, GitLab,
@@ -136,7 +138,9 @@ pub struct RetentionArgs {
 #[derive(Debug, Clone, Default, Args)]
 #[non_exhaustive]
 pub struct SummaryArgs {
-    /// An earlier campaign or merge, whose failures count as known: a folder, archive or URL
+    /// An earlier night, whose failures count as known
+    ///
+    /// The folder, archive or URL of a campaign or a merge.
     #[arg(long, value_name = "SOURCE")]
     pub against: Option<String>,
     /// Share of undecided runs to tolerate, e.g. 2% [default: 0%; in a merge, that of the shards]
@@ -169,10 +173,5 @@ fn age(text: &str) -> Result<Duration, &'static str> {
 
 /// The unit is required: a limit of 10 bytes would empty the store.
 fn size(text: &str) -> Result<u64, &'static str> {
-    let size = text
-        .parse::<bytesize::ByteSize>()
-        .ok()
-        .filter(|_| text.ends_with(char::is_alphabetic));
-    size.map(|it| it.as_u64())
-        .ok_or("expected a size with a unit, e.g. 500M or 10G")
+    crate::units::with_unit(text).ok_or("expected a size with a unit, e.g. 500M or 10G")
 }

@@ -1,0 +1,121 @@
+//! The command line guides: errors name what was typed, and the binary has the manual.
+
+use std::fs;
+use std::path::Path;
+
+use crate::support::{Running, command, store, whitewater};
+
+/// Asserts that each line is refused in this folder, with its text.
+#[track_caller]
+fn assert_refused(folder: &Path, rows: &[(&str, &str)]) {
+    for (line, said) in rows {
+        let mut command = command(&Vec::from_iter(line.split(' ')));
+        command.current_dir(folder);
+        Running::start(command).finish().expect(2).says(&[said]);
+    }
+}
+
+#[test]
+fn an_error_names_the_option_and_the_value_that_were_typed() {
+    assert_refused(
+        store().path(),
+        &[
+            ("run --nodes 4000", "--nodes is 4000, expected 1 to 31"),
+            ("run --reads 100", "--reads is 100, expected 0 to 99"),
+            ("run --timeout 11m", "--timeout is 11m, expected 1ms to 10m"),
+            ("run --check-memory 2TiB", "--check-memory is 2097152MiB"),
+            ("run --value-bytes 1M", "--value-bytes is 1000000"),
+            ("run --log-limit 0", "--log-limit is 0MiB"),
+            ("run --system etcd --bug stale-read", "--bug: etcd has no"),
+            ("run --system-option a=b", "--system-option: raft-kv has no"),
+            ("campaign --clients 0", "--clients is 0"),
+            ("maelstrom --bin sh --time-limit 0", "--time-limit is 0s"),
+            ("maelstrom --bin sh --concurrency 1001", "--concurrency is"),
+            ("maelstrom --bin sh --nodes a,a", "--nodes names a node"),
+            ("maelstrom --bin sh --latency 2h", "--latency is 2h"),
+        ],
+    );
+}
+
+#[test]
+fn a_file_of_the_wrong_kind_is_named_as_what_it_is() {
+    let folder = store();
+    let history = "{\"index\":0,\"time\":1,\"process\":0,\"type\":\"invoke\",\"f\":\"read\"}\n";
+    let definition = whitewater(&["systems", "etcd", "--print"]).expect(0).stdout;
+    fs::create_dir(folder.path().join("run")).unwrap();
+    for (name, text) in [
+        ("night.toml", "time = '1h'\n[[cell]]\nworkload = 'kv'\n"),
+        ("faults.toml", "[[schedule]]\nfault = 'kill'\n"),
+        ("db.toml", &definition),
+        ("h.jsonl", history),
+        ("run/history.jsonl", history),
+        ("run/plan.toml", "seed = 1\n[workload]\nclients = 2\n"),
+        ("run/verdict.json", "{\"verdict\": \"valid\"}"),
+    ] {
+        fs::write(folder.path().join(name), text).unwrap();
+    }
+    assert_refused(
+        folder.path(),
+        &[
+            (
+                "run --system night.toml",
+                "night.toml is a campaign file, and --system takes a system's definition (hint: \
+                 `whitewater campaign night.toml`)",
+            ),
+            ("run --plan db.toml", "is a system's definition"),
+            ("run --plan run", "is a run's folder"),
+            ("run --schedule run/plan.toml", "is a run's plan"),
+            ("campaign db.toml", "is a system's definition"),
+            ("systems faults.toml", "is a schedule of faults"),
+            ("replay h.jsonl", "(hint: `whitewater check h.jsonl`)"),
+            ("replay run/history.jsonl", "(hint: name its folder, run)"),
+            ("shrink run/verdict.json", "is a report"),
+            ("check run/plan.toml", "is a run's plan"),
+            ("merge run", "is a run's folder"),
+            // An input of the right kind is not blamed for another mistake.
+            ("run --plan run/plan.toml --nodes 0", "--nodes is 0"),
+            ("campaign night.toml --nodes 0", "--nodes is 0"),
+        ],
+    );
+}
+
+#[test]
+fn no_verdict_is_suggested_for_another() {
+    let output = whitewater(&["runs", "--verdict", "failed"]).expect(2);
+    assert!(!output.stderr.contains("similar"), "{output}");
+    output.says(&["valid, invalid, unknown"]);
+}
+
+#[test]
+fn the_binary_has_the_manual() {
+    let page = include_str!("../../docs/tutorial.md");
+    for name in ["tutorial", "docs/tutorial.md", "tutorial.md#run-it"] {
+        assert_eq!(whitewater(&["docs", name]).expect(0).stdout, page);
+    }
+    whitewater(&["docs", "tutoral"])
+        .expect(2)
+        .says(&["did you mean `tutorial`"]);
+}
+
+/// Messages and help point to pages. Those of earlier releases name their files.
+#[test]
+fn every_page_that_a_message_names_exists() {
+    let released = "campaigns ci clients docker faults histories hosts known report scenarios \
+                    systems workloads";
+    let mut named = Vec::from_iter(released.split(' ').map(str::to_owned));
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    for folder in ["src", "faults/src", "systems", "cluster/src"] {
+        for file in walkdir::WalkDir::new(root.join(folder)) {
+            let text = fs::read_to_string(file.unwrap().path()).unwrap_or_default();
+            let names = text.split("whitewater docs ").skip(1);
+            let names = names.filter_map(|it| it.split(['`', ' ']).next());
+            named.extend(names.map(str::to_owned));
+        }
+    }
+    assert!(named.len() > 30, "{named:?}");
+    let listed = whitewater(&["docs"]).expect(0).stdout;
+    for name in named {
+        let is_listed = listed.lines().any(|it| it.split(' ').next() == Some(&name));
+        assert!(is_listed, "no page {name}");
+    }
+}
