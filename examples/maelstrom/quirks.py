@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """A node with the habits and mistakes of published solutions. Its one argument names the quirk.
 
-It serves echo, unique-ids, broadcast and txn-rw-register. docs/maelstrom.md says what each quirk is
-and which verdict it gets.
+It serves echo, unique-ids, broadcast and txn-rw-register. tests/it/maelstrom_solutions.rs says
+which verdict each quirk gets.
 """
 
 import json

@@ -20,8 +20,8 @@ const COMMANDS: &[Group] = &[
 const START: &str = "\
 Where to start:
   whitewater run                          test the built-in Raft store for 30 s
-  whitewater docs tutorial                validate your own system
-  whitewater docs ci                      set up the nightly job
+  whitewater docs raft                    validate your own Raft
+  whitewater docs nightly                 set up the nightly job
   whitewater docs judging                 judge a history that you recorded
   whitewater COMMAND -h                   the main options; --help lists all
 

@@ -15,7 +15,7 @@ const PAGES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/pages.rs"));
 #[derive(Debug, Clone, Args)]
 #[non_exhaustive]
 pub struct DocsArgs {
-    /// The page, e.g. tutorial, faults or glossary [default: list them]
+    /// The page, e.g. raft, faults or glossary [default: list them]
     page: Option<String>,
 }
 
@@ -34,7 +34,7 @@ pub struct ManArgs {
     folder: PathBuf,
 }
 
-/// Prints a page as Markdown. It may be named as links name it: ``whitewater docs faults`#kinds`.
+/// Prints a page as Markdown. It may be named as links name it: `docs/faults.md#kinds`.
 pub fn docs(args: &DocsArgs) -> Result<Exit> {
     let Some(link) = &args.page else {
         for (name, text) in PAGES {

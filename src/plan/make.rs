@@ -167,7 +167,7 @@ pub(super) fn draw_for_file(plan: &mut Plan, text: &str) -> Result<(), PlanError
 /// Fits the times to the election timeout, except those that the user typed.
 fn follow_typed_election(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
     let typed = args.scenarios.election_timeout;
-    scenarios::validate_election(typed)?;
+    typed.map_or(Ok(()), scenarios::validate_typed_election)?;
     let Some(election_ms) = typed.or(plan.election_ms()) else {
         return Ok(());
     };

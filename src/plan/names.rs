@@ -196,7 +196,14 @@ fn validate_system(plan: &Plan, definition: &Definition, origin: Origin) -> Resu
             return Err(error.or_hint("`whitewater raft-kv --list-bugs` lists them"));
         }
     }
-    plan.system.client()?;
+    plan.system.client().map_err(|error| PlanError {
+        message: format!(
+            "{}: {}",
+            origin.name("system.client_options"),
+            error.message
+        ),
+        ..error
+    })?;
     if is_embedded && plan.system.binary.is_none() {
         return raft_kv::cli::check_options(&plan.system.options)
             .map_err(|why| PlanError::new(format!("{}: {why}", origin.name("system.options"))));

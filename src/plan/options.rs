@@ -102,7 +102,7 @@ pub struct PlanArgs {
     #[command(flatten)]
     pub scenarios: ScenarioArgs,
     /// Read faults from a TOML file of `schedule` tables instead of generating them
-    /// (see `whitewater docs faults`)
+    /// (see `whitewater docs schedules`)
     #[arg(long, value_name = "FILE")]
     pub schedule: Option<PathBuf>,
     /// Mean time between fault starts [default: the profile's]

@@ -25,6 +25,7 @@ const OPTIONS: &[(&str, &str, Option<&str>)] = &[
     ("system.binary", "--binary", None),
     ("system.versions", "--versions", None),
     ("system.options", "--system-option", None),
+    ("system.client_options", "--client-option", None),
     ("workload.clients", "--clients", Some("--concurrency")),
     ("workload.rate_per_s", "--rate", None),
     ("workload.settle_ms", "--settle", None),

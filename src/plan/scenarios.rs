@@ -11,11 +11,13 @@ use serde::{Deserialize, Serialize};
 use systems::definition::{Definition, Faults};
 
 use super::format::Plan;
+use super::origin;
 use super::{PlanError, SandboxMode};
 use crate::plan::options::PlanArgs;
 
 /// The longest election timeout or start-up time.
 pub(super) const TIME_MS_MAX: u64 = 600_000;
+const ELECTION_MS_MIN: u64 = 10;
 
 /// The scenarios of a run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -236,12 +238,21 @@ pub(super) fn narrow_explored(plan: &mut Plan) {
 
 /// Rejects timings outside the range that schedule generation supports.
 pub(crate) fn validate(timing: Option<Timing>) -> Result<(), PlanError> {
-    validate_election(timing.map(|it| it.election_ms))?;
+    validate_time(
+        "election timeout",
+        timing.map(|it| it.election_ms),
+        ELECTION_MS_MIN,
+    )?;
     validate_time("start-up time", timing.map(|it| it.start_ms), 0)
 }
 
-pub(super) fn validate_election(election_ms: Option<u64>) -> Result<(), PlanError> {
-    validate_time("election timeout", election_ms, 10)
+pub(super) fn validate_typed_election(election_ms: u64) -> Result<(), PlanError> {
+    origin::bound(
+        "--election-timeout",
+        election_ms,
+        ELECTION_MS_MIN..=TIME_MS_MAX,
+        origin::time,
+    )
 }
 
 fn validate_time(what: &str, time_ms: Option<u64>, least: u64) -> Result<(), PlanError> {

@@ -103,7 +103,7 @@ pub(super) fn settle(plan: &mut Plan) -> Result<(), PlanError> {
             ));
             Err(error.with_hint(
                 "name them, the oldest first: --binary OLD=FILE --binary NEW=FILE, or [versions] in \
-                 the system's definition (see `whitewater docs systems`)",
+                 the system's definition (see `whitewater docs upgrades`)",
             ))
         }
         // A rollback needs an earlier upgrade.

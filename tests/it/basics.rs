@@ -181,7 +181,8 @@ fn commands(document: &str) -> Vec<String> {
     commands
         .iter()
         .filter_map(|command| {
-            let command = command.split(" #").next()?.trim_end_matches('\\').trim();
+            let command = command.split(" #").next()?.split(" > ").next()?;
+            let command = command.trim_end_matches('\\').trim();
             command
                 .strip_prefix("whitewater ")
                 .or_else(|| command.strip_prefix("cargo run --release -- "))

@@ -28,6 +28,8 @@ fn an_error_names_the_option_and_the_value_that_were_typed() {
             ("run --log-limit 0", "--log-limit is 0MiB"),
             ("run --system etcd --bug stale-read", "--bug: etcd has no"),
             ("run --system-option a=b", "--system-option: raft-kv has no"),
+            ("run --client-option a=b", "--client-option: "),
+            ("run --election-timeout 5ms", "--election-timeout is 5ms"),
             ("campaign --clients 0", "--clients is 0"),
             ("maelstrom --bin sh --time-limit 0", "--time-limit is 0s"),
             ("maelstrom --bin sh --concurrency 1001", "--concurrency is"),
@@ -88,13 +90,13 @@ fn no_verdict_is_suggested_for_another() {
 
 #[test]
 fn the_binary_has_the_manual() {
-    let page = include_str!("../../docs/tutorial.md");
-    for name in ["tutorial", "docs/tutorial.md", "tutorial.md#run-it"] {
+    let page = include_str!("../../docs/raft.md");
+    for name in ["raft", "docs/raft.md", "raft.md#3-search"] {
         assert_eq!(whitewater(&["docs", name]).expect(0).stdout, page);
     }
-    whitewater(&["docs", "tutoral"])
+    whitewater(&["docs", "glosary"])
         .expect(2)
-        .says(&["did you mean `tutorial`"]);
+        .says(&["did you mean `glossary`"]);
 }
 
 /// Messages and help point to pages. Those of earlier releases name their files.

@@ -35,28 +35,16 @@ fn definitions_match_their_schema() {
         files.push(folder.path().join(format!("{name}.toml")));
     }
     files.push(example("patroni").join("system.toml"));
+    files.push(root.join("examples/annotated.toml"));
     assert!(files.len() >= 6, "{files:?}");
     for file in files {
         let definition: serde_json::Value =
             toml::from_str(&fs::read_to_string(&file).unwrap()).unwrap();
         assert_fits(&definition, "system.schema.json");
     }
-    // The manual's example with every field.
-    let page = fs::read_to_string(root.join("docs/systems.md")).unwrap();
-    let whole = page
-        .split("```toml")
-        .nth(1)
-        .unwrap()
-        .split("```")
-        .next()
-        .unwrap();
-    let whole = whole.replace("[client.NAME]", "[client.raft-kv]");
-    let file = folder.path().join("whole.toml");
-    fs::write(&file, &whole).unwrap();
-    whitewater(&["systems", text(&file)])
+    whitewater(&["systems", text(&root.join("examples/annotated.toml"))])
         .expect(0)
         .says(&["no   mine"]);
-    assert_fits(&toml::from_str(&whole).unwrap(), "system.schema.json");
 }
 
 /// A system whose node is this shell script.

@@ -35,7 +35,7 @@ fn the_manual_has_every_option() {
     );
 }
 
-/// Renders a table of the options that no earlier command has, and names the others.
+/// Renders a list of the options that no earlier command has, and names the others.
 fn options(command: &Command, seen: &mut Vec<String>) -> String {
     let is_campaign = command.get_name() == "campaign";
     let (mut rows, mut shared) = (String::new(), Vec::new());
@@ -52,12 +52,12 @@ fn options(command: &Command, seen: &mut Vec<String>) -> String {
             seen.push(row);
         }
     }
-    let mut text = format!("\n| option | meaning |\n|---|---|\n{rows}");
+    let mut text = format!("\n{rows}");
     if is_campaign {
         text += "\nAlso the options of [`run`](#run), but for `--test-count`. Unless it has `--fixed`, \
-                 these defaults differ:\n\n| option | default |\n|---|---|\n";
+                 these defaults differ:\n\n";
         for (names, default) in CAMPAIGN_DEFAULTS {
-            text += &format!("| `--{}` | {default} |\n", names.replace(' ', "`, `--"));
+            text += &format!("- `--{}`: {default}\n", names.replace(' ', "`, `--"));
         }
     } else if !shared.is_empty() {
         text += &format!("\nAlso {}.\n", shared.join(", "));
@@ -76,6 +76,8 @@ fn row(option: &Arg) -> String {
     let names = Vec::from_iter(names.into_iter().flatten()).join(" ");
     let help = option.get_long_help().or(option.get_help()).unwrap();
     let mut help = help.to_string().replace("\n\n", ". ");
+    // Markdown would take `put:*refused*=fail` for emphasis.
+    help = help.replace('*', "\\*");
     let values = option.get_possible_values();
     let values = Vec::from_iter(values.iter().map(|it| it.get_name()));
     if takes_values && !values.iter().all(|it| help.contains(it)) {
@@ -84,6 +86,5 @@ fn row(option: &Arg) -> String {
     if let ([default], true) = (option.get_default_values(), takes_values) {
         help += &format!(" [default: {}]", default.display());
     }
-    let cells = [format!("`{names}`"), help].map(|it| it.replace('|', "\\|"));
-    format!("| {} |\n", cells.join(" | "))
+    format!("- `{names}`: {help}\n")
 }

@@ -64,10 +64,9 @@ impl<'a> Page<'a> {
         if path == "groups.NAME" {
             own.retain(|(name, ..)| self.root["properties"][name].is_null() || *name == "nodes");
             text += "Also the fields of the top level that describe nodes: see [Groups](groups.md).\n\n";
-        } else if choices(table).len() > 1 || table["maxProperties"] == 1 {
+        } else if table["oneOf"].is_array() || table["maxProperties"] == 1 {
             text += "One of these:\n\n";
         }
-        text += "| field | type | meaning |\n|---|---|---|\n";
         for (name, field, is_required) in own {
             let path = format!("{path}.{name}");
             let kind = self.kind(path.trim_start_matches('.'), field);
@@ -80,11 +79,9 @@ impl<'a> Page<'a> {
             if default.is_number() || default.is_boolean() || default.is_string() && default != "" {
                 about += &format!(" Default: `{default}`.");
             }
-            let (bold, about) = (
-                if is_required { "**" } else { "" },
-                about.replace('|', "\\|"),
-            );
-            text += &format!("| {bold}`{name}`{bold} | {kind} | {} |\n", about.trim());
+            let bold = if is_required { "**" } else { "" };
+            text += format!("- {bold}`{name}`{bold} ({kind}) {about}").trim_end();
+            text.push('\n');
         }
         text
     }
@@ -104,7 +101,7 @@ impl<'a> Page<'a> {
         } else if !tables.is_empty() {
             kinds.push(self.link(path, schema));
         }
-        kinds.join(", ")
+        kinds.join(" or ")
     }
 
     fn plain(&mut self, path: &str, schema: &'a Json) -> String {

@@ -190,7 +190,7 @@ fn scenarios_that_cannot_be_played_are_refused() {
         ("--scenarios all --system mariadb", "no [roles]"),
         ("--scenarios all --system postgresql", "never elects"),
         ("--scenarios all --fault-interval 1s", "fixed times"),
-        ("--election-timeout 1ms", "expected 10 to"),
+        ("--election-timeout 1ms", "expected 10ms to"),
         (
             "--workload set --reads 10",
             "--reads is for register and kv",
