@@ -10,6 +10,9 @@ use crate::notes::ending::{Nodes, Recovery, Replicas, Settled};
 use crate::notes::incidents::{CutShort, NodeExit};
 use crate::notes::stall::Stall;
 
+/// The hint for a deadline that the machine may have broken.
+pub(super) const RUN_LESS: &str = "run less at the same time, such as with a lower --jobs";
+
 /// Returns what replaces a result that is not valid, or `None` if it stands.
 type Rule = fn(&Record<'_>, &Check) -> Option<Check>;
 
@@ -96,7 +99,7 @@ pub(super) fn stalled(name: &'static str, stall: Stall) -> Check {
         "the machine was stalled for {} of the {} ms that the nodes had",
         stall.stalled_ms, stall.waited_ms
     );
-    Check::unknown(name, why).with_hint("run less at the same time, such as with a lower --jobs")
+    Check::unknown(name, why).with_hint(RUN_LESS)
 }
 
 fn a_lost_host_may_have_held_the_majority(record: &Record<'_>, check: &Check) -> Option<Check> {

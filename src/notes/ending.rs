@@ -40,6 +40,9 @@ pub(crate) struct Nodes {
     /// The nodes that wrote nothing to disk.
     #[serde(default, deserialize_with = "histories::or_default")]
     pub without_data: Vec<String>,
+    /// The nodes whose last probe ran out of time on an overloaded machine.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub starved: Vec<String>,
     #[serde(flatten)]
     pub stall: Option<Stall>,
 }

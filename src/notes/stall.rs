@@ -24,6 +24,33 @@ const ROUND_MAX: Duration = Duration::from_millis(50);
 const GRANTED_MAX_MS: u64 = 30_000;
 /// Shorter stalls are common on shared machines, and default deadlines are far longer.
 const SEVERE_MIN_MS: u64 = 1_000;
+/// How long a busy thread measures its share of a processor.
+const SHARE_TIME: Duration = Duration::from_millis(300);
+/// A busy thread that does not see the clock for this long was not running.
+const GAP_MIN: Duration = Duration::from_micros(500);
+
+/// Returns whether a thread that needs a whole processor now gets less than a third of one. A
+/// [`Stall`] does not show that, since its thread needs little.
+pub(crate) fn is_overloaded() -> bool {
+    let began = Instant::now();
+    let times = std::iter::repeat_with(|| began.elapsed());
+    share_percent(times) < 33
+}
+
+/// Returns the share of a processor that a busy thread had, from the times that it saw.
+fn share_percent(times: impl Iterator<Item = Duration>) -> u128 {
+    let (mut last, mut running) = (Duration::ZERO, Duration::ZERO);
+    for now in times {
+        running += Some(now - last)
+            .filter(|it| *it < GAP_MIN)
+            .unwrap_or_default();
+        last = now;
+        if now >= SHARE_TIME {
+            break;
+        }
+    }
+    100 * running.as_micros() / last.as_micros().max(1)
+}
 
 /// The time by which a thread that needs 5 % of a processor fell behind during a wait.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
@@ -142,6 +169,15 @@ mod tests {
         };
         assert!(is_severe(4_905, 10_025));
         assert!(!is_severe(3_000, 10_025) && !is_severe(900, 1_000));
+    }
+
+    #[test]
+    fn the_share_of_a_processor_leaves_out_the_gaps() {
+        for (running_ms, expected) in [(10, 100), (2, 19)] {
+            let times = (1..).map(|step| Duration::from_micros(step * 10));
+            let seen = times.filter(|it| it.as_millis() % 10 < running_ms);
+            assert_eq!(share_percent(seen), expected);
+        }
     }
 
     #[test]

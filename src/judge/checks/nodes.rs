@@ -11,6 +11,7 @@ use histories::{FaultSpan, Operations, Outcome};
 
 use super::{Checker, Method, Scope};
 use crate::judge::record::Record;
+use crate::judge::rules::RUN_LESS;
 use crate::notes::ending::Nodes;
 use crate::notes::roles::Roles;
 use crate::units::amount;
@@ -39,6 +40,7 @@ fn nodes(record: &Record<'_>) -> Option<Check> {
     let unjoined = Vec::from_iter(roles.flat_map(|it| unjoined(&it)));
     let refused = refused(&record.operations);
     let (mut dead, mut details, mut cause) = (Vec::new(), Vec::new(), None);
+    let mut starved = Vec::new();
     for (node, why) in noted.problems.iter() {
         let Some(why) = why else {
             let but = match (unjoined.contains(&node.to_owned()), refused.get(node)) {
@@ -62,7 +64,9 @@ fn nodes(record: &Record<'_>) -> Option<Check> {
         details.push(format!("{node} does not serve{damaged}: {why}"));
         let last = noted.logs.get(node);
         details.extend(last.map(|lines| format!("its log ends with: {lines}")));
-        if !is_damaged {
+        if !is_damaged && noted.starved.iter().any(|it| it == node) {
+            starved.push(node);
+        } else if !is_damaged {
             let line =
                 last.and_then(|lines| lines.split(" | ").find(|line| looks_like_error(line)));
             cause = cause.or(line);
@@ -70,6 +74,13 @@ fn nodes(record: &Record<'_>) -> Option<Check> {
         }
     }
     let check = match (&dead[..], &unjoined[..]) {
+        ([], _) if !starved.is_empty() => {
+            let reason = format!(
+                "the probe of {} ran out of time, but the machine was overloaded",
+                starved.join(", ")
+            );
+            Check::unknown(NAME, reason).with_hint(RUN_LESS)
+        }
         ([], []) => Check::valid(NAME),
         ([], unjoined) => {
             let reason = format!(
@@ -137,6 +148,14 @@ fn unjoined(roles: &Roles) -> Vec<String> {
 mod tests {
     use super::*;
     use crate::judge::tests::verdict;
+
+    #[test]
+    fn a_probe_that_an_overloaded_machine_starved_blames_no_node() {
+        for (starved, expected) in [(":n1 :n2", Verdict::Unknown), (":n1", Verdict::Invalid)] {
+            let steps = format!("nodes {{:problems {{:n1 :late :n2 :late}} :starved [{starved}]}}");
+            assert_eq!(verdict(NAME, &steps), Some(expected), "{steps}");
+        }
+    }
 
     #[test]
     fn a_node_that_never_had_a_leader_may_not_belong_to_the_cluster() {

@@ -4,7 +4,9 @@ use std::net::{SocketAddr, TcpStream};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use crate::notes::stall;
 use crate::run::system::System;
+use crate::units::ms;
 
 /// How long a node may take to accept a connection.
 const CONNECT_LIMIT_MS: u64 = 300;
@@ -12,6 +14,24 @@ const CONNECT_LIMIT_MS: u64 = 300;
 const LAST_LIMIT_MS: u64 = 5_000;
 /// How often nodes that do not serve yet are asked.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// Why a node does not serve.
+#[derive(Debug)]
+pub struct Unready {
+    pub why: String,
+    /// Whether its last probe ran out of time on an overloaded machine. A command or a TLS handshake
+    /// needs more of a processor than a stall shows, so the node may serve all the same.
+    pub is_starved: bool,
+}
+
+/// Asks a node with the usual limits, or for the last time.
+fn ask(system: &System, at: usize, is_last: bool) -> Option<Unready> {
+    let begun = Instant::now();
+    let why = problem(system, at, if is_last { LAST_LIMIT_MS } else { 0 })?;
+    let is_late = is_last && ms(begun.elapsed()) >= LAST_LIMIT_MS;
+    let is_starved = is_late && stall::is_overloaded();
+    Some(Unready { why, is_starved })
+}
 
 /// Returns the error if node `at` does not serve.
 fn problem(system: &System, at: usize, patience_ms: u64) -> Option<String> {
@@ -32,13 +52,11 @@ pub fn await_all(
     nodes: &[(&System, usize)],
     limit_ms: u64,
     is_over: &dyn Fn() -> bool,
-) -> Vec<Option<String>> {
+) -> Vec<Option<Unready>> {
     let end = Instant::now() + Duration::from_millis(limit_ms);
     loop {
         let is_last = Instant::now() >= end;
-        let patience_ms = if is_last { LAST_LIMIT_MS } else { 0 };
-        let ask = |(system, at): &(&System, usize)| problem(system, *at, patience_ms);
-        let problems = Vec::from_iter(nodes.iter().map(ask));
+        let problems = Vec::from_iter(nodes.iter().map(|(system, at)| ask(system, *at, is_last)));
         if problems.iter().all(Option::is_none) || is_last || is_over() {
             return problems;
         }

@@ -164,7 +164,10 @@ impl Run<'_> {
             if self.backend.has_no_data(place) {
                 note.without_data.push(place.name.to_string());
             }
-            note.problems.push(&place.name, problem);
+            if problem.as_ref().is_some_and(|it| it.is_starved) {
+                note.starved.push(place.name.to_string());
+            }
+            note.problems.push(&place.name, problem.map(|it| it.why));
         }
         self.note(note);
         Ok(())
@@ -182,7 +185,7 @@ impl Run<'_> {
     pub(super) fn await_readiness(
         &self,
         is_over: &(dyn Fn() -> bool + Sync),
-    ) -> Result<Vec<Option<String>>> {
+    ) -> Result<Vec<Option<readiness::Unready>>> {
         let (nodes, limit_ms) = (Vec::from_iter(self.places()), self.readiness_limit_ms());
         let is_over = || is_over() || self.excuses.has_dead();
         let entrance = self.backend.control_entrance();
