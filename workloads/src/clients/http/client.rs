@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use super::answer::{Expected, Reading, Response};
 use super::line::{Line, Request};
-use super::options::{HttpOptions, NodeChoice, Operation, ResultKind};
+use super::options::{Answer, HttpOptions, Meaning, NodeChoice, Operation, ResultKind};
 use super::position::{is_read, position};
 use super::request::request;
 use super::steps;
@@ -48,6 +48,17 @@ impl Protocol for HttpOptions {
     }
 }
 
+/// The last rule of a client that logs in. HTTP says that such a request was not applied.
+const REFUSED_LOGIN: Answer = Answer {
+    status: 401,
+    has: None,
+    lacks: None,
+    matches: None,
+    ok: None,
+    is: Some(Meaning::Fail),
+    to: None,
+};
+
 /// A generic HTTP client. An operation is one request, optionally preceded by a read. A request is
 /// resent only after a redirect.
 #[derive(Debug)]
@@ -67,8 +78,11 @@ pub struct Http {
 
 impl Http {
     /// Creates client number `client` of a run.
-    pub(crate) fn of(client: u32, setting: &Setting, options: Arc<HttpOptions>) -> Self {
+    pub(crate) fn of(client: u32, setting: &Setting, mut options: Arc<HttpOptions>) -> Self {
         let (seed, nodes) = (setting.seed, setting.nodes.clone());
+        if setting.login.is_some() {
+            Arc::make_mut(&mut options).answers.push(REFUSED_LOGIN);
+        }
         let login = setting.login.as_ref();
         let login = login.map(|it| ("authorization".to_owned(), it.authorization()));
         Http {

@@ -10,7 +10,7 @@ use tokio::net::TcpListener;
 use super::{Http, HttpOptions};
 use crate::client::Client;
 use crate::clients::scripted::{Act, Scripted, answer, http, redirect};
-use crate::clients::{Node, Setting};
+use crate::clients::{Login, Node, Setting, protocol};
 use crate::operation::{Completion, Invocation, Outcome};
 
 /// A timeout that no test reaches.
@@ -145,6 +145,31 @@ async fn outcomes_are_classified_conservatively() {
             );
             assert_eq!(server.requests().len(), 1, "{act:?}: sent once");
         }
+    }
+}
+
+#[tokio::test]
+async fn a_refused_login_fails() {
+    let write = json!({ "path": "/", "answers": [{ "status": 200, "ok": "nil" }] });
+    let options = json!({ "fail_pause_ms": 0, "operations": { "write": write } });
+    let options: Arc<HttpOptions> = Arc::new(serde_json::from_value(options).expect("options"));
+    for (token, expected) in [(Some("x"), Outcome::Fail), (None, Outcome::Info)] {
+        let server = Scripted::start([answer(401, "who?")]).await;
+        let (name, address) = ("n1".into(), server.address);
+        let mut setting = protocol::Setting::new(
+            1,
+            [Node { name, address }].into(),
+            "kv",
+            NEVER_MS,
+            Default::default(),
+        );
+        setting.login = token.map(|it| Login::Token(it.into()));
+        let mut client = Http::of(0, &setting, options.clone());
+        client.open(0);
+        assert_eq!(
+            client.invoke(&invocation("write", 3)).await.outcome,
+            expected
+        );
     }
 }
 
