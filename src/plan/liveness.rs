@@ -6,6 +6,13 @@ use super::elections::USUAL_MS;
 use super::format::Plan;
 
 impl Plan {
+    /// Returns whether the run has a limit for serving under faults.
+    pub(super) fn judges_liveness(&self) -> bool {
+        let default = || self.default_liveness_limit_ms(&*self.system.definition().ok()?);
+        let limit_ms = self.faults.liveness_limit_ms.or_else(default);
+        limit_ms.is_some_and(|it| it > 0) && !self.has_only_tests()
+    }
+
     /// Returns the default limit, if the definition shows that any majority can elect a leader.
     pub(crate) fn default_liveness_limit_ms(&self, definition: &Definition) -> Option<u64> {
         let roles = definition.roles.as_ref()?;

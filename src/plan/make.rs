@@ -280,7 +280,7 @@ fn schedule_inputs(plan: &Plan) -> impl PartialEq + use<> {
 /// Generates the plan's schedule. Skips fault kinds that need more nodes, unless the user requested
 /// them.
 pub(crate) fn draw(plan: &mut Plan) -> Result<(), PlanError> {
-    let ways = plan.ways_to_fail_over();
+    let (ways, judges_liveness) = (plan.ways_to_fail_over(), plan.judges_liveness());
     let groups = plan.system.fault_groups();
     let main = groups.iter().find(|it| it.is_main);
     plan.schedule = loop {
@@ -290,7 +290,7 @@ pub(crate) fn draw(plan: &mut Plan) -> Result<(), PlanError> {
         let mut draw = Draw::new(plan.seed, &kinds, nodes, plan.duration_ms, rhythm);
         draw.groups = &groups;
         let mut drawn = match &mut plan.faults.scenarios {
-            Some(scenarios) => scenarios.draw(&draw, plan.faults.required),
+            Some(scenarios) => scenarios.draw(&draw, plan.faults.required, judges_liveness),
             None => Schedule::draw_with_failover(&draw, ways),
         };
         if let (Ok(schedule), true) = (&mut drawn, is_upgraded) {

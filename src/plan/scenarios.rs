@@ -18,6 +18,8 @@ use crate::plan::options::PlanArgs;
 /// The longest election timeout or start-up time.
 pub(super) const TIME_MS_MAX: u64 = 600_000;
 const ELECTION_MS_MIN: u64 = 10;
+/// The fewest nodes of any scenario.
+const NODES_MIN: usize = 3;
 
 /// The scenarios of a run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -71,8 +73,10 @@ impl ScenarioPlan {
         &mut self,
         draw: &Draw<'_>,
         every_kind: bool,
+        judges_liveness: bool,
     ) -> Result<Schedule, faults::schedule::DrawError> {
         let mut staging = Staging::new(&self.among, self.timing, every_kind);
+        staging.judges_liveness = judges_liveness;
         staging.events = &self.events;
         staging.points = &self.points;
         staging.failpoints = &self.failpoints;
@@ -117,20 +121,59 @@ impl Plan {
             && scenario.finds_command(&commands.unwrap_or_default())
     }
 
-    /// Returns why the plan cannot have scenarios, regardless of timing.
-    pub(crate) fn why_no_scenarios(&self) -> Option<&'static str> {
+    /// Returns why the plan cannot have scenarios at any of these sizes, regardless of timing.
+    pub(crate) fn why_no_scenarios(&self, sizes: &[usize]) -> Option<NoScenarios> {
+        let fits = |nodes: &usize| Scenario::ALL.iter().any(|it| self.can_play(*it, *nodes));
         if !self.system.definition().is_ok_and(|it| it.roles.is_some()) {
-            Some("the system's definition has no [roles]")
+            Some(NoScenarios::NoRoles)
         } else if !self.system.definition().is_ok_and(|it| it.has_elections()) {
-            Some("the system's definition says that it never elects a leader")
+            Some(NoScenarios::NoElections)
         } else if self.faults.kinds.keys().any(|kind| kind.needs_versions()) {
-            Some("upgrades are drawn at fixed times")
-        } else if self.fitting_scenarios().is_empty() {
-            Some("they need faults and at least 3 nodes")
-        } else {
+            Some(NoScenarios::Upgrades)
+        } else if sizes.iter().any(fits) {
             None
+        } else if fits(&NODES_MIN) {
+            Some(NoScenarios::FewNodes)
+        } else {
+            Some(NoScenarios::NoFaults)
         }
     }
+
+    /// Returns the options with which the plan would have scenarios all the same.
+    pub(crate) fn way_to_scenarios(&self, why: NoScenarios) -> Option<String> {
+        use NoScenarios::{FewNodes, NoElections, NoRoles};
+        let main = self.system.definition().ok()?;
+        let is_fit = |it: &Definition| {
+            it.group != main.group && it.has_elections() && it.nodes >= NODES_MIN as u64
+        };
+        let group = main.each_group().into_iter().find(is_fit);
+        let group = group.filter(|_| matches!(why, NoRoles | NoElections | FewNodes));
+        let ways = [
+            (why == FewNodes).then(|| format!("--nodes {NODES_MIN} plays them")),
+            (group.and_then(|it| it.group))
+                .map(|it| format!("--group {it} plays them on that group")),
+        ];
+        Some(Vec::from_iter(ways.into_iter().flatten()).join("; ")).filter(|it| !it.is_empty())
+    }
+}
+
+/// Why a plan cannot have scenarios.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::Display)]
+pub(crate) enum NoScenarios {
+    #[strum(to_string = "the system's definition has no [roles]")]
+    NoRoles,
+    #[strum(to_string = "the system's definition says that it never elects a leader")]
+    NoElections,
+    #[strum(to_string = "upgrades are drawn at fixed times")]
+    Upgrades,
+    #[strum(to_string = "they need at least 3 nodes")]
+    FewNodes,
+    #[strum(to_string = "none is made of the run's faults")]
+    NoFaults,
+    #[strum(
+        to_string = "--fault-interval, --fault-duration and --fault-overlap are for faults at fixed times"
+    )]
+    Rhythm,
 }
 
 /// The scenarios that `--scenarios` names; `None` for `all`.
@@ -155,20 +198,14 @@ pub(crate) fn refuse_unplayable(
     named: Option<&BTreeSet<Scenario>>,
     sizes: &[usize],
 ) -> Result<(), PlanError> {
-    let rhythm =
-        "--fault-interval, --fault-duration and --fault-overlap are for faults at fixed times";
-    if let Some(why) = plan
-        .why_no_scenarios()
-        .or(args.has_rhythm().then_some(rhythm))
-    {
+    let rhythm = args.has_rhythm().then_some(NoScenarios::Rhythm);
+    if let Some(why) = plan.why_no_scenarios(sizes).or(rhythm) {
         let error = PlanError::new(format!("no scenarios can be drawn: {why}"));
-        let main = plan.system.definition()?;
-        let mut groups = main.each_group().into_iter();
-        let fit = groups.find(|it| it.group != main.group && it.has_elections() && it.nodes >= 3);
-        if let Some(group) = fit.and_then(|it| it.group) {
-            return Err(error.with_hint(format!("--group {group} plays them on that group")));
-        }
-        return Err(error.with_hint("--scenarios none draws single faults"));
+        let hint = plan.way_to_scenarios(why);
+        return Err(error.with_hint(
+            hint.as_deref()
+                .unwrap_or("--scenarios none draws single faults"),
+        ));
     }
     let fits = |it: &Scenario| sizes.iter().any(|nodes| plan.can_play(*it, *nodes));
     match named.into_iter().flatten().find(|it| !fits(it)) {

@@ -20,6 +20,8 @@ const DUE_MAX: usize = 32;
 /// A firing counts as much as this many waits in vain. A point that no scenario can provoke thereby
 /// makes way for others.
 const FIRING_TURNS: u64 = 2;
+/// After this many turns a failpoint has met crashes and sleeps under several kinds of work.
+const TRIED_TURNS: u64 = 12;
 
 /// The counts of one run, or the sums of several.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,6 +42,13 @@ pub struct Tries {
     pub fired: u64,
     /// The others.
     pub missed: u64,
+}
+
+impl Tries {
+    fn turns(self) -> u64 {
+        let firings = self.fired.saturating_mul(FIRING_TURNS);
+        firings.saturating_add(self.missed)
+    }
 }
 
 impl Inside {
@@ -86,15 +95,16 @@ impl Inside {
         });
     }
 
+    /// Returns whether a run has listed the failpoints, and each has had its first turns.
+    pub(super) fn has_tried_failpoints(&self) -> bool {
+        self.failpoints.values().map(|it| it.turns()).min() >= Some(TRIED_TURNS)
+    }
+
     /// Returns the failpoints to arm next, the least tried first.
     pub(super) fn due_failpoints(&self, seed: u64) -> Vec<String> {
         let mut due = Vec::from_iter(&self.failpoints);
         Stream::new(seed, Purpose::Campaign, 4).shuffle(&mut due);
-        due.sort_by_key(|(_, it)| {
-            it.fired
-                .saturating_mul(FIRING_TURNS)
-                .saturating_add(it.missed)
-        });
+        due.sort_by_key(|(_, it)| it.turns());
         due.into_iter()
             .take(DUE_MAX)
             .map(|it| it.0.clone())

@@ -278,7 +278,7 @@ impl RunSummary {
 pub(super) fn as_options(plan: &Plan) -> String {
     let load = &plan.workload;
     let numbers = [
-        ("nodes", plan.system.nodes.len() as u64),
+        ("nodes", plan.system.main_count() as u64),
         ("clients", load.clients),
         ("rate", load.rate_per_s),
         ("keys", load.keys),

@@ -24,6 +24,8 @@ pub struct Staging<'a> {
     pub timing: Timing,
     /// Whether every kind of fault must occur, even if the run gets longer.
     pub every_kind: bool,
+    /// Whether a majority that does not serve is a violation, and so worth a long wait.
+    pub judges_liveness: bool,
     /// The events that the nodes log. Scenarios guess at the moments of the others.
     pub events: &'a [Event],
     /// The points to crash at, the most wanted first. Without any, scenarios go by operation alone.
@@ -41,6 +43,7 @@ impl<'a> Staging<'a> {
             scenarios,
             timing,
             every_kind,
+            judges_liveness: true,
             events: &[],
             points: &[],
             failpoints: &[],

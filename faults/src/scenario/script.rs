@@ -18,6 +18,8 @@ use crate::target::Name;
 const STEP_LIMIT_MS: u64 = 5_000;
 /// Time for clients to give up on a node that does not answer.
 pub(super) const CLIENTS_LIMIT_MS: u64 = 1_000;
+/// How many election timeouts a script waits for a leader.
+const ELECTION_TIMEOUTS_MAX: f64 = 6.0;
 /// The shortest election timeout by which waits for disks are measured.
 const DISK_UNIT_MS_MIN: f64 = 400.0;
 /// Guesses at the writes after which a log is compacted, for a definition that does not say.
@@ -37,6 +39,7 @@ pub(super) struct Script<'a> {
     /// How long the script takes on a cluster that reacts promptly.
     pub expected_ms: u64,
     timing: Timing,
+    judges_liveness: bool,
     events: &'a [Event],
     /// `expected_ms` when the cluster was last whole.
     settled_ms: u64,
@@ -59,6 +62,7 @@ impl<'a> Script<'a> {
             failpoints: Points::new(staging.failpoints),
             expected_ms: 0,
             timing: staging.timing,
+            judges_liveness: staging.judges_liveness,
             events: staging.events,
             settled_ms: 0,
             limit_ms: 0,
@@ -228,7 +232,7 @@ impl<'a> Script<'a> {
 
     /// Waits for a new leader.
     pub fn elected(&mut self) {
-        let limit_ms = self.ms(6.0) + self.timing.start_ms;
+        let limit_ms = self.ms(ELECTION_TIMEOUTS_MAX) + self.timing.start_ms;
         self.wait(Condition::Leaders(1), self.ms(1.5), limit_ms);
     }
 
@@ -247,6 +251,11 @@ impl<'a> Script<'a> {
     /// Waits for a write, for so long that a majority that makes none fails the liveness check.
     pub fn must_serve(&mut self) {
         let (timing, nodes) = (self.timing, self.draws.nodes.len());
+        if !self.judges_liveness {
+            // Not every majority of such a system can serve, and only the next step may help it.
+            let limit_ms = self.ms(ELECTION_TIMEOUTS_MAX) + timing.start_ms + CLIENTS_LIMIT_MS;
+            return self.wait(Condition::Writes(1), self.ms(0.5), limit_ms);
+        }
         // Peers that could not connect back off for about as long as that lasted.
         let back_off_ms = 2 * (self.expected_ms - self.settled_ms);
         // On a machine that stalls, the check allows more time.

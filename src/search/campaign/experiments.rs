@@ -31,6 +31,8 @@ const LONG_FACTOR: u64 = 4;
 const TIMED_EVERY: u64 = 10;
 /// One run in this many varies a plan that reached a rare assertion, if there is one.
 const RARE_EVERY: u64 = 3;
+/// One run in this many, from the first on, only arms failpoints until each was tried.
+const FAILPOINTS_EVERY: u64 = 2;
 /// The maximum number of optional fault kinds in a run with timed faults.
 const TIMED_KINDS_MAX: usize = 4;
 /// The fallback election timeout for choosing rates and run lengths.
@@ -103,8 +105,10 @@ impl Experiments {
             sizes.retain(|nodes| wanted.iter().any(|it| base.can_play(*it, *nodes)));
         } else if asked.is_some() || typed.has_rhythm() || base.faults.profile == Profile::Gentle {
             wanted.clear();
-        } else if let Some(why) = base.why_no_scenarios() {
-            remarks.push(format!("no scenarios: {why}"));
+        } else if let Some(why) = base.why_no_scenarios(&sizes) {
+            let hint = base.way_to_scenarios(why);
+            let hint = hint.map_or_else(String::new, |it| format!(" (hint: {it})"));
+            remarks.push(format!("no scenarios: {why}{hint}"));
             wanted.clear();
         }
         Ok(Experiments {
@@ -249,9 +253,10 @@ impl Experiments {
         let is_timed = self.runs.is_multiple_of(TIMED_EVERY)
             && self.typed.scenarios.scenarios.is_none()
             && self.timing(plan)?.is_none_or(has_time);
+        let urgent = self.is_for_failpoints().then_some(State::FailpointFired);
         let mut due = match is_timed {
             true => Vec::new(),
-            false => self.plays.due(plan, &mut self.decks.stream),
+            false => self.plays.due(plan, urgent, &mut self.decks.stream),
         };
         let load = plays::load_of(&due);
         settings::space_snapshots(plan, load, &definition, &self.base.system.options);
@@ -286,18 +291,11 @@ impl Experiments {
             Some(timing) => {
                 self.leave_out_kinds(plan, &among);
                 let mut scenarios = ScenarioPlan::of(&definition, among, timing);
-                if scenarios
-                    .among
-                    .iter()
-                    .any(|it| it.aim() == State::CrashedAtOperation)
-                {
+                let aims = BTreeSet::from_iter(scenarios.among.iter().map(|it| it.aim()));
+                if aims.contains(&State::CrashedAtOperation) {
                     scenarios.points = self.crash_points.due(plan.crashes(), plan.seed);
                 }
-                if scenarios
-                    .among
-                    .iter()
-                    .any(|it| it.aim() == State::FailpointFired)
-                {
+                if aims.contains(&State::FailpointFired) {
                     scenarios.failpoints = self.inside.due_failpoints(plan.seed);
                 }
                 plan.faults.scenarios = Some(scenarios);
@@ -311,6 +309,14 @@ impl Experiments {
             }
         }
         Ok(())
+    }
+
+    /// Returns whether this run belongs to the failpoints. Their scenarios are few, and the authors of
+    /// a system put them where they suspect bugs.
+    fn is_for_failpoints(&self) -> bool {
+        self.runs % FAILPOINTS_EVERY == 1
+            && self.base.faults.kinds.contains_key(&Kind::Failpoint)
+            && !self.inside.has_tried_failpoints()
     }
 
     /// Drops each fault kind that the scenarios do not need with probability 1/4. One fault can
@@ -337,6 +343,9 @@ impl Experiments {
         // Unconstrained bit flips corrupt a majority, which no system survives.
         if self.plays.scenarios().any(Scenario::is_last) && cards.len() > 1 {
             cards.retain(|kind| !kind.damage_lasts());
+        }
+        if self.is_for_failpoints() {
+            cards.retain(|kind| kind.needs_failpoints());
         }
         let most = cards.len().min(TIMED_KINDS_MAX);
         let count = self

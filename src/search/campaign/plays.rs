@@ -59,7 +59,8 @@ impl Plays {
     }
 
     /// Returns the scenario that is most behind its share, then the next ones with the same load.
-    pub fn due(&self, plan: &Plan, stream: &mut Stream) -> Vec<Scenario> {
+    /// If any is after the state `urgent`, the others wait.
+    pub fn due(&self, plan: &Plan, urgent: Option<State>, stream: &mut Stream) -> Vec<Scenario> {
         let mut turns = Vec::new();
         for scenario in plan.fitting_scenarios() {
             if let Some(record) = self.0.get(&scenario) {
@@ -73,6 +74,9 @@ impl Plays {
         let is_damage = |it: &Scenario| it.is_last();
         let (last, mut due): (Vec<_>, Vec<_>) =
             turns.into_iter().map(|it| it.1).partition(is_damage);
+        if due.iter().any(|it| Some(it.aim()) == urgent) {
+            due.retain(|it| Some(it.aim()) == urgent);
+        }
         let load = load_of(&due);
         due.retain(|it| it.load() == load);
         due.truncate(SCENARIOS_PER_RUN);

@@ -1,6 +1,8 @@
 use super::*;
 use crate::search::run_summary::as_options;
 
+const RAFT_KV: &str = include_str!("../../../../systems/raft-kv.toml");
+
 fn experiments(options: &str) -> Result<Experiments, PlanError> {
     let words: Vec<&str> = options.split_whitespace().collect();
     Experiments::new(&plan::parse_options(&words).expect("options").plan, None, 7)
@@ -211,4 +213,55 @@ fn the_last_runs_are_shortened_to_the_time_that_is_left() {
             assert!(plan.duration_ms <= expected, "{left_ms}");
         }
     }
+}
+
+/// Returns the option for raft-kv's definition with a text replaced.
+fn changed_system(folder: &tempfile::TempDir, from: &str, to: &str) -> String {
+    let file = folder.path().join("mine.toml");
+    assert!(RAFT_KV.contains(from), "{from}");
+    std::fs::write(&file, RAFT_KV.replacen(from, to, 1)).expect("a file");
+    format!("--system {}", file.display())
+}
+
+#[test]
+fn every_other_run_arms_failpoints_until_each_was_tried() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let table = "[failpoints]\nlibrary = 'fail-rs'\npoints = ['a', 'b']\n[vary]\n";
+    let system = changed_system(&folder, "[vary]\n", table);
+    // One node has no scenarios.
+    for nodes in [3, 1] {
+        let mut experiments = experiments(&format!("{system} --nodes {nodes}")).expect("options");
+        let mut own_runs = |tries: [u64; 2]| {
+            experiments.inside.failpoints.clear();
+            for (point, fired) in ["a", "b"].into_iter().zip(tries) {
+                let tries = experiments.inside.failpoints.entry(point.into());
+                tries.or_default().fired = fired;
+            }
+            let plans = (0..8).map(|seed| experiments.next(seed, u64::MAX).expect("a plan"));
+            let is_own = |plan: &Plan| match plan.scenes() {
+                [] => kinds(plan) == [Kind::Failpoint].into(),
+                scenes => (scenes.iter()).all(|it| it.scenario.aim() == State::FailpointFired),
+            };
+            plans.filter(is_own).count()
+        };
+        assert_eq!([own_runs([100, 1]), own_runs([100, 100])], [4, 0]);
+    }
+}
+
+#[test]
+fn scenarios_are_played_if_any_size_has_room_for_them() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let system = changed_system(&folder, "\nnodes = 5\n", "\nnodes = 2\n");
+    assert_ne!(plans(&system, 1)[0].scenes(), []);
+    let two = experiments(&format!("{system} --nodes 2")).expect("experiments");
+    assert!(two.remarks()[0].contains("hint: --nodes 3"));
+}
+
+#[test]
+fn a_scenario_waits_long_for_a_majority_only_if_liveness_is_judged() {
+    let longest_ms = |more: &str| {
+        let plan = plans(&format!("--scenarios failover --faults kill {more}"), 1).remove(0);
+        plan.schedule.faults.iter().map(|it| it.for_ms).max()
+    };
+    assert!(longest_ms("--liveness-limit none") < longest_ms(""));
 }
