@@ -40,6 +40,7 @@ use crate::plan::criteria;
 use crate::plan::format::Plan;
 use crate::plan::relocate;
 use crate::report;
+use crate::report::progress::{Outline, describe};
 use crate::store::{RunFolder, StoreError, catalog};
 
 /// Why no cluster starts on other systems.
@@ -79,7 +80,7 @@ pub fn run(
                 // Only for `runs` and `serve`.
                 let _ = folder.write(
                     catalog::PROGRESS_FILE,
-                    report::progress::describe(progress, plan.duration_ms).as_bytes(),
+                    describe(progress, Outline::of(plan)).as_bytes(),
                 );
             }
             watch(notice);

@@ -40,18 +40,28 @@ impl RestartPolicy {
     }
 }
 
+impl NodeExit {
+    /// Describes its status, such as `exit status 137 (signal 9)`.
+    #[doc(hidden)]
+    pub fn how(&self) -> String {
+        match (self.status.code(), self.status.signal()) {
+            (Some(code), _) if code > 128 => format!("exit status {code} (signal {})", code - 128),
+            (Some(code), _) => format!("exit status {code}"),
+            (None, Some(signal)) => format!("signal {signal} to its init"),
+            (None, None) => self.status.to_string(),
+        }
+    }
+
+    /// Describes the exit without the last lines.
+    #[doc(hidden)]
+    pub fn summary(&self) -> String {
+        format!("node {} ended unexpectedly with {}", self.node, self.how())
+    }
+}
+
 impl fmt::Display for NodeExit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "node {} ended unexpectedly with ", self.node)?;
-        match (self.status.code(), self.status.signal()) {
-            (Some(code), _) if code > 128 => {
-                write!(f, "exit status {code} (signal {})", code - 128)?;
-            }
-            (Some(code), _) => write!(f, "exit status {code}")?,
-            (None, Some(signal)) => write!(f, "signal {signal} to its init")?,
-            (None, None) => write!(f, "{}", self.status)?,
-        }
-        write!(f, "{}", tail_text(&self.last_lines))
+        write!(f, "{}{}", self.summary(), tail_text(&self.last_lines))
     }
 }
 

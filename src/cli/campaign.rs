@@ -9,7 +9,7 @@ use super::{interrupt, print, summary};
 use crate::exit::Exit;
 use crate::notice::Notice;
 use crate::plan::format::Plan;
-use crate::report::progress::{Display, inform, say};
+use crate::report::progress::{Display, Outline, inform, say};
 use crate::search::campaign::options::CampaignArgs;
 use crate::search::campaign::{RUNS_UNLIMITED, Summary};
 use crate::search::nightly::{Ended, Event, Nightly};
@@ -85,7 +85,7 @@ fn show(plan: &Plan, notice: &Notice, display: &mut Option<Display>) {
     if !std::io::stderr().is_terminal() {
         return;
     }
-    let shown = display.get_or_insert_with(|| Display::new(plan.duration_ms));
+    let shown = display.get_or_insert_with(|| Display::of(Outline::of(plan)));
     if let Notice::Progress(_) = notice {
         shown.show(notice);
     }

@@ -13,7 +13,7 @@ use crate::plan::for_maelstrom::options::MaelstromArgs;
 use crate::plan::format::Plan;
 use crate::plan::options::RunArgs;
 use crate::report::json::Document;
-use crate::report::progress::{Display, inform};
+use crate::report::progress::{Display, Outline, inform};
 use crate::store::StoreError;
 use crate::units::amount;
 
@@ -84,7 +84,7 @@ fn make(
     interrupt: &Interrupt,
 ) -> Result<Outcome, StoreError> {
     announce(plan);
-    let mut display = Display::new(plan.duration_ms);
+    let mut display = Display::of(Outline::of(plan));
     let outcome = crate::run::run(plan, store, interrupt, &mut |notice| display.show(notice));
     display.finish();
     outcome
@@ -111,12 +111,16 @@ fn announce(plan: &Plan) {
         [] => String::new(),
         bugs => format!(" with {}", bugs.join(", ")),
     };
+    let clients = amount(plan.workload.clients, "client");
+    let load = match (&plan.tests, plan.has_only_tests()) {
+        (None, _) => format!("{clients}, workload {}", plan.workload.name),
+        (_, false) => format!("your tests, {clients}, workload {}", plan.workload.name),
+        (_, true) => "your tests".to_owned(),
+    };
     inform(format_args!(
-        "{} of {}{bugs}, {}, workload {}, {}, {:.1} s, seed {}",
+        "{} of {}{bugs}, {load}, {}, {:.1} s, seed {}",
         amount(plan.system.nodes.len() as u64, "node"),
         plan.system.name,
-        amount(plan.workload.clients, "client"),
-        plan.workload.name,
         faults,
         plan.duration_ms as f64 / 1e3,
         plan.seed

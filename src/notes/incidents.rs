@@ -5,18 +5,29 @@ use serde::{Deserialize, Serialize};
 use super::Note;
 
 /// A node ended without being told to.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct NodeExit {
     #[serde(default)]
     pub node: String,
     /// How it ended, and its last log lines.
     pub text: String,
+    /// The same without those lines.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub summary: Option<String>,
     /// The fault that ended the node after it was healed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub died_of: Option<u64>,
     /// Set if its restart policy starts it again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restarted: Option<Restarted>,
+}
+
+impl NodeExit {
+    /// Returns how it ended, in one line. Earlier releases stored only the text.
+    pub fn summary(&self) -> &str {
+        let stored = || self.text.split([';', '\n']).next();
+        self.summary.as_deref().or_else(stored).unwrap_or_default()
+    }
 }
 
 /// What makes a crash loop of exits that a restart follows.

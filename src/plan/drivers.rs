@@ -99,6 +99,8 @@ pub(crate) struct Test {
 /// The tests of one run.
 #[derive(Debug, Default)]
 pub(crate) struct Template {
+    /// The name of its folder, if that is one of several.
+    pub name: Option<String>,
     pub tests: Vec<Test>,
     /// The programs of its folder whose names have no known prefix.
     pub unknown: Vec<String>,
@@ -184,14 +186,19 @@ impl TestPlan {
                 program: "/bin/sh".into(),
                 args: vec!["-c".into(), command.into()],
             }];
-            let unknown = Vec::new();
-            return Ok(vec![Template { tests, unknown }]);
+            return Ok(vec![Template {
+                tests,
+                ..Template::default()
+            }]);
         }
         let mut found = vec![Template::read(&self.folder)?];
         if found[0].tests.is_empty() {
             for (name, folder) in entries(&self.folder)? {
                 if folder.is_dir() && !name.starts_with("helper_") {
-                    found.push(Template::read(&folder)?);
+                    found.push(Template {
+                        name: Some(name),
+                        ..Template::read(&folder)?
+                    });
                 }
             }
         }

@@ -9,9 +9,9 @@ use std::time::Duration;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
 use crate::notice::{Notice, OnlineProgress, Progress};
-use crate::units::amount;
-
+use crate::plan::format::Plan;
 use crate::terminal::{inert, one_line, one_message, shortened, width};
+use crate::units::amount;
 
 /// The interval between progress lines without a terminal.
 const PLAIN_LINE_MS: u64 = 5_000;
@@ -38,19 +38,47 @@ pub(crate) fn inform(line: impl fmt::Display) {
 #[derive(Debug)]
 pub struct Display {
     bar: ProgressBar,
-    duration_ms: u64,
+    outline: Outline,
     last_line_ms: Option<u64>,
+}
+
+/// What the progress line needs to know of a plan.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Outline {
+    duration_ms: u64,
+    /// Whether the counts are those of tests, since there are no operations.
+    has_only_tests: bool,
+}
+
+impl Outline {
+    pub fn of(plan: &Plan) -> Self {
+        Outline {
+            duration_ms: plan.duration_ms,
+            has_only_tests: plan.has_only_tests(),
+        }
+    }
+
+    fn of_clients(duration_ms: u64) -> Self {
+        Outline {
+            duration_ms,
+            has_only_tests: false,
+        }
+    }
 }
 
 impl Display {
     /// A display for a run of this length.
     pub fn new(duration_ms: u64) -> Self {
+        Display::of(Outline::of_clients(duration_ms))
+    }
+
+    pub(crate) fn of(outline: Outline) -> Self {
         let target = if is_quiet() {
             ProgressDrawTarget::hidden()
         } else {
             ProgressDrawTarget::stderr()
         };
-        let bar = ProgressBar::with_draw_target(Some(duration_ms), target);
+        let bar = ProgressBar::with_draw_target(Some(outline.duration_ms), target);
         // This constant template is valid.
         if let Ok(style) = ProgressStyle::with_template("{spinner} {msg}") {
             bar.set_style(style);
@@ -59,7 +87,7 @@ impl Display {
         bar.enable_steady_tick(Duration::from_millis(100));
         Display {
             bar,
-            duration_ms,
+            outline,
             last_line_ms: None,
         }
     }
@@ -92,6 +120,7 @@ impl Display {
             }
             Notice::Progress(progress) => self.progress(progress),
             Notice::Violation { text } => self.line(&format!("violation: {text}")),
+            Notice::Online(_) if self.outline.has_only_tests => {}
             Notice::Online(live) => self.line(&checked(live)),
             Notice::Fault { at_ms, text } => {
                 self.line(&format!("{:>8}  {text}", seconds(*at_ms)));
@@ -119,7 +148,7 @@ impl Display {
     }
 
     fn progress(&mut self, progress: &Progress) {
-        let text = describe(progress, self.duration_ms);
+        let text = describe(progress, self.outline);
         if self.bar.is_hidden() {
             let due = self
                 .last_line_ms
@@ -154,7 +183,7 @@ pub(crate) fn annotate(command: &str) {
 }
 
 /// `12.5 of 30.0 s  15230 operations, 1210/s (ok 98.2 %, fail 0.3 %, info 1.5 %)  leader n3 …`
-pub(crate) fn describe(progress: &Progress, duration_ms: u64) -> String {
+pub(crate) fn describe(progress: &Progress, outline: Outline) -> String {
     let count = progress.ok + progress.fail + progress.info;
     let share = |part: u64| match count {
         0 => 0.0,
@@ -165,18 +194,26 @@ pub(crate) fn describe(progress: &Progress, duration_ms: u64) -> String {
     } else {
         progress.faults.join(" + ")
     };
-    let live = progress
-        .online
-        .as_ref()
-        .map_or_else(String::new, |live| format!("  {}", checked(live)));
+    let live = progress.online.as_ref().filter(|_| !outline.has_only_tests);
+    let live = live.map_or_else(String::new, |live| format!("  {}", checked(live)));
+    let counts = match outline.has_only_tests {
+        true => format!(
+            "{} passed, {} failed",
+            amount(progress.ok, "test"),
+            progress.fail
+        ),
+        false => format!(
+            "{count} operations, {}/s (ok {:.1} %, fail {:.1} %, info {:.1} %)",
+            progress.rate_per_s,
+            share(progress.ok),
+            share(progress.fail),
+            share(progress.info),
+        ),
+    };
     format!(
-        "{:.1} of {}  {count} operations, {}/s (ok {:.1} %, fail {:.1} %, info {:.1} %)  leader {}  {faults}{live}",
+        "{:.1} of {}  {counts}  leader {}  {faults}{live}",
         progress.at_ms as f64 / 1e3,
-        seconds(duration_ms),
-        progress.rate_per_s,
-        share(progress.ok),
-        share(progress.fail),
-        share(progress.info),
+        seconds(outline.duration_ms),
         progress.leader.as_deref().unwrap_or("unknown"),
     )
 }
@@ -241,8 +278,9 @@ mod tests {
             faults: vec!["pause".to_owned()],
             online: None,
         };
+        let outline = Outline::of_clients(30_000);
         assert_eq!(
-            describe(&progress, 30_000),
+            describe(&progress, outline),
             "12.5 of 30.0 s  100 operations, 1210/s (ok 98.0 %, fail 1.0 %, info 1.0 %)  \
              leader n3 (term 4)  pause"
         );
@@ -253,14 +291,22 @@ mod tests {
             }),
             ..progress
         };
-        let live = describe(&live, 30_000);
+        let of_tests = Outline {
+            has_only_tests: true,
+            ..outline
+        };
+        assert_eq!(
+            describe(&live, of_tests),
+            "12.5 of 30.0 s  98 tests passed, 1 failed  leader n3 (term 4)  pause"
+        );
+        let live = describe(&live, outline);
         assert!(folded(&live).lines().all(|line| width(line) < 80));
         assert_eq!(folded(&live).replace('\n', ""), live);
         assert!(
             live.ends_with("pause  checked through t = 12.3 s ✓"),
             "{live}"
         );
-        let nothing = describe(&Progress::default(), 1_000);
+        let nothing = describe(&Progress::default(), outline);
         assert!(nothing.contains("leader unknown  no fault"), "{nothing}");
     }
     #[test]

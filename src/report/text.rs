@@ -82,7 +82,13 @@ pub(crate) fn render_with_keys(
         text.push_str(&check_lines(check, stated));
     }
     text.push_str(&operations::table(&operations::by_type(history)));
-    text.push_str(&coverage_lines(&judged.coverage, context.unavailable));
+    let has_only_tests = (history.header.run.as_ref()).is_some_and(|it| it.clients == 0);
+    let load = if has_only_tests {
+        "tests"
+    } else {
+        "operations"
+    };
+    text.push_str(&coverage_lines(&judged.coverage, context.unavailable, load));
     text.extend(aims.map(|aims| hanging("  ", aims)));
     text.push_str(disk_line(history));
     text.push_str(&version_lines(&versions(history)));
@@ -90,13 +96,16 @@ pub(crate) fn render_with_keys(
     if !messages.is_empty() {
         let _ = write!(text, "\n{messages}");
     }
-    let _ = writeln!(
-        text,
-        "\n{} on {}, checked in {} ms",
-        amount(report.operations, "operation"),
-        amount(report.keys, "key"),
-        judged.elapsed_ms
-    );
+    text.push('\n');
+    if !has_only_tests {
+        let _ = writeln!(
+            text,
+            "{} on {}, checked in {} ms",
+            amount(report.operations, "operation"),
+            amount(report.keys, "key"),
+            judged.elapsed_ms
+        );
+    }
     if context.stopped {
         let why = match context.at_violation {
             true => "at the first violation that the live check found (--keep-going to continue)",
@@ -194,7 +203,11 @@ fn check_lines(check: &Check, stated: Option<&str>) -> String {
 }
 
 /// Renders a row per injected or unavailable fault kind. Empty if there are none.
-fn coverage_lines(coverage: &[KindCoverage], unavailable: &[UnavailableFault]) -> String {
+fn coverage_lines(
+    coverage: &[KindCoverage],
+    unavailable: &[UnavailableFault],
+    load: &str,
+) -> String {
     let mut text = String::new();
     if coverage.is_empty() && unavailable.is_empty() {
         return text;
@@ -212,7 +225,7 @@ fn coverage_lines(coverage: &[KindCoverage], unavailable: &[UnavailableFault]) -
         "fault",
         "injected",
         "effective",
-        "operations meanwhile",
+        &format!("{load} meanwhile"),
         "leader changes",
     ]);
     for kind in coverage {

@@ -60,7 +60,7 @@ pub struct Drivers<'a> {
     has_failed: bool,
     /// Whether its only driver has ended.
     pub is_done: bool,
-    /// What was left out, and why.
+    /// What was chosen, and what was left out and why.
     pub remarks: Vec<String>,
 }
 
@@ -86,13 +86,15 @@ impl<'a> Drivers<'a> {
         around
             .env
             .insert(0, ("WHITEWATER_WORK".into(), work.clone().into()));
+        let chosen = template
+            .name
+            .map(|it| format!("the seed chose the template {it}"));
         let unknown = template.unknown.iter();
+        let unknown = unknown.map(|it| format!("{it} has no known prefix, and did not run"));
         Ok(Drivers {
             plan,
             around,
-            remarks: unknown
-                .map(|it| format!("{it} has no known prefix, and did not run"))
-                .collect(),
+            remarks: chosen.into_iter().chain(unknown).collect(),
             tests: template.tests,
             stream,
             working_dir: plan.command.as_ref().map_or(work, |_| plan.folder.clone()),

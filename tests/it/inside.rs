@@ -3,24 +3,32 @@
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
+use std::process::Command;
 
 use serde_json::{Value, json};
 
+use crate::support::ssh_hosts::Lab;
 use crate::support::{
-    Output, assert_nothing_left, cluster_lock, has_namespaces, only_run, read_json, run_in, store,
-    text,
+    Output, assert_nothing_left, cluster_lock, has_namespaces, only_run, read_json, run_in, skip,
+    store, text,
 };
 use crate::systems::example;
 
 /// Runs the server after this line of Python, with these further tables, and returns the verdict too.
-fn run(here: &Path, line: &str, tables: &str, args: &[&str]) -> (Output, Value) {
+/// With a lab, it runs on the first host.
+fn run(lab: Option<&Lab>, here: &Path, line: &str, tables: &str, args: &[&str]) -> (Output, Value) {
     let server = fs::read_to_string(example("python-kv/server.py")).unwrap();
     let server = server.replace("def main():\n", &format!("def main():\n    {line}\n"));
     fs::write(here.join("server.py"), server).unwrap();
     let single = fs::read_to_string(example("python-kv/single.toml")).unwrap();
     let [system, runs] = ["mine.toml", "runs"].map(|it| here.join(it));
     fs::write(&system, single + tables).unwrap();
-    let output = run_in(&runs, &[&["--system", text(&system)], args].concat());
+    let args = [&["--system", text(&system)], args].concat();
+    let on_host = ["run", "--hosts", "h1", "--store", text(&runs)];
+    let output = match lab {
+        Some(lab) => lab.whitewater(&[&on_host[..], &args].concat()),
+        None => run_in(&runs, &args),
+    };
     assert_nothing_left(here);
     (output, read_json(&only_run(&runs).join("verdict.json")))
 }
@@ -48,29 +56,95 @@ fn template(here: &Path, tests: &[(&str, &str)]) -> String {
     text(&folder).to_owned()
 }
 
-#[test]
-fn an_assertion_that_fails_after_a_restart_ends_the_run() {
-    if !has_namespaces() {
-        return;
-    }
+/// Runs one fault, with a command as the test. `await TEXT` in it waits for the history to have that.
+fn run_fault(
+    lab: Option<&Lab>,
+    line: &str,
+    tables: &str,
+    fault: &str,
+    test: &str,
+) -> (Output, Value) {
     let (_lock, here) = (cluster_lock(), store());
-    let (held, failed) = (
-        assertion("always", "<b>first start", true),
-        assertion("always", "<b>first start", false),
+    let file = here.path().join("faults.toml");
+    fs::write(
+        &file,
+        format!("[[schedule]]\nat = '0s'\nfor = '5m'\n{fault}"),
+    )
+    .unwrap();
+    let history = here.path().join("runs/*/history.jsonl");
+    let test = format!(
+        "await() {{ until grep -q \"$1\" {}; do sleep 0.1; done; }}; {test}",
+        history.display()
     );
-    let line = format!(
-        "again = os.path.exists(__file__ + '.ran'); open(__file__ + '.ran', 'w'); \
-         print('{failed}' if again else '{held}', flush=True, \
+    let args = ["--time", "10m", "--schedule", text(&file), "--tests", &test];
+    run(lab, here.path(), line, tables, &args)
+}
+
+/// Returns Python that writes what an SDK would for the assertion of [`fails_after_a_restart`].
+fn without_sdk() -> String {
+    let [held, failed] = [true, false].map(|it| assertion("always", "<b>first start", it));
+    format!(
+        "print('{failed}' if again else '{held}', flush=True, \
          file=open(os.environ['ANTITHESIS_SDK_LOCAL_OUTPUT'], 'a'))"
+    )
+}
+
+/// `statement` asserts that the variable `again` is false, at this place.
+fn fails_after_a_restart(lab: Option<&Lab>, statement: &str, place: &str) {
+    let (_lock, here) = (cluster_lock(), store());
+    let line = format!(
+        "again = os.path.exists(__file__ + '.ran'); open(__file__ + '.ran', 'w'); {statement}"
     );
     let args = ["--time", "10m", "--rate", "50", "--faults", "kill"];
-    let (output, verdict) = run(here.path(), &line, "", &args);
+    let (output, verdict) = run(lab, here.path(), &line, "", &args);
     output
         .expect(1)
-        .says(&["\"<b>first start\" failed in n1", "a.py:7"]);
+        .says(&["\"<b>first start\" failed in n1", place]);
     assert!(check(&verdict, "assertions").contains("term"), "{verdict}");
     let report = only_run(&here.path().join("runs")).join("report.html");
     assert!(!fs::read_to_string(report).unwrap().contains("<b>first"));
+}
+
+#[test]
+fn an_assertion_that_fails_after_a_restart_ends_the_run() {
+    if has_namespaces() {
+        fails_after_a_restart(None, &without_sdk(), "a.py:7");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_assertions_of_the_python_sdk_are_read() {
+    let found = Command::new("python3")
+        .args(["-c", "import antithesis"])
+        .output();
+    if !found.is_ok_and(|it| it.status.success()) {
+        skip("Python lacks the package antithesis");
+    } else if has_namespaces() {
+        let statement = "from antithesis.assertions import always; \
+            always(not again, '<b>first start', {'term': 3})";
+        fails_after_a_restart(None, statement, "server.py:");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn assertions_failpoints_and_tests_work_with_a_node_on_a_host() {
+    let Some(lab) = Lab::new(1) else {
+        return;
+    };
+    fails_after_a_restart(Some(&lab), &without_sdk(), "a.py:7");
+    crashes_with_an_excuse(Some(&lab));
+    lab.assert_nothing_left();
+}
+
+#[test]
+fn a_test_can_stop_a_fault() {
+    if has_namespaces() {
+        let test = "await 'phase.:.inject'; $ANTITHESIS_STOP_FAULTS 600; await 'phase.:.heal'";
+        let (output, _) = run_fault(None, "pass", "", "fault = 'pause'", test);
+        output.expect(0).says(&["held the faults back"]);
+    }
 }
 
 #[test]
@@ -96,7 +170,7 @@ fn a_template_runs_in_order_and_only_a_failure_is_a_violation() {
         let folder = template(here.path(), &tests);
         let args = ["--time", "10m", "--faults", "none", "--tests", &folder];
         let tables = "[tests.env]\nPORT = '{port.client}'";
-        let (output, verdict) = run(here.path(), "pass", tables, &args);
+        let (output, verdict) = run(None, here.path(), "pass", tables, &args);
         output.expect(code).says(&[said]);
         assert!(check(&verdict, "assertions").contains("not reached"));
     }
@@ -104,27 +178,20 @@ fn a_template_runs_in_order_and_only_a_failure_is_a_violation() {
 
 #[test]
 fn a_failpoint_that_is_armed_by_a_restart_crashes_the_node_with_an_excuse() {
-    if !has_namespaces() {
-        return;
+    if has_namespaces() {
+        crashes_with_an_excuse(None);
     }
-    let (_lock, here) = (cluster_lock(), store());
+}
+
+fn crashes_with_an_excuse(lab: Option<&Lab>) {
     // What the crate `fail` does at a point that every start passes.
     let line = "armed = os.environ.get('FAILPOINTS', ''); \
         armed.startswith('boot=') and (print(armed.split('(')[1], flush=True), os._exit(101))";
     let tables = "[failpoints]\nlibrary = 'fail-rs'\npoints = ['boot']";
-    let file = here.path().join("faults.toml");
-    let schedule =
-        "[[schedule]]\nat = '0s'\nfault = 'failpoint'\nfor = '5m'\nuntil = ['fault 1 fired']";
-    fs::write(&file, schedule).unwrap();
-    let history = here.path().join("runs/*/history.jsonl");
-    let until_healed = format!(
-        "until grep -q '\"fired\":true' {}; do sleep 0.1; done",
-        history.display()
-    );
-    let args = ["--time", "10m", "--schedule", text(&file)];
-    let args = [&args[..], &["--tests", &until_healed]].concat();
-    let (output, verdict) = run(here.path(), line, tables, &args);
-    output.expect(0);
+    let fault = "fault = 'failpoint'\nuntil = ['fault 1 fired']";
+    let (output, verdict) = run_fault(lab, line, tables, fault, "await 'fired.:true'");
+    let output = output.expect(0).says(&["your tests"]);
+    assert!(!output.stderr.contains("unexpectedly"), "{output}");
     assert!(check(&verdict, "node-exits").contains("valid"), "{verdict}");
 }
 

@@ -5,6 +5,8 @@
 
 mod restarts;
 
+use std::collections::BTreeMap;
+
 use checkers::Verdict;
 use checkers::results::Check;
 use checkers::results::Concern;
@@ -16,6 +18,7 @@ use super::{Checker, Method, Scope};
 use crate::judge::record::Record;
 use crate::notes::Noted;
 use crate::notes::incidents::NodeExit;
+use crate::units::amount;
 use restarts::Restarts;
 
 pub(crate) const NAME: &str = "node-exits";
@@ -33,7 +36,7 @@ const NOTICED_LIMIT_NS: u64 = 1_000_000_000;
 
 fn node_exits(record: &Record<'_>) -> Option<Check> {
     let (mut check, mut details) = (Check::valid(NAME), Vec::new());
-    let mut restarts = Restarts::default();
+    let (mut restarts, mut crashes) = (Restarts::default(), BTreeMap::new());
     for exit in record.notes::<NodeExit>() {
         let excuse = record.faults.iter().find(|it| is_excused_by(&exit, it));
         if let Ok(note) = &exit.note
@@ -41,24 +44,32 @@ fn node_exits(record: &Record<'_>) -> Option<Check> {
         {
             continue;
         }
-        let text = exit
-            .note
-            .map_or_else(|value| value.to_string(), |it| it.text);
-        // Histories store the node's last log lines in the same text. They go in the details.
-        let summary = text.split([';', '\n']).next().unwrap_or_default();
-        if let Some(FaultSpan { id, kind, .. }) = excuse {
+        let exit = exit.note.unwrap_or_else(|value| NodeExit {
+            text: value.to_string(),
+            ..NodeExit::default()
+        });
+        match excuse {
             // The stack of a panic that was asked for says nothing.
-            let is_asked_for = **kind == *Kind::Failpoint.name();
-            let text = if is_asked_for { summary } else { &text };
-            details.push(format!("under fault {id} ({kind}): {text}"));
-            continue;
+            Some(fault) if has_crashed(fault, &exit.node) => {
+                *crashes.entry(exit.node).or_default() += 1;
+            }
+            Some(FaultSpan { id, kind, .. }) => {
+                details.push(format!("under fault {id} ({kind}): {}", exit.text));
+            }
+            None => {
+                if check.verdict == Verdict::Valid {
+                    check = Check::unknown(NAME, exit.summary())
+                        .with_hint("the node's logs are in the run folder");
+                }
+                details.push(exit.text);
+            }
         }
-        if check.verdict == Verdict::Valid {
-            check =
-                Check::unknown(NAME, summary).with_hint("the node's logs are in the run folder");
-        }
-        details.push(text);
     }
+    details.extend(
+        crashes.iter().map(|(node, count)| {
+            format!("{node} exited {} at a failpoint", amount(*count, "time"))
+        }),
+    );
     details.extend(restarts.details());
     let looped = restarts
         .worst_loop()
@@ -83,19 +94,18 @@ pub(super) fn may_end<N>(fault: &FaultSpan, node: &str, noted: &Noted<N>) -> boo
     let hit = fault.targets.iter().any(|target| **target == *node);
     let is_in_force = |heal: Point| match kind.needs_failpoints() {
         // Only its own crash is excused. What follows the restart is what it is after.
-        true => {
-            noted.index < heal.index
-                && FailpointHit::on(node, &fault.heal_evidence).is_some_and(|it| it.crashed)
-        }
+        true => noted.index < heal.index && has_crashed(fault, node),
         // Corruption outlasts its fault. For other faults, allow for the detection delay.
         false => {
             kind.damage_lasts() || noted.time_ns <= heal.time_ns.saturating_add(NOTICED_LIMIT_NS)
         }
     };
-    (kind.may_end_nodes() || kind.needs_failpoints())
-        && hit
-        && began
-        && fault.heal.is_none_or(is_in_force)
+    kind.may_excuse_exits() && hit && began && fault.heal.is_none_or(is_in_force)
+}
+
+/// Returns whether the evidence of a healed fault shows that it crashed the node at a failpoint.
+fn has_crashed(fault: &FaultSpan, node: &str) -> bool {
+    FailpointHit::on(node, &fault.heal_evidence).is_some_and(|it| it.crashed)
 }
 
 #[cfg(test)]

@@ -26,7 +26,7 @@ impl Inside {
         }
         let test = TestEnded::of(event).and_then(drivers::Failure::of);
         self.violation = test.map(|it| (drivers::NAME, it.reason));
-        if (event.f.parse()).is_ok_and(|it: Kind| it.may_end_nodes() || it.needs_failpoints()) {
+        if event.f.parse().is_ok_and(Kind::may_excuse_exits) {
             self.faults.events.push(event.clone());
         } else if let Some(failed) = FailedAssertion::of(event) {
             self.doubtful.push(failed);

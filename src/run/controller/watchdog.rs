@@ -11,6 +11,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(20);
 const GRACE_MS: u64 = 300_000;
 /// Multiplies the duration of scenarios, because on a dead cluster each of their waits times out.
 const SCENARIO_STRETCH: u64 = 20;
+/// How many of the user's tests may use up their limit, one after the other.
 const TEST_LIMITS: u64 = 20;
 
 #[derive(Debug)]
@@ -38,7 +39,6 @@ impl Watchdog {
             // For the first leader, update and copy, then for recovery, the nodes and their digests.
             6 * plan.elections_ms(),
         ];
-        // The first test, the drivers and each of the last tests may use up their limit.
         limits_ms.extend(
             plan.tests
                 .iter()

@@ -76,12 +76,12 @@ impl Exits {
         let restart = self.policies.lock().get(&*exit.node).copied();
         let restart = restart.filter(|it| policy(*it).covers(exit.status));
         let mut early = self.early.lock();
+        let version = self.versions.describe(&exit.node);
+        let version = version.map_or_else(String::new, |it| format!("{it}, "));
         let mut note = incidents::NodeExit {
             node: exit.node.to_string(),
-            text: match self.versions.describe(&exit.node) {
-                Some(version) => format!("{version}, {exit}"),
-                None => exit.to_string(),
-            },
+            text: format!("{version}{exit}"),
+            summary: Some(version + &exit.summary()),
             died_of: None,
             restarted: restart.map(|it| Restarted {
                 loop_exits: it.loop_exits,
@@ -102,15 +102,19 @@ impl Exits {
             }
             return;
         };
+        let ordered = self.excuses.ordered_crash(&exit.node);
         note.died_of = self.excuses.note_exit(&exit.node, Instant::now());
         note.record(recorder);
-        let mut text = note.text;
-        if let Some(Restart { delay_ms, .. }) = restart {
-            self.excuses.note_restart(&exit.node);
-            // A crash loop would fill the screen with last lines. The report has them.
-            let NodeExit { node, status, .. } = exit;
-            text = format!("node {node} ended ({status}), and is started again in {delay_ms} ms");
-        }
+        // A crash loop or failpoints would fill the screen with last lines. The report has them.
+        let ended = format!("node {} ended with {}", exit.node, exit.how());
+        let text = match (restart, ordered) {
+            (Some(Restart { delay_ms, .. }), _) => {
+                self.excuses.note_restart(&exit.node);
+                format!("{ended}, and is started again in {delay_ms} ms")
+            }
+            (None, Some(fault)) => format!("{ended} while fault {fault} was to crash it"),
+            (None, None) => note.text,
+        };
         let at_ms = ms(clock.elapsed());
         let notice = Notice::NodeExit {
             at_ms,

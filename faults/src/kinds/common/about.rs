@@ -154,6 +154,11 @@ impl Kind {
         self.processes() == Processes::MayExit || self.damage_lasts()
     }
 
+    /// Returns whether a correct node may exit under this fault, or is made to at a failpoint.
+    pub fn may_excuse_exits(self) -> bool {
+        self.may_end_nodes() || self.needs_failpoints()
+    }
+
     /// Returns whether its targets fall silent without warning, and stay so until healing.
     pub fn silences_nodes(self) -> bool {
         matches!(self.processes(), Processes::Killed | Processes::Paused)

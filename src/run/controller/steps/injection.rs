@@ -101,7 +101,7 @@ impl Run<'_> {
     }
 
     pub(super) fn record(&self, fault: &Fault) {
-        if (fault.kind.parse()).is_ok_and(|it: Kind| it.may_end_nodes() || it.needs_failpoints()) {
+        if fault.kind.parse().is_ok_and(Kind::may_excuse_exits) {
             self.logs.flush_assertions();
         }
         if !self.groups.is_empty() {

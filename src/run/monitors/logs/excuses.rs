@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use faults::evidence::{DiskHits, FailpointHit};
-use faults::kinds::Kind;
-use histories::{Fault, FaultPhase};
+use faults::kinds::{FailpointAction, Kind};
+use histories::{Fault, FaultPhase, from_value};
 use parking_lot::Mutex;
 
 /// A process that ends this soon after a fault has hit it is taken to have died of it.
@@ -30,6 +30,8 @@ struct Excuse {
     /// it hit had ended.
     lengths: BTreeMap<PathBuf, [u64; 3]>,
     process: Process,
+    /// Whether it is a failpoint that is to crash the node.
+    orders_crash: bool,
     /// Whether it is a failpoint at which the node is not known to have crashed.
     is_void: bool,
     /// Whether the node logged a failure during the fault.
@@ -71,10 +73,8 @@ impl Excuses {
         };
         let mut excuses = self.0.lock();
         let is_new = excuses.iter().all(|it| it.fault != fault.id);
-        if (kind.may_end_nodes() || kind.needs_failpoints())
-            && is_new
-            && fault.phase != FaultPhase::Error
-        {
+        if kind.may_excuse_exits() && is_new && fault.phase != FaultPhase::Error {
+            let action = fault.parameters.get("action").and_then(from_value);
             excuses.extend(fault.targets.iter().map(|node| {
                 let lengths = logs(node).into_iter().map(|log| {
                     let length = length(&log);
@@ -86,6 +86,7 @@ impl Excuses {
                     node: node.clone(),
                     lengths: lengths.collect(),
                     process: Process::UnderFault,
+                    orders_crash: action == Some(FailpointAction::Crash),
                     is_void: kind.needs_failpoints(),
                     has_failed: false,
                     has_died: false,
@@ -120,6 +121,14 @@ impl Excuses {
         for excuse in self.0.lock().iter_mut().filter(|it| it.has_failed) {
             excuse.has_died |= excuse.was_healed_within(DYING_LIMIT, now);
         }
+    }
+
+    /// Returns the fault that is to crash the node's process at a failpoint. Only its healing tells
+    /// whether it did.
+    pub fn ordered_crash(&self, node: &str) -> Option<u64> {
+        let excuses = self.0.lock();
+        let mut armed = (excuses.iter()).filter(|it| it.process == Process::UnderFault);
+        Some(armed.find(|it| it.orders_crash && *it.node == *node)?.fault)
     }
 
     /// Takes in that a node has exited. Returns the healed fault that it died of, if any.
