@@ -27,12 +27,14 @@
 
 mod checksum;
 mod format;
+mod longest;
 mod orders;
 mod verify;
 
 use histories::Operations;
 
 pub use format::{Certificate, FORMAT, Header, PartOrder, VERSION};
+pub use longest::{Allowed, LongestOrder, Placed, longest_order};
 pub use orders::{CertifyError, certify_of};
 pub use verify::{Accepted, Refusal, Refused, Verifier, VerifyError};
 

@@ -26,6 +26,7 @@ pub(crate) mod words;
 use histories::{Operations, Outcome};
 use rustc_hash::FxHashSet;
 
+pub(crate) use place::shortest_bad_prefix;
 use shrink::{Shrunk, Smallest};
 
 use crate::engines::dispatch::{self, Violation};

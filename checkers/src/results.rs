@@ -12,7 +12,7 @@ mod verdict;
 #[doc(hidden)]
 pub use self::{
     cycle::{Cycle, EdgeKind, Step},
-    findings::{Anomaly, Findings, Latency, Witness},
+    findings::{Anomaly, Findings, Isolation, Latency, Witness},
     guarantees::{Finding, Guarantee, Guarantees, StaleRead, Staleness, Standing},
     verdict::{Concern, Report},
 };

@@ -63,6 +63,7 @@ pub fn replicas(
             (BEHIND, laggards),
         ],
         latencies: Vec::new(),
+        isolation: None,
         anomalies: (differing.iter().take(ANOMALIES_MAX))
             .map(|key| explain::difference(key, operations, faults))
             .collect(),

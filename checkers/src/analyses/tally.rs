@@ -104,6 +104,8 @@ impl Tally {
         let anomaly = self.keep(kind, is_violation, &Value::Nil, text, shown_by);
         if cycle.steps.iter().any(|step| step.is_lost) {
             anomaly.pattern = Some(Pattern::LostWrite);
+        } else if cycle.steps.iter().any(|step| step.overwrites) {
+            anomaly.pattern = Some(Pattern::LostUpdate);
         }
         anomaly.cycle = Some(cycle);
     }
@@ -196,6 +198,7 @@ impl Tally {
                 counts: self.counts.into_iter().collect(),
                 latencies,
                 anomalies: self.anomalies,
+                isolation: None,
             }),
             ..check
         }

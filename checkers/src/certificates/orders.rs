@@ -117,6 +117,16 @@ fn order_of_part<M: Model>(
     if let Ok(order) = witness::order(model, operations, log, part, budget) {
         return Ok(Some(order.into_iter().map(source).collect()));
     }
+    order_by_engines(model, part, budget)
+}
+
+/// Like [`order_of_part`], without the system's log.
+pub(super) fn order_by_engines<M: Model>(
+    model: &M,
+    part: &Part<M::Op>,
+    budget: &Budget,
+) -> Result<Option<Vec<u32>>, Exhausted> {
+    let source = |member: usize| part.members[member].source;
     budget.check()?;
     let initial = model.initial(part.key.as_ref());
     let history = part.intervals();

@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use crate::analyses::Analysis;
 use crate::analyses::replicas::BEHIND;
-use crate::analyses::transactions::cycles::NEVER_READ_AGAIN;
+use crate::analyses::transactions::cycles::{NEVER_READ_AGAIN, WROTE_TOO};
 use crate::explain::sums::ABRIDGED;
 use crate::judge;
 use crate::results::{
@@ -153,6 +153,7 @@ released! {
     pub struct Findings => results::Findings {
         counts: Vec<(&'static str, u64)>, latencies: Vec<Latency>, anomalies: Vec<Anomaly> as _,
     }
+    and { isolation: None }
 }
 
 released_with_facts! {
@@ -172,6 +173,7 @@ impl Anomaly {
         let mut patterns = Analysis::ALL.iter().flat_map(|it| it.descriptor().patterns);
         match self.text.contains(NEVER_READ_AGAIN) {
             true => Some(Pattern::LostWrite),
+            false if self.text.contains(WROTE_TOO) => Some(Pattern::LostUpdate),
             false => patterns.find(|it| it.0 == self.kind).map(|it| it.1),
         }
     }
@@ -186,6 +188,7 @@ impl Anomaly {
             kind: None,
             key: None,
             is_lost: text.ends_with(NEVER_READ_AGAIN),
+            overwrites: text.ends_with(WROTE_TOO),
             text: text.to_owned(),
         }));
         let rest = sentences.next().map(str::to_owned);

@@ -14,11 +14,8 @@ impl<M: Model> Explainer<'_, '_, M> {
     pub(super) fn explain_pairs(&self) -> Option<NamedAnomaly> {
         let holders = || Some((Pattern::TwoHolders, self.two_holders()?));
         let back = || {
-            Some((
-                Pattern::StaleRead,
-                self.value_regression()
-                    .or_else(|| self.lagging_observation())?,
-            ))
+            let lagging = || Some((Pattern::StaleRead, self.lagging_observation()?));
+            self.value_regression().or_else(lagging)
         };
         let reversed = || {
             let why = self.order_reversed().or_else(|| self.token_regression());
@@ -216,7 +213,7 @@ impl<M: Model> Explainer<'_, '_, M> {
     }
 
     /// Finds an observation of a value that an earlier observation had shown to be overwritten.
-    fn value_regression(&self) -> Option<String> {
+    fn value_regression(&self) -> Option<NamedAnomaly> {
         if !self.knows_all_writers {
             return None;
         }
@@ -234,12 +231,9 @@ impl<M: Model> Explainer<'_, '_, M> {
             is_written_before(value, self.operation(*first).invoked.index)
         })?;
         let ago = self.gap(self.operation(first).ended?, self.operation(second).invoked);
-        Some(format!(
-            "{} returned an overwritten value: {}, which ended {ago} before it began, found \
-             another",
-            self.named(second),
-            self.named(first)
-        ))
+        let ((pattern, late), first) = (self.late(second), self.named(first));
+        let why = format!("{late}: {first}, which ended {ago} before it began, found another");
+        Some((pattern, why))
     }
 
     /// Finds an observation of a level or of elements that lags behind an earlier operation.

@@ -3,7 +3,7 @@
 use super::shrink::least;
 use super::weaken::Only;
 use crate::engines::registers::{self, RegisterHistory};
-use crate::engines::search::{Decision, Problem};
+use crate::engines::search::{self, Decision, Problem};
 use crate::limits::Budget;
 use crate::model::Model;
 
@@ -64,6 +64,20 @@ pub(super) fn first_bad_return<M: Model>(
         position: returns[good] as usize,
         is_first,
     })
+}
+
+/// Returns the last moment of the shortest non-linearizable prefix, by a search if need be.
+pub(crate) fn shortest_bad_prefix<M: Model>(
+    problem: &Problem<'_, M>,
+    budget: &Budget,
+) -> Option<usize> {
+    let found = first_bad_return(problem, None, budget).filter(|it| it.is_first);
+    found
+        .map(|it| it.position)
+        .or_else(|| match search::decide_in_order(problem, budget) {
+            Decision::NotLinearizable { event } => Some(event),
+            Decision::Linearizable | Decision::Undecided { .. } => None,
+        })
 }
 
 /// Returns where the register view fails. If the view looks ahead, that is only an estimate.

@@ -241,8 +241,8 @@ impl<M: Model> Explainer<'_, '_, M> {
             .filter(|w| begins_before_end(&w.operation, reader))
             .collect();
         if is_initial || !early.is_empty() {
-            let overwritten = self.overwritten(reader, &subject, &value, &early)?;
-            return Some((Pattern::StaleRead, overwritten));
+            let (pattern, late) = self.late(call);
+            return Some((pattern, self.overwritten(reader, &late, &value, &early)?));
         }
         if let Some(first) = possible.iter().min_by_key(|w| w.operation.invoked.index) {
             let gap = self.gap(reader.ended?, first.operation.invoked);
@@ -320,11 +320,23 @@ impl<M: Model> Explainer<'_, '_, M> {
         }
     }
 
+    /// Says that a call found an overwritten value. If it then wrote, it undid the update between.
+    pub(super) fn late(&self, call: usize) -> NamedAnomaly {
+        let (pattern, did) = match self.core.model.is_observer(self.op(call)) {
+            true => (Pattern::StaleRead, "returned"),
+            false => (Pattern::LostUpdate, "replaced"),
+        };
+        (
+            pattern,
+            format!("{} {did} an overwritten value", self.named(call)),
+        )
+    }
+
     /// Explains a stale observation: another value was certainly written in between.
     fn overwritten(
         &self,
         reader: &Operation,
-        subject: &str,
+        late: &str,
         value: &Value,
         writers: &[&Writer],
     ) -> Option<String> {
@@ -349,7 +361,7 @@ impl<M: Model> Explainer<'_, '_, M> {
             None => format!("(nothing writes {shown}, the initial value)"),
         };
         Some(format!(
-            "{subject} returned an overwritten value: the write of {} by {} {before} ended \
+            "{late}: the write of {} by {} {before} ended \
              {ago} before it began",
             brief(&overwriter.value.to_string()),
             describe_process(&overwriter.operation)

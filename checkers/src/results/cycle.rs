@@ -37,6 +37,8 @@ pub struct Step {
     pub key: Option<Value>,
     /// Whether the last read of the key lacks the write of `to` as well.
     pub is_lost: bool,
+    /// Whether `from` missed the write of `to` and wrote the same register, which loses an update.
+    pub overwrites: bool,
     /// The step in a sentence.
     pub text: String,
 }

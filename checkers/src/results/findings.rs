@@ -18,6 +18,19 @@ pub struct Findings {
     pub latencies: Vec<Latency>,
     /// The first anomalies of each kind.
     pub anomalies: Vec<Anomaly>,
+    /// For a check of transactions, how the consistency models fared.
+    #[serde(skip)]
+    pub isolation: Option<Isolation>,
+}
+
+/// The consistency models that matter about a history of transactions, by name.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Isolation {
+    /// Those that were asked for, and are contradicted.
+    pub violated: Vec<&'static str>,
+    /// The strongest that nothing contradicts.
+    pub strongest: Vec<&'static str>,
 }
 
 impl Findings {

@@ -368,31 +368,47 @@ fn the_longest_gap_between_acknowledgements_is_reported() {
         it.ended
             .is_none_or(|end| !(second..3_500).contains(&end.index))
     });
-    let history = History::from_operations(&all);
-    let kill = fault("kill", Some((2_000, Some(3_000))), Some(true));
-    let kill = FaultSpan {
-        inject: Some(histories::Point {
-            index: 2_000,
-            time_ns: 2_000_000_000,
-        }),
-        ..kill
+    let span = |kind, from_ms: u64, to_ms: u64| {
+        fault(
+            kind,
+            Some((from_ms * 1_000_000, Some(to_ms * 1_000_000))),
+            Some(true),
+        )
     };
-    let check = assumptions(
-        &history.operations(),
-        &[kill],
-        Some(&run(&["kill"])),
-        Contention::Together,
-    );
-    let reported = check
-        .details
-        .iter()
-        .find(|line| line.starts_with("nothing was acknowledged"));
-    let expected = "nothing was acknowledged for 2.5 s, from 1.0 s on; one fault was injected meanwhile (kill)";
+    let faults = [
+        span("pause", 100, 900),
+        span("partition", 500, 3_800),
+        span("kill", 2_000, 3_000),
+    ];
+    let judge = |all: &[Operation]| {
+        let history = History::from_operations(all);
+        assumptions(
+            &history.operations(),
+            &faults,
+            Some(&run(&["kill"])),
+            Contention::Together,
+        )
+    };
+    let is_silence = |line: &&String| line.starts_with("nothing was acknowledged");
+    // Nobody has asked for anything.
+    assert_eq!(judge(&all).details.iter().find(is_silence), None);
+    let invoked = histories::Point {
+        index: 1_000,
+        time_ns: 1_000_000_000,
+    };
+    all.push(Operation {
+        invoked,
+        ended: None,
+        outcome: Outcome::Info,
+        process: 9,
+        ..all[0].clone()
+    });
+    let check = judge(&all);
+    let expected =
+        "nothing was acknowledged for 2.5 s, from 1.0 s on; in force meanwhile: kill, partition";
     assert_eq!(
-        reported.map(String::as_str),
-        Some(expected),
-        "{:?}",
-        check.details
+        check.details.iter().find(is_silence).map(String::as_str),
+        Some(expected)
     );
 
     let mut reworded = check.clone();

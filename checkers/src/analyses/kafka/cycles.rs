@@ -178,6 +178,7 @@ fn report(ops: &[Op], cycle: Vec<Edge<'_>>, ww_deps: bool, tally: &mut Tally) {
             kind: Some(edge.kind),
             key: Some(edge.key.clone()).filter(|key| !key.is_nil()),
             is_lost: false,
+            overwrites: false,
             text: match edge.kind {
                 EdgeKind::Wr => format!("{sent}, and {to} polled it"),
                 EdgeKind::Ww => format!("{sent}, and {to} sent the next message there"),

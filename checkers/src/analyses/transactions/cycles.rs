@@ -18,6 +18,8 @@ use crate::words::amount;
 
 /// Ends the sentence of a step that shows a lost write.
 pub(crate) const NEVER_READ_AGAIN: &str = ", which the last read of that key lacks";
+/// Ends the sentence of a step that shows a lost update.
+pub(crate) const WROTE_TOO: &str = ", and the reader wrote there too";
 /// Maximum number of cycles reported per model.
 const CYCLES_MAX: usize = 50;
 /// Maximum number of steps described per cycle.
@@ -139,6 +141,16 @@ fn explain_cycle(
 
 fn step(txns: &Txns<'_>, versions: &dyn Versions, cycle: &[Link], link: &Link) -> Step {
     let is_lost = is_lost(txns, versions, cycle, link);
+    // An append keeps what it did not see, so only a register loses it.
+    let overwrites = link.kind == EdgeKind::Rw
+        && cycle.iter().filter(|it| it.kind == EdgeKind::Rw).count() == 1
+        && !txns.values(link.from, StepKind::Write, link.key).is_empty()
+        && versions.readers(link.key).is_none();
+    let end = match (is_lost, overwrites) {
+        (true, _) => NEVER_READ_AGAIN,
+        (_, true) => WROTE_TOO,
+        _ => "",
+    };
     let has_key = !matches!(link.kind, EdgeKind::Process | EdgeKind::Realtime);
     Step {
         from: txns.operation(link.from).invoked.index,
@@ -146,7 +158,8 @@ fn step(txns: &Txns<'_>, versions: &dyn Versions, cycle: &[Link], link: &Link) -
         kind: Some(link.kind),
         key: has_key.then(|| txns.key(link.key)),
         is_lost,
-        text: describe_link(txns, versions, link) + if is_lost { NEVER_READ_AGAIN } else { "" },
+        overwrites,
+        text: describe_link(txns, versions, link) + end,
     }
 }
 

@@ -8,7 +8,7 @@ use crate::analyses::descriptor::Descriptor;
 use crate::analyses::name_of;
 use crate::analyses::tally::{KEPT_MAX, Tally};
 use crate::limits::Exhausted;
-use crate::results::{Check, Cycle};
+use crate::results::{Check, Cycle, Isolation};
 use crate::words::amount;
 
 const COUNTS: [&str; 6] = [
@@ -208,12 +208,38 @@ impl Report {
         if let Some(pattern) = first.filter(|it| it.is_violation).and_then(|it| it.pattern) {
             check.reason = check.reason.map(|reason| format!("{pattern}: {reason}"));
         }
+        if let Some(findings) = &mut check.findings {
+            let violated = self
+                .wanted
+                .iter()
+                .filter(|it| rulings.contains(&(**it, Ruling::Broken)));
+            findings.isolation = Some(Isolation {
+                violated: violated.map(|it| it.as_str()).collect(),
+                strongest: strongest(&rulings).iter().map(|it| it.as_str()).collect(),
+            });
+        }
         let held_against = format!("held against {}", list(&self.wanted));
         check
             .details
             .push(format!("{held_against}; {}", summarize(&rulings)));
         check
     }
+}
+
+/// Of equivalent models, neither is stronger.
+fn is_stronger(one: Consistency, other: Consistency) -> bool {
+    let (one, other) = (one.demand(), other.demand());
+    one != other && one.implies(other)
+}
+
+/// Returns the strongest models that hold.
+fn strongest(rulings: &[(Consistency, Ruling)]) -> Vec<Consistency> {
+    let holding = rulings
+        .iter()
+        .filter(|it| it.1 == Ruling::Holds)
+        .map(|it| it.0);
+    let is_strongest = |model: &Consistency| !holding.clone().any(|it| is_stronger(it, *model));
+    holding.clone().filter(is_strongest).collect()
 }
 
 /// Describes the strongest models that hold and the weakest that do not.
@@ -228,15 +254,6 @@ fn summarize(rulings: &[(Consistency, Ruling)]) -> String {
     if holding.len() == rulings.len() {
         return "nothing contradicts any model".to_owned();
     }
-    // Equivalent models are all listed.
-    let is_stronger = |one: Consistency, other: Consistency| {
-        let (one, other) = (one.demand(), other.demand());
-        one != other && one.implies(other)
-    };
-    let strongest = holding.iter().filter(|model| {
-        let mut others = holding.iter();
-        !others.any(|other| is_stronger(*other, **model))
-    });
     let weakest = broken.iter().filter(|model| {
         let mut others = broken.iter();
         !others.any(|other| is_stronger(**model, *other))
@@ -245,7 +262,7 @@ fn summarize(rulings: &[(Consistency, Ruling)]) -> String {
         true => "no model is known to hold".to_owned(),
         false => format!(
             "the strongest that nothing contradicts: {}",
-            list(strongest)
+            list(&strongest(rulings))
         ),
     }];
     if !broken.is_empty() {

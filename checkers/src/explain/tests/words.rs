@@ -109,6 +109,22 @@ fn each_pattern_is_named() {
             "0 w 1 0 1; 1 c 1:2 2 9; 2 c 1:3 3 8",
             Pattern::LostUpdate,
         ),
+        // A swap is no read, whether it overlaps its rival or not.
+        (
+            ModelKind::CasRegister,
+            "0 w 1 0 1; 1 c 1:2 2 3; 2 c 1:3 4 5",
+            Pattern::LostUpdate,
+        ),
+        (
+            ModelKind::CasRegister,
+            "0 w 1 0 1; 1 w 2 2 3; 2 c 1:3 4 5",
+            Pattern::LostUpdate,
+        ),
+        (
+            ModelKind::CasRegister,
+            "0 w 1 0 9; 1 r 1 1 2; 2 c 0:3 3 4",
+            Pattern::LostUpdate,
+        ),
         // A read shows the second swap before it returns.
         (
             ModelKind::CasRegister,

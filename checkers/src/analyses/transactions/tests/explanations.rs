@@ -68,6 +68,11 @@ fn a_reason_names_its_pattern_first_and_all_its_transactions() {
             "operation 4 read 1 of key 1, which operation 0 wrote before operation 2 wrote 2",
         ),
         (
+            "0-1 ok w1=1; 2-3 ok w1=2; 4-5 ok r1=1, w1=3",
+            "lost update: G-single-realtime (1): ",
+            "before operation 2 wrote 2 there, and the reader wrote there too",
+        ),
+        (
             "0-9 ok r1=nil, w1=1; 1-8 ok r1=nil, w1=2; 2-7 ok r1=nil, w1=3; 3-6 ok r1=nil, w1=4",
             "lost update: ",
             "operation 0 and operation 1 each read nil and wrote another, as did 2 others",
