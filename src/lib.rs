@@ -22,6 +22,8 @@ mod run;
 
 mod search;
 
+mod serve;
+
 #[doc(hidden)]
 pub mod cli;
 

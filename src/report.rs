@@ -11,7 +11,6 @@ pub(crate) mod messages;
 pub(crate) mod operations;
 pub(crate) mod progress;
 pub(crate) mod proof;
-pub(crate) mod serve;
 #[cfg(test)]
 mod tests;
 pub(crate) mod text;
@@ -48,6 +47,7 @@ pub fn write(outcome: &Outcome) -> Vec<String> {
             checked_in_ms: Some(judged.elapsed_ms),
             plan: Some(&outcome.plan),
             folder: Some(outcome.folder.path()),
+            is_in_folder: true,
             failure: outcome.why_not_made(),
             unavailable: &outcome.unavailable,
             messages: diagram.as_ref(),

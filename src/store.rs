@@ -28,6 +28,9 @@ use crate::plan::format::Plan;
 /// The part of a run folder that has the logs of the user's own tests.
 pub(crate) const TESTS: &str = "tests";
 
+/// The file that lists the programs of a run.
+pub(crate) const PROGRAMS: &str = "programs.json";
+
 /// The folder of one run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RunFolder {
@@ -200,6 +203,29 @@ pub fn history_in(folder: &Path) -> PathBuf {
     } else {
         jsonl
     }
+}
+
+/// Returns the versions that the programs of a run's nodes reported.
+pub(crate) fn node_versions(folder: &Path) -> Vec<String> {
+    #[derive(serde::Deserialize)]
+    struct Program {
+        version: Option<String>,
+        used_by: Vec<String>,
+    }
+    let stored = fs::read(folder.join(PROGRAMS)).unwrap_or_default();
+    let mut programs: Vec<Program> = serde_json::from_slice(&stored).unwrap_or_default();
+    programs.retain(|it| it.used_by.iter().any(|table| table == "node"));
+    let mut versions = Vec::from_iter(programs.into_iter().filter_map(|it| it.version));
+    versions.dedup();
+    versions
+}
+
+/// Returns when a run began, from the name of its folder. Unlike a file's time, that survives a copy.
+pub(crate) fn began(folder: &Path) -> Option<SystemTime> {
+    let name = folder.file_name()?.to_str()?;
+    let [year, month, day, hour, minute, second] = [0..4, 4..6, 6..8, 9..11, 11..13, 13..15]
+        .map(|digits| name.get(digits).unwrap_or_default());
+    humantime::parse_rfc3339(&format!("{year}-{month}-{day}T{hour}:{minute}:{second}Z")).ok()
 }
 
 /// Creates a folder in `store`, appending a number if the name is taken.

@@ -144,6 +144,7 @@ fn write_report(args: &CheckArgs, file: &Path, checked: &Checked) -> std::io::Re
         checked_in_ms: Some(judged.elapsed_ms),
         plan: plan.as_ref(),
         folder: plan.as_ref().map(|_| &*args.file),
+        is_in_folder: file.parent() == Some(&*args.file),
         failure: None,
         unavailable: &[],
         messages: None,

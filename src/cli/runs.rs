@@ -1,4 +1,4 @@
-//! `whitewater runs`: lists the stored runs with their verdicts.
+//! `whitewater runs`: lists the stored runs and campaigns with their verdicts.
 
 use std::io::IsTerminal;
 
@@ -79,11 +79,16 @@ pub fn runs(args: &RunsArgs) -> Result<Exit> {
             ..Entry::read(&folder.path().canonicalize().ok()?)?
         })
     };
-    let entries = catalog::select(folders.iter().filter_map(read).collect(), &filters, "time");
+    let linked = folders.iter().filter(|it| it.path().is_symlink());
+    // With a slash at its end, a store that is a link counts as its target.
+    let mut stored = catalog::below(&store.join(""));
+    stored.extend(linked.filter_map(read));
+    let is_empty = stored.is_empty();
+    let entries = catalog::select(stored, &filters, "time");
     if entries.is_empty() {
         print(&format!(
             "no {}runs in {}\n",
-            if folders.is_empty() { "" } else { "such " },
+            if is_empty { "" } else { "such " },
             store.display()
         ));
         return Ok(Exit::Valid);

@@ -36,7 +36,7 @@ pub fn serve(args: &ServeArgs) -> Result<Exit> {
             store.display(),
             listener.local_addr()?
         ));
-        crate::report::serve::serve(store, listener)
+        crate::serve::serve(store, listener)
     });
     let (host, port) = (args.host, args.port);
     let error =

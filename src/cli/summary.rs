@@ -24,8 +24,9 @@ pub fn publish(
     print(&match output.json {
         true => json::to_text(summary) + "\n",
         false => format!(
-            "{}evidence: {}\njunit:    {}\n",
+            "{}report:   {}\nevidence: {}\njunit:    {}\n",
             report::render(summary),
+            folder.join("report.html").display(),
             folder.display(),
             junit.display()
         ),

@@ -51,6 +51,7 @@ pub mod html {
             checked_in_ms: run.checked_in_ms,
             plan: Some(&run.plan.successor()),
             folder: None,
+            is_in_folder: false,
             failure: None,
             unavailable: run.unavailable,
             messages: None,
@@ -238,6 +239,7 @@ pub mod transactions {
             new::Violation {
                 anomaly,
                 transactions,
+                isolation: None,
             }
             .title()
         }

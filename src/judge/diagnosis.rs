@@ -19,7 +19,10 @@ use histories::History;
 use serde::Serialize;
 
 pub(super) use repeats::elements;
-pub(crate) use scene::{Scene, predecessor, witnesses};
+pub(crate) use scene::{Scene, witnesses};
+
+/// The name of the cause if none fits.
+pub(crate) const UNKNOWN: &str = "unknown";
 
 /// An explanation that the evidence supports.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -55,7 +58,7 @@ pub fn diagnose(history: &History, report: &Report) -> Vec<Cause> {
         .or_else(|| Scene::of_positions(history, report).find_map(|it| fitting(&it)))
         .unwrap_or_else(|| {
             let finding = ("No known cause fits".to_owned(), Vec::new());
-            vec![cause(&scene, "unknown", finding)]
+            vec![cause(&scene, UNKNOWN, finding)]
         })
 }
 

@@ -3,8 +3,9 @@
 use std::collections::HashMap;
 use std::time::Instant;
 
+use checkers::certificates::{LongestOrder, longest_order};
+use checkers::judge::linearizability;
 use checkers::models::ModelOptions;
-use checkers::results::Pattern;
 use checkers::results::{Counterexample, Report};
 use checkers::{Cancel, Limits, Verdict};
 use histories::{History, Operation, Value};
@@ -12,7 +13,8 @@ use histories::{History, Operation, Value};
 use crate::judge::diagnosis::witnesses;
 use crate::units::{amount, ms};
 
-/// How long the search for further keys may take, in all and for one key.
+/// How long the search for further keys may take, in all and for one key. The longest order of
+/// the first key gets as long as all of them.
 const TIME_MS: u64 = 3_000;
 const KEY_TIME_MS: u64 = 100;
 /// How many keys a line of text names.
@@ -30,20 +32,21 @@ pub struct Violations {
 #[derive(Debug, Clone)]
 pub(crate) struct Violation {
     pub key: Option<Value>,
-    /// The pattern of a counterexample.
-    pub pattern: Option<Pattern>,
     pub text: String,
     pub operations: Vec<Operation>,
-    /// The position of the operation that cannot be placed.
-    pub culprit: usize,
+    /// The position of the operation that cannot be placed. An anomaly blames none of its own.
+    pub culprit: Option<usize>,
+    /// How far an order of the key gets, if the model is known and the time sufficed.
+    pub order: Option<LongestOrder>,
 }
 
 impl Violations {
     /// Takes the report's violations. With a model, also judges every other key by itself.
     pub(crate) fn find(history: &History, report: &Report, model: Option<&ModelOptions>) -> Self {
         let mut all = Violations::default();
+        let first = report.counterexample.as_ref();
         all.found
-            .extend(report.counterexample.as_ref().map(Violation::of));
+            .extend(first.map(|it| Violation::of(it, history, model, TIME_MS)));
         if let Some(model) = model.filter(|_| !all.found.is_empty()) {
             all.search(history, model);
         }
@@ -58,14 +61,12 @@ impl Violations {
                 .as_ref()
                 .map_or(report.counterexample.is_none(), |key| !all.has(Some(key)))
             {
-                let operations = witnesses(history, anomaly);
-                let culprit = operations.len().saturating_sub(1);
                 all.found.push(Violation {
                     key: anomaly.key.clone(),
-                    pattern: None,
                     text: anomaly.text.clone(),
-                    operations,
-                    culprit,
+                    operations: witnesses(history, anomaly),
+                    culprit: None,
+                    order: None,
                 });
             }
         }
@@ -84,37 +85,24 @@ impl Violations {
         keys.retain(|numbers| !self.has(operations.get(numbers[0]).key.as_ref()));
         // A run stops at its first violation, so the newest keys are the likeliest.
         keys.sort_unstable_by_key(|numbers| std::cmp::Reverse(numbers[0]));
-        let limits = Limits {
-            time_ms: KEY_TIME_MS,
-            threads: 1,
-            ..Limits::default()
-        };
+        let limits = limits(KEY_TIME_MS);
         for numbers in keys {
             let judge = || {
-                let own: Vec<Operation> = numbers
-                    .iter()
-                    .map(|number| operations.get(*number))
-                    .collect();
-                checkers::judge::linearizability(
-                    &History::from_operations(&own).operations(),
-                    model,
-                    &limits,
-                    &Cancel::new(),
-                )
-                .ok()
+                let own = Vec::from_iter(numbers.iter().map(|number| operations.get(*number)));
+                let own = History::from_operations(&own);
+                let judged =
+                    linearizability(&own.operations(), model, &limits, &Cancel::new()).ok()?;
+                let found = judged.counterexample.as_ref();
+                let found = found.map(|it| Violation::of(it, &own, Some(model), KEY_TIME_MS));
+                Some((judged.check.verdict, found))
             };
-            match (ms(start.elapsed()) < TIME_MS)
-                .then(judge)
-                .flatten()
-                .map(|it| (it.check.verdict, it.counterexample))
-            {
+            match (ms(start.elapsed()) < TIME_MS).then(judge).flatten() {
                 Some((Verdict::Valid, _)) => {}
-                Some((_, Some(found))) => self.found.push(Violation::of(&found)),
+                Some((_, Some(found))) => self.found.push(found),
                 _ => self.undecided += 1,
             }
         }
-        self.found[1..]
-            .sort_by_key(|it| it.operations.get(it.culprit).map(|culprit| culprit.invoked));
+        self.found[1..].sort_by_key(|it| Some(it.operations.get(it.culprit?)?.invoked));
     }
 
     fn has(&self, key: Option<&Value>) -> bool {
@@ -146,14 +134,33 @@ impl Violations {
 }
 
 impl Violation {
-    fn of(found: &Counterexample) -> Self {
+    fn of(
+        found: &Counterexample,
+        history: &History,
+        model: Option<&ModelOptions>,
+        time_ms: u64,
+    ) -> Self {
+        let order = model
+            .zip(found.core.get(found.culprit))
+            .and_then(|(model, culprit)| {
+                let index = culprit.operation.invoked.index;
+                longest_order(&history.operations(), model, index, &limits(time_ms))
+            });
         Violation {
             // A model may split a key further, as a set into its elements.
             key: found.core.first().and_then(|it| it.operation.key.clone()),
-            pattern: found.pattern,
             text: found.explanation.first().cloned().unwrap_or_default(),
             operations: found.core.iter().map(|it| it.operation.clone()).collect(),
-            culprit: found.culprit,
+            culprit: Some(found.culprit),
+            order,
         }
+    }
+}
+
+fn limits(time_ms: u64) -> Limits {
+    Limits {
+        time_ms,
+        threads: 1,
+        ..Limits::default()
     }
 }

@@ -214,6 +214,10 @@ pub struct SystemPlan {
     /// single-version run.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub versions: Vec<VersionPlan>,
+    /// The version under which a campaign reports the system. It is not stored, because a replay
+    /// may run another build.
+    #[serde(skip)]
+    pub(crate) label: Option<String>,
     /// System-specific options for every node: `transport = "udp"` for `--transport udp`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub options: BTreeMap<String, String>,
@@ -408,6 +412,7 @@ impl Default for SystemPlan {
             bugs: Vec::new(),
             binary: None,
             versions: Vec::new(),
+            label: None,
             options: BTreeMap::new(),
             secrets: Secrets::default(),
             client_options: BTreeMap::new(),

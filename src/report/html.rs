@@ -1,7 +1,6 @@
 //! The report as one HTML page that needs no network.
 //!
-//! The page shows the verdict and its cause, the cluster and its logs around the violation, the
-//! clients' operations, the proof, and all checks and faults. Only the middle part needs a script.
+//! [`Page::sections`] lists what the page shows. Only the explorer needs a script.
 
 mod cycle;
 mod explorer;
@@ -9,31 +8,73 @@ mod facts;
 mod frame;
 mod issue;
 mod lanes;
+mod order;
+mod roles;
 mod scale;
 mod tables;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use checkers::Verdict;
 use checkers::results::{Counterexample, Report};
-use histories::{History, Outcome};
+use histories::{History, Operation, Outcome};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 use super::lamport::Diagram;
 use super::proof::still_holds;
 use crate::judge::coverage::coverage;
-use crate::judge::diagnosis::diagnose;
 use crate::judge::parts;
 use crate::judge::violations::Violations;
 use crate::notes::versions::versions;
 use crate::notice::UnavailableFault;
 use crate::plan::format::Plan;
-use crate::report::transactions::Violation;
+use crate::report::transactions::{Violation, headings};
+use crate::store;
 pub(crate) use explorer::POLICY;
 use facts::{Facts, plain};
 use scale::duration;
 
-pub(crate) const STYLE: &str = include_str!("html/style.css");
+const STYLE: &str = include_str!("html/style.css");
+
+/// Returns a whole page with the common style. Characters that could mislead are escaped.
+pub(crate) fn document(title: &str, head: &Markup, body: &Markup) -> String {
+    let page = html! {
+        (DOCTYPE)
+        html lang="en" {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width, initial-scale=1";
+                meta http-equiv="Content-Security-Policy" content=(*POLICY);
+                (head)
+                title { (title) }
+                style { (PreEscaped(STYLE)) }
+            }
+            body { (body) }
+        }
+    };
+    crate::terminal::harmless(&page.into_string()).into_owned()
+}
+
+/// Returns a path as the target of a link.
+pub(crate) fn href(path: &Path) -> String {
+    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.');
+    let path = path
+        .to_string_lossy()
+        .replace(std::path::MAIN_SEPARATOR, "/");
+    utf8_percent_encode(&path, ESCAPED).to_string()
+}
+
+/// Returns a verdict or another status as a coloured word.
+pub(crate) fn badge(status: &str) -> Markup {
+    html! { span.badge.(status) { (status) } }
+}
+
+/// Returns an entry of a `dl.facts`.
+pub(crate) fn fact(name: &str, value: &str) -> Markup {
+    html! { div { dt { (name) } dd { (value) } } }
+}
 
 /// Everything that a page can show. A history that was only checked has no plan or folder.
 pub(crate) struct Page<'a> {
@@ -47,6 +88,8 @@ pub(crate) struct Page<'a> {
     pub plan: Option<&'a Plan>,
     /// The run folder, for logs and the packet capture.
     pub folder: Option<&'a Path>,
+    /// Whether the page is stored in that folder. Its links then survive a move.
+    pub is_in_folder: bool,
     /// Why the run stopped early.
     pub failure: Option<&'a str>,
     pub unavailable: &'a [UnavailableFault],
@@ -56,32 +99,39 @@ pub(crate) struct Page<'a> {
 impl Page<'_> {
     pub fn render(&self) -> String {
         let facts = Facts::new(self.history);
-        let page = html! {
-            (DOCTYPE)
-            html lang="en" {
-                head {
-                    meta charset="utf-8";
-                    meta name="viewport" content="width=device-width, initial-scale=1";
-                    meta http-equiv="Content-Security-Policy" content=(*POLICY);
-                    title { (self.verdict()) " – " (self.title) }
-                    style { (PreEscaped(STYLE)) }
-                }
-                body {
-                    (definitions())
-                    header { (self.heading()) (self.summary(&facts)) }
-                    main {
-                        @if let Some(violation) = Violation::first(&self.report.checks, self.history) {
-                            (cycle::transactions(&violation))
-                        }
-                        (explorer::markup(self))
-                        (self.record(&facts))
-                    }
-                    footer { "Whitewater " (env!("CARGO_PKG_VERSION")) ", " (self.title) }
-                    (explorer::script(self, &facts))
-                }
-            }
+        let body = html! {
+            (definitions())
+            header { (self.heading()) (self.summary(&facts)) }
+            main { @for section in self.sections(&facts).into_iter().flatten() { (section) } }
+            footer { "Whitewater " (env!("CARGO_PKG_VERSION")) ", " (self.title) }
+            (explorer::script(self, &facts))
         };
-        crate::terminal::harmless(&page.into_string()).into_owned()
+        let title = format!("{} – {}", self.verdict(), self.title);
+        document(&title, &html! {}, &body)
+    }
+
+    /// Returns the sections in their order, or `None` for one that has nothing to show. Each brings
+    /// its own heading.
+    fn sections(&self, facts: &Facts) -> Vec<Option<Markup>> {
+        let transactions = Violation::first(&self.report.checks, self.history);
+        let shown = transactions.as_ref().map(|it| it.anomaly);
+        let order = self
+            .violations
+            .found
+            .first()
+            .and_then(|it| it.order.as_ref());
+        let is_run = self.plan.is_some() || self.history.header.run.is_some();
+        vec![
+            transactions
+                .as_ref()
+                .map(|it| cycle::transactions(facts, it)),
+            Some(explorer::markup(self)),
+            (self.report.counterexample.as_ref()).map(|it| counterexample(facts, it)),
+            order.map(|it| order::section(facts, it)),
+            self.messages.map(messages),
+            Some(tables::checks(facts, self.report, shown)),
+            is_run.then(|| self.cluster(facts)),
+        ]
     }
 
     /// A run that stopped early is never valid.
@@ -93,15 +143,15 @@ impl Page<'_> {
 
     /// The verdict, its cause, and how to repeat it.
     fn heading(&self) -> Markup {
-        let (verdict, causes) = (self.verdict(), diagnose(self.history, self.report));
+        let (verdict, causes) = (self.verdict(), headings(self.history, self.report));
         html! {
-            h1 { (self.title) " " span.badge.(verdict.as_str()) { (verdict.as_str()) } }
+            h1 { (self.title) " " (badge(verdict.as_str())) }
             @if let [first, others @ ..] = &causes[..] {
                 p #cause .warning.reason { strong { (first.title) "." } " " (first.evidence.join(" ")) }
-                @for cause in others { p.muted { "Also fits: " (cause.title) "." } }
+                @if !others.is_empty() { p.muted { "Also fits:" @for cause in others { " " (cause.title) "." } } }
             }
             @if let Some(failure) = self.failure { p.warning.lines { "The run stopped early: " (failure) } }
-            @if let Some(reason) = &self.report.reason { p.reason { (reason) } }
+            @if let Some(reason) = &self.report.reason { p.reason.muted[!causes.is_empty()] { (reason) } }
             @else if verdict == Verdict::Valid {
                 p.reason { "A correct system could have produced this history." }
             }
@@ -126,60 +176,76 @@ impl Page<'_> {
 
     /// Renders the run's settings and totals.
     fn summary(&self, facts: &Facts) -> Markup {
-        let [ok, fail, info] =
-            [Outcome::Ok, Outcome::Fail, Outcome::Info].map(|it| facts.count(it));
+        let (before, finals) = facts.operations.split_at(facts.before_final_reads);
+        let kinds = BTreeSet::from_iter(facts.bands.iter().map(|it| &it.kind));
         html! {
             dl.facts {
                 @if let Some(plan) = self.plan {
                     (fact("system", &plan.system.name))
+                    @if let Some(version) = self.version(plan) { (fact("version", &version)) }
                     (fact("nodes", &nodes(plan)))
                     (fact("workload", &plan.workload.name))
                     (fact("model", if plan.check.model.is_empty() { "–" } else { &plan.check.model }))
                     (fact("clients", &plan.workload.clients.to_string()))
                     (fact("seed", &plan.seed.to_string()))
                     (fact("bugs switched on", &or_none(&plan.system.bugs)))
-                    (fact("kinds of faults", &or_none(&plan.faults.kinds.keys().collect::<Vec<_>>())))
+                    (fact("faults injected", &or_none(&Vec::from_iter(kinds))))
                     (fact("recorded / planned time", &times(plan, facts)))
                 }
-                (fact("operations", &format!("{}: {ok} ok, {fail} fail, {info} info", ok + fail + info)))
+                (fact("operations", &outcomes(before)))
+                @if !finals.is_empty() { (fact("final reads", &finals.len().to_string())) }
                 (fact("keys checked", &checked(self)))
             }
             @if facts.operations.is_empty() { p { "No operations were recorded." } }
         }
     }
 
-    /// The proof and the tables, which need no script.
-    fn record(&self, facts: &Facts) -> Markup {
+    /// Returns the campaign's label, or else the versions that were asked for or reported.
+    fn version(&self, plan: &Plan) -> Option<String> {
+        let asked = plan.system.versions.iter().map(|it| it.name.clone());
+        let mut versions = Vec::from_iter(asked);
+        if versions.is_empty() {
+            versions.extend(plan.system.label.clone());
+        }
+        if versions.is_empty() {
+            versions = store::node_versions(self.folder?);
+        }
+        (!versions.is_empty()).then(|| versions.join(", "))
+    }
+
+    /// The tables of faults, versions and leaders.
+    fn cluster(&self, facts: &Facts) -> Markup {
         let versions = versions(self.history);
         html! {
-            @if let Some(found) = &self.report.counterexample { section.wide { (counterexample(facts, found)) } }
-            @if let Some(diagram) = self.messages {
-                h2 { (diagram.title()) }
-                div.messages.from-end[diagram.ends_in_violation()] tabindex="0" { (diagram.svg()) }
-            }
-            section.wide { h2 { "Checks" } (tables::checks(self.report)) }
-            @if self.plan.is_some() || self.history.header.run.is_some() {
-                section.wide {
-                    h2 { "Faults" }
-                    (tables::coverage(&coverage(self.history), self.unavailable))
-                    (tables::faults(facts))
-                    @if !versions.is_empty() { h2 { "Versions" } (tables::versions(&versions)) }
-                    h2 { "Leaders" }
-                    (tables::leaders(facts))
-                }
+            section.wide {
+                h2 { "Faults" }
+                (tables::coverage(&coverage(self.history), self.unavailable))
+                (tables::faults(facts))
+                @if !versions.is_empty() { h2 { "Versions" } (tables::versions(&versions)) }
+                h2 { "Leaders" }
+                (tables::leaders(facts))
             }
         }
     }
+}
+
+fn messages(diagram: &Diagram) -> Markup {
+    html! {
+        h2 { (diagram.title()) }
+        div.messages.from-end[diagram.ends_in_violation()] tabindex="0" { (diagram.svg()) }
+    }
+}
+
+fn outcomes(operations: &[Operation]) -> String {
+    let count = |outcome| operations.iter().filter(|it| it.outcome == outcome).count();
+    let [ok, fail, info] = [Outcome::Ok, Outcome::Fail, Outcome::Info].map(count);
+    format!("{}: {ok} ok, {fail} fail, {info} info", operations.len())
 }
 
 fn nodes(plan: &Plan) -> String {
     let groups = plan.system.fault_groups();
     let groups = Vec::from_iter(groups.iter().map(|it| it.nodes.join(" ")));
     format!("{}: {}", plan.system.nodes.len(), groups.join(", "))
-}
-
-fn fact(name: &str, value: &str) -> Markup {
-    html! { div { dt { (name) } dd { (value) } } }
 }
 
 fn or_none(names: &[impl ToString]) -> String {
@@ -206,58 +272,45 @@ fn times(plan: &Plan, facts: &Facts) -> String {
 
 /// Renders the counterexample and its explanation.
 fn counterexample(facts: &Facts, found: &Counterexample) -> Markup {
-    let confirmed = if found.confirmed {
-        "An independent exhaustive search confirmed that no order explains them."
-    } else {
-        "They are too many for an independent exhaustive search."
-    };
-    let minimal = if found.minimal {
-        "None of them can be left out or weakened further."
-    } else {
-        "Time ran out before the counterexample was minimal."
+    let (who, does) = match (found.core.len(), found.is_abridged) {
+        (1, true) => ("This operation".to_owned(), "contradicts a sum of others"),
+        (1, false) => ("This operation".to_owned(), "cannot have happened"),
+        (count, true) => (
+            format!("These {count} operations"),
+            "contradict a sum of others",
+        ),
+        (count, false) => (format!("These {count} operations"), "contradict each other"),
     };
     html! {
-        h2 { "Counterexample" }
-        p {
-            "These " (found.core.len()) " operations"
-            @if let Some(key) = &found.key { " on key " code { (plain(key)) } }
-            @if found.is_abridged { " contradict a sum of others" } @else { " contradict each other" }
-            ": no order that respects their times explains what they "
-            "returned. It takes the first " (found.prefix_events) " events of the key to see it. "
-            (confirmed) " " (minimal)
+        section #counterexample .wide {
+            h2 { "Counterexample" }
+            p {
+                (who) @if let Some(key) = &found.key { " on key " code { (plain(key)) } } " " (does) ". "
+                @if found.confirmed { "An independent exhaustive search confirmed that. " }
+                @else { "The proof is too large for an independent exhaustive search. " }
+                @if found.minimal { "Nothing in it can be left out or weakened further." }
+                @else { "The search for a smaller one was cut short." }
+            }
+            (lanes::counterexample(facts, found))
+            @if !found.explanation.is_empty() {
+                h3 { "Why" }
+                ol.explanation { @for line in &found.explanation { li { (line) } } }
+            }
+            h3 { "Weaker guarantees" }
+            ul.explanation { @for line in still_holds(found) { li { (line) } } }
+            h3 { "The operations" }
+            (tables::core(found))
         }
-        (lanes::counterexample(facts, found))
-        @if !found.explanation.is_empty() {
-            h3 { "Why" }
-            ol.explanation { @for line in &found.explanation { li { (line) } } }
-        }
-        h3 { "Weaker guarantees" }
-        ul.explanation { @for line in still_holds(found) { li { (line) } } }
-        h3 { "The operations" }
-        (tables::core(facts, found))
     }
 }
 
 /// Patterns and gradients the pictures refer to.
 fn definitions() -> Markup {
-    // Give each fault style a texture, so that styles do not differ by colour alone.
-    const TEXTURES: [&str; 6] = [
-        "M0 8L8 0",
-        "M0 0L8 8",
-        "M4 3v2",
-        "M0 4h8",
-        "M4 0v8",
-        "M0 4h8M4 0v8",
-    ];
     html! {
         svg.defs aria-hidden="true" {
             defs {
-                @for (i, texture) in TEXTURES.iter().enumerate() {
-                    pattern id={ "fault-" (i) } width="8" height="8"
-                        patternUnits="userSpaceOnUse" {
-                        rect.ground.{ "p" (i) } width="8" height="8" style="stroke:none" {}
-                        path.texture.{ "p" (i) } d=(texture) {}
-                    }
+                marker #arrow viewBox="0 0 10 10" refX="9" refY="5" markerWidth="5" markerHeight="5" orient="auto" {
+                    path.arrow-head d="M0 0L10 5L0 10z" {}
                 }
                 pattern id="unknown" width="6" height="6" patternUnits="userSpaceOnUse"
                     patternTransform="rotate(45)" {

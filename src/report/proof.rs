@@ -5,7 +5,7 @@ use std::fmt::Write;
 use std::ops::Range;
 
 use checkers::results::{Counterexample, Report};
-use histories::{History, Operation, Outcome, Point, RunInfo};
+use histories::{History, Operation, Outcome, Point};
 
 use super::context::{describe_fault, faults_between};
 use super::transactions::Violation;
@@ -19,7 +19,7 @@ use crate::units::amount;
 const LANE_COLUMNS_MAX: usize = 22;
 /// The minimum width of the timeline, used if the other columns leave little room.
 const LANE_COLUMNS_MIN: usize = 8;
-/// Columns for a client, and for a node.
+/// Columns for a node.
 const NAME_COLUMNS_MAX: usize = 16;
 /// Columns between two cells.
 const SPACE: usize = 2;
@@ -75,15 +75,14 @@ fn explain(counterexample: &Counterexample, history: &History) -> String {
         ("from event", "to event")
     };
     let shown = shown_rows(operations.len(), counterexample.culprit);
-    let run = history.header.run.as_ref();
-    let mut rows = vec![["", from, to, "client", "node", "operation"].map(str::to_owned)];
+    let mut rows = vec![["", from, to, "process", "node", "operation"].map(str::to_owned)];
     rows.extend(shown.clone().map(|place| {
         let mark = if place == counterexample.culprit {
             ">"
         } else {
             ""
         };
-        row(operations[place], times, run, mark)
+        row(operations[place], times, mark)
     }));
     let wide = checkers::results::lanes(counterexample, LANE_COLUMNS_MAX);
     let wanted = wide.iter().map(|lane| width(lane)).max().unwrap_or(0);
@@ -156,7 +155,7 @@ pub fn still_holds(counterexample: &Counterexample) -> Vec<String> {
 }
 
 /// Returns an operation's table cells, except for its timeline.
-fn row(operation: &Operation, times: bool, run: Option<&RunInfo>, mark: &str) -> [String; 6] {
+fn row(operation: &Operation, times: bool, mark: &str) -> [String; 6] {
     let at = |point: Point| match times {
         true => format!("{:.3}", point.time_ns as f64 / 1e6),
         false => point.index.to_string(),
@@ -169,7 +168,7 @@ fn row(operation: &Operation, times: bool, run: Option<&RunInfo>, mark: &str) ->
             (Outcome::Ok, Some(ended)) => at(ended),
             _ => "?".to_owned(),
         },
-        short(&client(operation.process, run), NAME_COLUMNS_MAX),
+        operation.process.to_string(),
         short(operation.node.as_deref().unwrap_or(""), NAME_COLUMNS_MAX),
         short(&describe_operation(operation), OPERATION_COLUMNS_MAX),
     ]
@@ -188,16 +187,6 @@ fn fit(rows: &mut [[String; 6]], wanted: usize) -> usize {
     }
     let lane = room.saturating_sub(operation);
     lane.clamp(LANE_COLUMNS_MIN, LANE_COLUMNS_MAX)
-}
-
-/// Labels a process with its client. A client gets a new process number after an unknown outcome.
-fn client(process: u64, run: Option<&RunInfo>) -> String {
-    match run.map(|run| run.clients) {
-        Some(clients) if clients > 0 && process >= clients => {
-            format!("{} as {process}", process % clients)
-        }
-        _ => process.to_string(),
-    }
 }
 
 /// Renders a table with each column as wide as its widest cell. Times are right-aligned.

@@ -384,6 +384,7 @@ fn a_foreign_history() {
         checked_in_ms: None,
         plan: None,
         folder: None,
+        is_in_folder: false,
         failure: None,
         unavailable: &[],
         messages: None,

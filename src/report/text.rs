@@ -9,7 +9,6 @@ use histories::History;
 
 use super::{messages, operations, proof};
 use crate::judge::coverage::KindCoverage;
-use crate::judge::diagnosis::diagnose;
 use crate::judge::judgement::Judged;
 use crate::notes::Note;
 use crate::notes::drivers::TestEnded;
@@ -67,7 +66,7 @@ pub(crate) fn render_with_keys(
     text.extend(not_tried(context.unavailable).map(|lost| format!("{lost}\n")));
     text.extend(idle(judged).map(|idle| format!("{idle}\n")));
     text.extend(
-        diagnose(history, report)
+        super::transactions::headings(history, report)
             .first()
             .map(|cause| format!("\n{}", hanging("", &one_line(&cause.to_string())))),
     );

@@ -2,14 +2,33 @@
 //! steps.
 
 use checkers::analyses::Analysis;
-use checkers::results::{Anomaly, Check};
+use checkers::results::{Anomaly, Check, Isolation, Report};
 use histories::{History, Operation, Outcome, Value};
 use serde::Serialize;
 use workloads::clients::sql::{Script, Statement};
 
 use crate::judge::checks::durability;
+use crate::judge::diagnosis::{Cause, UNKNOWN, diagnose};
 use crate::notes::Note;
 use crate::notes::setup::Sql;
+
+/// Returns what heads a report: the causes that fit. A cluster rarely shows why its transactions
+/// went wrong, so their anomaly takes the place of an unknown cause.
+pub(crate) fn headings(history: &History, report: &Report) -> Vec<Cause> {
+    let mut causes = diagnose(history, report);
+    if causes.iter().all(|it| it.name == UNKNOWN)
+        && let Some(violation) = Violation::first(&report.checks, history)
+    {
+        let facts = causes.pop().into_iter().flat_map(|it| it.evidence);
+        causes.push(Cause {
+            name: UNKNOWN,
+            title: format!("The transactions show {}", violation.title()),
+            evidence: violation.models().into_iter().chain(facts).collect(),
+            operations: violation.transactions.iter().map(|it| it.index).collect(),
+        });
+    }
+    causes
+}
 
 /// The first violation that a check of transactions found.
 #[derive(Debug)]
@@ -18,6 +37,8 @@ pub struct Violation<'a> {
     pub anomaly: &'a Anomaly,
     /// The transactions involved, in the anomaly's order.
     pub transactions: Vec<Transaction>,
+    /// How the consistency models fared in the same check.
+    pub isolation: Option<&'a Isolation>,
 }
 
 /// A transaction formatted for display.
@@ -41,8 +62,8 @@ impl<'a> Violation<'a> {
                 || analysis.is_ok_and(|analysis| analysis.is_of_transactions())
         });
         let findings = checks.filter_map(|check| check.findings.as_ref());
-        let mut anomalies = findings.flat_map(|findings| &findings.anomalies);
-        let anomaly = anomalies.find(|anomaly| anomaly.is_violation)?;
+        let mut anomalies = findings.flat_map(|it| it.anomalies.iter().map(move |one| (it, one)));
+        let (findings, anomaly) = anomalies.find(|(_, anomaly)| anomaly.is_violation)?;
         let (operations, script) = (history.operations(), script(history));
         let transactions = anomaly.operations.iter().filter_map(|witness| {
             let index = |number: usize| history.events.index(operations.positions(number).0);
@@ -52,7 +73,28 @@ impl<'a> Violation<'a> {
         Some(Violation {
             anomaly,
             transactions: transactions.collect(),
+            isolation: findings.isolation.as_ref(),
         })
+    }
+
+    /// Says which models the history violates, and which still hold.
+    pub(crate) fn models(&self) -> Vec<String> {
+        let Some(Isolation {
+            violated,
+            strongest,
+            ..
+        }) = self.isolation
+        else {
+            return Vec::new();
+        };
+        let holds = match &strongest[..] {
+            [] => "No model is known to hold.".to_owned(),
+            [only] => format!("The strongest model that holds is {only}."),
+            several => format!("The strongest models that hold are {}.", several.join(", ")),
+        };
+        let violated = (!violated.is_empty())
+            .then(|| format!("The history violates {}.", violated.join(", ")));
+        violated.into_iter().chain([holds]).collect()
     }
 
     /// Returns the anomaly's name and meaning.
@@ -63,7 +105,7 @@ impl<'a> Violation<'a> {
             "G1a" => "aborted read",
             "G1b" => "intermediate read",
             "G1c" => "circular information flow",
-            "G-single" => "read skew",
+            "G-single" if self.anomaly.pattern.is_none() => "read skew",
             "G2-item" => "write skew",
             "lost" => "a committed write is gone",
             _ => match self.anomaly.pattern {

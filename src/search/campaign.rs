@@ -13,6 +13,7 @@ pub(crate) mod junit;
 mod measure;
 pub(crate) mod night;
 pub(crate) mod options;
+pub(crate) mod page;
 mod plays;
 mod rare;
 mod reach;
@@ -33,7 +34,7 @@ pub use reach::Reach;
 pub(crate) use runs::{Campaign, Job, Progress, Rules};
 pub use shard::Shard;
 pub(crate) use summary::SUMMARY_FILE;
-pub use summary::{CellSummary, Summary};
+pub use summary::{CellSummary, Part, Summary};
 pub use untried::Untried;
 
 /// A run count at or above this value means as many runs as fit the time budget.

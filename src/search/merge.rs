@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use basics::{Error, Result};
 
 use crate::search::campaign::night::gaps;
-use crate::search::campaign::{RUNS_UNLIMITED, SUMMARY_FILE, Summary};
+use crate::search::campaign::{Part, RUNS_UNLIMITED, SUMMARY_FILE, Summary};
 use crate::store::{self, StoreError};
 pub(crate) use evidence::collect_evidence;
 pub(crate) use sources::Sources;
@@ -51,7 +51,7 @@ pub(crate) fn gather(names: &[String]) -> Result<(Summary, Sources)> {
 /// Creates the folder, or a numbered one beside it if the merge could overwrite something in it.
 pub(crate) fn create_folder(out: &Path, writes_junit: bool) -> Result<PathBuf, StoreError> {
     let is_written = |name: &str| match name {
-        SUMMARY_FILE | "summary.txt" => true,
+        SUMMARY_FILE | "summary.txt" | "report.html" => true,
         "junit.xml" => writes_junit,
         _ => (name.strip_prefix(['F', 'U'])).is_some_and(|it| it.parse::<u64>().is_ok()),
     };
@@ -66,7 +66,7 @@ pub(crate) fn create_folder(out: &Path, writes_junit: bool) -> Result<PathBuf, S
 
 /// Joins campaigns. Missing and unfinished shards of any night become problems, so the result is
 /// not valid.
-fn join(mut parts: Vec<Summary>) -> Summary {
+pub(crate) fn join(mut parts: Vec<Summary>) -> Summary {
     // A campaign may be given twice, e.g. as a folder and as an archive. The longer copy counts.
     let identity = |it: &Summary| {
         (
@@ -91,6 +91,7 @@ fn join(mut parts: Vec<Summary>) -> Summary {
         Vec::new(),
     );
     (all.unfinished, all.merged, all.problems) = (false, parts.len() as u64, gaps(&parts));
+    all.parts = parts.iter().map(Part::of).collect();
     all.undecided_percent = parts
         .iter()
         .map(|it| it.undecided_percent)

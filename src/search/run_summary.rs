@@ -84,6 +84,9 @@ pub struct RunSummary {
     pub lacking: Vec<String>,
     /// How many operations were recorded.
     pub operations: u64,
+    /// When the run began, unless an earlier release made it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub began: Option<String>,
     /// The total time of the run, in milliseconds.
     pub elapsed_ms: u64,
     /// The run folder, if it was kept.
@@ -138,6 +141,7 @@ impl Default for RunSummary {
             unavailable: Vec::new(),
             lacking: Vec::new(),
             operations: 0,
+            began: None,
             elapsed_ms: 0,
             folder: None,
             text: None,
@@ -267,6 +271,8 @@ impl RunSummary {
             lacking: judged
                 .map_or_else(Vec::new, |(history, judged)| lacking_kinds(history, judged)),
             operations: judged.map_or(0, |(_, judged)| judged.report.operations),
+            began: crate::store::began(outcome.folder.path())
+                .map(|it| humantime::format_rfc3339_seconds(it).to_string()),
             elapsed_ms,
             text,
             ..RunSummary::of_plan(&outcome.plan)

@@ -8,11 +8,9 @@ use checkers::{Pattern, Verdict};
 use histories::History;
 use serde::{Deserialize, Serialize};
 
-use crate::judge::diagnosis::{Scene, diagnose};
+use crate::judge::diagnosis::{Scene, UNKNOWN, diagnose};
 use crate::judge::outcome::Outcome;
 use crate::plan::format::Plan;
-
-const UNKNOWN: &str = "unknown";
 
 /// What violations must share to count as one failure.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -90,7 +88,10 @@ fn pattern(report: &Report) -> Option<String> {
 /// is chance.
 pub(crate) fn misses_update(report: &Report) -> bool {
     match &report.counterexample {
-        Some(found) => matches!(found.pattern, Some(Pattern::StaleRead | Pattern::LostWrite)),
+        Some(found) => matches!(
+            found.pattern,
+            Some(Pattern::StaleRead | Pattern::LostWrite | Pattern::LostUpdate)
+        ),
         None => report.leading().is_some_and(|check| {
             let mut anomalies = check.findings.iter().flat_map(|it| &it.anomalies);
             check.name == Analysis::Positions.as_str() && anomalies.any(|it| it.is_violation)

@@ -1,14 +1,20 @@
 //! The stored runs and campaigns as a list, for `runs` and `serve`.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::fs::{self, File, TryLockError};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use serde_json::Value as Json;
 
+use crate::units::amount;
+
 /// The file that holds an active run's progress line.
 pub(crate) const PROGRESS_FILE: &str = "progress.txt";
+
+/// Campaigns are looked for this far below a folder. CI systems wrap each shard in folders.
+const DEPTH_MAX: usize = 4;
 
 /// The fields by which entries are shown, filtered and sorted.
 pub(crate) const FIELDS: [&str; 9] = [
@@ -31,11 +37,39 @@ pub(crate) struct Entry {
     pub fields: [String; 9],
     /// The reason for the verdict, or the progress line of an active run.
     pub reason: Option<String>,
+    /// Whether it is a campaign or a merge.
+    pub is_campaign: bool,
+}
+
+/// Returns the runs and campaigns in and below a folder, with the runs that each campaign has kept.
+pub(crate) fn below(folder: &Path) -> Vec<Entry> {
+    let mut entries = Vec::new();
+    search(folder, &Json::Null, 0, &mut entries);
+    entries
+}
+
+fn search(folder: &Path, parent: &Json, depth: usize, entries: &mut Vec<Entry>) {
+    let (entry, stored) = Entry::read_in(folder, parent).unzip();
+    // A store may have a plan of the user's beside its runs.
+    let is_run = depth > 0 && entry.as_ref().is_some_and(|it| !it.is_campaign);
+    entries.extend(entry.filter(|it| is_run || it.is_campaign));
+    let stored = stored.unwrap_or_default();
+    if !is_run && depth < DEPTH_MAX {
+        let inside = fs::read_dir(folder).into_iter().flatten().flatten();
+        for inner in inside.filter(|it| it.file_type().is_ok_and(|it| it.is_dir())) {
+            search(&inner.path(), &stored, depth + 1, entries);
+        }
+    }
 }
 
 impl Entry {
     /// Reads a folder, however damaged. Returns `None` if it is neither a run nor a campaign.
     pub fn read(path: &Path) -> Option<Self> {
+        Some(Entry::read_in(path, &Json::Null)?.0)
+    }
+
+    /// Takes the summary of the campaign that holds the folder, and also returns the folder's own.
+    fn read_in(path: &Path, parent: &Json) -> Option<(Self, Json)> {
         // Links are not followed: nodes write into the store, and `serve` must not leave it.
         let modified = |name: &str| {
             path.join(name)
@@ -47,49 +81,70 @@ impl Entry {
         };
         let read =
             |name: &str| modified(name).and_then(|_| fs::read_to_string(path.join(name)).ok());
-        let time = ["plan.toml", "campaign.json", "verdict.json"]
+        let written = ["plan.toml", "campaign.json", "verdict.json"]
             .into_iter()
             .find_map(modified)?;
-        let plan: Json = read("plan.toml")
-            .and_then(|text| toml::from_str(&text).ok())
-            .unwrap_or_default();
-        let text = read("verdict.json").or_else(|| read("campaign.json"));
+        let is_campaign = modified("campaign.json").is_some();
+        let file = if is_campaign {
+            "campaign.json"
+        } else {
+            "verdict.json"
+        };
+        let text = read(file);
         let stored: Json = text
             .as_ref()
             .and_then(|text| serde_json::from_str(text).ok())
             .unwrap_or_default();
-        let is_running = modified("plan.toml").is_some() && is_claimed(path);
+        let may_run = modified("plan.toml").is_some() || stored["unfinished"] == true;
         let (verdict, reason) = match (stored["verdict"].as_str(), text) {
-            _ if is_running => ("running", read(PROGRESS_FILE)),
+            _ if may_run && is_claimed(path) => ("running", read(PROGRESS_FILE)),
             // Earlier releases called a campaign valid before its end.
             (Some("valid"), _) if stored["unfinished"] == true => {
                 ("unknown", Some("it has not ended".to_owned()))
             }
             (Some(verdict), _) => (verdict, stored["reason"].as_str().map(str::to_owned)),
-            (None, Some(_)) => ("none", Some("its verdict.json cannot be read".to_owned())),
+            (None, Some(_)) => ("none", Some(format!("its {file} cannot be read"))),
             (None, None) => ("none", Some("it never came to a verdict".to_owned())),
         };
-        let seed = if plan.is_null() {
-            &stored["seed"]
-        } else {
-            &plan["seed"]
+        // A merge renames its copies, and a download gives all files a new time.
+        let mut runs = parent["runs"].as_array().into_iter().flatten();
+        let listed = runs.find(|run| {
+            run["folder"]
+                .as_str()
+                .is_some_and(|it| Path::new(it).file_name() == path.file_name())
+        });
+        let time = |of: &Json| humantime::parse_rfc3339(of["began"].as_str()?).ok();
+        let began = (time(&stored).or_else(|| super::began(path)))
+            .or_else(|| time(listed?).or_else(|| time(parent)))
+            .unwrap_or(written.max(SystemTime::UNIX_EPOCH));
+        let ([faults, system, workload, bug, seed, cause], reason) = match is_campaign {
+            true => (
+                of_campaign(&stored),
+                Some(describe_campaign(&stored, reason)),
+            ),
+            false => (of_run(read("plan.toml"), &stored), reason),
         };
-        let fields = [
-            verdict.to_owned(),
+        let (operations, time) = (
             words(&stored["operations"]),
-            words(&plan["faults"]["kinds"]),
-            humantime::format_rfc3339_seconds(time.max(SystemTime::UNIX_EPOCH)).to_string(),
-            words(&plan["system"]["name"]),
-            words(&plan["workload"]["name"]),
-            words(&plan["system"]["bugs"]),
-            words(seed),
-            words(&stored["causes"][0]["name"]),
-        ];
-        Some(Entry {
+            humantime::format_rfc3339_seconds(began),
+        );
+        let entry = Entry {
             path: path.to_owned(),
-            fields,
+            fields: [
+                verdict.to_owned(),
+                operations,
+                faults,
+                time.to_string(),
+                system,
+                workload,
+                bug,
+                seed,
+                cause,
+            ],
             reason,
-        })
+            is_campaign,
+        };
+        Some((entry, stored))
     }
 
     pub fn field(&self, name: &str) -> &str {
@@ -98,6 +153,74 @@ impl Entry {
             .position(|it| *it == name)
             .map_or("", |at| &self.fields[at])
     }
+}
+
+/// Returns a run's faults, system, workload, bug, seed and cause.
+fn of_run(plan: Option<String>, verdict: &Json) -> [String; 6] {
+    let plan: Json = plan
+        .and_then(|it| toml::from_str(&it).ok())
+        .unwrap_or_default();
+    let fields = [
+        &plan["faults"]["kinds"],
+        &plan["system"]["name"],
+        &plan["workload"]["name"],
+        &plan["system"]["bugs"],
+        &plan["seed"],
+        &verdict["causes"][0]["name"],
+    ];
+    fields.map(words)
+}
+
+/// Returns the same for a campaign: all that its runs have.
+fn of_campaign(summary: &Json) -> [String; 6] {
+    let all = |list: &str, pointer: &str| {
+        let values = summary[list]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .filter_map(|it| it.pointer(pointer));
+        let values = values.flat_map(|it| {
+            it.as_array()
+                .map_or(std::slice::from_ref(it), Vec::as_slice)
+        });
+        Vec::from_iter(values.filter_map(Json::as_str))
+    };
+    let options = all("cells", "/options");
+    let bugs = options
+        .iter()
+        .enumerate()
+        .filter_map(|(place, word)| match *word {
+            "--bug" => options.get(place + 1).copied(),
+            word => word.strip_prefix("--bug="),
+        });
+    let joined = |names: Vec<&str>| words(&Json::from_iter(BTreeSet::from_iter(names)));
+    [
+        joined(all("runs", "/exercised")),
+        joined([all("cells", "/system"), all("runs", "/system")].concat()),
+        joined(all("runs", "/workload")),
+        joined(bugs.collect()),
+        words(&summary["seed"]),
+        joined(all("runs", "/signature/cause")),
+    ]
+}
+
+/// Says what kind of campaign it is, and how its runs went.
+fn describe_campaign(summary: &Json, reason: Option<String>) -> String {
+    let kind = match (summary["merged"].as_u64(), summary["shard"].as_str()) {
+        (Some(1..), _) => "merge".to_owned(),
+        (_, Some(shard)) => format!("shard {shard}"),
+        _ => "campaign".to_owned(),
+    };
+    let runs = summary["runs"].as_array().map_or(&[][..], Vec::as_slice);
+    let invalid = runs
+        .iter()
+        .filter(|run| run["verdict"] == "invalid")
+        .count();
+    let counts = format!(
+        "{kind} with {}, {invalid} invalid",
+        amount(runs.len() as u64, "run")
+    );
+    Vec::from_iter([counts].into_iter().chain(reason)).join(": ")
 }
 
 /// Returns the entries that match all filters, sorted by `sort` and then newest first.

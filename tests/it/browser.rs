@@ -1,4 +1,5 @@
-//! A headless Chromium, driven by its DevTools protocol over pipes. It opens only local files.
+//! A headless Chromium, driven by its DevTools protocol over pipes. It opens only local files
+//! and pages on loopback.
 
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
@@ -10,11 +11,12 @@ use tempfile::TempDir;
 
 use crate::support::{LIMIT, eventually, store, text, there_is};
 
-/// The protocol uses descriptors 3 and 4. No name is resolved, so the browser reaches nothing.
+/// The protocol uses descriptors 3 and 4. No name is resolved, so the browser reaches only
+/// the address of `serve`.
 /// Its sandbox does not start as root.
 const START: &str = "exec chromium --headless $([ $(id -u) != 0 ] || echo --no-sandbox) \
     --disable-gpu --no-first-run --no-proxy-server \
-    --disable-background-networking --disable-component-update --host-resolver-rules='MAP * ~NOTFOUND' \
+    --disable-background-networking --disable-component-update --host-resolver-rules='MAP * ~NOTFOUND, EXCLUDE 127.0.0.1' \
     --window-size=1280,900 --remote-debugging-pipe --user-data-dir=\"$0\" about:blank 3<&0 4>&1 >/dev/null 2>&1";
 
 /// One tab. Any error in its console fails the test.
@@ -90,7 +92,10 @@ impl Browser {
     }
 
     pub fn open(&mut self, file: &Path, fragment: &str) {
-        let url = format!("file://{}{fragment}", text(file));
+        self.go(&format!("file://{}{fragment}", text(file)));
+    }
+
+    pub fn go(&mut self, url: &str) {
         self.call("Page.navigate", json!({ "url": url }));
         self.until(&format!(
             "location.href === {url:?} && document.readyState === 'complete'"

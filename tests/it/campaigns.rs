@@ -49,7 +49,7 @@ fn valid_runs_leave_only_the_summary_and_junit() {
     let folder = folder(store.path());
     assert_eq!(
         names(&folder),
-        ["campaign.json", "junit.xml", "summary.txt"]
+        ["campaign.json", "junit.xml", "report.html", "summary.txt"]
     );
     assert_eq!(read_json(&folder.join("campaign.json")), summary);
     assert_eq!(summary["verdict"], "valid");

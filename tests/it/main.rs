@@ -43,6 +43,7 @@ mod model_programs;
 mod network;
 mod nights;
 mod online;
+mod pages;
 mod processes;
 mod records;
 mod replicas;

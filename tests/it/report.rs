@@ -121,7 +121,11 @@ fn keys_mouse_and_links_lead_through_a_report() {
     let report = checked(folder.path(), 200, "k", Value::from);
     browser.open(&report, "");
     let (first, near) = (browser.text("#selected"), span(&mut browser));
-    for note in ["wrote the stale value", "overwrote it", "cannot be placed"] {
+    for note in [
+        "makes the result possible",
+        "makes the result impossible",
+        "cannot be placed",
+    ] {
         assert!(browser.text("#operations tbody").contains(note), "{note}");
     }
     for (key, is_first) in [("n", false), ("p", true), ("k", false), ("j", true)] {

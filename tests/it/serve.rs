@@ -9,6 +9,17 @@ use crate::support::{command, store, text, whitewater};
 
 pub struct Server(pub Child);
 
+impl Server {
+    /// Starts `serve`, and returns it with the address that it names.
+    pub fn start(args: &[&str]) -> (Self, String) {
+        let mut server = Server(command(args).stderr(Stdio::piped()).spawn().unwrap());
+        let mut said = BufReader::new(server.0.stderr.take().unwrap()).lines();
+        let said = said.next().unwrap().unwrap();
+        let address = said.split_once("http://").unwrap().1.split('/').next();
+        (server, address.unwrap().to_owned())
+    }
+}
+
 impl Drop for Server {
     fn drop(&mut self) {
         let _ = self.0.kill();
@@ -37,7 +48,7 @@ fn it_serves_the_store_and_no_path_leads_out_of_it() {
     .unwrap();
     std::os::unix::fs::symlink(&secret, run.join("link.txt")).unwrap();
     std::os::unix::fs::symlink(outside.path(), run.join("up")).unwrap();
-    let mut command = command(&[
+    let (_server, address) = Server::start(&[
         "maelstrom",
         "serve",
         "--port",
@@ -45,20 +56,8 @@ fn it_serves_the_store_and_no_path_leads_out_of_it() {
         "--store",
         text(&inside),
     ]);
-    let mut server = Server(command.stderr(Stdio::piped()).spawn().unwrap());
-    let said = BufReader::new(server.0.stderr.take().unwrap())
-        .lines()
-        .next()
-        .unwrap()
-        .unwrap();
-    let address = said
-        .split_once("http://")
-        .unwrap()
-        .1
-        .split('/')
-        .next()
-        .unwrap();
-    assert!(address.starts_with("127.0.0.1:"), "{said}");
+    let address = &*address;
+    assert!(address.starts_with("127.0.0.1:"), "{address}");
     let live = run.with_file_name("live");
     fs::create_dir(&live).unwrap();
     fs::write(live.join("plan.toml"), "").unwrap();

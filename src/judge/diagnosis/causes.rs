@@ -169,9 +169,10 @@ fn power_loss(scene: &Scene<'_>) -> Option<Finding> {
     let loss = losses::of_fault(decisive(scene, &faults, culprit)?)
         .into_iter()
         .next()?;
-    Some((
-        "An acknowledged update is missing after a power loss".to_owned(),
-        vec![format!("Data was {loss}")],
+    Some(missing_after(
+        scene,
+        "a power loss",
+        Some(format!("Data was {loss}")),
     ))
 }
 
@@ -239,10 +240,8 @@ fn restart(scene: &Scene<'_>) -> Option<Finding> {
     });
     // The restart of other nodes also brings an election, and the evidence cannot tell the two apart.
     let fault = faults.iter().find(|fault| hits(fault, culprit))?;
-    Some((
-        "An acknowledged update is missing after a restart".to_owned(),
-        vec![format!("In between came {}", scene.name(fault))],
-    ))
+    let fact = format!("In between came {}", scene.name(fault));
+    Some(missing_after(scene, "a restart", Some(fact)))
 }
 
 fn leader_change(scene: &Scene<'_>) -> Option<Finding> {
@@ -251,12 +250,15 @@ fn leader_change(scene: &Scene<'_>) -> Option<Finding> {
     let has_changed = old.term < new.term
         || (new.term.is_none()
             && (has_new_leader(scene) || (old.leads && new.leads && old.node != new.node)));
-    has_changed.then(|| {
-        (
-            "An acknowledged update is missing after a change of leader".to_owned(),
-            Vec::new(),
-        )
-    })
+    has_changed.then(|| missing_after(scene, "a change of leader", scene.nearest_fault()))
+}
+
+/// The history alone cannot tell a lost value from a stale one, so the checker's name is explained.
+fn missing_after(scene: &Scene<'_>, event: &str, fact: Option<String>) -> Finding {
+    let seen = (scene.pattern == Some(Pattern::StaleRead))
+        .then(|| "To the clients, a lost write looks like a stale read".to_owned());
+    let title = format!("An acknowledged update is missing after {event}");
+    (title, fact.into_iter().chain(seen).collect())
 }
 
 /// One node, in one term and with no fault in between, gave two overlapping updates answers that conflict.

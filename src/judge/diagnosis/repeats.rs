@@ -15,7 +15,9 @@ pub(super) fn applied_twice(scene: &Scene<'_>) -> Option<Finding> {
     if scene.pattern == Some(Pattern::AppliedTwice) {
         return Some((title("An operation"), Vec::new()));
     }
-    let (culprit, mut seen) = (scene.culprit.as_ref()?, HashSet::new());
+    // The result of a transaction lists its steps, which may well repeat.
+    let culprit = scene.culprit.as_ref().filter(|it| &*it.f != "txn")?;
+    let mut seen = HashSet::new();
     let twice = elements(&culprit.output)
         .into_iter()
         .find(|element| !seen.insert(element.clone()))?;

@@ -10,12 +10,13 @@ use crate::notes::events::Step;
 use crate::notes::groups::Group;
 use crate::notes::roles::{Role, Roles};
 use crate::terminal::shortened;
-use crate::units::{seconds, span};
+use crate::units::{listed, seconds, span};
 
 /// Roles are polled, so a change is recorded up to this long after it happened.
 pub(super) const ROLE_LAG_NS: u64 = 250_000_000;
 /// The anomaly of an answer from an older log position.
 const WENT_BACK: &str = "went back";
+const FAULTS_NAMED_MAX: usize = 4;
 const OPERATION_COLUMNS_MAX: usize = 48;
 
 /// A violation and its surroundings.
@@ -124,6 +125,12 @@ impl<'a> Scene<'a> {
         shown.unwrap_or(self.end_ns())
     }
 
+    /// Returns the time from the last sign that all was well until the violation showed. If the
+    /// evidence does not tell, that is the whole history.
+    pub fn span_ns(&self) -> [u64; 2] {
+        (self.onset.as_ref()).map_or([0, self.end_ns()], |it| [it.from_ns, it.to_ns])
+    }
+
     pub(super) fn end_ns(&self) -> u64 {
         self.history.events.times_ns().last().copied().unwrap_or(0)
     }
@@ -202,23 +209,27 @@ impl<'a> Scene<'a> {
         })
     }
 
-    /// Relates the violation to a fault in force, or else to the last one that ended, of those that
+    /// Relates the violation to the faults in force, or else to the last one that ended, of those that
     /// can have had a part in it.
     pub fn nearest_fault(&self) -> Option<String> {
         let time_ns = self.time_ns();
         let ended_ns =
             |fault: &FaultSpan| fault.heal.map_or(time_ns, |heal| heal.time_ns.min(time_ns));
-        let fault = self
+        let faults = self
             .faults
             .iter()
-            .filter(|fault| begin_ns(fault) <= time_ns && self.concerns(fault))
-            .max_by_key(|fault| ended_ns(fault))?;
+            .filter(|fault| begin_ns(fault) <= time_ns && self.concerns(fault));
+        let fault = faults.clone().max_by_key(|fault| ended_ns(fault))?;
         // A single operation has no beginning that would rule out any fault.
         if self.operations.len() == 1 && time_ns - ended_ns(fault) > AFTERMATH_NS {
             return None;
         }
         Some(match time_ns - ended_ns(fault) {
-            0 => format!("It showed during {}", self.name(fault)),
+            0 => {
+                let in_force = faults.filter(|fault| ended_ns(fault) == time_ns);
+                let names = Vec::from_iter(in_force.map(|fault| self.name(fault)));
+                format!("It showed during {}", listed(&names, FAULTS_NAMED_MAX))
+            }
             after_ns => format!(
                 "It showed {} after the end of {}",
                 span(after_ns),
@@ -264,10 +275,7 @@ fn anomalies(report: &Report) -> impl Iterator<Item = &Anomaly> {
 }
 
 /// Returns the last acknowledged operation before the culprit, or else one that overlaps it.
-pub(crate) fn predecessor<'a>(
-    operations: &'a [Operation],
-    culprit: &Operation,
-) -> Option<&'a Operation> {
+fn predecessor<'a>(operations: &'a [Operation], culprit: &Operation) -> Option<&'a Operation> {
     let others = operations
         .iter()
         .filter(|it| it.outcome == Outcome::Ok && it.invoked != culprit.invoked);

@@ -324,3 +324,18 @@ fn only_faults_around_the_violation_are_offered() {
     assert!(offered("").is_empty());
     assert_eq!(offered(&loss(2)), [2]);
 }
+
+#[test]
+fn a_transaction_that_reads_a_key_twice_was_not_applied_twice() {
+    let history = Story::run("raft-kv", "list-append", "", &[]).tell(
+        "n1 txn [[:r :x nil]] -> [[:r :x nil]]
+n1 txn [[:append :x 1]]
+n2 txn [[:r :x nil] [:r :x nil]]",
+    );
+    let criteria = Criteria::of_run("raft-kv", "list-append", "").unwrap();
+    let judged = judge(&history, &criteria, &Limits::default(), &Cancel::new());
+    assert_eq!(
+        diagnose(&history, &judged.unwrap().report)[0].name,
+        "unknown"
+    );
+}

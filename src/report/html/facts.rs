@@ -1,27 +1,27 @@
 //! Data that the page derives once from a history.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use faults::evidence::Parameters;
-use histories::{Event, FaultSpan, History, Operation, Outcome, Value};
+use histories::{Event, Fault, FaultSpan, History, Operation, Outcome, Value};
 
+use super::roles;
 use super::scale::in_ms;
+use crate::notes::ending::{Replicas, Settled};
 use crate::notes::incidents::NodeExit;
 use crate::notes::roles::{Leader, Roles};
 use crate::notes::{Note, Noted};
 
-/// The number of fault styles. Further fault kinds reuse them.
-const FAULT_STYLES: usize = 6;
-
 /// The history data shown on the page.
 pub(super) struct Facts {
     pub operations: Vec<Operation>,
+    /// How many of them are the workload's. The others are the harness's own final reads.
+    pub before_final_reads: usize,
     pub faults: Vec<FaultSpan>,
     /// The active period of each injected fault.
     pub bands: Vec<Band>,
-    /// The style number of each injected fault kind.
-    pub kinds: BTreeMap<Arc<str>, usize>,
+    /// What another tool's nemesis did, and when. Such events do not say when a fault ends.
+    pub foreign_faults: Vec<(u64, String)>,
     pub leaders: Vec<Leader>,
     pub exits: Vec<Exit>,
     pub end_ns: u64,
@@ -36,7 +36,6 @@ pub(super) struct Band {
     /// The one program of its targets that it hit.
     pub program: Option<Arc<str>>,
     pub kind: Arc<str>,
-    pub style: usize,
     /// Short: `#3 partition halves n1 n2`.
     pub label: String,
     pub from_ns: u64,
@@ -55,18 +54,30 @@ pub(super) struct Exit {
 impl Facts {
     pub(super) fn new(history: &History) -> Self {
         let faults = history.faults();
-        let kinds = styles(&faults);
-        let bands = faults
-            .iter()
-            .filter_map(|fault| Band::new(fault, &kinds))
-            .collect();
         let nemesis: Vec<Event> = history.events.nemesis().collect();
+        let operations = history.operations().to_vec();
+        let rest = Replicas::last(&nemesis).map(|it| it.index);
+        let rest = rest.or_else(|| Settled::last(&nemesis).map(|it| it.index));
+        // An import appends notes of its own.
+        let last = operations
+            .iter()
+            .map(|it| it.ended.unwrap_or(it.invoked).index)
+            .max();
+        let foreign = nemesis.iter().filter(|it| {
+            history.header.run.is_none() && Some(it.index) < last && Fault::try_from(*it).is_err()
+        });
+        let told = |it: &Event| match it.value.is_nil() {
+            true => it.f.to_string(),
+            false => format!("{} {}", it.f, shorten(&readable(&it.value), 80)),
+        };
         Facts {
-            operations: history.operations().to_vec(),
+            before_final_reads: operations
+                .partition_point(|it| rest.is_none_or(|rest| it.invoked.index < rest)),
+            foreign_faults: foreign.map(|it| (it.time_ns, told(it))).collect(),
+            bands: faults.iter().filter_map(Band::new).collect(),
+            leaders: roles::leaders(&Roles::among(&nemesis), &faults),
+            operations,
             faults,
-            bands,
-            kinds,
-            leaders: Roles::among(&nemesis).leaders,
             exits: NodeExit::all(&nemesis).map(exit).collect(),
             end_ns: history.events.last().map_or(0, |event| event.time_ns),
             clients: history
@@ -78,26 +89,17 @@ impl Facts {
         }
     }
 
-    /// Counts the operations with this outcome.
-    pub(super) fn count(&self, outcome: Outcome) -> usize {
-        self.operations
-            .iter()
-            .filter(|operation| operation.outcome == outcome)
-            .count()
-    }
-
-    /// `client 3, process 13`, or only the process where clients are not known.
-    pub(super) fn who(&self, operation: &Operation) -> String {
-        let process = operation.process;
-        match self.clients {
-            Some(clients) => format!("client {}, process {process}", process % clients),
-            None => format!("process {process}"),
-        }
+    /// Returns the operation with this index of its invocation.
+    pub(super) fn operation(&self, index: u64) -> Option<&Operation> {
+        let place = self
+            .operations
+            .binary_search_by_key(&index, |it| it.invoked.index);
+        self.operations.get(place.ok()?)
     }
 }
 
 impl Band {
-    fn new(fault: &FaultSpan, kinds: &BTreeMap<Arc<str>, usize>) -> Option<Self> {
+    fn new(fault: &FaultSpan) -> Option<Self> {
         let inject = fault.inject?;
         let to_ns = fault.heal.map(|heal| heal.time_ns);
         let parameters = Parameters::of(&fault.parameters);
@@ -115,7 +117,6 @@ impl Band {
             targets: fault.targets.join(" "),
             program: parameters.program,
             kind: fault.kind.clone(),
-            style: kinds.get(&fault.kind).copied().unwrap_or(0),
             label,
             from_ns: inject.time_ns,
             to_ns,
@@ -124,23 +125,10 @@ impl Band {
     }
 }
 
-/// A style for each kind: the usual kinds always have the same one.
-fn styles(faults: &[FaultSpan]) -> BTreeMap<Arc<str>, usize> {
-    const USUAL: [&str; 3] = ["kill", "pause", "partition"];
-    let mut kinds = BTreeMap::new();
-    let mut others = 0;
-    for fault in faults.iter().filter(|fault| fault.inject.is_some()) {
-        kinds.entry(fault.kind.clone()).or_insert_with(|| {
-            USUAL
-                .iter()
-                .position(|kind| *kind == &*fault.kind)
-                .unwrap_or_else(|| {
-                    others += 1;
-                    USUAL.len() + (others - 1) % (FAULT_STYLES - USUAL.len())
-                })
-        });
-    }
-    kinds
+/// `process 13 on n2`, as the checkers say it.
+pub(super) fn who(operation: &Operation) -> String {
+    let node = operation.node.iter().map(|node| format!(" on {node}"));
+    format!("process {}{}", operation.process, String::from_iter(node))
 }
 
 fn exit(noted: Noted<NodeExit>) -> Exit {
@@ -224,11 +212,11 @@ pub(super) fn describe(operation: &Operation) -> String {
 }
 
 /// Returns an operation's full description for a tooltip.
-pub(super) fn details(facts: &Facts, operation: &Operation) -> String {
+pub(super) fn details(operation: &Operation) -> String {
     let ms = |ns| in_ms(ns, 6);
     let mut lines = vec![
         describe(operation),
-        facts.who(operation),
+        who(operation),
         format!(
             "{}, invoked at {} ms",
             outcome_name(operation.outcome),
@@ -246,16 +234,13 @@ pub(super) fn details(facts: &Facts, operation: &Operation) -> String {
         }
         None => lines.push("no completion was recorded".to_owned()),
     }
-    if let Some(node) = &operation.node {
-        lines.push(format!("node {node}"));
-    }
     if !operation.path.is_empty() {
         lines.push(format!("tried {}", operation.path.join(", ")));
     }
     if let Some(error) = &operation.error {
         lines.push(format!("error: {error}"));
     }
-    lines.push(format!("index {}", operation.invoked.index));
+    lines.push(format!("operation {}", operation.invoked.index));
     lines.join("\n")
 }
 

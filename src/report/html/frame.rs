@@ -1,12 +1,12 @@
 //! The shared parts of timelines: the time axis, active faults, leaders and node exits.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use maud::{Markup, html};
 
 use super::facts::{Band, Facts, shorten};
-use super::scale::{CHARACTER_PX, Px, TimeAxis, duration};
+use super::scale::{CHARACTER_PX, Px, TimeAxis, duration, in_ms};
 
 /// The width of every picture.
 pub(super) const WIDTH: f64 = 1_160.0;
@@ -31,7 +31,8 @@ pub(super) struct Strips<'a> {
 impl<'a> Strips<'a> {
     /// One strip per kind of fault.
     pub(super) fn per_kind(facts: &'a Facts, axis: &'a TimeAxis) -> Self {
-        let faults = facts.kinds.keys().filter_map(|kind| {
+        let kinds = BTreeSet::from_iter(facts.bands.iter().map(|it| &it.kind));
+        let faults = kinds.into_iter().filter_map(|kind| {
             let of_kind = |band: &&Band| band.kind == *kind && visible(band, axis).is_some();
             let mut bands: Vec<&Band> = facts.bands.iter().filter(of_kind).collect();
             bands.sort_by_key(|band| band.from_ns);
@@ -101,12 +102,9 @@ impl<'a> Strips<'a> {
 
     /// The faults shaded through the whole plot, and node exits as lines.
     pub(super) fn shade(&self, y: &Range<f64>) -> Markup {
-        let bands = self
-            .bands()
-            .filter_map(|band| Some((band, visible(band, self.axis)?)));
         html! {
-            @for (band, x) in bands {
-                rect.shade.{ "fault-" (band.style) } x=(Px(x.start)) y=(Px(y.start))
+            @for x in self.bands().filter_map(|band| visible(band, self.axis)) {
+                rect.shade x=(Px(x.start)) y=(Px(y.start))
                     width=(Px((x.end - x.start).max(1.0))) height=(Px(y.end - y.start)) {}
             }
             @for x in self.facts.exits.iter().filter_map(|exit| self.axis.point(exit.at_ns)) {
@@ -129,19 +127,25 @@ impl<'a> Strips<'a> {
         }
     }
 
-    /// Renders the legend for the faults in this picture.
-    pub(super) fn legend(&self) -> Markup {
-        let kinds: BTreeMap<&str, usize> =
-            self.bands().map(|band| (&*band.kind, band.style)).collect();
-        html! {
-            @for (kind, style) in kinds {
-                span.key { (swatch(&format!("band fault-{style}"))) (kind) }
+    /// Says which faults were in force in this picture.
+    pub(super) fn caption(&self) -> String {
+        let faults = Vec::from_iter(self.bands().map(|band| band.label.as_str()));
+        let foreign = &self.facts.foreign_faults;
+        let begun = &foreign[..foreign.partition_point(|it| it.0 <= self.axis.end_ns())];
+        match (&faults[..], begun) {
+            ([_, ..], _) => format!("In force meanwhile: {}.", faults.join(", ")),
+            ([], [.., (at_ns, last)]) => {
+                format!(
+                    "The last event of the nemesis until then: {last}, at {} ms.",
+                    in_ms(*at_ns, 3)
+                )
             }
+            ([], []) => "The history has no fault in force meanwhile.".to_owned(),
         }
     }
 
     /// The faults in this picture.
-    pub(super) fn bands(&self) -> impl Iterator<Item = &'a Band> + '_ {
+    fn bands(&self) -> impl Iterator<Item = &'a Band> + '_ {
         self.faults
             .iter()
             .flat_map(|(_, bands)| bands.iter().copied())
@@ -180,10 +184,10 @@ impl<'a> Strips<'a> {
         html! {
             g {
                 title { (band.title) }
-                rect.band.{ "fault-" (band.style) } x=(Px(x.start)) y=(Px(top + 2.0))
+                rect.band x=(Px(x.start)) y=(Px(top + 2.0))
                     width=(Px((x.end - x.start).max(2.0))) height=(Px(STRIP - 4.0)) {}
                 @if let Some(label) = label {
-                    text.small x=(Px(x.start + 4.0)) y=(Px(top + 14.0)) { (label) }
+                    text.small.on-fault x=(Px(x.start + 4.0)) y=(Px(top + 14.0)) { (label) }
                 }
             }
         }
@@ -195,7 +199,7 @@ impl<'a> Strips<'a> {
             @for (i, leader) in leaders.iter().enumerate() {
                 @let until = leaders.get(i + 1).map(|next| next.at_ns);
                 @if let Some(x) = self.axis.span(leader.at_ns, until) {
-                    @let name = leader.node.as_deref().unwrap_or("none");
+                    @let name = leader.node.as_deref().unwrap_or("none known");
                     @let term = leader.term.map(|term| format!("{name} (term {term})"));
                     @let room = x.end - x.start;
                     @let label = term.iter().map(String::as_str).chain([name])

@@ -7,7 +7,7 @@ use checkers::results::Counterexample;
 use histories::Outcome;
 use maud::{Markup, html};
 
-use super::facts::{Facts, describe, details, shorten};
+use super::facts::{Facts, describe, details, shorten, who};
 use super::frame::{RIGHT, Strips, WIDTH, axis_height, swatch, time_axis};
 use super::scale::{CHARACTER_PX, Px, TimeAxis, in_ms};
 
@@ -25,14 +25,14 @@ pub(super) fn counterexample(facts: &Facts, found: &Counterexample) -> Markup {
     if core.is_empty() {
         return html! { p.muted { "The counterexample has no operations to show." } };
     }
-    let axis = core_axis(core);
+    let axis = core_axis(core, CORE_LEFT..WIDTH - RIGHT);
     let strips = Strips::per_fault(facts, &axis);
     let top = 6.0 + strips.height();
     let plot = top..top + core.len() as f64 * CORE_LANE;
     let height = plot.end + axis_height(&axis);
     let y = |i: usize| plot.start + i as f64 * CORE_LANE;
     html! {
-        (core_legend(&strips))
+        (core_legend())
         svg.picture viewBox={ "0 0 " (WIDTH) " " (Px(height)) } role="img"
             aria-label="the operations that contradict each other, over time" {
             @if culprit < core.len() {
@@ -45,7 +45,7 @@ pub(super) fn counterexample(facts: &Facts, found: &Counterexample) -> Markup {
             @if core.len() <= GUIDED_MAX { (guides(core, &axis, &plot)) }
             (strips.draw(4.0))
             @for (i, operation) in core.iter().enumerate() {
-                (core_lane(facts, operation, i == culprit, &axis, y(i)))
+                (core_lane(operation, i == culprit, &axis, y(i)))
             }
         }
         (core_caption(&strips, &axis))
@@ -74,7 +74,7 @@ fn shown(found: &Counterexample) -> (&[CoreOperation], usize) {
 }
 
 /// Builds the time axis from the invocations and the completions that constrain the order.
-fn core_axis(core: &[CoreOperation]) -> TimeAxis {
+pub(super) fn core_axis(core: &[CoreOperation], plot: Range<f64>) -> TimeAxis {
     let end_ns = |one: &CoreOperation| {
         one.operation
             .ended
@@ -94,7 +94,7 @@ fn core_axis(core: &[CoreOperation]) -> TimeAxis {
         .max()
         .unwrap_or(0);
     let margin = longest as f64 * CHARACTER_PX + 14.0;
-    TimeAxis::broken(moments, &spans, CORE_LEFT..WIDTH - RIGHT, margin)
+    TimeAxis::broken(moments, &spans, plot, margin)
 }
 
 /// Draws a guide line at each completion, for comparing lanes.
@@ -110,20 +110,8 @@ fn guides(core: &[CoreOperation], axis: &TimeAxis, y: &Range<f64>) -> Markup {
     }
 }
 
-fn core_lane(
-    facts: &Facts,
-    one: &CoreOperation,
-    culprit: bool,
-    axis: &TimeAxis,
-    top: f64,
-) -> Markup {
+fn core_lane(one: &CoreOperation, culprit: bool, axis: &TimeAxis, top: f64) -> Markup {
     let operation = &one.operation;
-    let node = operation
-        .node
-        .as_deref()
-        .map(|node| format!(", node {node}"))
-        .unwrap_or_default();
-    let who = format!("{}{node}", facts.who(operation));
     let room = ((CORE_LEFT - 16.0) / CHARACTER_PX) as usize;
     let ended = operation.ended.filter(|_| one.is_bounded());
     let begin = axis.x(operation.invoked.time_ns);
@@ -136,10 +124,10 @@ fn core_lane(
     let (note_x, anchor) = if leftwards { (end, "end") } else { (begin, "") };
     html! {
         g.lane {
-            title { (details(facts, operation)) }
+            title { (details(operation)) }
             line.separator x1="0" x2=(WIDTH) y1=(Px(top + CORE_LANE)) y2=(Px(top + CORE_LANE)) {}
             text.strong x="6" y=(Px(top + 18.0)) { (shorten(&describe(operation), room)) }
-            text.small.muted x="6" y=(Px(top + 34.0)) { (shorten(&who, room)) }
+            text.small.muted x="6" y=(Px(top + 34.0)) { (shorten(&format!("operation {}, {}", operation.invoked.index, who(operation)), room)) }
             rect class=(core_class(one, culprit)) x=(Px(begin)) y=(Px(top + 8.0))
                 width=(Px(end - begin)) height="14" {}
             @if ended.is_none() {
@@ -190,24 +178,22 @@ fn note(one: &CoreOperation, culprit: bool) -> Option<String> {
     })
 }
 
-fn core_legend(strips: &Strips<'_>) -> Markup {
+fn core_legend() -> Markup {
     html! {
         p.legend {
             span.key { (swatch("bar ok")) "ok: took effect within the bar" }
             span.key { (swatch("bar fading-info")) "unknown: at any later time, or never" }
             span.key { (swatch("bar fading-ok")) "ok, but its end does not matter" }
             span.key { (swatch("bar culprit")) "cannot be placed" }
-            (strips.legend())
+            span.key { (swatch("band")) "fault" }
         }
     }
 }
 
 fn core_caption(strips: &Strips<'_>, axis: &TimeAxis) -> Markup {
-    let faults: Vec<&str> = strips.bands().map(|band| band.label.as_str()).collect();
     html! {
         p.muted {
-            @if faults.is_empty() { "No fault was in force meanwhile. " }
-            @else { "In force meanwhile: " (faults.join(", ")) ". " }
+            (strips.caption()) " "
             @if strips.changes_leader() { "Dashed lines are changes of leader. " }
             "The order of all ends is exact; stretches too short to see are widened"
             @if axis.breaks().next().is_some() {

@@ -4,9 +4,9 @@ use checkers::results::{Anomaly, Check, Counterexample, Report};
 use histories::{FaultSpan, Point, Value};
 use maud::{Markup, html};
 
-use super::cycle;
 use super::facts::{Facts, describe, outcome_name, readable, shorten};
 use super::scale::in_ms;
+use super::{badge, cycle};
 use crate::judge::coverage::KindCoverage;
 use crate::notes::versions::VersionSpan;
 use crate::notice::UnavailableFault;
@@ -16,17 +16,25 @@ const SHOWN_CHARACTERS_MAX: usize = 160;
 /// The maximum number of rows per table.
 const ROWS_MAX: usize = 500;
 
-/// Renders the result of each check.
-pub(super) fn checks(report: &Report) -> Markup {
+/// How many cycles are drawn for a check.
+const CYCLES_MAX: usize = 5;
+
+/// Renders the result of each check. The page has drawn the anomaly `shown` already.
+pub(super) fn checks(facts: &Facts, report: &Report, shown: Option<&Anomaly>) -> Markup {
     html! {
-        table.checks {
-            thead { tr { th { "check" } th { "verdict" } th { "reason" } } }
-            tbody { @for check in &report.checks { (check_row(check)) } }
-        }
-        @if report.checks.is_empty() { p.muted { "Nothing was checked." } }
-        @for check in &report.checks {
-            @if let Some(found) = check.findings.as_ref().filter(|one| !one.anomalies.is_empty()) {
-                (anomalies(check.name, &found.anomalies))
+        section.wide {
+            h2 { "Checks" }
+            table.checks {
+                thead { tr { th { "check" } th { "verdict" } th { "reason" } } }
+                tbody { @for check in &report.checks { (check_row(check)) } }
+            }
+            @if report.checks.is_empty() { p.muted { "Nothing was checked." } }
+            @for check in &report.checks {
+                @if let Some(found) = check.findings.as_ref().filter(|one| !one.anomalies.is_empty()) {
+                    (anomalies(check.name, &found.anomalies))
+                    @let others = found.anomalies.iter().filter(|it| it.is_violation && Some(*it) != shown);
+                    @for figure in others.filter_map(|it| cycle::figure(facts, it)).take(CYCLES_MAX) { (figure) }
+                }
             }
         }
     }
@@ -53,7 +61,6 @@ fn anomalies(check: &str, found: &[Anomaly]) -> Markup {
                 }
             }
         }
-        (cycle::pictures(found))
     }
 }
 
@@ -61,7 +68,7 @@ fn check_row(check: &Check) -> Markup {
     html! {
         tr {
             td { (check.name) }
-            td { span.badge.(check.verdict.as_str()) { (check.verdict.as_str()) } }
+            td { (badge(check.verdict.as_str())) }
             td {
                 @if let Some(reason) = &check.reason { (reason) }
                 @if let Some(hint) = &check.hint { div.muted { "hint: " (hint) } }
@@ -74,7 +81,7 @@ fn check_row(check: &Check) -> Markup {
 }
 
 /// The operations of the counterexample with full precision.
-pub(super) fn core(facts: &Facts, found: &Counterexample) -> Markup {
+pub(super) fn core(found: &Counterexample) -> Markup {
     html! {
         table {
             thead {
@@ -91,7 +98,7 @@ pub(super) fn core(facts: &Facts, found: &Counterexample) -> Markup {
                         td { a href={ "#op-" (operation.invoked.index) } { (operation.invoked.index) }
                             @if let Some(ended) = operation.ended { "–" (ended.index) } }
                         td { code { (describe(operation)) } }
-                        td { (facts.who(operation)) }
+                        td { (operation.process) }
                         td { (operation.node.as_deref().unwrap_or("–"))
                             @if !operation.path.is_empty() {
                                 div.muted { "tried " (operation.path.join(", ")) } } }
@@ -230,7 +237,7 @@ pub(super) fn leaders(facts: &Facts) -> Markup {
                     @for leader in facts.leaders.iter().take(ROWS_MAX) {
                         tr {
                             td.number { (in_ms(leader.at_ns, 3)) }
-                            td { (leader.node.as_deref().unwrap_or("none")) }
+                            td { (leader.node.as_deref().unwrap_or("none known")) }
                             td.number { @if let Some(term) = leader.term { (term) } }
                         }
                     }

@@ -195,7 +195,11 @@ fn stale() -> Story {
 fn a_counterexample_has_exact_times_and_one_culprit() {
     let history = stale().history();
     let page = page_of(&history, Some(found(core_of(&history))));
-    assert!(page.contains("client 2, process 5") && page.contains("1010.000345"));
+    assert!(
+        page.contains("process 5 on n1")
+            && !page.contains("client 2")
+            && page.contains("1010.000345")
+    );
     // One in the legend, one in its lane.
     assert_eq!(page.matches("bar culprit\" x=").count(), 2);
 }
@@ -240,8 +244,7 @@ fn faults_in_force_are_named_and_shaded() {
     assert!(page.contains("In force meanwhile: #4 partition one n2."));
     assert!(page.contains("class=\"leader\""));
     assert!(page.contains("evidence of heal"));
-    // Partition has its usual style, an unknown kind the first free one.
-    assert!(page.contains("shade fault-2") && page.contains("\"style\":3"));
+    assert_eq!(page.matches("class=\"shade\"").count(), 1);
 }
 
 #[test]
@@ -255,7 +258,7 @@ fn a_failed_fault_is_listed_but_not_shaded() {
     let page = page_of(&story.history(), None);
     assert!(page.contains("error at 901.000000 ms"));
     assert!(page.contains("<strong class=\"bad\">no</strong>"));
-    assert!(!page.contains("shade fault"));
+    assert!(!page.contains("class=\"shade\""));
 }
 
 #[test]
@@ -454,12 +457,14 @@ fn a_cycle_of_transactions_is_drawn_with_its_reasons() {
     let context = checkers::analyses::AnalysisContext::new(&limits, &cancel);
     let check = checkers::analyses::Analysis::ListAppend.check(&history.operations(), &context);
     let report = super::Report::new(2, 2, vec![check], None);
-    let page = tables::checks(&report).into_string();
+    let page = tables::checks(&Facts::new(&history), &report, None).into_string();
     assert_eq!(page.matches("class=\"arrow\"").count(), 2, "{page}");
     for text in [
         "operation 0</text>",
         "operation 1</text>",
-        "each is before the next",
+        "append x 1</text>",
+        "r x [1]</text>",
+        "2. wr</text>",
     ] {
         assert!(page.contains(text), "{text}: {page}");
     }
@@ -467,6 +472,7 @@ fn a_cycle_of_transactions_is_drawn_with_its_reasons() {
     let lost = CIRCLE.replace("[:r x [1]]", "[:r x [7]]");
     let history = histories::read("lost", lost.as_bytes(), Some(histories::Format::Edn)).unwrap();
     let check = checkers::analyses::Analysis::ListAppend.check(&history.operations(), &context);
-    let page = tables::checks(&super::Report::new(2, 2, vec![check], None)).into_string();
+    let report = super::Report::new(2, 2, vec![check], None);
+    let page = tables::checks(&Facts::new(&history), &report, None).into_string();
     assert!(!page.contains("arrow"), "{page}");
 }

@@ -14,7 +14,7 @@ use systems::Captured;
 use systems::definition::Definition;
 use workloads::clients::protocol::Setting;
 
-use super::{System, inventory, load};
+use super::{System, load};
 use crate::plan::format::{Plan, SystemPlan};
 use crate::run::monitors::exits::Exits;
 use crate::store::RunFolder;
@@ -50,7 +50,7 @@ pub fn of(
     let programs = Vec::from_iter(groups.iter().flat_map(|it| &it.programs));
     let list = serde_json::to_vec_pretty(&programs).map_err(Error::failed)?;
     folder
-        .write(inventory::FILE, &list)
+        .write(crate::store::PROGRAMS, &list)
         .map_err(Error::failed)?;
     Ok(groups)
 }

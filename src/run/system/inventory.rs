@@ -19,9 +19,6 @@ use workloads::Pattern;
 use super::{System, fill_all};
 use crate::plan::programs::{self, Found};
 
-/// The name of the list in the run folder.
-pub(super) const FILE: &str = "programs.json";
-
 /// Programs that come with a server, and tell their version.
 const TOOLS: [&str; 14] = [
     "etcdctl",

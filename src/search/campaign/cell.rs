@@ -79,10 +79,12 @@ impl Cell {
 
     /// Returns the next run's plan. `left_ms` is the longest workload that fits the time.
     pub fn next(&mut self, seed: u64, left_ms: u64) -> Result<Plan, PlanError> {
-        match &mut self.experiments {
+        let mut plan = match &mut self.experiments {
             Some(experiments) => experiments.next(seed, left_ms),
             None => self.plan.reseed(seed),
-        }
+        }?;
+        plan.system.label = Some(self.summary.version.clone());
+        Ok(plan)
     }
 }
 

@@ -13,8 +13,10 @@ use crate::store::{self, StoreError};
 /// NFS shares the lock of a file between hosts, but not that of a folder.
 const LOCK_FILE: &str = ".lock";
 /// What a campaign writes besides its runs, its summary and its lock.
-const OTHER_FILES: [&str; 4] = [
+const OTHER_FILES: [&str; 6] = [
     "summary.txt",
+    "report.html",
+    ".report.html.new",
     "junit.xml",
     ".summary.txt.new",
     ".campaign.json.new",

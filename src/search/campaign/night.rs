@@ -97,6 +97,16 @@ pub(super) fn nights<'a>(attempts: impl IntoIterator<Item = &'a Attempt>) -> Vec
     nights
 }
 
+/// Divides campaigns into nights. Returns the positions of each night's campaigns.
+pub(crate) fn divide(campaigns: &[Summary]) -> Vec<Vec<usize>> {
+    let attempts = Vec::from_iter(campaigns.iter().map(Attempt::of));
+    let place = |attempt: &Attempt| attempts.iter().position(|it| std::ptr::eq(it, attempt));
+    let nights = nights(&attempts).into_iter();
+    nights
+        .map(|night| night.into_iter().filter_map(place).collect())
+        .collect()
+}
+
 /// Names the shards of each night that are missing, or whose last attempt did not finish.
 pub(crate) fn gaps(parts: &[Summary]) -> Vec<String> {
     let attempts: Vec<Attempt> = parts.iter().map(Attempt::of).collect();

@@ -110,7 +110,7 @@ fn more(count: usize) -> Option<String> {
     (count > LISTED_MAX).then(|| format!("and {} more in {SUMMARY_FILE}", count - LISTED_MAX))
 }
 
-fn counts<'a>(runs: impl Iterator<Item = &'a RunSummary> + Clone) -> [usize; 3] {
+pub(super) fn counts<'a>(runs: impl Iterator<Item = &'a RunSummary> + Clone) -> [usize; 3] {
     [Verdict::Valid, Verdict::Unknown, Verdict::Invalid]
         .map(|verdict| runs.clone().filter(|run| run.verdict == verdict).count())
 }
@@ -289,7 +289,7 @@ pub(crate) fn annotations(summary: &Summary) -> Vec<String> {
         .collect()
 }
 
-/// Writes `campaign.json`, `summary.txt` and the JUnit XML. Returns what went wrong.
+/// Writes `campaign.json`, `summary.txt`, `report.html` and the JUnit XML. Returns what went wrong.
 pub(crate) fn write(summary: &Summary, folder: &Path, junit: &Path) -> Vec<Error> {
     let mut complaints = save(summary, folder);
     let xml = super::junit::render(summary).map_err(std::io::Error::other);
@@ -307,6 +307,7 @@ pub(crate) fn save(summary: &Summary, folder: &Path) -> Vec<Error> {
     let files = [
         (SUMMARY_FILE, crate::report::json::to_text(summary)),
         ("summary.txt", render(summary)),
+        ("report.html", super::page::stored(summary, folder)),
     ];
     files
         .iter()

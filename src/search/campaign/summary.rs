@@ -47,6 +47,9 @@ pub struct Summary {
     /// How many campaigns were merged into this one.
     #[serde(default)]
     pub merged: u64,
+    /// Those campaigns, unless an earlier release merged them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub parts: Vec<Part>,
     /// The seed from which the runs' seeds are drawn.
     #[serde(default)]
     pub seed: u64,
@@ -107,6 +110,44 @@ pub struct CellSummary {
     pub options: Vec<String>,
 }
 
+/// A campaign in a merge.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Part {
+    /// Its shard, if it is one.
+    pub shard: Option<Shard>,
+    /// Its seed.
+    pub seed: u64,
+    /// When it began.
+    pub began: String,
+    /// How long it took, in milliseconds.
+    pub elapsed_ms: u64,
+    /// Whether it was under way, stopped or killed.
+    pub unfinished: bool,
+    /// How many runs it made.
+    pub runs: u64,
+    /// How many of them were invalid.
+    pub invalid: u64,
+}
+
+impl Part {
+    pub(crate) fn of(summary: &Summary) -> Self {
+        let invalid = summary
+            .runs
+            .iter()
+            .filter(|run| run.verdict == Verdict::Invalid);
+        Part {
+            shard: summary.shard,
+            seed: summary.seed,
+            began: summary.began.clone(),
+            elapsed_ms: summary.elapsed_ms,
+            unfinished: summary.unfinished,
+            runs: summary.runs.len() as u64,
+            invalid: invalid.count() as u64,
+        }
+    }
+}
+
 impl Summary {
     /// Creates a summary without runs.
     pub(crate) fn new(seed: u64, runs_asked: u64, cells: Vec<CellSummary>) -> Self {
@@ -119,6 +160,7 @@ impl Summary {
             exit: Exit::NotRun,
             unfinished: true,
             merged: 0,
+            parts: Vec::new(),
             seed,
             shard: None,
             jobs: 1,

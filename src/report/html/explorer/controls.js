@@ -44,23 +44,24 @@ function select(operation) {
   redraw();
 }
 
-// Shows a violation with its key's history. One without operations has only a time.
+// Shows a violation with its key's history. One without operations opens on the time in which it came about.
 function showViolation(number) {
   const violation = violations.at(number % violations.length);
   state.violation = violation;
   violations.forEach((it, at) => ($('#violations').children[at].ariaPressed = it === violation));
-  const links = [...(violation?.notes ?? [])].filter(([, note]) => note.includes('wrote'));
-  links.sort(([a], [b]) => a - b);
-  const link = ([index, note]) => [' ', element('a', `Operation ${index} ${note}.`, { href: `#op-${index}` })];
-  $('#violation').replaceChildren(violation ? `${violation.text}.` : '', ...links.flatMap(link));
-  const ends = violation?.operations.map((it) => (it.outcome === 'ok' ? it.to : it.from)) ?? [];
-  const times = ends.length ? ends : [data.focus];
-  const [from, to] = [Math.min(...times, violation?.culprit?.from ?? END), Math.max(...times)];
-  const margin = ends.length ? (to - from) / 2 : 2e6;
-  viewAround(from, to, margin);
-  showLogs(times);
-  for (const name of FILTERS) $(`#filter-${name}`).value = name === 'key' ? (violation?.culprit?.key ?? '') : '';
-  select(violation?.culprit);
+  violations.forEach((it, at) => ($('#violation').children[at].hidden = it !== violation));
+  const [from, to] = violation?.story ?? data.onset;
+  viewAround(from, to, violation?.story ? (to - from) / 8 : 1e6);
+  showLogs();
+  const shown = violation?.culprit ?? violation?.operations.at(-1);
+  for (const name of FILTERS) $(`#filter-${name}`).value = name === 'key' ? (shown?.key ?? '') : '';
+  select(shown);
+}
+
+function viewOperations() {
+  const times = state.violation.operations.flatMap((it) => (it.outcome === 'ok' ? [it.from, it.to] : [it.from]));
+  const [from, to] = [Math.min(...times), Math.max(...times)];
+  if (times.length) viewAround(from, to, (to - from) / 2);
 }
 
 function stepViolation(step) {
@@ -118,7 +119,8 @@ const KEYS = {
 };
 
 function onKey(event) {
-  const isTaken = event.target.matches(event.key.startsWith('Arrow') ? 'select, textarea, .scroll' : 'select, textarea');
+  const fields = 'select, textarea, [type=search]';
+  const isTaken = event.target.matches(event.key.startsWith('Arrow') ? `${fields}, .scroll` : fields);
   if (isTaken || event.ctrlKey || event.metaKey || event.altKey || !KEYS[event.key]) return;
   event.preventDefault();
   KEYS[event.key]();
@@ -140,6 +142,9 @@ const BUTTONS = {
   'zoom-out': KEYS['-'],
   'zoom-all': KEYS[0],
   jump: () => stepViolation(0),
+  closer: viewOperations,
+  'log-earlier': () => showLogs(state.firstLine - LOG_ROWS),
+  'log-later': () => showLogs(state.firstLine + LOG_ROWS),
   earlier: () => showOperations(state.first - ROWS),
   later: () => showOperations(state.first + ROWS),
   copy: copyIssue,
@@ -152,6 +157,10 @@ function start() {
     for (const value of distinct(name)) $(`#filter-${name}`).append(new Option(value, value));
   }
   $('#operations .controls').onchange = applyFilters;
+  const files = (data.logs?.files ?? []).map(([name]) => name).sort();
+  $('#log-file').append(new Option('all', ''), ...files.map((name) => new Option(name)));
+  $('#logs .controls').oninput = () => showLogs();
+  $('#final').hidden = !data.ending;
   violations.forEach((it, at) => {
     $('#violations').append(element('button', it.key ?? at + 1, { onclick: () => showViolation(at) }));
   });
@@ -159,7 +168,7 @@ function start() {
   if (data.gap) {
     const [from, to] = data.gap;
     const show = element('button', 'Show', { onclick: () => viewAround(from, to, (to - from) / 2) });
-    $('#gap').append(`The longest time without an answer is ${duration(to - from)}, from ${duration(from)} on. `, show);
+    $('#gap').append(`The longest time without an acknowledgement is ${duration(to - from)}, from ${duration(from)} on. `, show);
   }
   plots.forEach(listenTo);
   addEventListener('keydown', onKey);
@@ -167,7 +176,8 @@ function start() {
   addEventListener('resize', redraw);
   for (const medium of ['print', '(prefers-color-scheme: dark)']) matchMedia(medium).onchange = drawPlots;
   view(0, END);
-  if (data.focus !== null) showViolation(0);
+  if (data.focus === null) showLogs();
+  else showViolation(0);
   if (!state.selected) showOperations();
   drawPlots();
   followLink();

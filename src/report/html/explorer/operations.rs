@@ -87,17 +87,17 @@ impl Columns {
     }
 
     fn push(&mut self, operation: &Operation, characters: usize, before: &mut (u64, u64)) {
-        let (index, from) = (
-            operation.invoked.index,
-            operation.invoked.time_ns / self.unit_ns,
-        );
+        // Rounded, as in the rest of the page.
+        let unit_ns = self.unit_ns;
+        let in_units = |time_ns: u64| time_ns.saturating_add(unit_ns / 2) / unit_ns;
+        let (index, from) = (operation.invoked.index, in_units(operation.invoked.time_ns));
         self.index.push(index.saturating_sub(before.0));
         self.from.push(from.saturating_sub(before.1));
         *before = (index, from);
         self.took.push(
             operation
                 .ended
-                .map(|it| (it.time_ns / self.unit_ns).saturating_sub(from)),
+                .map(|it| in_units(it.time_ns).saturating_sub(from)),
         );
         self.process.push(operation.process);
         self.outcome
@@ -152,39 +152,55 @@ impl Columns {
     }
 }
 
-/// Divides the run into equal buckets: `[ok, fail, info, median latency, highest latency]`.
+/// Divides the run into equal buckets: `[ok, fail, info, final reads, median latency, highest latency]`.
 pub(super) fn overview(facts: &Facts) -> Json {
     let bucket_ns = facts.end_ns / BUCKETS + 1;
-    let mut buckets = vec![([0_u64; 3], Vec::new()); BUCKETS as usize];
-    for operation in &facts.operations {
+    let mut buckets = vec![([0_u64; 4], Vec::new()); BUCKETS as usize];
+    for (place, operation) in facts.operations.iter().enumerate() {
         let end_ns = operation.ended.unwrap_or(operation.invoked).time_ns;
         let (counts, latencies) = &mut buckets[(end_ns / bucket_ns).min(BUCKETS - 1) as usize];
-        counts[operation.outcome as usize] += 1;
+        let is_final = place >= facts.before_final_reads;
+        counts[if is_final {
+            3
+        } else {
+            operation.outcome as usize
+        }] += 1;
         latencies.extend(
             (operation.outcome == Outcome::Ok)
                 .then(|| end_ns.saturating_sub(operation.invoked.time_ns)),
         );
     }
-    let bucket = |([ok, fail, info], latencies): ([u64; 3], Vec<u64>)| {
+    let bucket = |([ok, fail, info, finals], latencies): ([u64; 4], Vec<u64>)| {
         let (median, highest) = Latency::of("", latencies)
             .map(|it| (us(it.p50_ns), us(it.max_ns)))
             .unzip();
-        json!([ok, fail, info, median, highest])
+        json!([ok, fail, info, finals, median, highest])
     };
     buckets.into_iter().map(bucket).collect()
 }
 
-/// Returns the longest time without an acknowledgement while clients were calling.
+/// Returns when the clients came to rest, and the time and index at which the final reads began.
+pub(super) fn ending(facts: &Facts) -> Option<Json> {
+    let (workload, finals) = facts.operations.split_at(facts.before_final_reads);
+    let first = finals.first()?.invoked;
+    let rest_ns = workload
+        .iter()
+        .filter_map(|it| it.ended)
+        .map(|it| it.time_ns)
+        .max()?;
+    Some(
+        json!({ "rest": us(rest_ns.min(first.time_ns)), "reads": us(first.time_ns), "index": first.index }),
+    )
+}
+
+/// Returns the longest time without an acknowledgement while the workload ran.
 pub(super) fn longest_gap(facts: &Facts) -> Option<[f64; 2]> {
-    let acknowledged = facts
-        .operations
+    let workload = &facts.operations[..facts.before_final_reads];
+    let acknowledged = workload
         .iter()
         .filter(|it| it.outcome == Outcome::Ok)
         .filter_map(|it| it.ended);
-    let ends = [
-        facts.operations.first()?.invoked,
-        facts.operations.last()?.invoked,
-    ];
+    let ends = [workload.first()?.invoked, workload.last()?.invoked];
     let mut times: Vec<u64> = acknowledged.chain(ends).map(|it| it.time_ns).collect();
     times.sort_unstable();
     times

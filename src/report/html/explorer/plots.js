@@ -1,6 +1,6 @@
 // Two canvases of tracks over one shared range of time. A track has a label, a height and `draw`.
 
-const LEFT = 84;
+const LEFT = 112;
 const LANES_MAX = 64;
 const clients = distinct('client');
 const kinds = [...new Set(data.faults.map((fault) => fault.kind))];
@@ -59,6 +59,17 @@ class Pen {
     if (label) this.text(ink, label, x + 4, y + height / 2 + 1, width - 8);
   }
 }
+
+const colourOf = (operation) => (operation === state.violation?.culprit ? 'bad' : operation.kind);
+
+// The colours of a node's state, and of its name.
+const ROLES = {
+  leader: ['good', 'on-bar'],
+  follower: ['grid', 'text'],
+  silent: ['page', 'muted'],
+  down: ['fault', 'on-fault'],
+  paused: ['fault', 'on-fault'],
+};
 
 const isVisible = ({ from, to }) => from <= state.to && to >= state.from;
 
@@ -125,7 +136,7 @@ function faultTrack(kind) {
     height: 20,
     draw(pen, y) {
       for (const fault of data.faults.filter((it) => it.kind === kind)) {
-        pen.bar(`f${fault.style}`, fault, y + 1, 17, fault.label);
+        pen.bar('fault', fault, y + 1, 17, fault.label, 'on-fault');
       }
     },
   };
@@ -133,11 +144,11 @@ function faultTrack(kind) {
 
 // An operation of the counterexample, joined to the node that answered it.
 function coreTrack(operation, nodes) {
-  const colour = operation === state.violation.culprit ? 'bad' : operation.outcome;
+  const colour = colourOf(operation);
   const label = [operation.text, operation.node].filter(Boolean).join(' on ');
   const node = nodes.find((track) => track.label === operation.node);
   return {
-    label: `client ${operation.client}`,
+    label: `process ${operation.process}`,
     height: 30,
     operations: [operation],
     draw(pen, y) {
@@ -154,27 +165,28 @@ function coreTrack(operation, nodes) {
 
 function nodeTrack({ name, roles, events, failures }, faults) {
   const hits = faults.filter((it) => it.nodes.split(' ').includes(name));
+  const marks = hits.filter((it) => it.mark);
+  // Events stay close to their node, unless marks lie between.
+  const below = marks.length || failures.length ? 36 : 22;
   return {
     label: name,
-    height: events.length ? 52 : 38,
+    height: below + (events.length ? 22 : 6),
     draw(pen, y) {
       pen.box('grid', LEFT, y + 10, pen.width, 1);
       roles.forEach((role, at) => {
         const span = { from: role[0], to: roles[at + 1]?.[0] ?? END };
-        const colour = { leader: 'good', follower: 'grid', silent: 'page' }[role[1]];
-        pen.bar(colour, span, y + 2, 18, roleName(role), colour === 'good' ? 'on-bar' : 'text');
+        const [colour, ink] = ROLES[role[1]] ?? [];
+        if (colour) pen.bar(colour, span, y + 2, 18, roleName(role), ink);
       });
-      for (const fault of hits.filter((it) => it.state)) {
-        pen.bar(`f${fault.style}`, fault, y + 20, 14, fault.state);
-      }
+      for (const fault of marks) pen.bar('fault', fault, y + 21, 13, fault.mark, 'on-fault');
       for (const [time, label] of failures.filter(([it]) => isVisible({ from: it, to: it }))) {
         pen.text('bad', `× ${label}`, pen.x(time) - 4, y + 28);
       }
       events.forEach(([time, label], at) => {
         if (!isVisible({ from: time, to: time })) return;
         const x = pen.x(time);
-        pen.box('text', x, y + 36, 1, 12);
-        pen.text('muted', label, x + 3, y + 43, pen.x(events[at + 1]?.[0] ?? END) - x - 6);
+        pen.box('text', x, y + below, 1, 12);
+        pen.text('muted', label, x + 3, y + below + 7, pen.x(events[at + 1]?.[0] ?? END) - x - 6);
       });
     },
   };
@@ -190,29 +202,35 @@ function clientTracks() {
   return [
     { label: 'per second', height: 110, draw: (pen, y) => drawRates(pen, y, buckets) },
     { label: 'latency', height: 110, draw: (pen, y) => drawLatencies(pen, y, buckets) },
-    { label: 'longest gap', height: 24, draw: (pen, y) => pen.bar('muted', gap, y + 2, 17, 'no answer') },
+    { label: 'longest gap', height: 24, draw: (pen, y) => pen.bar('grid', gap, y + 2, 17, 'nothing acknowledged', 'text') },
+    ...(data.ending ? [{ label: 'ending', height: 24, draw: drawEnding }] : []),
     ...kinds.map(faultTrack),
-    ...lanes.map(laneTrack),
+    ...lanes.filter((lane) => lane.length).map(laneTrack),
   ];
+}
+
+function drawEnding(pen, y) {
+  pen.bar('grid', { from: data.ending.rest, to: data.ending.reads }, y + 2, 17, 'clients rest', 'text');
+  pen.bar('final', { from: data.ending.reads, to: END }, y + 2, 17, 'final reads');
 }
 
 // Buckets of the visible time: from single operations where the page has all, else from the overview.
 function summarise(visible) {
   if (state.from < columns.complete[0] || state.to > columns.complete[1] || visible.length > 20000) {
     const width = END / data.overview.length;
-    const bucket = ([ok, fail, info, median, highest], at) =>
-      ({ from: at * width, to: (at + 1) * width, ok, fail, info, median, highest });
+    const bucket = ([ok, fail, info, final, median, highest], at) =>
+      ({ from: at * width, to: (at + 1) * width, ok, fail, info, final, median, highest });
     return data.overview.map(bucket).filter(isVisible);
   }
   const length = Math.min(Math.max(visible.length >> 3, 20), 200);
   const width = (state.to - state.from) / length;
   const buckets = Array.from({ length }, (_, at) => {
     const from = state.from + at * width;
-    return { from, to: from + width, ok: 0, fail: 0, info: 0, latencies: [] };
+    return { from, to: from + width, ok: 0, fail: 0, info: 0, final: 0, latencies: [] };
   });
-  for (const { from, to, outcome } of visible) {
+  for (const { from, to, outcome, kind } of visible) {
     const bucket = buckets[Math.floor((to - state.from) / width)];
-    if (bucket) bucket[outcome]++;
+    if (bucket) bucket[kind]++;
     if (outcome === 'ok') bucket?.latencies.push(to - from);
   }
   for (const bucket of buckets) {
@@ -223,18 +241,20 @@ function summarise(visible) {
 }
 
 function drawRates(pen, y, buckets) {
-  const most = Math.max(1, ...buckets.map((it) => it.ok + it.fail + it.info));
+  const most = Math.max(1, ...buckets.map((it) => it.ok + it.fail + it.info + it.final));
   for (const bucket of buckets) {
     let top = y + 104;
-    for (const outcome of OUTCOMES) {
-      const height = (84 * bucket[outcome]) / most;
-      pen.bar(outcome, bucket, (top -= height), height);
+    for (const kind of KINDS) {
+      const height = (84 * bucket[kind]) / most;
+      pen.bar(kind, bucket, (top -= height), height);
     }
   }
   const rate = (most * 1e6) / (buckets[0].to - buckets[0].from);
   pen.box('axis', LEFT, y + 20, pen.width, 0.5);
   pen.text('muted', `${Number(rate.toPrecision(3))}/s`, LEFT + 4, y + 11);
-  OUTCOMES.forEach((outcome, at) => pen.text(outcome, `■ ${outcome}`, 6, y + 34 + 16 * at));
+  (data.ending ? KINDS : OUTCOMES).forEach((kind, at) => {
+    pen.text(kind, `■ ${kind === 'final' ? 'final reads' : kind}`, 6, y + 34 + 16 * at);
+  });
 }
 
 function drawLatencies(pen, y, buckets) {
@@ -242,7 +262,7 @@ function drawLatencies(pen, y, buckets) {
   const low = Math.floor(Math.log10(Math.min(...timed.map((it) => it.median))));
   const high = Math.floor(Math.log10(Math.max(...timed.map((it) => it.highest)))) + 1;
   const place = (time) => y + 104 - (88 * (Math.log10(time) - low)) / (high - low);
-  for (const [at, name, colour] of [[0, 'highest', 'fail'], [1, 'median', 'ok']]) {
+  for (const [at, name, colour] of [[0, 'highest', 'text'], [1, 'median', 'ok']]) {
     for (const bucket of timed) pen.bar(colour, bucket, place(bucket[name]) - 1, 3);
     pen.text(colour, `■ ${name}`, 6, y + 34 + 16 * at);
   }
@@ -252,23 +272,27 @@ function drawLatencies(pen, y, buckets) {
   }
 }
 
-function laneTrack(lane, at) {
+// The operations of one client. It goes on as a new process after each unknown outcome.
+function laneTrack(lane) {
   const isMarked = (it) => it === state.selected || state.violation?.notes.has(it.index);
+  const processes = new Set([...lane.filter(isMarked), ...lane].map((it) => it.process));
   return {
-    label: `client ${clients[at]}${at + LANES_MAX < clients.length ? ', …' : ''}`,
+    label: `process ${[...processes].slice(0, 8).join(', ')}`,
     height: 20,
     operations: lane,
     draw(pen, y) {
       // Of operations closer than two pixels, one of each outcome is drawn.
-      const free = { ok: 0, fail: 0, info: 0 };
+      const free = { ok: 0, fail: 0, info: 0, final: 0 };
       for (const operation of lane) {
         const end = pen.x(operation.to);
-        if (end < free[operation.outcome]) continue;
-        free[operation.outcome] = end + 2;
-        pen.bar(operation.outcome, operation, y + 2, 15, operation.text);
+        if (end < free[operation.kind]) continue;
+        free[operation.kind] = end + 2;
+        pen.bar(operation.kind, operation, y + 2, 15, operation.text);
       }
       for (const it of lane.filter(isMarked)) {
-        pen.bar(it === state.selected ? 'text' : 'bad', it, y, 19, it.text);
+        const x = pen.x(it.from);
+        pen.box('text', x - 2, y, Math.max(pen.x(it.to) - x - 1, 1) + 4, 19);
+        pen.bar(colourOf(it), it, y + 2, 15, it.text);
       }
     },
   };

@@ -4,6 +4,8 @@ const $ = (selector) => document.querySelector(selector);
 const data = JSON.parse($('#data').textContent);
 const columns = JSON.parse($('#columns').textContent);
 const OUTCOMES = ['ok', 'fail', 'info'];
+// The harness's own last reads are drawn apart from the workload's outcomes.
+const KINDS = [...OUTCOMES, 'final'];
 const END = data.end || 1;
 
 const operations = decode();
@@ -12,6 +14,7 @@ const violations = data.violations.map((violation) => ({
   operations: violation.operations.map(byIndex).filter(Boolean),
   culprit: byIndex(violation.operations[violation.culprit]),
   notes: new Map(violation.notes),
+  order: new Map(violation.order),
 }));
 
 const state = {
@@ -22,6 +25,8 @@ const state = {
   // The operations that pass the filters, and the first of them in the table.
   listed: operations,
   first: 0,
+  // The first log line in its table, among those that pass the filters.
+  firstLine: 0,
 };
 
 function decode() {
@@ -42,6 +47,7 @@ function decode() {
       isOpen: took === null,
       client: data.clients ? process % data.clients : process,
       outcome: OUTCOMES[columns.outcome[at]],
+      kind: index >= data.ending?.index ? 'final' : OUTCOMES[columns.outcome[at]],
       key: columns.names[columns.key[at]],
       node: columns.names[columns.node[at]],
       detail: columns.names[columns.detail[at]],

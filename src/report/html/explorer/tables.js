@@ -1,8 +1,8 @@
 // The tables and sentences. Data only ever becomes text nodes.
 
 const ROWS = 60;
-const LOG_MARGIN = 500000;
-const FILTERS = ['key', 'client', 'node', 'outcome'];
+const LOG_ROWS = 300;
+const FILTERS = ['key', 'process', 'node', 'outcome'];
 
 function element(name, content, properties) {
   const made = Object.assign(document.createElement(name), properties);
@@ -19,12 +19,11 @@ function fill(section, rows, className) {
   box.scrollTop = (box.querySelector(className)?.offsetTop ?? 0) - (2 * box.clientHeight) / 3;
 }
 
-const isWrite = ({ text, outcome }) => outcome !== 'fail' && !/^(read|get)\b| → false$/.test(text);
+const range = (first, shown, all) => `${first + Math.min(shown.length, 1)} to ${first + shown.length} of ${all.length}`;
 
-function valueAfter({ text, outcome }) {
-  const match = /^(?:write|put|read →|get →) (.*)$|^cas .* to (.*) → true$/.exec(text);
-  return outcome === 'ok' && match ? (match[1] ?? match[2]) : '';
-}
+const tint = (operation) => (operation === state.violation.culprit ? 'bad-row' : 'marked');
+
+const isWrite = ({ text, outcome }) => outcome !== 'fail' && !/^(read|get)\b| → false$/.test(text);
 
 function applyFilters() {
   const chosen = FILTERS.map((name) => [name, $(`#filter-${name}`).value]).filter(([, it]) => it);
@@ -44,14 +43,14 @@ function showOperations(first = selectedPosition() - ROWS + 10) {
   const rows = shown.map((it) => {
     const note = violation?.notes.get(it.index);
     const link = element('a', it.index, { href: `#op-${it.index}` });
-    const cells = [link, ms(it.from), it.isOpen ? '?' : ms(it.to), it.client, it.node, it.key];
-    cells.push(element('code', it.text), it.outcome, valueAfter(it), note ?? it.detail);
-    return row(cells, `${note ? 'bad-row' : ''} ${it === selected ? 'selected' : ''}`);
+    const cells = [link, ms(it.from), it.isOpen ? '?' : ms(it.to), it.process, it.node, it.key];
+    cells.push(element('code', it.text), it.outcome, violation?.order.get(it.index) ?? '');
+    cells.push(note ?? [it.kind === 'final' && 'final read', it.detail].filter(Boolean).join('; '));
+    return row(cells, `${note ? tint(it) : ''} ${it === selected ? 'selected' : ''}`);
   });
   fill('#operations', rows, '.selected');
-  const range = `${state.first + Math.min(shown.length, 1)} to ${state.first + shown.length}`;
   const partial = ` (this page has ${operations.length} of the run's ${columns.total} operations)`;
-  $('#count').value = `${range} of ${listed.length}${operations.length < columns.total ? partial : ''}`;
+  $('#count').value = `${range(state.first, shown, listed)}${operations.length < columns.total ? partial : ''}`;
 }
 
 function showSelected() {
@@ -61,8 +60,8 @@ function showSelected() {
   const facts = [
     `${it.text}${it.key && ` on key ${it.key}`}: ${it.outcome}`,
     it.detail,
-    `client ${it.client}, process ${it.process}`,
-    it.node && `node ${it.node}${role ? ` (last seen as ${roleName(role)})` : ''}`,
+    `process ${it.process}`,
+    it.node && `node ${it.node}${role && role[1] !== 'unknown' ? ` (last seen as ${roleName(role)})` : ''}`,
     `invoked at ${ms(it.from)} ms, ${it.isOpen ? 'never completed' : `took ${duration(it.to - it.from)}`}`,
     ...faults.map((fault) => `during fault ${fault.label}`),
   ];
@@ -70,22 +69,33 @@ function showSelected() {
   $('#selected').replaceChildren(link, `: ${facts.filter(Boolean).join('; ')}.`);
 }
 
-// Shows the log lines around these times, with the violation's operations between them.
-function showLogs(times) {
-  const lines = data.logs ?? [];
-  const isNear = ([at]) => times.some((time) => Math.abs(at - time) <= LOG_MARGIN);
-  const before = new Map();
-  for (const line of lines.filter((it) => !isNear(it) && it[0] < Math.max(...times))) {
-    before.set(line[1], [...(before.get(line[1]) ?? []).slice(-1), line]);
-  }
-  const ofLine = (className) => ([at, file, number, text]) =>
-    [at, row([at / 1000, `${file}:${number}`, element('code', text)], className)];
+// Shows the log lines that pass the filters, from `first` on or else around the violation.
+function showLogs(first) {
+  if (!data.logs?.lines.length) return;
+  const { files, lines, total } = data.logs;
+  const [wanted, file] = [$('#log-search').value.toLowerCase(), $('#log-file').value];
+  const passes = (line) => (!file || files[line[1]][0] === file) && line[3].toLowerCase().includes(wanted);
+  const found = lines.filter(passes);
+  const focus = state.violation?.story?.[1] ?? data.focus ?? END;
+  const nearest = search(found, ([at]) => at <= focus);
+  state.firstLine = Math.max(Math.min(first ?? nearest - (2 * LOG_ROWS) / 3, found.length - LOG_ROWS), 0);
+  const shown = found.slice(state.firstLine, state.firstLine + LOG_ROWS);
+  const ofLine = (line) => {
+    const [at, place, number, text] = line;
+    // Browsers scroll to such a text fragment. They take a hyphen for syntax.
+    const fragment = encodeURIComponent(text.trim().toWellFormed?.() ?? '').replaceAll('-', '%2D');
+    const link = element('a', `${files[place][0]}:${number}`, { href: `${files[place][1]}#:~:text=${fragment}` });
+    return [at, row([at / 1000, link, element('code', text)], line === found[nearest - 1] ? 'nearest' : '')];
+  };
   const ofOperation = (it) =>
-    [it.to, row([ms(it.to), `client ${it.client} on ${it.node}`, `${it.text}: ${it.outcome}`], 'bad-row')];
-  const rows = [...[...before.values()].flat().map(ofLine('muted')), ...lines.filter(isNear).map(ofLine(''))];
-  $('#logs').hidden = rows.length === 0;
-  rows.push(...(state.violation?.operations ?? []).map(ofOperation));
-  fill('#logs', rows.sort(([a], [b]) => a - b).map(([, it]) => it), '.bad-row');
+    [it.to, row([ms(it.to), `process ${it.process} on ${it.node}`, `${it.text}: ${it.outcome}`], tint(it))];
+  const [from, to] = [found[state.firstLine - 1]?.[0] ?? 0, found[state.firstLine + LOG_ROWS]?.[0] ?? END];
+  const between = wanted ? [] : (state.violation?.operations ?? []).filter((it) => it.to >= from && it.to <= to);
+  const rows = [...shown.map(ofLine), ...between.map(ofOperation)];
+  $('#logs').hidden = false;
+  fill('#logs', rows.sort(([a], [b]) => a - b).map(([, it]) => it), '.nearest');
+  const partial = ` (this page has ${lines.length} of the logs' ${total} lines; the files have the others)`;
+  $('#log-count').value = `${range(state.firstLine, shown, found)}${lines.length < total ? partial : ''}`;
 }
 
 function showView() {

@@ -101,7 +101,7 @@ fn an_unwritable_store_still_gives_a_summary_and_junit() {
     let campaign = Campaign::of_cell(Cell::new(Plan::default(), None), 5, rules);
     let (summary, error) = campaign.run(file.path(), &Interrupt::default(), &mut |_| {});
     assert!(error.is_some() && render(&summary).contains("1 of 5 runs"));
-    assert_eq!(write(&summary, file.path(), junit.path()).len(), 2);
+    assert_eq!(write(&summary, file.path(), junit.path()).len(), 3);
     assert!(
         std::fs::read_to_string(junit)
             .unwrap()

@@ -1,6 +1,7 @@
 //! The store in a browser: a read-only HTTP server for the files below one folder.
 
 mod listing;
+mod nights;
 
 use std::convert::Infallible;
 use std::fs::File;

@@ -1,22 +1,21 @@
-//! A folder of the store as a page: its runs and campaigns, newest first, and its other files.
+//! A folder of the store as a page: its nights, its runs and campaigns, and its other files.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use maud::{DOCTYPE, Markup, PreEscaped, html};
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use maud::{Markup, html};
 
-use crate::report::html::STYLE;
+use super::nights::Nights;
+use crate::report::html::{badge, document, href};
 use crate::store::catalog::{self, Entry, FIELDS};
 use crate::store::log_times::logs_in;
-use crate::terminal::{harmless, shortened};
-
-const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.');
+use crate::terminal::shortened;
 
 const FILTERS: [&str; 6] = ["verdict", "cause", "system", "workload", "bug", "seed"];
 
-/// The query may have a value for each filter, and a field to `sort` by.
+/// The query may have a value for each filter, and a field to `sort` by. With `night`, it asks for
+/// the page of the night that began then.
 pub(super) fn page(store: &Path, folder: &Path, query: &str) -> io::Result<String> {
     let query: BTreeMap<_, _> = form_urlencoded::parse(query.as_bytes()).collect();
     let asked = |name: &str| query.get(name).map(|it| &**it).filter(|it| !it.is_empty());
@@ -26,13 +25,19 @@ pub(super) fn page(store: &Path, folder: &Path, query: &str) -> io::Result<Strin
         .map(|entry| entry.path())
         .collect();
     paths.sort();
-    let mut entries = Vec::new();
-    paths.retain(|path| Entry::read(path).map(|entry| entries.push(entry)).is_none());
-    let own = Entry::read(folder);
-    let is_live = entries
+    let own = Entry::read(folder).filter(|it| !it.is_campaign);
+    let entries = catalog::below(folder);
+    paths.retain(|path| entries.iter().all(|entry| entry.path != *path));
+    let nights = Nights::of(store, &entries);
+    if let Some(began) = asked("night") {
+        return nights.page(began).ok_or(io::ErrorKind::NotFound.into());
+    }
+    // A campaign lasts for hours, in which the pages above its folder must stay usable.
+    let mut runs = entries
         .iter()
-        .chain(&own)
-        .any(|entry| entry.field("verdict") == "running");
+        .filter(|it| !it.is_campaign && it.path.parent() == Some(folder))
+        .chain(&own);
+    let is_live = runs.any(|run| run.field("verdict") == "running");
     let form = (!entries.is_empty()).then(|| form(&entries, asked));
     let filters: Vec<_> = FILTERS
         .iter()
@@ -45,33 +50,23 @@ pub(super) fn page(store: &Path, folder: &Path, query: &str) -> io::Result<Strin
         .ok()
         .filter(|it| it.starts_with(store))
         .map(|it| logs_in(&it));
-    let page = html! {
-        (DOCTYPE)
-        html lang="en" {
-            head {
-                meta charset="utf-8";
-                meta name="viewport" content="width=device-width, initial-scale=1";
-                @if is_live { meta http-equiv="refresh" content="2"; }
-                title { (name(folder)) }
-                style { (PreEscaped(STYLE)) }
-            }
-            body {
-                h1 { (name(folder)) }
-                @if let Some(parent) = folder.parent().filter(|_| folder != store) {
-                    p { "in " a href=(url(store, parent)) { (name(parent)) } }
-                }
-                @if let Some(own) = own { (table(store, &[own])) }
-                @if let Some(form) = &form { (form) (table(store, &entries)) }
-                ul {
-                    @for path in paths.iter().chain(logs.iter().flatten()) {
-                        li { a href=(url(store, path)) { (path.strip_prefix(folder).unwrap_or(path).display()) } }
-                    }
-                }
-                @if form.is_none() && paths.is_empty() { p { "This folder is empty." } }
+    let body = html! {
+        h1 { (name(folder)) }
+        @if let Some(parent) = folder.parent().filter(|_| folder != store) {
+            p { "in " a href=(url(store, parent)) { (name(parent)) } }
+        }
+        (nights.overview(&filters))
+        @if let Some(own) = own { (table(store, &[own])) }
+        @if let Some(form) = &form { h2 { "Runs and campaigns" } (form) (table(store, &entries)) }
+        ul {
+            @for path in paths.iter().chain(logs.iter().flatten()) {
+                li { a href=(url(store, path)) { (path.strip_prefix(folder).unwrap_or(path).display()) } }
             }
         }
+        @if form.is_none() && paths.is_empty() { p { "This folder is empty." } }
     };
-    Ok(harmless(&page.into_string()).into_owned())
+    let head = html! { @if is_live { meta http-equiv="refresh" content="2"; } };
+    Ok(document(&name(folder), &head, &body))
 }
 
 fn form<'a>(entries: &[Entry], asked: impl Fn(&str) -> Option<&'a str>) -> Markup {
@@ -88,7 +83,7 @@ fn form<'a>(entries: &[Entry], asked: impl Fn(&str) -> Option<&'a str>) -> Marku
     };
     html! {
         form.controls {
-            @for name in FILTERS { (choice(name, "all", entries.iter().map(|it| it.field(name)).collect())) }
+            @for name in FILTERS { (choice(name, "all", entries.iter().flat_map(|it| it.field(name).split(',')).collect())) }
             (choice("sort", "newest first", FILTERS.into()))
             button { "Show" }
         }
@@ -104,9 +99,9 @@ fn table(store: &Path, entries: &[Entry]) -> Markup {
     html! {
         section.wide { table {
             tr { @for field in FIELDS { th { (field) } } }
-            @for Entry { path, fields: [verdict, others @ ..], reason } in entries {
+            @for Entry { path, fields: [verdict, others @ ..], reason, .. } in entries {
                 tr.nowrap {
-                    td { span.badge.(verdict) { (verdict) } }
+                    td { (badge(verdict)) }
                     @for field in others { td title=(field) { (shortened(field, 24)) } }
                 }
                 tr {
@@ -115,9 +110,7 @@ fn table(store: &Path, entries: &[Entry]) -> Markup {
                         @for (file, text) in files {
                             @if path.join(file).is_file() { a href=(url(store, &path.join(file))) { (text) } " " }
                         }
-                        a href=(url(store, path)) title=(name(path)) {
-                            (if path.join("campaign.json").exists() { "campaign" } else { "logs and files" })
-                        }
+                        a href=(url(store, path)) { (path.strip_prefix(store).unwrap_or(path).display()) "/" }
                         " " a href={ (url(store, path)) "?archive" } download={ (name(path)) ".tar" } { "archive" }
                         @if let Some(reason) = reason { " " span.muted { (reason) } }
                     }
@@ -134,8 +127,6 @@ fn name(path: &Path) -> String {
         .into_owned()
 }
 
-fn url(store: &Path, path: &Path) -> String {
-    let inside = path.strip_prefix(store).unwrap_or(path).to_string_lossy();
-    let inside = inside.replace(std::path::MAIN_SEPARATOR, "/");
-    format!("/{}", utf8_percent_encode(&inside, ESCAPED))
+pub(super) fn url(store: &Path, path: &Path) -> String {
+    format!("/{}", href(path.strip_prefix(store).unwrap_or(path)))
 }
