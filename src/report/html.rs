@@ -216,10 +216,14 @@ impl Page<'_> {
     /// The tables of faults, versions and leaders.
     fn cluster(&self, facts: &Facts) -> Markup {
         let versions = versions(self.history);
+        let load = match &self.history.header.run {
+            Some(run) if run.clients == 0 => "tests",
+            _ => "operations",
+        };
         html! {
             section.wide {
                 h2 { "Faults" }
-                (tables::coverage(&coverage(self.history), self.unavailable))
+                (tables::coverage(&coverage(self.history), self.unavailable, load))
                 (tables::faults(facts))
                 @if !versions.is_empty() { h2 { "Versions" } (tables::versions(&versions)) }
                 h2 { "Leaders" }

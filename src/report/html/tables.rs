@@ -115,15 +115,19 @@ pub(super) fn core(found: &Counterexample) -> Markup {
     }
 }
 
-/// Renders the fault coverage and the unavailable fault kinds.
-pub(super) fn coverage(kinds: &[KindCoverage], unavailable: &[UnavailableFault]) -> Markup {
+/// Renders the fault coverage and the unavailable fault kinds. `load` names what ran meanwhile.
+pub(super) fn coverage(
+    kinds: &[KindCoverage],
+    unavailable: &[UnavailableFault],
+    load: &str,
+) -> Markup {
     html! {
         @if !kinds.is_empty() || !unavailable.is_empty() {
             table.narrow {
                 thead {
                     tr {
                         th { "kind" } th.number { "injected" } th.number { "effective" }
-                        th.number { "operations meanwhile" } th.number { "leader changes" }
+                        th.number { (load) " meanwhile" } th.number { "leader changes" }
                     }
                 }
                 tbody {
