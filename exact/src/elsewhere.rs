@@ -1,0 +1,17 @@
+//! Stands in for the engine where it cannot run.
+
+use std::io;
+use std::process::Command;
+
+use basics::{Error, Result};
+
+use crate::{Settings, Switch};
+
+/// Fails.
+pub fn supervise(_: &Settings, _: Command, _: Box<dyn Switch>) -> Result<u8> {
+    Err(Error::failed("deterministic runs need Linux on x86-64"))
+}
+
+pub(crate) fn exchange(_: &[u8]) -> io::Result<Vec<u8>> {
+    Err(io::ErrorKind::Unsupported.into())
+}

@@ -1,0 +1,126 @@
+//! What `/proc` says of a traced thread.
+
+use std::fs;
+use std::io;
+use std::time::Duration;
+
+use nix::time::clock_getcpuclockid;
+use nix::unistd::Pid;
+use syscalls::Sysno;
+
+use super::Tracee;
+
+/// From `/proc/ID/status`. Signal n is bit n - 1.
+#[derive(Debug)]
+pub struct Status {
+    pub process: Tracee,
+    /// Its IDs, from the supervisor's PID namespace to its own.
+    pub ids: Vec<i32>,
+    /// The signals that wait for it or for its process.
+    pub pending: u64,
+    pub blocked: u64,
+    pub ignored: u64,
+    pub caught: u64,
+}
+
+/// What a thread does that is not stopped.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Activity {
+    /// It runs, or wants to.
+    Busy,
+    /// It waits for the answer of a FUSE disk.
+    Requesting,
+    /// It waits for a file or a page that such a request may have locked.
+    Queued,
+    /// It waits for the machine.
+    Io,
+    /// It waits for anything else.
+    Asleep,
+    /// It has exited, but cannot be reaped yet.
+    Exited,
+}
+
+impl Tracee {
+    fn proc_text(self, file: &str) -> io::Result<String> {
+        let bytes = fs::read(format!("/proc/{}/{file}", self.0))?;
+        Ok(String::from_utf8_lossy(&bytes).into_owned())
+    }
+
+    /// Reads a link in its folder. Returns nothing if there is none.
+    pub fn link(self, file: &str) -> String {
+        let target = fs::read_link(format!("/proc/{}/{file}", self.0)).unwrap_or_default();
+        target.to_string_lossy().into_owned()
+    }
+
+    pub fn name(self) -> String {
+        self.proc_text("comm").unwrap_or_default().trim().to_owned()
+    }
+
+    /// Returns the name of its namespace of this kind.
+    pub fn namespace(self, kind: &str) -> String {
+        self.link(&format!("ns/{kind}"))
+    }
+
+    pub fn status(self) -> io::Result<Status> {
+        let text = self.proc_text("status")?;
+        let mask = |name| u64::from_str_radix(field(&text, name), 16).unwrap_or_default();
+        let ids = field(&text, "NSpid:").split_whitespace();
+        Ok(Status {
+            process: Tracee(field(&text, "Tgid:").parse().map_err(io::Error::other)?),
+            ids: ids.filter_map(|it| it.parse().ok()).collect(),
+            pending: mask("SigPnd:") | mask("ShdPnd:"),
+            blocked: mask("SigBlk:"),
+            ignored: mask("SigIgn:"),
+            caught: mask("SigCgt:"),
+        })
+    }
+
+    /// Returns a number that the kernel tells about one of its descriptors.
+    pub fn descriptor_fact(self, fd: i32, name: &str) -> Option<i32> {
+        let text = self.proc_text(&format!("fdinfo/{fd}")).ok()?;
+        field(&text, name).parse().ok()
+    }
+
+    pub fn activity(self) -> Activity {
+        let state = || {
+            let stat = self.proc_text(&format!("task/{}/stat", self.0)).ok()?;
+            stat.rsplit_once(") ")?.1.chars().next()
+        };
+        let Some(asleep @ ('S' | 'D')) = state() else {
+            return match state() {
+                Some('Z') => Activity::Exited,
+                Some('R' | 'S' | 'D') => Activity::Busy,
+                _ => Activity::Io,
+            };
+        };
+        let function = self.proc_text("wchan").unwrap_or_default();
+        let is_in = |names: &[&str]| names.iter().any(|it| function.contains(it));
+        if is_in(&["fuse", "request_wait_answer"]) {
+            Activity::Requesting
+        } else if is_in(&["rwsem", "folio", "_page"]) {
+            Activity::Queued
+        } else if asleep == 'S' && state() == Some('S') {
+            Activity::Asleep
+        } else {
+            Activity::Io
+        }
+    }
+
+    /// Returns the name of the call in which it sleeps.
+    pub fn blocking_call(self) -> &'static str {
+        let text = self.proc_text("syscall").unwrap_or_default();
+        let number = text.split(' ').next().and_then(|it| it.parse().ok());
+        number.and_then(Sysno::new).map_or("a call", |it| it.name())
+    }
+
+    /// Returns the processor time of this process.
+    pub fn processor_time(self) -> Duration {
+        let time = clock_getcpuclockid(Pid::from_raw(self.0)).and_then(|it| it.now());
+        time.map(Duration::from).unwrap_or_default()
+    }
+}
+
+fn field<'a>(text: &'a str, name: &str) -> &'a str {
+    let mut values = text.lines().filter_map(|line| line.strip_prefix(name));
+    values.next().unwrap_or_default().trim()
+}

@@ -1,0 +1,379 @@
+//! What programs can do with their sockets.
+
+use std::net::{Ipv4Addr, SocketAddrV4};
+use std::ops::Range;
+use std::os::fd::{AsRawFd, OwnedFd};
+
+use nix::errno::Errno;
+use nix::sys::epoll::{EpollEvent, EpollFlags};
+use nix::sys::socket::{UnixAddr, connect, recv, setsockopt, sockopt};
+
+use super::socket::{NO_ADDRESS, Options, QUIETLY, Role, Socket, SocketId};
+use super::tcp::Tcp;
+use super::{Connection, Ends, Net, Owner};
+use crate::Body;
+use crate::engine::HOME;
+
+/// The ports that a host chooses from, as in Linux.
+const FREE_PORTS: Range<u32> = 32_768..61_000;
+
+/// What the kernel holds for a program to read. It doubles this, and every machine allows the result.
+const KERNEL_BUFFER_BYTES: usize = 106_496;
+
+const DATAGRAM_BYTES_MAX: usize = 65_507;
+
+pub(super) fn hub_path() -> String {
+    format!("{HOME}/hub")
+}
+
+impl Net {
+    pub fn find(&self, link: &str) -> Option<SocketId> {
+        self.links.get(link).copied()
+    }
+
+    /// Returns a socket, unless a program has closed one of its copies after it had ended.
+    fn socket(&mut self, id: SocketId) -> nix::Result<&mut Socket> {
+        self.sockets.get_mut(&id).ok_or(Errno::ENOTCONN)
+    }
+
+    pub(super) fn ends_of(&self, id: SocketId) -> Option<Ends> {
+        let socket = self
+            .sockets
+            .get(&id)
+            .filter(|it| matches!(it.role, Role::Connected))?;
+        Some((socket.host, socket.local, socket.peer?))
+    }
+
+    fn tcp(&mut self, id: SocketId) -> Option<(Ends, &mut Tcp)> {
+        let ends = self.ends_of(id)?;
+        Some((ends, &mut self.connections.get_mut(&ends)?.tcp))
+    }
+
+    /// Takes over a program's new Unix socket.
+    pub fn open(
+        &mut self,
+        host: usize,
+        link: String,
+        copy: &OwnedFd,
+        is_udp: bool,
+    ) -> nix::Result<SocketId> {
+        connect(copy.as_raw_fd(), &UnixAddr::new(&*hub_path())?)?;
+        let (end, _) = self.hub.accept().map_err(|_| Errno::EMFILE)?;
+        setsockopt(copy, sockopt::SndBuf, &0)?;
+        setsockopt(&end, sockopt::SndBuf, &KERNEL_BUFFER_BYTES)?;
+        self.made += 1;
+        let id = SocketId(self.made);
+        self.ends
+            .add(&end, EpollEvent::new(EpollFlags::empty(), id.0))?;
+        self.links.insert(link.clone(), id);
+        self.sockets
+            .insert(id, Socket::new(link, host, end, is_udp));
+        Ok(id)
+    }
+
+    /// Takes in that this socket is about to be closed, or those of a process that has died.
+    pub fn expect_close(&mut self, id: Option<SocketId>) {
+        self.may_have_closed = true;
+        // The supervisor has no end through which it would see that of one that has ended.
+        if let Some(id) = id.filter(|id| self.sockets.get(id).is_some_and(|it| it.end.is_none())) {
+            self.close(id, false, 0);
+        }
+    }
+
+    pub fn is_udp(&self, id: SocketId) -> bool {
+        self.sockets.get(&id).is_some_and(Socket::is_udp)
+    }
+
+    pub fn options(&mut self, id: SocketId) -> nix::Result<&mut Options> {
+        Ok(&mut self.socket(id)?.options)
+    }
+
+    pub fn take_error(&mut self, id: SocketId) -> Option<Errno> {
+        self.socket(id).ok()?.error.take()
+    }
+
+    /// Returns a socket's own address, and its peer's once it is connected.
+    pub fn addresses(&mut self, id: SocketId) -> (SocketAddrV4, Option<SocketAddrV4>) {
+        let is_calling = self.tcp(id).is_some_and(|(_, tcp)| !tcp.is_open());
+        (self.socket(id)).map_or((NO_ADDRESS, None), |it| {
+            (it.local, it.peer.filter(|_| !is_calling))
+        })
+    }
+
+    /// Returns the sockets of a host that are bound to this address, and not to a TCP peer.
+    fn bound(
+        &self,
+        host: usize,
+        address: SocketAddrV4,
+        is_udp: bool,
+    ) -> impl Iterator<Item = (&SocketId, &Socket)> {
+        self.sockets.iter().filter(move |(_, it)| {
+            let ips = [it.local.ip(), address.ip()];
+            (it.host, it.local.port(), it.is_udp()) == (host, address.port(), is_udp)
+                && !matches!(it.role, Role::Connected | Role::Ended)
+                && (ips[0] == ips[1] || ips.iter().any(|it| it.is_unspecified()))
+        })
+    }
+
+    pub(super) fn listener(&self, (host, local, _): Ends) -> Option<SocketId> {
+        let mut bound = self.bound(host, local, false);
+        bound
+            .find(|(_, it)| matches!(it.role, Role::Listening(_)))
+            .map(|(id, _)| *id)
+    }
+
+    pub fn bind(&mut self, id: SocketId, mut address: SocketAddrV4) -> nix::Result<()> {
+        let it = self.socket(id)?;
+        let (host, is_udp, shares_port) = (it.host, it.is_udp(), it.options.shares_port);
+        if it.local.port() != 0 {
+            return Err(Errno::EINVAL);
+        }
+        if !address.ip().is_unspecified() && !self.is_own(host, *address.ip()) {
+            return Err(Errno::EADDRNOTAVAIL);
+        }
+        if address.port() == 0 {
+            address.set_port(self.free_port(host)?);
+        }
+        if self
+            .bound(host, address, is_udp)
+            .any(|(_, it)| !(shares_port && it.options.shares_port))
+        {
+            return Err(Errno::EADDRINUSE);
+        }
+        self.socket(id)?.local = address;
+        Ok(())
+    }
+
+    fn free_port(&mut self, host: usize) -> nix::Result<u16> {
+        for _ in FREE_PORTS {
+            let chosen = &mut self.hosts[host].ports_chosen;
+            *chosen += 1;
+            let port = (FREE_PORTS.start + *chosen % FREE_PORTS.len() as u32) as u16;
+            let of_sockets = self
+                .sockets
+                .values()
+                .filter(|it| it.end.is_some())
+                .map(|it| (it.host, it.local));
+            let mut taken = of_sockets.chain(self.connections.keys().map(|it| (it.0, it.1)));
+            if taken.all(|(of, address)| (of, address.port()) != (host, port)) {
+                return Ok(port);
+            }
+        }
+        Err(Errno::EADDRNOTAVAIL)
+    }
+
+    /// Gives a socket a port if it has none. Returns the ends of its way to `to`.
+    fn route(&mut self, id: SocketId, mut to: SocketAddrV4) -> nix::Result<Ends> {
+        if to.ip().is_unspecified() {
+            to.set_ip(Ipv4Addr::LOCALHOST);
+        }
+        let host = self.socket(id)?.host;
+        let source = self.source(host, *to.ip())?;
+        if self.socket(id)?.local.port() == 0 {
+            self.bind(id, NO_ADDRESS)?;
+        }
+        let mut from = self.socket(id)?.local;
+        if from.ip().is_unspecified() {
+            from.set_ip(source);
+        }
+        Ok((host, from, to))
+    }
+
+    pub fn listen(&mut self, id: SocketId) -> nix::Result<()> {
+        if self.socket(id)?.local.port() == 0 {
+            self.bind(id, NO_ADDRESS)?;
+        }
+        let socket = self.socket(id)?;
+        match socket.role {
+            Role::Unconnected => socket.role = Role::Listening(Default::default()),
+            Role::Listening(_) => {}
+            _ => return Err(Errno::EINVAL),
+        }
+        Ok(())
+    }
+
+    pub fn has_caller(&mut self, id: SocketId) -> nix::Result<bool> {
+        match &self.socket(id)?.role {
+            Role::Listening(queue) => Ok(!queue.is_empty()),
+            _ => Err(Errno::EINVAL),
+        }
+    }
+
+    /// Gives a listener's first connection to a new socket. Returns the caller's address.
+    pub fn accept(
+        &mut self,
+        listener: SocketId,
+        copy: &OwnedFd,
+        id: SocketId,
+        now_ns: u64,
+    ) -> nix::Result<SocketAddrV4> {
+        let Role::Listening(queue) = &mut self.socket(listener)?.role else {
+            return Err(Errno::EINVAL);
+        };
+        let ends = queue.pop_front().ok_or(Errno::EAGAIN)?;
+        recv(copy.as_raw_fd(), &mut [0], QUIETLY)?;
+        self.socket(id)?.options.patience_ns = self.socket(listener)?.options.patience_ns;
+        self.attach(id, ends, now_ns)?;
+        Ok(ends.2)
+    }
+
+    fn attach(&mut self, id: SocketId, ends: Ends, now_ns: u64) -> nix::Result<()> {
+        let socket = self.socket(id)?;
+        (socket.role, socket.local, socket.peer) = (Role::Connected, ends.1, Some(ends.2));
+        self.connections
+            .entry(ends)
+            .and_modify(|it| it.owner = Owner::Socket(id));
+        self.pump(ends, now_ns);
+        Ok(())
+    }
+
+    /// Begins a connection, or tells how far it has come. Returns what a call would without blocking.
+    pub fn connect(
+        &mut self,
+        id: SocketId,
+        copy: &OwnedFd,
+        to: SocketAddrV4,
+        now_ns: u64,
+    ) -> Errno {
+        if let Some((_, tcp)) = self.tcp(id) {
+            return if tcp.is_open() {
+                Errno::EISCONN
+            } else {
+                Errno::EALREADY
+            };
+        }
+        let mut begin = || {
+            let socket = self.socket(id)?;
+            if !matches!(socket.role, Role::Unconnected) {
+                return Err(socket.error.take().unwrap_or(Errno::ECONNABORTED));
+            }
+            let (ends, owner) = (self.route(id, to)?, Owner::Socket(id));
+            if self.connections.contains_key(&ends) {
+                return Err(Errno::EADDRNOTAVAIL);
+            }
+            self.socket(id)?.clog(copy);
+            self.connections.insert(
+                ends,
+                Connection {
+                    tcp: Tcp::calling(),
+                    owner,
+                },
+            );
+            self.attach(id, ends, now_ns)
+        };
+        begin().err().unwrap_or(Errno::EINPROGRESS)
+    }
+
+    pub fn shutdown(
+        &mut self,
+        id: SocketId,
+        reads: bool,
+        writes: bool,
+        now_ns: u64,
+    ) -> nix::Result<()> {
+        let socket = self.socket(id)?;
+        if let Role::Listening(queue) = &mut socket.role {
+            // This is how a thread ends the `accept` of another.
+            let queue = std::mem::take(queue);
+            socket.end(None);
+            queue
+                .into_iter()
+                .for_each(|it| self.disown(it, true, now_ns));
+            return Ok(());
+        }
+        let (ends, tcp) = self.tcp(id).ok_or(Errno::ENOTCONN)?;
+        if writes {
+            tcp.finish();
+        }
+        if reads {
+            self.socket(id)?.shut_reading();
+        }
+        self.pump(ends, now_ns);
+        Ok(())
+    }
+
+    /// Returns whether more can arrive. If the program has read all, it gets any error now.
+    pub fn may_receive(&mut self, id: SocketId, has_read_all: bool) -> nix::Result<bool> {
+        let socket = self.socket(id)?;
+        match socket.role {
+            Role::Connected => Ok(!socket.is_read_shut),
+            Role::Ended => socket
+                .error
+                .take_if(|_| has_read_all)
+                .map_or(Ok(false), Err),
+            _ => Err(Errno::ENOTCONN),
+        }
+    }
+
+    /// Returns how many bytes a connection takes now.
+    pub fn room(&mut self, id: SocketId) -> nix::Result<usize> {
+        let room = self.tcp(id).and_then(|(_, tcp)| tcp.room());
+        room.ok_or_else(|| self.take_error(id).unwrap_or(Errno::EPIPE))
+    }
+
+    /// Sends bytes for which there is room.
+    pub fn write(&mut self, id: SocketId, copy: &OwnedFd, bytes: &[u8], now_ns: u64) {
+        let Some((ends, tcp)) = self.tcp(id) else {
+            return;
+        };
+        let (written, is_full) = (tcp.write(bytes), tcp.room() == Some(0));
+        self.messages
+            .sent_up_to(ends.1, ends.2, written, bytes.len(), now_ns);
+        if is_full {
+            self.sockets.entry(id).and_modify(|it| it.clog(copy));
+        }
+        self.pump(ends, now_ns);
+    }
+
+    pub fn set_peer(&mut self, id: SocketId, peer: Option<SocketAddrV4>) -> nix::Result<()> {
+        let ends = peer.map(|to| self.route(id, to)).transpose()?;
+        let socket = self.socket(id)?;
+        (socket.local, socket.peer) = (ends.map_or(socket.local, |it| it.1), ends.map(|it| it.2));
+        Ok(())
+    }
+
+    pub fn send_datagram(
+        &mut self,
+        id: SocketId,
+        to: Option<SocketAddrV4>,
+        datagram: Vec<u8>,
+        now_ns: u64,
+    ) -> nix::Result<()> {
+        if datagram.len() > DATAGRAM_BYTES_MAX {
+            return Err(Errno::EMSGSIZE);
+        }
+        let to = to.or(self.socket(id)?.peer).ok_or(Errno::EDESTADDRREQ)?;
+        let ends = self.route(id, to)?;
+        self.messages.sent_whole(ends.1, ends.2, &datagram, now_ns);
+        self.transmit(ends, Body::Udp(datagram), now_ns);
+        Ok(())
+    }
+
+    pub(super) fn queue_datagram(&mut self, (host, to, from): Ends, datagram: Vec<u8>) {
+        let takes_it = |(_, it): &(_, &Socket)| it.peer.is_none_or(|it| it == from);
+        let id = self.bound(host, to, true).find(takes_it).map(|(id, _)| *id);
+        if let Some(socket) = id.and_then(|id| self.sockets.get_mut(&id))
+            && socket.ring()
+            && let Role::Datagrams(queue) = &mut socket.role
+        {
+            queue.push_back((from, datagram));
+            self.has_news = true;
+        }
+    }
+
+    pub fn take_datagram(
+        &mut self,
+        id: SocketId,
+        copy: &OwnedFd,
+        peeks: bool,
+    ) -> Option<(SocketAddrV4, Vec<u8>)> {
+        let Role::Datagrams(queue) = &mut self.socket(id).ok()?.role else {
+            return None;
+        };
+        if peeks {
+            return queue.front().cloned();
+        }
+        let _ = recv(copy.as_raw_fd(), &mut [0], QUIETLY);
+        queue.pop_front()
+    }
+}
