@@ -3,6 +3,7 @@
 mod disks;
 mod keeper;
 pub(crate) mod replacements;
+mod simulated;
 mod supervisor;
 mod target;
 pub(crate) mod versions;
@@ -37,6 +38,7 @@ pub(crate) use disks::no_disks;
 use disks::{check_disks, open_disk, watch_crashes};
 use parking_lot::Mutex;
 use replacements::Joining;
+use simulated::Simulated;
 use tracing::debug;
 
 /// The interval between readiness checks.
@@ -107,6 +109,8 @@ pub struct Cluster {
     addresses: Addresses,
     nodes: Arc<[Node]>,
     network: Option<Network>,
+    /// The same nodes, in a deterministic run.
+    simulated: Option<Simulated>,
     /// Whether nodes have FUSE disks, or why not.
     disks: Result<(), Unavailable>,
     clock_keeper: Keeper,
@@ -183,8 +187,10 @@ impl Cluster {
             nodes.push(node);
             exits.push(heard);
         }
+        let nodes: Arc<[Node]> = nodes.into();
         let cluster = Self {
-            nodes: nodes.into(),
+            simulated: exact::is_inside().then(|| Simulated(Arc::clone(&nodes))),
+            nodes,
             addresses,
             network,
             clock_keeper: Keeper::default(),
@@ -336,10 +342,7 @@ impl Cluster {
     }
 
     pub(crate) fn node(&self, name: &str) -> Result<&Node, ClusterError> {
-        self.nodes
-            .iter()
-            .find(|node| &*node.spec.name == name)
-            .ok_or_else(|| ClusterError::NoSuchNode(name.into()))
+        find(&self.nodes, name)
     }
 
     fn disk(&self, name: &str) -> Result<(&Node, &NodeDisk), TargetError> {
@@ -397,6 +400,11 @@ impl Drop for Cluster {
         // Any process that survives this dies with the controller.
         self.kill_all().or_warn("stop the nodes");
     }
+}
+
+fn find<'a>(nodes: &'a [Node], name: &str) -> Result<&'a Node, ClusterError> {
+    let found = nodes.iter().find(|node| &*node.spec.name == name);
+    found.ok_or_else(|| ClusterError::NoSuchNode(name.into()))
 }
 
 fn entrance(network: Option<&Network>, name: &str) -> Entrance {

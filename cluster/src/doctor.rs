@@ -79,6 +79,13 @@ const CGROUP_TRIAL: Trial = Trial {
     topic: Topic::Cgroup,
 };
 
+const DETERMINISTIC_TRIAL: Trial = Trial {
+    id: trials::DETERMINISTIC,
+    name: "ptrace and seccomp in a sandbox, on x86-64",
+    needed_for: "--deterministic",
+    topic: Topic::Ptrace,
+};
+
 const TRIALS: [Trial; 10] = [
     Trial {
         id: trials::USER,
@@ -135,6 +142,7 @@ pub fn examine() -> Vec<Ability> {
         .iter()
         .map(|trial| trial.ability(in_own_process(trial), &facts));
     abilities.extend(others);
+    abilities.push(DETERMINISTIC_TRIAL.ability(in_sandbox(&DETERMINISTIC_TRIAL), &facts));
     abilities
 }
 

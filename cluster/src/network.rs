@@ -8,13 +8,14 @@
 use std::os::fd::OwnedFd;
 use std::sync::Arc;
 
+use exact::{Plug, Request};
 use faults::{Link, Name, NetworkAbility, Rule, RuleCounts, TargetError, Treatment, Unavailable};
 use histories::Value;
 use nix::errno::Errno;
 use serde::{Deserialize, Serialize};
 
 use crate::error::{ClusterError, SystemCall};
-use crate::switch::{CaptureSpec, LinkCounts, Placed, Switch};
+use crate::switch::{CaptureSpec, LinkCounts, Order, Placed, Switch};
 use bridge::Bridge;
 use links::Host;
 use parking_lot::Mutex;
@@ -77,6 +78,8 @@ pub struct Network {
 enum Fabric {
     Switch(Switch),
     Bridge(Bridge),
+    /// The supervisor of a deterministic run has the switch, and the cables stay unused.
+    Simulated,
 }
 
 impl Network {
@@ -97,11 +100,26 @@ impl Network {
         links::lay_cables(&switch_namespace, &hosts)?;
         let entrance = Entrance::to(Arc::clone(&switch_namespace));
         let fabric = match spec.backend {
+            _ if exact::is_inside() => {
+                let ports = hosts
+                    .iter()
+                    .map(|it| (it.name.to_string(), it.number, it.address));
+                let started = Order::Start(ports.collect(), spec.seed, spec.capture.clone()).give();
+                let plug_all = |()| {
+                    hosts
+                        .iter()
+                        .enumerate()
+                        .try_for_each(|(at, it)| plug(at, it))
+                };
+                started
+                    .and_then(plug_all)
+                    .map_err(|it| SystemCall::new(it, Errno::EIO))?;
+                Fabric::Simulated
+            }
             Backend::Switch => {
-                let ports = hosts.iter().map(|host| (&*host.name, host.number));
-                let ports: Vec<(&str, u8)> = ports.collect();
+                let ports = Vec::from_iter(hosts.iter().map(|it| (it.name.to_string(), it.number)));
                 let capture = spec.capture.as_ref();
-                let switch = entrance.run(|| Switch::start(&ports, spec.seed, capture))??;
+                let switch = entrance.run(|| Switch::start(ports, spec.seed, capture))??;
                 links::fit_to_switch(&hosts, switch.buffer_bytes())?;
                 Fabric::Switch(switch)
             }
@@ -135,6 +153,9 @@ impl Network {
                 Some(switch.counts(self.port(&link.from)?, self.port(&link.to)?))
             }
             Fabric::Bridge(_) => None,
+            Fabric::Simulated => Order::Counts(self.port(&link.from)?, self.port(&link.to)?)
+                .give()
+                .ok(),
         }
     }
 
@@ -142,7 +163,7 @@ impl Network {
     pub fn missed_packets(&self) -> u64 {
         match &self.fabric {
             Fabric::Switch(switch) => switch.missed(),
-            Fabric::Bridge(_) => 0,
+            Fabric::Bridge(_) | Fabric::Simulated => 0,
         }
     }
 
@@ -197,7 +218,9 @@ impl Network {
 impl faults::Network for Network {
     fn can(&self, ability: NetworkAbility) -> Result<(), Unavailable> {
         match (ability, &self.fabric) {
-            (NetworkAbility::Cut, _) | (NetworkAbility::TreatPackets, Fabric::Switch(_)) => Ok(()),
+            (NetworkAbility::Cut, _)
+            | (NetworkAbility::TreatPackets, Fabric::Switch(_))
+            | (_, Fabric::Simulated) => Ok(()),
             (NetworkAbility::TreatPackets, Fabric::Bridge(_)) => Err(Unavailable {
                 cause: "the network's back end `bridge` can only cut links".into(),
                 remedy: "use `--network switch`".into(),
@@ -218,6 +241,9 @@ impl faults::Network for Network {
                 switch.set_rules(&rules);
                 Ok(())
             }
+            Fabric::Simulated => {
+                Ok(Order::SetRules(self.resolve(rules, |(port, _)| port)?).give()?)
+            }
             Fabric::Bridge(bridge) if only_cuts => {
                 bridge.set_rules(&self.resolve(rules, |(_, host)| host.address)?)
             }
@@ -229,6 +255,7 @@ impl faults::Network for Network {
         match &self.fabric {
             Fabric::Switch(switch) => switch.rule_counts(fault),
             Fabric::Bridge(bridge) => bridge.rule_counts(fault),
+            Fabric::Simulated => Order::RuleCounts(fault).give().unwrap_or_default(),
         }
     }
 
@@ -243,14 +270,33 @@ impl faults::Network for Network {
             .iter()
             .map(|other| Ok(self.directory.lock()[self.fault_target(other)?.0].current))
             .collect::<Result<Vec<_>, TargetError>>()?;
-        let host = Entrance::to(Arc::clone(&host.namespace));
-        let reset = host.run(|| connections::reset(&peers, ports, None));
-        let count = reset.and_then(|outcome| outcome).map_err(|error| {
+        let count = match self.fabric {
+            Fabric::Simulated => Request::Reset(node.into(), peers, ports.into()).ask(),
+            _ => {
+                let host = Entrance::to(Arc::clone(&host.namespace));
+                let reset = host.run(|| connections::reset(&peers, ports, None));
+                reset
+                    .and_then(|outcome| outcome)
+                    .map_err(basics::Error::from)
+            }
+        };
+        let count = count.map_err(|error| {
             TargetError(format!("cannot reset the connections of {node}: {error}"))
         })?;
         let count = i64::try_from(count).unwrap_or(i64::MAX);
         Ok(Value::Map(vec![("reset".into(), count.into())]))
     }
+}
+
+/// Tells the supervisor which namespace is this host's, and its current address.
+fn plug(port: usize, host: &Host) -> basics::Result<()> {
+    let plug = Request::Plug(Plug {
+        name: host.name.to_string(),
+        port,
+        address: host.address,
+        is_node: names::is_node(&host.name),
+    });
+    Entrance::to(Arc::clone(&host.namespace)).run(|| plug.ask())?
 }
 
 /// Tries a connection reset on the control host, where it disturbs no node or client.

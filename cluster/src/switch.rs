@@ -19,17 +19,17 @@ use faults::{Rule, RuleCounts};
 use nix::sys::eventfd::{EfdFlags, EventFd};
 
 use crate::error::{CallContext, SystemCall};
-use capture::Capture;
 use forwarder::Forwarder;
 use parking_lot::Mutex;
-use ports::{Shared, State};
+use ports::Shared;
 use socket::PortSocket;
-use table::Table;
-use translation::Translation;
+use state::State;
 
 pub use capture::CaptureSpec;
 pub use link::LinkCounts;
 pub use rules::{Decision, LinkRule};
+pub(crate) use simulated::Order;
+pub use simulated::Simulated;
 pub(crate) use socket::switch_interface;
 pub(crate) use table::add_counts;
 
@@ -42,7 +42,9 @@ mod ports;
 mod queue;
 mod ring;
 mod rules;
+mod simulated;
 mod socket;
+mod state;
 mod table;
 mod translation;
 
@@ -53,7 +55,6 @@ pub(crate) type Placed<T> = (Arc<Rule>, Vec<(T, T)>);
 #[derive(Debug)]
 pub struct Switch {
     shared: Arc<Shared>,
-    seed: u64,
     missed: AtomicU64,
     stop: Arc<EventFd>,
     thread: Option<JoinHandle<()>>,
@@ -63,22 +64,17 @@ impl Switch {
     /// Starts a switch between the cables that end in this thread's namespace. `ports` has the name
     /// and number for each. All links forward at first. `seed` determines all random decisions.
     pub(crate) fn start(
-        ports: &[(&str, u8)],
+        ports: Vec<(String, u8)>,
         seed: u64,
         capture: Option<&CaptureSpec>,
     ) -> Result<Self, SystemCall> {
         let numbers: Vec<u8> = ports.iter().map(|(_, number)| *number).collect();
         // The capture's clock and the switch's start together.
-        let capture = capture.map(Capture::create).transpose()?;
+        let state = State::new(ports, seed, capture)?;
         let shared = Arc::new(Shared {
             sockets: socket::open_all(&numbers)?.into(),
-            names: ports.iter().map(|(name, _)| (*name).to_owned()).collect(),
             zero: Instant::now(),
-            state: Mutex::new(State {
-                table: Table::new(ports.len()),
-                capture,
-                translation: Translation::default(),
-            }),
+            state: Mutex::new(state),
         });
         let flags = EfdFlags::EFD_CLOEXEC | EfdFlags::EFD_NONBLOCK;
         let stop = EventFd::from_flags(flags).call("make an event for the switch")?;
@@ -90,7 +86,6 @@ impl Switch {
             .call("start the switch's thread")?;
         Ok(Self {
             shared,
-            seed,
             missed: AtomicU64::new(0),
             stop,
             thread: Some(thread),
@@ -99,23 +94,7 @@ impl Switch {
 
     /// Replaces all rules. Links are given as pairs of port indexes.
     pub(crate) fn set_rules(&self, rules: &[Placed<usize>]) {
-        // Group the rules before taking the lock, so that packets do not wait for this.
-        let ports = self.shared.sockets.len();
-        let mut by_link: Vec<Vec<Arc<Rule>>> = vec![Vec::new(); ports * ports];
-        for (rule, links) in rules {
-            for (from, to) in links {
-                by_link[from * ports + to].push(Arc::clone(rule));
-            }
-        }
-        let number = |port: usize| self.shared.sockets[port].number;
-        self.shared.with_output(|table, now_ns, out| {
-            let fresh = |from: usize, to: usize| {
-                let rules = std::mem::take(&mut by_link[from * ports + to]).into_iter();
-                let fresh = |rule| LinkRule::new(rule, self.seed, number(from), number(to), now_ns);
-                rules.map(fresh).collect()
-            };
-            table.replace(fresh, now_ns, out);
-        });
+        (self.shared).with_cables(|state, now_ns, cables| state.set_rules(rules, now_ns, cables));
     }
 
     /// Leads what outsiders send to the `first` address of a port to its `current` one.

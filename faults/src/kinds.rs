@@ -29,6 +29,7 @@ mod memory_limit;
 mod new_address;
 mod partition;
 mod pause;
+mod pause_thread;
 mod power_loss;
 mod rate_limit;
 mod reboot;
@@ -150,4 +151,5 @@ kinds! {
     dns_failure::DnsFailure,
     new_address::NewAddress,
     failpoint::Failpoint,
+    pause_thread::PauseThread,
 }

@@ -8,6 +8,7 @@ pub(crate) mod fake;
 mod files;
 mod names;
 mod network;
+mod threads;
 mod versions;
 
 use std::sync::Arc;
@@ -26,6 +27,7 @@ pub use names::{Names, no_names};
 pub use network::{
     Checksums, Delays, Distribution, Link, Network, NetworkAbility, Rule, RuleCounts, Treatment,
 };
+pub use threads::{Threads, no_threads};
 pub use versions::{Versions, no_versions};
 
 use crate::names::by_name;
@@ -124,6 +126,11 @@ pub trait Target: Send + Sync {
     /// Returns the nodes' name service, or the reason faults cannot reach it.
     fn names(&self) -> Result<&dyn Names, Unavailable> {
         Err(no_names())
+    }
+
+    /// Returns the scheduler of the nodes' threads, or the reason faults cannot reach it.
+    fn threads(&self) -> Result<&dyn Threads, Unavailable> {
+        Err(no_threads())
     }
 
     /// Returns the resource limit interface, or the reason it is unavailable.
@@ -270,6 +277,12 @@ impl From<Unavailable> for TargetError {
 impl From<Unavailable> for basics::Error {
     fn from(why: Unavailable) -> Self {
         basics::Error::failed(why.cause).with_hint(why.remedy)
+    }
+}
+
+impl From<basics::Error> for TargetError {
+    fn from(error: basics::Error) -> Self {
+        TargetError(error.to_string())
     }
 }
 

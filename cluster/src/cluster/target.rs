@@ -2,7 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use faults::target::{Failpoints, Names, ProgramAction, Replacements, no_names, no_replacements};
+use faults::target::{
+    Failpoints, Names, ProgramAction, Replacements, Threads, no_names, no_replacements, no_threads,
+};
 use faults::{
     Clock, Commands, Distortion, LimitShown, Membership, Name, Resource, Target, TargetError,
     Unavailable,
@@ -105,11 +107,17 @@ impl Target for Cluster {
     }
 
     fn clocks(&self) -> Result<&dyn faults::Clocks, Unavailable> {
+        if let Some(simulated) = &self.simulated {
+            return Ok(simulated);
+        }
         let tried = self.clocks_tried.get_or_init(doctor::try_clocks);
         tried.clone().map(|()| self as &dyn faults::Clocks)
     }
 
     fn boots(&self) -> Result<&dyn faults::Boots, Unavailable> {
+        if let Some(simulated) = &self.simulated {
+            return Ok(simulated);
+        }
         if self.addresses.mode() == Mode::Plain {
             return Err(in_plain_mode(
                 "nodes have no namespaces, and so no clocks of elapsed time of their own",
@@ -119,8 +127,15 @@ impl Target for Cluster {
         tried.clone().map(|()| self as &dyn faults::Boots)
     }
 
+    fn threads(&self) -> Result<&dyn Threads, Unavailable> {
+        Ok(self.simulated.as_ref().ok_or_else(no_threads)?)
+    }
+
     fn limits(&self) -> Result<&dyn faults::Limits, Unavailable> {
-        Ok(self)
+        match self.simulated {
+            Some(_) => Err(super::simulated::no_limits()),
+            None => Ok(self),
+        }
     }
 }
 

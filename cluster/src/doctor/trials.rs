@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use faults::{Link, Network as _, Rule, Treatment};
 use nix::errno::Errno;
 use nix::sched::{CloneFlags, unshare};
-use nix::unistd::{geteuid, getpid};
+use nix::unistd::{geteuid, getpid, mkdtemp};
 
 use crate::clock;
 use crate::disk;
@@ -26,6 +26,7 @@ use crate::process::lifeline::{inherit, inherited};
 use crate::process::namespaces::{make_mounts_private, mount_proc, unshare_as_root, unshare_user};
 use crate::process::stage::{StageError, parse_fd, stage_command};
 use crate::process::uptime::Uptime;
+use crate::switch::Simulated;
 
 pub(super) const USER: &str = "user";
 pub(super) const PROC: &str = "proc";
@@ -37,11 +38,13 @@ pub(super) const FUSE: &str = "fuse";
 pub(super) const RESET: &str = "reset";
 pub(super) const BRIDGE: &str = "bridge";
 pub(super) const CGROUP: &str = "cgroup";
+pub(super) const DETERMINISTIC: &str = "deterministic";
 
 /// The child halves of trials that need two processes.
 const PROC_INSIDE: &str = "proc-inside";
 const CLOCK_TARGET: &str = "clock-target";
 const FUSE_INSIDE: &str = "fuse-inside";
+const DETERMINISTIC_INSIDE: &str = "deterministic-inside";
 
 /// The scheduling delay that a trial tolerates on a busy machine.
 const TRIAL_SLACK: Duration = Duration::from_secs(60);
@@ -69,6 +72,8 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
         RESET => try_reset(),
         BRIDGE => try_network_with(Backend::Bridge),
         CGROUP => cgroup::try_all().map_err(ClusterError::from),
+        DETERMINISTIC => return try_deterministic(),
+        DETERMINISTIC_INSIDE => try_virtual_time(),
         _ => return Err(StageError::usage("a trial that exists")),
     };
     let failed = |error: ClusterError| StageError {
@@ -217,6 +222,39 @@ fn try_clock() -> Result<u8, StageError> {
     let _ = target.kill();
     let _ = target.wait();
     outcome.map(|()| 0).map_err(|error| failed(error.into()))
+}
+
+/// Runs a trial under the supervisor.
+fn try_deterministic() -> Result<u8, StageError> {
+    let failed = |message| StageError { message, code: 1 };
+    let folder = mkdtemp(&env::temp_dir().join("whitewater-trial-XXXXXX"));
+    let settings = exact::Settings {
+        folder: folder.call("make a folder")?,
+        limit_ms: u64::MAX,
+        ..exact::Settings::default()
+    };
+    let mut inside = stage_command("trial").call("start a trial")?;
+    inside.arg(DETERMINISTIC_INSIDE);
+    let outcome = exact::supervise(&settings, inside, Box::<Simulated>::default());
+    // The folder contains only our own files.
+    let _ = fs::remove_dir_all(&settings.folder);
+    outcome.map_err(|error| failed(error.into()))
+}
+
+/// Checks that a day passes within the trial's limit, and that a packet arrives.
+fn try_virtual_time() -> Result<(), ClusterError> {
+    let (began, day) = (Instant::now(), Duration::from_secs(86_400));
+    let socket = UdpSocket::bind("127.0.0.1:0").call("open a socket")?;
+    let sent = socket
+        .local_addr()
+        .and_then(|own| socket.send_to(b"x", own));
+    std::thread::sleep(day);
+    sent.and_then(|_| socket.recv(&mut [0]))
+        .call("pass a packet")?;
+    match began.elapsed() >= day {
+        true => Ok(()),
+        false => Err(SystemCall::new("see the virtual time", Errno::EINVAL).into()),
+    }
 }
 
 fn wait_for_end_of_input() -> Result<(), ClusterError> {

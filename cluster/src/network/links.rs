@@ -288,7 +288,9 @@ impl Netlink {
             let answer = pin!(request.execute()).try_next().await;
             let link = answer.map_err(|error| failed(action(), error))?;
             let is_up = |attribute| matches!(attribute, LinkAttribute::OperState(State::Up));
-            if link.is_some_and(|link| link.attributes.into_iter().any(is_up)) {
+            // The number of polls must not depend on real time where no packet uses the cable.
+            if exact::is_inside() || link.is_some_and(|link| link.attributes.into_iter().any(is_up))
+            {
                 return Ok(());
             }
             sleep(RUNNING_POLL).await;

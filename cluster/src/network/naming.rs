@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use super::links::{self, Host};
 use super::{CONTROL, Entrance, Fabric, Network, names};
 use crate::error::SystemCall;
-use crate::switch::Switch;
+use crate::switch::{Order, Switch};
 
 /// The last bytes of the addresses that nodes move to, in turn. No host begins with one of them.
 const SPARE_NUMBERS: RangeInclusive<u8> = 203..=254;
@@ -66,9 +66,11 @@ impl Network {
         })
     }
 
-    fn translating_switch(&self) -> Result<&Switch, Unavailable> {
+    /// Returns `None` for the supervisor's.
+    fn translating_switch(&self) -> Result<Option<&Switch>, Unavailable> {
         match &self.fabric {
-            Fabric::Switch(switch) => Ok(switch),
+            Fabric::Switch(switch) => Ok(Some(switch)),
+            Fabric::Simulated => Ok(None),
             Fabric::Bridge(_) => Err(Unavailable {
                 cause: "the network's back end `bridge` cannot lead clients to a new address"
                     .into(),
@@ -110,11 +112,17 @@ impl faults::target::Names for Network {
         };
         let mut all = self.hosts.clone();
         (all.iter_mut().zip(&taken)).for_each(|(host, current)| host.address = *current);
-        let changed = links::change_address(&moved, taken[at], &all)
-            .and_then(|()| links::fit_to_switch(&[moved], switch.buffer_bytes()));
-        changed.map_err(|error| failed(error.to_string()))?;
-        let outsiders = self.hosts.iter().map(|it| !names::is_node(&it.name));
-        switch.translate(at, host.address, new, outsiders.collect());
+        links::change_address(&moved, taken[at], &all)
+            .map_err(|error| failed(error.to_string()))?;
+        let outsiders = Vec::from_iter(self.hosts.iter().map(|it| !names::is_node(&it.name)));
+        if let Some(switch) = switch {
+            let fitted = links::fit_to_switch(&[moved], switch.buffer_bytes());
+            fitted.map_err(|error| failed(error.to_string()))?;
+            switch.translate(at, host.address, new, outsiders);
+        } else {
+            super::plug(at, &moved)?;
+            Order::Translate(at, host.address, new, outsiders).give::<()>()?;
+        }
         self.directory.lock()[at].current = new;
         let control = self.hosts.last().map_or(new, |it| it.address);
         let inside = Entrance::to(Arc::clone(&host.namespace));

@@ -9,6 +9,8 @@ use std::io::{BufWriter, Write};
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use serde::{Deserialize, Serialize};
+
 use super::frame::OFFLOAD_HEADER_BYTES;
 use crate::error::{CallContext, SystemCall};
 
@@ -27,7 +29,7 @@ const OPTION_RESOLUTION: u16 = 9;
 const NANOSECONDS: u8 = 9;
 
 /// The configuration of a packet capture.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CaptureSpec {
     /// The output file. An existing file is overwritten.
     pub path: PathBuf,

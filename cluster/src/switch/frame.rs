@@ -1,10 +1,12 @@
-//! Parses and corrupts frames, and builds TCP resets.
+//! Parses, corrupts and builds frames.
 //!
 //! A frame from a packet socket consists of an offload header, an Ethernet header and a packet.
 //! Only IPv4 is parsed, since the network carries nothing else.
 
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddrV4};
 use std::ops::Range;
+
+use exact::{Body, Segment};
 
 /// The size of the header before each frame read or written (virtio_net.h). It says how to segment
 /// a frame larger than the MTU, and whether its checksum is still to be computed.
@@ -176,59 +178,112 @@ impl Packet {
         true
     }
 
+    /// Returns 0 if the TCP or UDP checksum is right.
+    fn checksum(&self, frame: &[u8]) -> u16 {
+        let length = self.segment.len() as u32;
+        let pseudo_header = sum(&frame[IP + 12..IP + 20]) + u32::from(self.protocol) + length;
+        fold(pseudo_header + sum(&frame[self.segment.clone()]))
+    }
+
+    fn read(&self, frame: &[u8]) -> Option<exact::Packet> {
+        let data = self
+            .payload(frame)
+            .map_or_else(Vec::new, |it| frame[it].to_vec());
+        let header = frame[self.segment.clone()].get(..TCP_HEADER_BYTES);
+        let be32 = |it, at| u32::from(be16(it, at)) << 16 | u32::from(be16(it, at + 2));
+        let body = match self.protocol {
+            PROTOCOL_UDP => Body::Udp(data),
+            _ => Body::Tcp(Segment {
+                sequence: be32(header?, 4),
+                acknowledged: be32(header?, 8),
+                flags: header?[13],
+                window: be16(header?, 14),
+                data,
+            }),
+        };
+        let socket = |end: End| Some(SocketAddrV4::new(end.address(frame), self.port(end)?));
+        let (from, to) = (socket(End::Source)?, socket(End::Destination)?);
+        Some(exact::Packet { from, to, body })
+    }
+
     /// Recomputes the TCP or UDP checksum.
     fn repair_checksum(&self, frame: &mut [u8]) {
         let Some(at) = self.checksum_at() else {
             return;
         };
         frame[at..at + 2].fill(0);
-        let length = self.segment.len() as u32;
-        let pseudo_header = sum(&frame[IP + 12..IP + 20]) + u32::from(self.protocol) + length;
-        let checksum = fold(pseudo_header + sum(&frame[self.segment.clone()]));
+        let checksum = self.checksum(frame);
         // 0 means "no checksum" (RFC 768). 0xffff is the same value in ones' complement.
         let checksum = if checksum == 0 { 0xffff } else { checksum };
         frame[at..at + 2].copy_from_slice(&checksum.to_be_bytes());
     }
-
-    /// See RFC 9293, 3.5.2.
-    fn reset(&self, frame: &[u8]) -> Option<Vec<u8>> {
-        let syn = frame.get(self.segment.clone())?;
-        if syn.len() < TCP_HEADER_BYTES {
-            return None;
-        }
-        let mut reset = vec![0; IP + IP_HEADER_BYTES + TCP_HEADER_BYTES];
-        let ethernet = &frame[OFFLOAD_HEADER_BYTES..IP];
-        reset[OFFLOAD_HEADER_BYTES..OFFLOAD_HEADER_BYTES + 6].copy_from_slice(&ethernet[6..12]);
-        reset[OFFLOAD_HEADER_BYTES + 6..OFFLOAD_HEADER_BYTES + 12].copy_from_slice(&ethernet[..6]);
-        reset[IP - 2..IP].copy_from_slice(&[0x08, 0x00]);
-
-        let ip = &mut reset[IP..IP + IP_HEADER_BYTES];
-        let length = (IP_HEADER_BYTES + TCP_HEADER_BYTES) as u16;
-        ip[0] = 0x45;
-        ip[2..4].copy_from_slice(&length.to_be_bytes());
-        ip[6] = 0x40; // Don't fragment.
-        ip[8] = 64;
-        ip[9] = PROTOCOL_TCP;
-        ip[12..16].copy_from_slice(&frame[IP + 16..IP + 20]);
-        ip[16..20].copy_from_slice(&frame[IP + 12..IP + 16]);
-        let checksum = fold(sum(ip));
-        ip[10..12].copy_from_slice(&checksum.to_be_bytes());
-
-        let tcp = &mut reset[IP + IP_HEADER_BYTES..];
-        tcp[..2].copy_from_slice(&syn[2..4]);
-        tcp[2..4].copy_from_slice(&syn[..2]);
-        let sequence = u32::from_be_bytes([syn[4], syn[5], syn[6], syn[7]]);
-        tcp[8..12].copy_from_slice(&sequence.wrapping_add(1).to_be_bytes());
-        tcp[12] = 5 << 4;
-        tcp[13] = RST_ACK;
-        Self::parse(&reset)?.repair_checksum(&mut reset);
-        Some(reset)
-    }
 }
 
-/// Builds the reset that a host sends in reply to a SYN for a closed port.
+/// Builds the reset that a host sends in reply to a SYN for a closed port (RFC 9293, 3.5.2).
 pub(super) fn reset(syn: &[u8]) -> Option<Vec<u8>> {
-    Packet::parse(syn)?.reset(syn)
+    let exact::Packet { from, to, body } = Packet::parse(syn)?.read(syn)?;
+    let Body::Tcp(Segment { sequence, .. }) = body else {
+        return None;
+    };
+    let body = Body::Tcp(Segment {
+        acknowledged: sequence.wrapping_add(1),
+        flags: RST_ACK,
+        ..Segment::default()
+    });
+    let mut reset = build(&exact::Packet {
+        from: to,
+        to: from,
+        body,
+    });
+    let ethernet = &mut reset[OFFLOAD_HEADER_BYTES..][..12];
+    ethernet.copy_from_slice(&syn[OFFLOAD_HEADER_BYTES..][..12]);
+    ethernet.rotate_left(6);
+    Some(reset)
+}
+
+/// Builds the frame of a packet, without hardware addresses.
+pub(super) fn build(exact::Packet { from, to, body }: &exact::Packet) -> Vec<u8> {
+    let mut frame = vec![0; IP + IP_HEADER_BYTES];
+    frame.extend(
+        [from.port(), to.port()]
+            .map(u16::to_be_bytes)
+            .as_flattened(),
+    );
+    let (protocol, data) = match body {
+        Body::Udp(data) => {
+            frame.extend(((UDP_HEADER_BYTES + data.len()) as u16).to_be_bytes());
+            frame.extend([0; 2]);
+            (PROTOCOL_UDP, data)
+        }
+        Body::Tcp(it) => {
+            frame.extend(
+                [it.sequence, it.acknowledged]
+                    .map(u32::to_be_bytes)
+                    .as_flattened(),
+            );
+            frame.extend([(TCP_HEADER_BYTES as u8 / 4) << 4, it.flags]);
+            frame.extend([it.window, 0, 0].map(u16::to_be_bytes).as_flattened());
+            (PROTOCOL_TCP, &it.data)
+        }
+    };
+    frame.extend_from_slice(data);
+    let [high, low] = ((frame.len() - IP) as u16).to_be_bytes();
+    // IPv4 that must not be fragmented, and may take 64 hops.
+    frame[IP - 2..IP + 10]
+        .copy_from_slice(&[0x08, 0, 0x45, 0, high, low, 0, 0, 0x40, 0, 64, protocol]);
+    frame[IP + 12..IP + 20].copy_from_slice([from.ip().octets(), to.ip().octets()].as_flattened());
+    let checksum = fold(sum(&frame[IP..IP + IP_HEADER_BYTES]));
+    frame[IP + 10..IP + 12].copy_from_slice(&checksum.to_be_bytes());
+    if let Some(packet) = Packet::parse(&frame) {
+        packet.repair_checksum(&mut frame);
+    }
+    frame
+}
+
+/// Returns the packet in a frame that [`build`] made, unless its checksum is wrong.
+pub(super) fn receive(frame: &[u8]) -> Option<exact::Packet> {
+    let packet = Packet::parse(frame).filter(|it| it.checksum(frame) == 0)?;
+    packet.read(frame)
 }
 
 /// Computes an offloaded checksum, as the offload header describes.
@@ -401,7 +456,7 @@ pub(super) mod tests {
         let syn = syn();
         let packet = Packet::parse(&syn).unwrap();
         assert!(packet.opens_connection(&syn));
-        let reset = packet.reset(&syn).unwrap();
+        let reset = reset(&syn).unwrap();
         let answer = Packet::parse(&reset).unwrap();
         assert!(has_valid_checksum(&reset));
         assert_eq!(fold(sum(&reset[IP..IP + IP_HEADER_BYTES])), 0);
@@ -461,11 +516,41 @@ pub(super) mod tests {
                 damaged[at] ^= 1 << bit;
                 if let Some(packet) = Packet::parse(&damaged) {
                     packet.opens_connection(&damaged);
-                    let _ = packet.reset(&damaged);
+                    let _ = reset(&damaged);
                     packet.corrupt(&mut damaged.clone(), u64::MAX, true);
                     packet.corrupt(&mut damaged, u64::MAX, false);
                 }
             }
+        }
+    }
+
+    #[test]
+    fn a_built_frame_is_received_as_it_was_sent_unless_it_was_corrupted() {
+        let segment = Segment {
+            sequence: 1 << 31,
+            acknowledged: 7,
+            flags: 0x11,
+            window: 9,
+            data: b"odd".into(),
+        };
+        for body in [
+            Body::Tcp(segment),
+            Body::Tcp(Segment::default()),
+            Body::Udp(b"x".into()),
+        ] {
+            let (from, to) = (
+                "10.77.0.1:40000".parse().unwrap(),
+                "10.77.0.2:80".parse().unwrap(),
+            );
+            let sent = exact::Packet { from, to, body };
+            let mut frame = build(&sent);
+            assert_eq!(receive(&frame), Some(sent));
+            assert!(
+                Packet::parse(&frame)
+                    .unwrap()
+                    .corrupt(&mut frame, u64::MAX, false)
+            );
+            assert_eq!(receive(&frame), None);
         }
     }
 }

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use faults::RuleCounts;
+use serde::{Deserialize, Serialize};
 
 use super::frame::Packet;
 use super::rules::{Decision, LinkRule};
@@ -12,7 +13,7 @@ use crate::switch::frame::OFFLOAD_HEADER_BYTES;
 const COPIES_MAX: usize = 8;
 
 /// The packet counters of one directed link since the switch started.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkCounts {
     /// Forwarded, duplicates included.
     pub forwarded: u64,

@@ -17,7 +17,7 @@ pub struct Link {
 }
 
 /// One fault's treatment of the packets on some links.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rule {
     /// The fault's ID. It keys the rule's counters and seeds its random choices.
     pub fault: u64,

@@ -60,6 +60,7 @@ pub(crate) enum Needs {
     Names,
     /// Names, and nodes that do not depend on their addresses.
     Addresses,
+    Threads,
 }
 
 /// What becomes of the processes of a fault's targets.
@@ -119,6 +120,7 @@ impl Kind {
             Needs::Failpoints => target.failpoints().map(drop),
             Needs::Versions => target.versions().map(drop),
             Needs::Names => target.names().map(drop),
+            Needs::Threads => target.threads().map(drop),
             Needs::Addresses => target.names()?.can_move(),
         }
     }
@@ -209,6 +211,11 @@ impl Kind {
     /// exits by itself.
     pub fn needs_failpoints(self) -> bool {
         matches!(self.about().needs, Needs::Failpoints)
+    }
+
+    /// Returns whether only a deterministic run can have the fault.
+    pub fn needs_threads(self) -> bool {
+        matches!(self.about().needs, Needs::Threads)
     }
 
     /// Returns whether the fault needs several versions of the nodes' program.

@@ -1,0 +1,112 @@
+//! All of a switch but its cables and its clock: the table, the capture and the translation.
+
+use std::sync::Arc;
+
+use super::Placed;
+use super::capture::{Capture, CaptureSpec, Interface};
+use super::link::Dropped;
+use super::rules::LinkRule;
+use super::table::{Output, Table};
+use super::translation::Translation;
+use crate::error::SystemCall;
+
+/// Sends a frame to a port. Returns whether there was room for it.
+pub(super) type Cables<'a> = &'a mut (dyn FnMut(usize, &[u8]) -> bool + 'a);
+
+#[derive(Debug)]
+pub(super) struct State {
+    pub table: Table,
+    pub translation: Translation,
+    capture: Option<Capture>,
+    /// The name and the number of each port.
+    ports: Vec<(String, u8)>,
+    seed: u64,
+}
+
+impl State {
+    /// All links forward at first. `seed` determines all random decisions.
+    pub fn new(
+        ports: Vec<(String, u8)>,
+        seed: u64,
+        capture: Option<&CaptureSpec>,
+    ) -> Result<Self, SystemCall> {
+        Ok(State {
+            table: Table::new(ports.len()),
+            translation: Translation::default(),
+            capture: capture.map(Capture::create).transpose()?,
+            ports,
+            seed,
+        })
+    }
+
+    /// Returns the table, and the output that it needs.
+    fn open<'a>(&'a mut self, now_ns: u64, cables: Cables<'a>) -> (&'a mut Table, Sending<'a>) {
+        let sending = Sending {
+            cables,
+            ports: &self.ports,
+            capture: self.capture.as_mut(),
+            translation: &mut self.translation,
+            now_ns,
+        };
+        (&mut self.table, sending)
+    }
+
+    /// Replaces all rules. Links are given as pairs of port indexes.
+    pub fn set_rules(&mut self, rules: &[Placed<usize>], now_ns: u64, cables: Cables<'_>) {
+        let count = self.ports.len();
+        let mut by_link: Vec<Vec<LinkRule>> = vec![Vec::new(); count * count];
+        for (rule, links) in rules {
+            for (from, to) in links {
+                let (rule, ends) = (Arc::clone(rule), [from, to].map(|it| self.ports[*it].1));
+                let fresh = LinkRule::new(rule, self.seed, ends[0], ends[1], now_ns);
+                by_link[from * count + to].push(fresh);
+            }
+        }
+        let (table, mut out) = self.open(now_ns, cables);
+        let fresh = |from: usize, to: usize| std::mem::take(&mut by_link[from * count + to]);
+        table.replace(fresh, now_ns, &mut out);
+    }
+
+    /// Handles a frame that arrived on a link.
+    pub fn offer(&mut self, link: (usize, usize), frame: &[u8], now_ns: u64, cables: Cables<'_>) {
+        let (table, mut out) = self.open(now_ns, cables);
+        table.offer(link, frame, now_ns, &mut out);
+    }
+
+    pub fn release_due(&mut self, now_ns: u64, cables: Cables<'_>) {
+        let (table, mut out) = self.open(now_ns, cables);
+        table.release_due(now_ns, &mut out);
+    }
+
+    pub fn flush_capture(&mut self) {
+        self.capture.iter_mut().for_each(Capture::flush);
+    }
+}
+
+/// Sends frames to the cables, and to the capture if there is one.
+struct Sending<'a> {
+    cables: Cables<'a>,
+    ports: &'a [(String, u8)],
+    capture: Option<&'a mut Capture>,
+    translation: &'a mut Translation,
+    now_ns: u64,
+}
+
+impl Output for Sending<'_> {
+    fn send(&mut self, from: usize, to: usize, frame: &[u8]) -> bool {
+        let translated = self.translation.apply(from, to, frame);
+        let frame = translated.as_deref().unwrap_or(frame);
+        let found_room = (self.cables)(to, frame);
+        if found_room && let Some(capture) = &mut self.capture {
+            capture.add(Interface::Forwarded, self.now_ns, frame, "");
+        }
+        found_room
+    }
+
+    fn dropped(&mut self, from: usize, to: usize, frame: &[u8], why: Dropped) {
+        if let Some(capture) = &mut self.capture {
+            let comment = format!("{why} {} to {}", self.ports[from].0, self.ports[to].0);
+            capture.add(Interface::Dropped, self.now_ns, frame, &comment);
+        }
+    }
+}
