@@ -8,6 +8,7 @@ mod campaign;
 pub(crate) mod check;
 pub(crate) mod command;
 pub(crate) mod convert;
+mod debugger;
 pub(crate) mod demo;
 #[cfg(target_os = "linux")]
 mod doctor;
@@ -20,6 +21,7 @@ pub(crate) mod known;
 pub(crate) mod manual;
 pub(crate) mod merge;
 pub(crate) mod replay;
+mod rewind;
 pub(crate) mod run;
 pub(crate) mod runs;
 mod secrets;
@@ -121,6 +123,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
         Command::Convert(args) => convert::convert(&args),
         Command::Replay(args) => replay::replay(&args),
         Command::Merge(args) => merge::merge(&args),
+        Command::Rewind(args) => rewind::rewind(&args),
         Command::Shrink(args) => shrink::shrink(&args),
         Command::Bisect(args) => bisect::bisect(&args),
         Command::Runs(args) => runs::runs(&args),
@@ -199,6 +202,7 @@ fn starts_nodes(command: &Command) -> bool {
         }
         Command::Run(_)
         | Command::Replay(_)
+        | Command::Rewind(_)
         | Command::Shrink(_)
         | Command::Bisect(_)
         | Command::Maelstrom(_)

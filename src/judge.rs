@@ -16,6 +16,7 @@ pub(crate) mod parts;
 mod program;
 pub(crate) mod promise;
 pub(crate) mod record;
+pub(crate) mod repetition;
 mod rules;
 #[cfg(test)]
 pub(crate) mod story;

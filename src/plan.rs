@@ -6,6 +6,7 @@
 //! The engine's plan is `format::Plan`. The path `plan::Plan` is released, and names its twin.
 
 pub(crate) mod criteria;
+mod deterministic;
 pub(crate) mod drivers;
 mod elections;
 pub(crate) mod for_maelstrom;

@@ -26,17 +26,15 @@ use crate::judge::outcome::Outcome;
 /// messages.
 pub fn write(outcome: &Outcome) -> Vec<String> {
     let mut complaints = Vec::from_iter(write_verdict(outcome).err().map(String::from));
-    let mut write = |name: &str, text: String| {
-        if let Err(error) = outcome.folder.write(name, text.as_bytes()) {
-            complaints.push(error.to_string());
-        }
-    };
+    complaints.extend(write_page(outcome).err().map(String::from));
+    complaints
+}
+
+/// Writes `report.html` and `messages.svg`.
+pub(crate) fn write_page(outcome: &Outcome) -> basics::Result<()> {
     let report = outcome.judged.as_ref().map(|(_, judged)| &judged.report);
     let log = File::open(outcome.folder.messages_path()).ok();
     let diagram = log.and_then(|log| lamport::Diagram::of_log(BufReader::new(log), report));
-    if let Some(diagram) = &diagram {
-        write("messages.svg", diagram.svg().into_string());
-    }
     if let Some((history, judged)) = &outcome.judged {
         let page = html::Page {
             title: &outcome.name(),
@@ -52,9 +50,16 @@ pub fn write(outcome: &Outcome) -> Vec<String> {
             unavailable: &outcome.unavailable,
             messages: diagram.as_ref(),
         };
-        write("report.html", page.render());
+        outcome
+            .folder
+            .write("report.html", page.render().as_bytes())?;
     }
-    complaints
+    if let Some(diagram) = &diagram {
+        outcome
+            .folder
+            .write("messages.svg", diagram.svg().into_string().as_bytes())?;
+    }
+    Ok(())
 }
 
 /// Writes `verdict.json`.

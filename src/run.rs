@@ -154,5 +154,14 @@ fn judge_run(run: &Outcome, early: judge::parts::Early) -> Result<(History, Judg
     }
     let (history, judged) =
         judge::judgement::judge_file(&path, &run.plan, early).map_err(Error::failed)?;
-    Ok((history, live::confirm(judged, &run.live)))
+    let judged = live::confirm(judged, &run.live);
+    Ok(
+        match run.plan.replay().and_then(|it| it.original.as_ref()) {
+            Some(original) => (
+                history,
+                judged.with(judge::repetition::check(original, run.folder.path())),
+            ),
+            None => (history, judged),
+        },
+    )
 }

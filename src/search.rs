@@ -15,6 +15,7 @@ pub(crate) mod nightly;
 pub(crate) mod rate;
 pub(crate) mod recipe;
 pub(crate) mod replay;
+pub(crate) mod rewind;
 pub(crate) mod run_summary;
 pub(crate) mod runner;
 pub(crate) mod shrink;

@@ -14,6 +14,7 @@ pub(crate) mod catalog;
 pub(crate) mod log_times;
 #[cfg(target_os = "linux")]
 mod masks;
+pub(crate) mod rewind;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};

@@ -3,8 +3,8 @@
 use clap::{Args, Parser, Subcommand};
 
 use super::{
-    bisect, check, convert, demo, init, known, manual, merge, replay, runs, serve, shrink, systems,
-    zoo,
+    bisect, check, convert, demo, init, known, manual, merge, replay, rewind, runs, serve, shrink,
+    systems, zoo,
 };
 use crate::options::GlobalArgs;
 use crate::plan::for_maelstrom::options::MaelstromArgs;
@@ -42,6 +42,8 @@ pub enum Command {
     Campaign(CampaignArgs),
     /// Join a campaign's shards, and tell new failures from known ones
     Merge(merge::MergeArgs),
+    /// Find when the failure of a deterministic run became certain
+    Rewind(rewind::RewindArgs),
     /// Find a smaller plan that fails as an invalid run did
     Shrink(shrink::ShrinkArgs),
     /// Find the first commit or binary at which a plan fails

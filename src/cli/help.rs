@@ -12,7 +12,7 @@ const COMMANDS: &[Group] = &[
     ("Test a system", "run init systems maelstrom"),
     ("Test every night", "campaign merge"),
     ("Judge a history", "check convert"),
-    ("Study a failure", "runs serve replay shrink bisect"),
+    ("Study a failure", "runs serve replay rewind shrink bisect"),
     ("See what Whitewater finds", "zoo known demo raft-kv"),
     ("Set up and look up", "doctor heal docs man completions"),
 ];
@@ -60,7 +60,7 @@ const PLAN: &[Group] = &[
     ),
     (
         "Where nodes run",
-        "hosts data-dir keep-data docker plain network",
+        "hosts data-dir keep-data docker plain network deterministic",
     ),
     ("Output", "store json history-format log-limit pcap"),
 ];
@@ -119,7 +119,10 @@ const GUIDES: &[Guide] = &[
         command: "maelstrom",
         main: "workload bin node-count time-limit rate concurrency nemesis latency json",
         headings: &[&[
-            ("Nodes", "bin node-count nodes topology init-timeout"),
+            (
+                "Nodes",
+                "bin node-count nodes topology init-timeout deterministic",
+            ),
             (
                 "Workload",
                 "workload time-limit rate concurrency timeout key-count max-txn-length \

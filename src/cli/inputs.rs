@@ -66,6 +66,7 @@ pub(super) fn of(command: &Command) -> Vec<Input> {
         Command::Convert(args) => one(&args.input, "`convert`", JUDGED),
         Command::Replay(args) => one(&args.run, "`replay`", PLANNED),
         Command::Bisect(args) => one(&args.plan, "`bisect`", PLANNED),
+        Command::Rewind(args) => one(&args.run, "`rewind`", &[Kind::Run]),
         Command::Shrink(args) => one(&args.run, "`shrink`", &[Kind::Run]),
         Command::Systems(args) => {
             let files = args.systems.iter();

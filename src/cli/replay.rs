@@ -7,6 +7,7 @@ use basics::{Error, Result};
 use clap::Args;
 use serde_json::json;
 
+use super::debugger::DebuggerArgs;
 use super::{complain, interrupt, print_json, print_verdict, remark, run};
 use crate::exit::Exit;
 use crate::options::{OutputArgs, StoreArgs};
@@ -17,7 +18,7 @@ use crate::plan::relocate::{self, Moved, Places};
 use crate::report::progress::inform;
 use crate::search::campaign::options::JobsArgs;
 use crate::search::load;
-use crate::search::replay::{Replays, stored_plan};
+use crate::search::replay::{Replays, expect_steps, no_steps, stored_plan};
 use crate::search::run_summary::RunSummary;
 use crate::search::runner::Runner;
 use crate::terminal::one_line;
@@ -31,6 +32,9 @@ pub struct ReplayArgs {
     /// Replay this many times and say how often it fails; keeps the runs that are not valid
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     pub times: Option<u64>,
+    /// Where a deterministic run is stopped.
+    #[command(flatten)]
+    pub debugger: DebuggerArgs,
     /// Where the programs are on this machine.
     #[command(flatten)]
     pub programs: ProgramArgs,
@@ -98,6 +102,19 @@ pub fn tell_moved(moved: &Moved) {
 pub fn replay(args: &ReplayArgs) -> Result<Exit> {
     let mut plan = stored_plan(&args.run)?;
     args.programs.apply(&mut plan, &args.run)?;
+    let has_steps = expect_steps(&mut plan, &args.run)?;
+    if args.debugger.is_asked_for() {
+        return match has_steps {
+            true => args.debugger.replay(plan, &args.run, &args.store.store),
+            false => Err(no_steps("--until", &args.run)),
+        };
+    }
+    if plan.deterministic.is_some() && !has_steps && args.run.is_dir() {
+        remark(
+            "the original has no record of its steps, so the replay is not compared with it"
+                .to_owned(),
+        );
+    }
     let Some(times) = args.times else {
         return run::make_each([Ok(plan)], &args.store.store, &args.output);
     };

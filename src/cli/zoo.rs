@@ -41,6 +41,11 @@ pub struct ZooArgs {
     /// Set an option of raft-kv in those campaigns (repeatable), e.g. assertions=on
     #[arg(long = "system-option", value_name = "NAME=VALUE", requires = "drawn")]
     pub system_options: Vec<String>,
+    /// Run one thread at a time under virtual time, so that the seed repeats the history
+    ///
+    /// See `whitewater docs deterministic`.
+    #[arg(long)]
+    pub deterministic: bool,
     /// Number of bugs to search for in parallel
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=64))]
     pub jobs: u64,
@@ -71,6 +76,11 @@ pub fn zoo(args: &ZooArgs) -> Result<Exit> {
         (true, false) => Method::Drawn,
         (true, true) => Method::DrawnFixed,
     };
+    let of_system = args
+        .system_options
+        .iter()
+        .map(|it| format!("--system-option={it}"));
+    let options = of_system.chain(args.deterministic.then(|| "--deterministic".to_owned()));
     let rows = zoo::search_with(
         &Zoo {
             bugs: &bugs,
@@ -81,7 +91,7 @@ pub fn zoo(args: &ZooArgs) -> Result<Exit> {
             folder: &args.store.store,
         },
         method,
-        &args.system_options,
+        &Vec::from_iter(options),
         args.jobs,
         &interrupt()?,
         &mut report_row,

@@ -172,7 +172,7 @@ released! {
     pub struct ZooArgs => zoo::ZooArgs {
         bugs: Vec<String>, runs: u64, total_time: u64, seed: u64, drawn: bool, fixed: bool,
         jobs: u64, correct: bool, junit: Option<PathBuf>, store: StoreArgs, output: OutputArgs,
-    } and { system_options: Vec::new() }
+    } and { system_options: Vec::new(), deterministic: false }
 }
 
 /// The successor has some of the fields in `options`.
@@ -252,7 +252,7 @@ released! {
     pub struct ReplayArgs => replay::ReplayArgs {
         run: PathBuf, times: Option<u64>, jobs: JobsArgs, store: StoreArgs, output: OutputArgs,
     }
-    and { programs: Default::default() }
+    and { programs: Default::default(), debugger: Default::default() }
 }
 
 released! {

@@ -21,6 +21,7 @@ pub(crate) mod criteria;
 pub(crate) mod digests;
 pub(crate) mod drivers;
 pub(crate) mod durability;
+pub(crate) mod emulation;
 pub(crate) mod environment;
 pub(crate) mod failover;
 mod groups;
@@ -37,6 +38,7 @@ pub(crate) mod terms;
 
 /// All checks, in the order of the report.
 pub(super) const ALL: &[Checker] = &[
+    emulation::CHECK,
     assumptions::CHECK,
     node_exits::CHECK,
     logs::CHECK,

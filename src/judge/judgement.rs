@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use basics::{Error, Result};
 use checkers::judge::Judgement;
-use checkers::results::Report;
+use checkers::results::{Check, Report};
 use checkers::{Cancel, JudgeError, Limits, Verdict};
 use histories::{Encoding, History, Value};
 
@@ -33,6 +33,20 @@ pub struct Judged {
 }
 
 impl Judged {
+    /// Adds the result of a check that needs more than the history.
+    pub(crate) fn with(mut self, check: Check) -> Self {
+        let Report {
+            operations,
+            keys,
+            mut checks,
+            counterexample,
+            ..
+        } = self.report;
+        checks.push(check);
+        self.report = Report::new(operations, keys, checks, counterexample);
+        self
+    }
+
     /// Wraps a report that has no history behind it.
     pub(crate) fn of(report: Report) -> Self {
         Judged {

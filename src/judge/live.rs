@@ -21,8 +21,8 @@ use std::time::Duration;
 
 use basics::{Error, Result};
 use checkers::Verdict;
+use checkers::results::Check;
 use checkers::results::Concern;
-use checkers::results::{Check, Report};
 use histories::Point;
 use parking_lot::Mutex;
 
@@ -197,18 +197,7 @@ pub fn confirm(judged: Judged, findings: &Findings) -> Judged {
         )
         .with_hint("check the run folder again with higher limits (--check-time, --check-memory)"),
     };
-    let report = judged.report;
-    let mut checks = report.checks;
-    checks.push(check.with_concern(Concern::ClientData));
-    Judged {
-        report: Report::new(
-            report.operations,
-            report.keys,
-            checks,
-            report.counterexample,
-        ),
-        ..judged
-    }
+    judged.with(check.with_concern(Concern::ClientData))
 }
 
 #[cfg(test)]

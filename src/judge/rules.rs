@@ -4,7 +4,9 @@ use checkers::Verdict;
 use checkers::results::{Check, Report};
 use histories::Outcome;
 
-use super::checks::{assumptions, availability, liveness, nodes, protocol, recovery, replicas};
+use super::checks::{
+    assumptions, availability, emulation, liveness, nodes, protocol, recovery, replicas,
+};
 use super::record::Record;
 use crate::notes::ending::{Nodes, Recovery, Replicas, Settled};
 use crate::notes::incidents::{CutShort, NodeExit};
@@ -18,6 +20,7 @@ type Rule = fn(&Record<'_>, &Check) -> Option<Check>;
 
 /// The rules, in order. Each sees what the earlier ones made of a result.
 const RULES: &[Rule] = &[
+    a_gap_of_the_emulation_may_explain_anything,
     a_stalled_machine_excuses_a_missed_deadline,
     a_lost_host_may_have_held_the_majority,
     replicas_may_lag_without_recovery,
@@ -52,6 +55,16 @@ pub(super) fn conclude(record: &Record<'_>, report: &mut Report) {
             *check = assumptions::demanding(record, |_| false);
         }
     }
+}
+
+fn a_gap_of_the_emulation_may_explain_anything(
+    record: &Record<'_>,
+    check: &Check,
+) -> Option<Check> {
+    let why = "a system call was not emulated, which may have caused this";
+    violated(check)
+        .filter(|_| emulation::has_gaps(record))
+        .map(|_| withdrawn(check, why))
 }
 
 fn a_stalled_machine_excuses_a_missed_deadline(
@@ -184,6 +197,17 @@ mod tests {
         for (write, expected) in [("write 1 ! refused", Unknown), ("write 1", Invalid)] {
             let steps = format!("n1 {write}\nrecovery {{:limit_ms 9 :took_ms nil}}");
             assert_eq!(verdict("recovery", &steps), Some(expected));
+        }
+    }
+
+    #[test]
+    fn a_gap_of_the_emulation_is_never_a_violation() {
+        let gap = "{:semop {:step 1 :thread :a :thread_id 2 :call :semop}}";
+        for (gaps, expected) in [("{}", Invalid), (gap, Unknown), ("7", Unknown)] {
+            let steps = format!(
+                "n1 write 1\nrecovery {{:limit_ms 9 :took_ms nil}}\nemulation {{:gaps {gaps}}}"
+            );
+            assert_eq!(verdict("recovery", &steps), Some(expected), "{gaps}");
         }
     }
 

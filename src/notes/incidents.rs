@@ -1,5 +1,8 @@
 //! Notes on what went wrong in a run without being planned.
 
+use std::collections::BTreeMap;
+
+use exact::record::Place;
 use serde::{Deserialize, Serialize};
 
 use super::Note;
@@ -51,6 +54,19 @@ pub(crate) struct Disturbance(pub String);
 
 impl Note for Disturbance {
     const NAME: &str = "disturbance";
+}
+
+/// Where the emulation of a deterministic run fell short. Every such run has one.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Emulation {
+    /// The first use of each thing that is not emulated.
+    pub gaps: BTreeMap<String, Place>,
+    /// The first thread that was preempted at a real time.
+    pub preempted: Option<Place>,
+}
+
+impl Note for Emulation {
+    const NAME: &str = "emulation";
 }
 
 /// Why the run stopped early: it lost a host or a node program.

@@ -96,6 +96,10 @@ impl Watch {
         loop {
             let start = Instant::now();
             let round = self.0.lock().begin_next(start);
+            // Under virtual time nothing stalls, and watching the clock is slow.
+            if exact::is_inside() {
+                thread::sleep(WORK);
+            }
             while start.elapsed() < WORK {}
             if let Some(folder) = folder.filter(|_| round.is_multiple_of(ROUNDS_PER_SYNC))
                 && let Err(error) = sync(&mut file, folder)

@@ -15,6 +15,7 @@ use systems::parse;
 use workloads::clients::options::ClientOptions;
 use workloads::{Mix, TransactionOptions};
 
+use super::deterministic::DeterministicPlan;
 use super::drivers::TestPlan;
 use super::make::{self, parse_options};
 use super::model_program::{MODEL_NAME, ModelProgram};
@@ -47,6 +48,9 @@ pub struct Plan {
     pub history_format: HistoryFormat,
     /// The network between the nodes.
     pub network: NetworkPlan,
+    /// Set if the seed repeats the whole run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deterministic: Option<DeterministicPlan>,
     /// The system under test.
     pub system: SystemPlan,
     /// The client workload.
@@ -390,6 +394,7 @@ impl Default for Plan {
             system: SystemPlan::default(),
             workload: WorkloadPlan::default(),
             tests: None,
+            deterministic: None,
             faults: FaultPlan::default(),
             check: CheckPlan::default(),
             maelstrom: None,

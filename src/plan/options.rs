@@ -201,6 +201,11 @@ pub struct PlanArgs {
     /// Run on loopback addresses without namespaces; supports process faults only
     #[arg(long)]
     pub plain: bool,
+    /// Run one thread at a time under virtual time, so that the seed repeats the history
+    ///
+    /// See `whitewater docs deterministic`.
+    #[arg(long)]
+    pub deterministic: bool,
     /// History format: readable JSON lines, or compact binary [default: jsonl]
     #[arg(long, value_name = "FORMAT")]
     pub history_format: Option<HistoryFormat>,
@@ -256,6 +261,9 @@ pub(super) fn overlay(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError>
     overlay_workload(plan, args)?;
     drivers::overlay(plan, args, had_only_tests)?;
     overlay_faults(plan, args)?;
+    if args.deterministic {
+        plan.make_deterministic();
+    }
     if args.plain {
         plan.sandbox = SandboxMode::Plain;
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use faults::kinds::{CrashKind, Kind, Point};
+use faults::kinds::{CrashKind, Family, Kind, Point};
 use faults::scenario::{Offer, Scenario, Scene, Staging};
 use faults::schedule::{Draw, Event, Schedule};
 use faults::{Profile, Timing};
@@ -263,6 +263,7 @@ pub(super) fn narrow_explored(plan: &mut Plan) {
     let is_foreign = definition.program.embedded.is_some() && plan.system.binary.is_some();
     let can_replace = definition.join_args().is_some() && plan.system.is_here() && !is_foreign;
     let takes_kills = !definition.faults.exclude.contains_key(&Kind::Kill);
+    let is_deterministic = plan.deterministic.is_some();
     plan.faults.kinds.retain(|kind, _| {
         (definition.readmits() || *kind != Kind::MemberChange)
             && (takes_kills || *kind != Kind::CrashPoint)
@@ -270,6 +271,11 @@ pub(super) fn narrow_explored(plan: &mut Plan) {
             && (can_replace || !kind.empties_nodes())
             && (!definition.commands.is_empty() || !kind.needs_commands())
             && (has_disks || !kind.needs_disk())
+            && if is_deterministic {
+                kind.family() != Family::Resource
+            } else {
+                !kind.needs_threads()
+            }
     });
 }
 

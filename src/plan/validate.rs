@@ -116,6 +116,7 @@ impl Plan {
             origin.bound(field, value, range)?;
         }
         self.network.validate(self.sandbox)?;
+        self.validate_deterministic()?;
         self.validate_hosts(origin)?;
         names::validate_names(self, origin)
     }

@@ -3,6 +3,7 @@
 //! [`Page::sections`] lists what the page shows. Only the explorer needs a script.
 
 mod cycle;
+mod deterministic;
 mod explorer;
 mod facts;
 mod frame;
@@ -25,6 +26,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use super::lamport::Diagram;
 use super::proof::still_holds;
 use crate::judge::coverage::coverage;
+use crate::judge::diagnosis::Scene;
 use crate::judge::parts;
 use crate::judge::violations::Violations;
 use crate::notes::versions::versions;
@@ -121,14 +123,20 @@ impl Page<'_> {
             .first()
             .and_then(|it| it.order.as_ref());
         let is_run = self.plan.is_some() || self.history.header.run.is_some();
+        let is_deterministic = self.plan.is_some_and(|it| it.deterministic.is_some());
+        let folder =
+            (self.folder).filter(|_| is_deterministic && self.report.verdict == Verdict::Invalid);
+        let span_ns = || Scene::new(self.history, self.report).span_ns();
         vec![
             transactions
                 .as_ref()
                 .map(|it| cycle::transactions(facts, it)),
+            folder.and_then(|it| deterministic::rewind(facts, it)),
             Some(explorer::markup(self)),
             (self.report.counterexample.as_ref()).map(|it| counterexample(facts, it)),
             order.map(|it| order::section(facts, it)),
             self.messages.map(messages),
+            folder.and_then(|it| deterministic::messages(facts, it, span_ns())),
             Some(tables::checks(facts, self.report, shown)),
             is_run.then(|| self.cluster(facts)),
         ]

@@ -10,7 +10,14 @@ pub struct Clock(Arc<OnceLock<Instant>>);
 impl Clock {
     /// Starts the clock. Later calls have no effect.
     pub fn start(&self) {
-        self.0.get_or_init(Instant::now);
+        self.0.get_or_init(|| {
+            if exact::is_inside()
+                && let Err(error) = exact::Request::Begin.ask::<()>()
+            {
+                tracing::warn!(%error, "the supervisor does not know when the run began");
+            }
+            Instant::now()
+        });
     }
 
     /// Returns the start time, or the current time if the clock has not started.

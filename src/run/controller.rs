@@ -7,6 +7,7 @@
 pub(crate) mod delegate;
 pub(crate) mod sandbox;
 mod steps;
+mod supervisor;
 mod watchdog;
 
 use std::ffi::{OsStr, OsString};
@@ -30,6 +31,7 @@ pub(crate) fn run_stage(args: &[OsString]) -> Option<ExitCode> {
         [_, first, folder] if first == sandbox::SUBCOMMAND => {
             Some(sandbox::serve(Path::new(folder)))
         }
+        [_, first] if first == supervisor::SUBCOMMAND => Some(supervisor::serve()),
         [_, first, version, folder] if first == delegate::SUBCOMMAND => Some(sandbox::exit_code(
             serve_library(version, Path::new(folder)),
         )),
@@ -76,11 +78,29 @@ pub fn execute(
         let text = format!("the controller ended before the run did{status}");
         execution.failure = Some(text.into());
     }
+    if let (Some(failure), Ok(Some(record))) =
+        (&mut execution.failure, exact::Record::read(folder.path()))
+    {
+        failure.text += &supervisor::shortfalls(&record);
+    }
     if let (Some(failure), false) = (&mut execution.failure, stderr_text.is_empty()) {
         let text = &mut failure.text;
         text.push_str(&format!("; the controller said: {stderr_text}"));
     }
     execution
+}
+
+/// Executes a deterministic run up to the time in its plan, and lets `inspect` have its nodes.
+pub(crate) fn stop_for_debugger(
+    plan: &Plan,
+    folder: &RunFolder,
+    inspect: supervisor::Inspect<'_>,
+    watch: &mut dyn FnMut(&Notice),
+) {
+    supervisor::execute(plan, folder, inspect, watch);
+    if let Err(why) = folder.mask_secrets() {
+        watch(&Notice::Failed(why.into()));
+    }
 }
 
 /// Executes the run with this executable, in a sandbox if it needs one and can have one.
@@ -89,6 +109,9 @@ fn execute_here(
     folder: &RunFolder,
     watch: &mut dyn FnMut(&Notice),
 ) -> Option<(String, String)> {
+    if plan.deterministic.is_some() {
+        return supervisor::execute(plan, folder, &mut |_| None, watch);
+    }
     let wants_sandbox = plan.sandbox == SandboxMode::Auto && backends::of(plan).wants_sandbox;
     let (mode, refused) = if wants_sandbox {
         Mode::detect()

@@ -23,13 +23,17 @@ pub(crate) fn jobs<'a>(
     asked: Option<u64>,
     plans: impl IntoIterator<Item = &'a Plan>,
 ) -> Result<u64> {
-    let are_here = plans.into_iter().all(|plan| plan.system.is_here());
+    let plans = Vec::from_iter(plans);
+    let are_here = plans.iter().all(|plan| plan.system.is_here());
+    let are_deterministic = plans.iter().all(|plan| plan.deterministic.is_some());
     match (asked, are_here) {
         (Some(2..), false) => Err(Error::usage(
             "--jobs: hosts and containers take one run at a time",
         )),
         (_, false) => Ok(1),
         (Some(jobs), true) => Ok(jobs),
+        // Each takes one processor, and no load changes it.
+        (None, true) if are_deterministic => Ok(processors()),
         (None, true) => Ok((processors() / PROCESSORS_PER_RUN).max(1)),
     }
 }
@@ -43,7 +47,10 @@ fn processors() -> u64 {
 /// which it meets no other and can be measured.
 pub(crate) fn can_pace<'a>(plans: impl IntoIterator<Item = &'a Plan>) -> bool {
     let is_sandboxed = |plan: &Plan| {
-        plan.system.is_here() && plan.sandbox == SandboxMode::Auto && plan.maelstrom.is_none()
+        plan.system.is_here()
+            && plan.sandbox == SandboxMode::Auto
+            && plan.maelstrom.is_none()
+            && plan.deterministic.is_none()
     };
     plans.into_iter().all(is_sandboxed) && gauge::is_possible()
 }

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use basics::{Error, Result};
 use checkers::Verdict;
+use exact::Record;
 
 use super::rate::Rate;
 use super::run_summary::RunSummary;
@@ -20,6 +21,26 @@ pub(crate) fn stored_plan(path: &Path) -> Result<Plan> {
             .and_then(|it| it.read_plan())
             .map_err(Error::usage),
     }
+}
+
+/// Makes the plan of a deterministic run check its steps against those that the run has recorded.
+/// Returns whether there are any.
+pub(crate) fn expect_steps(plan: &mut Plan, run: &Path) -> Result<bool> {
+    let Some(deterministic) = plan.deterministic.as_mut().filter(|_| run.is_dir()) else {
+        return Ok(false);
+    };
+    let folder = RunFolder::open(run)?.path().to_owned();
+    deterministic.replay.original = Record::read(run)?.map(|_| folder);
+    Ok(deterministic.replay.original.is_some())
+}
+
+/// Returns an error for a command that needs a run with recorded steps.
+pub(crate) fn no_steps(command: &str, run: &Path) -> Error {
+    let run = run.display();
+    Error::usage(format!(
+        "{command} needs the folder of a deterministic run that has ended, and {run} is none"
+    ))
+    .with_hint("make one with `run --deterministic` or `campaign --deterministic`")
 }
 
 /// The runs of one plan.

@@ -112,7 +112,13 @@ impl<T> Runner<T> {
     }
 
     /// Starts a run on a thread of its own.
-    pub fn start(&mut self, tag: T, plan: Arc<Plan>) {
+    pub fn start(&mut self, tag: T, mut plan: Arc<Plan>) {
+        if plan.deterministic.is_some() {
+            let deterministic = &mut Arc::make_mut(&mut plan).deterministic;
+            deterministic
+                .iter_mut()
+                .for_each(|it| it.is_searched = true);
+        }
         self.started += 1;
         if let Some(pace) = &mut self.pace {
             pace.room.begin(self.started, Demand::of(&plan));
@@ -196,9 +202,19 @@ impl Runner {
         wanted: u64,
         keep: Keep,
     ) -> Result<Vec<RunSummary>, StoreError> {
-        let plan = Arc::new(plan.clone());
-        while self.under_way() < wanted && self.has_room() {
-            self.start((), plan.clone());
+        self.make(&mut (0..wanted).map(|_| plan.clone()), keep)
+    }
+
+    /// Like `repeat`, for as many of the next plans as there is room for.
+    pub fn make(
+        &mut self,
+        plans: &mut dyn Iterator<Item = Plan>,
+        keep: Keep,
+    ) -> Result<Vec<RunSummary>, StoreError> {
+        while self.has_room()
+            && let Some(plan) = plans.next()
+        {
+            self.start((), plan.into());
         }
         let close = |run: Finished| {
             let shown = PathBuf::from(run.outcome.shown_path());

@@ -5,6 +5,7 @@
 
 mod bench;
 mod goal;
+mod lucky;
 mod original;
 mod steps;
 #[cfg(test)]
@@ -50,7 +51,7 @@ pub(crate) fn read(
     let report = &judged.report;
     if report.verdict != Verdict::Invalid {
         return Err(Error::usage(format!(
-            "{} is {}: only an invalid run can be shrunk",
+            "{} is {}: this needs an invalid run",
             run.display(),
             report.verdict
         )));

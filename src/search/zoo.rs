@@ -61,7 +61,7 @@ pub fn search(
     search_with(zoo, method, &[], jobs, interrupt, on_row)
 }
 
-/// Like [`search`], with `NAME=VALUE` options of raft-kv for the campaigns.
+/// Like [`search`], with further options of `run`.
 pub(crate) fn search_with(
     zoo: &Zoo<'_>,
     method: Method,
@@ -71,7 +71,11 @@ pub(crate) fn search_with(
     on_row: &mut dyn FnMut(&Row),
 ) -> Result<Vec<Row>, StoreError> {
     let begin = |at: usize| match method {
-        Method::Recipes => Ok(recipe_for(zoo, zoo.bugs[at]).begin(recipe::Status::NotAsKnown)),
+        Method::Recipes => {
+            let mut recipe = recipe_for(zoo, zoo.bugs[at]);
+            recipe.options.extend_from_slice(options);
+            Ok(recipe.begin(recipe::Status::NotAsKnown))
+        }
         _ => drawn::begin(zoo, zoo.bugs[at], method == Method::DrawnFixed, options),
     };
     let mut rows = BTreeMap::new();

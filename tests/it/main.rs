@@ -14,6 +14,7 @@ mod clocks;
 mod command_line;
 mod convert;
 mod definitions;
+mod deterministic;
 mod dialects;
 mod disks;
 mod docker;

@@ -114,7 +114,9 @@ impl Follower {
             memory_bytes: limits(plan).memory_bytes,
             tail: Tail::new(),
             path: folder.history_path(plan.history_format.into()),
-            stop: (!plan.check.keep_going).then(|| folder.path().join(STOP_FILE)),
+            stop: plan
+                .stops_at_violation()
+                .then(|| folder.path().join(STOP_FILE)),
             findings,
             is_over,
         }

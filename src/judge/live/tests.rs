@@ -127,7 +127,12 @@ fn a_violation_by_transactions_ends_the_run() {
 fn an_unconfirmed_violation_gives_unknown() {
     let judged = |check: Check| Judged {
         messages: None,
-        report: Report::new(4, 1, vec![Check::valid("assumptions"), check], None),
+        report: checkers::results::Report::new(
+            4,
+            1,
+            vec![Check::valid("assumptions"), check],
+            None,
+        ),
         coverage: Vec::new(),
         elapsed_ms: 5,
     };

@@ -129,6 +129,11 @@ pub struct MaelstromArgs {
     /// Continue after the live check finds a violation
     #[arg(long)]
     pub keep_going: bool,
+    /// Run one thread at a time under virtual time, so that the seed repeats the history
+    ///
+    /// See `whitewater docs deterministic`.
+    #[arg(long)]
+    pub deterministic: bool,
     /// Limits of the check.
     #[command(flatten)]
     pub limits: LimitArgs,

@@ -119,7 +119,7 @@ pub(super) fn script(page: &Page<'_>, facts: &Facts) -> Markup {
     let violations = &page.violations.found;
     let notes: Vec<_> = violations.iter().map(notes).collect();
     let marked = notes.iter().flatten().map(|(index, _)| *index).collect();
-    let violation = |(place, (it, notes)): (usize, (&Violation, &Vec<(u64, &str)>))| {
+    let violation = |(place, (it, notes)): (usize, (&Violation, &Vec<_>))| {
         let order = it
             .order
             .iter()

@@ -6,10 +6,10 @@ use std::path::Path;
 use std::process::{ExitCode, Stdio};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use basics::{Context, Result};
-use cluster::{Mode, Sandbox};
+use cluster::{Mode, Sandbox, SandboxChild};
 
 use super::steps;
 use super::watchdog::{HEARTBEAT_INTERVAL, Watchdog};
@@ -32,11 +32,30 @@ pub(super) fn execute(
     watch: &mut dyn FnMut(&Notice),
 ) -> Option<(String, String)> {
     let args = [OsString::from(SUBCOMMAND), folder.path().into()];
-    let sandbox = Sandbox::new(args)
-        .env(plan.system.secret_variables())
+    let sandbox = Sandbox::new(args).env(plan.system.secret_variables());
+    let mut watchdog = Watchdog::new(plan);
+    follow(
+        sandbox,
+        &mut |_, time, has_heard| watchdog.waited(time, has_heard),
+        watch,
+    )
+}
+
+/// Is told of each wait for a notice: how long it took, and whether one came. Returns the reason if
+/// the sandbox must be killed.
+type Guard<'a> = &'a mut dyn FnMut(&SandboxChild, Duration, bool) -> Option<String>;
+
+/// Does the rest of [`execute`], for any sandbox that prints notices.
+pub(super) fn follow(
+    sandbox: Sandbox,
+    guard: Guard<'_>,
+    watch: &mut dyn FnMut(&Notice),
+) -> Option<(String, String)> {
+    let mut child = match sandbox
         .stdout(Stdio::piped())
-        .stderr(Stdio::piped());
-    let mut child = match sandbox.enter() {
+        .stderr(Stdio::piped())
+        .enter()
+    {
         Ok(child) => child,
         Err(error) => return Some((format!(": {error}"), String::new())),
     };
@@ -53,7 +72,7 @@ pub(super) fn execute(
     if let Some(why) = child
         .stdout
         .take()
-        .and_then(|stdout| forward_notices(stdout, Watchdog::new(plan), watch))
+        .and_then(|stdout| forward_notices(stdout, &child, guard, watch))
     {
         // Do not wait: a process that hangs in the kernel may survive the kill.
         if let Err(error) = child.kill() {
@@ -71,10 +90,11 @@ pub(super) fn execute(
     Some((format!(" ({status})"), stderr_text))
 }
 
-/// Forwards the controller's notices until it exits. Returns the reason if the watchdog fires.
+/// Forwards the controller's notices until it exits. Returns the reason if the guard has one.
 fn forward_notices(
     stdout: impl Read + Send + 'static,
-    mut watchdog: Watchdog,
+    child: &SandboxChild,
+    guard: Guard<'_>,
     watch: &mut dyn FnMut(&Notice),
 ) -> Option<String> {
     let (read, lines) = mpsc::channel();
@@ -87,7 +107,7 @@ fn forward_notices(
     loop {
         let since = Instant::now();
         let line = lines.recv_timeout(HEARTBEAT_INTERVAL);
-        if let Some(why) = watchdog.waited(since.elapsed(), line.is_ok()) {
+        if let Some(why) = guard(child, since.elapsed(), line.is_ok()) {
             return Some(why);
         }
         match line {

@@ -150,6 +150,7 @@ fn start_run_and_stop(
     logs.record_assertions(recorder.clone());
     let stopped = run.go_through_phases();
     run.note_end();
+    run.note_emulation()?;
     // A lost cluster is the cause of any later error, so report the loss.
     if let Some(why) = backend.lost() {
         // The partial history is still checked.
@@ -369,7 +370,11 @@ impl Run<'_> {
     }
 
     fn is_asked_to_stop(&self) -> bool {
-        self.folder.path().join(STOP_FILE).exists()
+        let file = self.folder.path().join(STOP_FILE);
+        match exact::is_inside() {
+            true => exact::Request::IsAskedToStop(file).ask().unwrap_or(true),
+            false => file.exists(),
+        }
     }
 
     /// Returns whether the run should end without further faults.

@@ -74,6 +74,11 @@ impl Watchdog {
         }
     }
 
+    /// Returns how long the run may take.
+    pub fn limit(&self) -> Duration {
+        self.limit
+    }
+
     /// Accounts for one wait for the controller. Returns the reason if the run must be killed.
     pub fn waited(&mut self, time: Duration, has_heard: bool) -> Option<String> {
         // A longer wait means that this process was suspended too, as after Ctrl-Z.

@@ -99,6 +99,9 @@ impl<'a> Bench<'a> {
         times: u64,
         tell: &dyn Fn(&str, Event<'_>),
     ) -> Result<Option<Found>> {
+        // Each build makes another run of a deterministic plan's seed, so one seed says little.
+        let step = u64::from(self.plan.deterministic.is_some());
+        let mut seeds = (0..).map(|it| it * step);
         let found = bisect(self.names.len(), times, |version, wanted| {
             if runner.is_stopped() {
                 return Err(Halt::Stopped);
@@ -109,8 +112,12 @@ impl<'a> Bench<'a> {
                 tell(Event::Skipped(why));
                 return Ok(Tried::Untestable);
             }
+            let mut plans = (0..wanted).zip(&mut seeds).map(|(_, added)| Plan {
+                seed: self.plan.seed.wrapping_add(added),
+                ..self.plan.clone()
+            });
             let runs = runner
-                .repeat(&self.plan, wanted, Keep::NotValid)
+                .make(&mut plans, Keep::NotValid)
                 .map_err(Halt::Store)?;
             Ok(self.count(&runs, tell))
         });

@@ -1,10 +1,12 @@
 //! Makes the runs that shrinking asks for, while the time lasts.
 
+use std::cell::RefCell;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use basics::{Context, Error, Result};
 
+use super::lucky::Seeds;
 use super::{Goal, Original, length_ms, shrink};
 use crate::exit::Exit;
 use crate::plan::format::Plan;
@@ -61,31 +63,64 @@ impl Bench {
             let text = format!("# {title}\n# {note}\n{}", plan.to_short_toml());
             std::fs::write(&out, text).or_failed(format!("failed to write {}", out.display()))
         };
-        let trial = &mut |plan: &Plan| self.run(plan, u64::MAX, time_ms / 4 * 3);
-        let shrunk = shrink(original, trial, &mut |plan, rate| {
+        let (seeds, search_ms) = (RefCell::new(Seeds::default()), time_ms / 4 * 3);
+        let trial = &mut |plan: &Plan| {
+            if plan.deterministic.is_none() {
+                return self.repeat(plan, u64::MAX, search_ms);
+            }
+            let fails = seeds.borrow_mut().fails(plan, &mut |plans| {
+                let runs = self.run(plans, length_ms(plan), search_ms)?.into_iter();
+                Some(runs.filter(|it| it.1).map(|it| it.0).collect())
+            });
+            Some(vec![fails?])
+        };
+        let shrunk = shrink(original, trial, &mut |plan, mut rate| {
+            if plan.deterministic.is_some() {
+                // The search has asked more than once for its one run.
+                rate = Rate { failed: 1, runs: 1 };
+            }
             // Saved at once, so that a kill loses one step.
             let note = format!("Shrinking did not end. This step failed {rate} runs.");
-            accepted(plan, rate, save(plan, note));
+            accepted(plan, rate, save(&seeds.borrow().failing(plan), note));
         });
         let Some(mut shrunk) = shrunk else {
             return self.error.take().map_or(Ok(None), Err);
         };
-        let rate = shrunk.confirm(times, &mut |plan, wanted| self.run(plan, wanted, time_ms));
-        save(&shrunk.plan, format!("Fails {}.", rate.with_interval()))?;
+        let failing = |plan: &Plan| seeds.borrow().failing(plan);
+        let rate = shrunk.confirm(times, &mut |plan, wanted| {
+            self.repeat(&failing(plan), wanted, time_ms)
+        });
+        let plan = failing(&shrunk.plan);
+        save(&plan, format!("Fails {}.", rate.with_interval()))?;
         Ok(Some(Measured {
-            plan: shrunk.plan,
+            plan,
             rate,
             is_complete: shrunk.is_complete,
         }))
     }
 
     /// Returns whether each run showed the failure, or `None` if the search is over.
-    fn run(&mut self, plan: &Plan, wanted: u64, until_ms: u64) -> Option<Vec<bool>> {
-        let end_ms = ms(self.start.elapsed()) + length_ms(plan) + self.overhead_ms;
+    fn repeat(&mut self, plan: &Plan, wanted: u64, until_ms: u64) -> Option<Vec<bool>> {
+        let runs = self.run(
+            &mut (0..wanted).map(|_| plan.clone()),
+            length_ms(plan),
+            until_ms,
+        )?;
+        Some(runs.into_iter().map(|(_, has_failed)| has_failed).collect())
+    }
+
+    /// Does that for some of the next plans, which have this length. Also returns their seeds.
+    fn run(
+        &mut self,
+        plans: &mut dyn Iterator<Item = Plan>,
+        length_ms: u64,
+        until_ms: u64,
+    ) -> Option<Vec<(u64, bool)>> {
+        let end_ms = ms(self.start.elapsed()) + length_ms + self.overhead_ms;
         if end_ms > until_ms || self.runner.is_stopped() || self.error.is_some() {
             return None;
         }
-        let runs = self.runner.repeat(plan, wanted, Keep::Nothing);
+        let runs = self.runner.make(plans, Keep::Nothing);
         let runs = runs.map_err(|error| self.error = Some(error.into())).ok()?;
         // Later, a cluster that does not start only rules out its step.
         if self.goal.all.runs == 0
@@ -97,9 +132,9 @@ impl Bench {
             return None;
         }
         let failed = runs.iter().map(|run| {
-            let overhead_ms = run.elapsed_ms.saturating_sub(length_ms(plan));
+            let overhead_ms = run.elapsed_ms.saturating_sub(length_ms);
             self.overhead_ms = self.overhead_ms.max(overhead_ms);
-            self.goal.count(run)
+            (run.seed, self.goal.count(run))
         });
         Some(failed.collect())
     }

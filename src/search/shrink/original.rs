@@ -16,6 +16,8 @@ pub(crate) struct Original {
     pub(super) played: BTreeMap<u64, Played>,
     /// When the violation showed. All times count from the first operation.
     pub(super) shown_ms: u64,
+    /// The first whole millisecond of the history at which it had shown.
+    pub violated_ms: u64,
 }
 
 /// A fault as it happened.
@@ -58,6 +60,7 @@ impl Original {
         Original {
             plan,
             played: played.collect(),
+            violated_ms: shown_ns / 1_000_000 + 1,
             shown_ms: shown_ns.saturating_sub(start_ns) / 1_000_000,
         }
     }

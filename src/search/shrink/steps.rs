@@ -36,6 +36,14 @@ pub(super) fn guesses(original: &Original) -> Vec<Plan> {
     };
     // A race shows at a random time, so only the whole run may be long enough.
     guesses.push(keep(&original.plan, original, |_| true));
+    // This one is certain to fail.
+    guesses.extend(
+        original
+            .plan
+            .deterministic
+            .is_some()
+            .then(|| original.plan.clone()),
+    );
     guesses
 }
 

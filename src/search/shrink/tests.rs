@@ -19,6 +19,7 @@ fn original(options: &[&str], seed: u64) -> Original {
     Original {
         played: played.collect(),
         shown_ms: plan.duration_ms,
+        violated_ms: 0,
         plan,
     }
 }

@@ -20,20 +20,15 @@ struct Drawn {
 }
 
 /// Begins the search for a bug. `is_fixed` acts as `campaign --fixed`.
-pub(super) fn begin(
-    zoo: &Zoo<'_>,
-    bug: Bug,
-    is_fixed: bool,
-    of_system: &[String],
-) -> Begun<'static> {
+pub(super) fn begin(zoo: &Zoo<'_>, bug: Bug, is_fixed: bool, further: &[String]) -> Begun<'static> {
     // Give each bug its own seed, so that the results are not correlated.
     let seed = (zoo.first_seed % 1_000_000_000) * 100 + bug as u64;
-    let options: Vec<&str> = bug.topic().split_whitespace().collect();
+    let mut options: Vec<&str> = bug.topic().split_whitespace().collect();
+    options.extend(further.iter().map(String::as_str));
     let parsed = plan::parse_options(&options);
     let mut args = parsed
         .map_err(|why| Finding::new(Status::Failed, why))?
         .plan;
-    args.system_options.extend_from_slice(of_system);
     args.bugs
         .extend((!zoo.correct).then(|| bug.name().to_owned()));
     let (plan, experiments) = Experiments::or_fixed(&args, None, seed, is_fixed)

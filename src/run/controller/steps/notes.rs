@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::UNIX_EPOCH;
 
 use basics::{Error, Result};
+use exact::record::Shortfalls;
 use faults::schedule::Event;
 use histories::Recorder;
 use workloads::clients::Node;
@@ -11,7 +12,7 @@ use workloads::clients::Node;
 use super::{Group, Run};
 use crate::notes::Note;
 use crate::notes::groups::{self, Groups};
-use crate::notes::incidents::{CutShort, Disturbance};
+use crate::notes::incidents::{CutShort, Disturbance, Emulation};
 use crate::notes::inside::FailpointNames;
 use crate::notes::roles::{LeaderChange, RoleChange, storable};
 use crate::notes::setup::{Availability, Capture, Disk, Failover, Sql};
@@ -97,6 +98,17 @@ impl Run<'_> {
         if let Some(why) = self.backend.lost() {
             self.note(CutShort(why.to_string()));
         }
+    }
+
+    /// In a deterministic run, records where the emulation fell short.
+    pub(super) fn note_emulation(&self) -> Result<()> {
+        if exact::is_inside() {
+            let Shortfalls {
+                gaps, preempted, ..
+            } = exact::Request::Shortfalls.ask()?;
+            self.note(Emulation { gaps, preempted });
+        }
+        Ok(())
     }
 
     pub(super) fn note_leader(&self, group: &Group<'_>, leader: Option<&Leader>) {

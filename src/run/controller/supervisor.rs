@@ -1,0 +1,148 @@
+//! Runs the controller under the supervisor of a deterministic run.
+//!
+//! ```text
+//! command ──► sandbox ──► supervisor ──► controller ──► node inits ──► nodes
+//!                                        └─────────────── traced ──────────┘
+//! ```
+
+use std::os::linux::net::SocketAddrExt;
+use std::os::unix::net::{SocketAddr, UnixDatagram};
+use std::os::unix::process::CommandExt;
+use std::process::{Command, ExitCode};
+
+use basics::{Context, Result};
+use cluster::{Mode, Sandbox, SandboxChild};
+use exact::record::Stopped;
+use exact::{Record, Settings};
+use nix::sched::{CpuSet, sched_getaffinity};
+use nix::unistd::Pid;
+use procfs::process::{Process, all_processes};
+
+use super::sandbox;
+use super::watchdog::Watchdog;
+use crate::notice::{Failure, Notice};
+use crate::plan::format::Plan;
+use crate::store::RunFolder;
+use crate::units::ms;
+
+/// The first argument that makes this program run as the supervisor.
+pub const SUBCOMMAND: &str = "__supervisor";
+
+/// Carries its settings, which may have secrets that arguments would show.
+const SETTINGS: &str = "WHITEWATER_SUPERVISOR";
+
+/// So many runs share a processor before the kernel is left to place one.
+const RUNS_PER_PROCESSOR_MAX: usize = 64;
+
+/// The refused calls that some programs cannot do without.
+const NEEDED_BY_SOME: [&str; 3] = ["io_uring_setup", "IPv6", "sendfile"];
+
+/// Gets the processes that a replay has left stopped, with the IDs that they have outside the
+/// sandbox. Returns why the run is over.
+pub(crate) type Inspect<'a> = &'a mut dyn FnMut(Vec<Stopped>) -> Option<String>;
+
+/// Like [`sandbox::execute`]. Limits count virtual time, so the supervisor keeps them.
+pub(crate) fn execute(
+    plan: &Plan,
+    folder: &RunFolder,
+    inspect: Inspect<'_>,
+    watch: &mut dyn FnMut(&Notice),
+) -> Option<(String, String)> {
+    if let (_, Some(why)) = Mode::detect() {
+        let text = format!("a deterministic run needs the sandbox: {why}");
+        watch(&Notice::Failed(Failure::unavailable(text)));
+        return None;
+    }
+    let (claim, wanted) = (claim_processor(), plan.deterministic.clone()?);
+    let settings = Settings {
+        seed: plan.seed,
+        folder: folder.path().to_owned(),
+        variables: wanted
+            .env
+            .into_iter()
+            .chain(plan.system.secret_variables())
+            .collect(),
+        processor: claim.as_ref().map(|(processor, _)| *processor),
+        limit_ms: ms(Watchdog::new(plan).limit()),
+        replay: wanted.replay,
+    };
+    let text = match serde_json::to_string(&settings) {
+        Ok(text) => text,
+        Err(error) => return Some((format!(": {error}"), String::new())),
+    };
+    let sandbox = Sandbox::new([SUBCOMMAND.into()]).env([(SETTINGS.to_owned(), text)]);
+    let guard = &mut |child: &SandboxChild, _, _| {
+        settings.replay.until_ms?;
+        let mut stopped = Record::read(folder.path()).ok()??.stopped;
+        stopped.retain_mut(|it| outer_pid(child, it.pid).map(|pid| it.pid = pid).is_some());
+        Some(stopped)
+            .filter(|it| !it.is_empty())
+            .and_then(&mut *inspect)
+    };
+    sandbox::follow(sandbox, guard, watch)
+}
+
+/// Returns the processor that the fewest deterministic runs use. The socket's name holds the claim.
+fn claim_processor() -> Option<(usize, UnixDatagram)> {
+    let allowed = sched_getaffinity(Pid::from_raw(0)).ok()?;
+    let processors = (0..CpuSet::count()).filter(|it| allowed.is_set(*it) == Ok(true));
+    let turns =
+        (0..RUNS_PER_PROCESSOR_MAX).map(|turn| processors.clone().map(move |it| (it, turn)));
+    turns.flatten().find_map(|(processor, turn)| {
+        let name = format!("whitewater-processor-{processor}-{turn}");
+        let name = SocketAddr::from_abstract_name(name).ok()?;
+        Some((processor, UnixDatagram::bind_addr(&name).ok()?))
+    })
+}
+
+/// Returns the ID that we know a process by, given the one that it has in the sandbox.
+fn outer_pid(sandbox: &SandboxChild, inner: i32) -> Option<i32> {
+    let parent = |pid: &i32| {
+        Process::new(*pid)
+            .and_then(|it| it.stat())
+            .ok()
+            .map(|it| it.ppid)
+    };
+    let is_it = |process: &Process| {
+        let ids = process
+            .status()
+            .ok()
+            .and_then(|it| it.nspid)
+            .unwrap_or_default();
+        let mut ancestors = std::iter::successors(Some(process.pid), parent);
+        ids.get(1) == Some(&inner) && ancestors.any(|it| it.unsigned_abs() == sandbox.pid())
+    };
+    all_processes().ok()?.flatten().find(is_it).map(|it| it.pid)
+}
+
+/// Returns what may explain why a run could not be made, to be added to that text.
+pub(super) fn shortfalls(Record { shortfalls, .. }: &Record) -> String {
+    let refused = shortfalls
+        .refused
+        .iter()
+        .filter(|it| NEEDED_BY_SOME.contains(&it.as_str()));
+    let lacking = Vec::from_iter(shortfalls.gaps.keys().chain(refused).map(String::as_str));
+    match lacking.join(", ") {
+        none if none.is_empty() => none,
+        all => format!("; a program asked for what a deterministic run does not have: {all}"),
+    }
+}
+
+/// Inside the sandbox: runs the controller, and returns its exit code.
+pub fn serve() -> ExitCode {
+    try_serve().map_or_else(|error| sandbox::exit_code(Err(error)), ExitCode::from)
+}
+
+fn try_serve() -> Result<u8> {
+    let settings = serde_json::from_str(&std::env::var(SETTINGS).unwrap_or_default());
+    let settings: Settings = settings.or_usage(format!("{SUBCOMMAND} is for internal use"))?;
+    let mut controller = Command::new("/proc/self/exe");
+    controller
+        .arg0("whitewater")
+        .args([sandbox::SUBCOMMAND, exact::FOLDER]);
+    exact::supervise(
+        &settings,
+        controller,
+        Box::<cluster::switch::Simulated>::default(),
+    )
+}

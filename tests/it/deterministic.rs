@@ -1,0 +1,276 @@
+//! Deterministic runs: what repeats, what is emulated, and what is said when either fails.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use crate::support::{
+    Output, User, assert_nothing_left, cluster_lock, has_namespaces, only_run, read_json, run_in,
+    skip, store, text, there_is, whitewater,
+};
+
+fn is_possible() -> bool {
+    if !cfg!(target_arch = "x86_64") {
+        skip("deterministic runs need x86-64");
+        return false;
+    }
+    has_namespaces()
+}
+
+/// Makes a deterministic run of three nodes in a store of its own.
+fn run(store: &Path, options: &str, more: &[&str]) -> (Output, PathBuf) {
+    let options = format!("--deterministic --nodes 3 --rate 40 --clients 4 {options}");
+    let output = run_in(
+        store,
+        &[&Vec::from_iter(options.split_whitespace()), more].concat(),
+    );
+    assert_nothing_left(store);
+    (output, only_run(store))
+}
+
+/// Runs a command as the only test of one node.
+fn run_test(store: &Path, is_deterministic: bool, command: &str) -> (Output, PathBuf) {
+    let mut options = vec![
+        "--nodes", "1", "--faults", "none", "--time", "100ms", "--tests", command,
+    ];
+    options.extend(is_deterministic.then_some("--deterministic"));
+    (run_in(store, &options), only_run(store))
+}
+
+fn replay(run: &Path, store: &Path, more: &[&str]) -> Output {
+    whitewater(&[&["replay", text(run), "--store", text(store)], more].concat())
+}
+
+/// Returns the history and the logs.
+fn recorded(run: &Path) -> Vec<(PathBuf, Vec<u8>)> {
+    let files = walkdir::WalkDir::new(run)
+        .sort_by_file_name()
+        .into_iter()
+        .flatten();
+    let is_recorded = |it: &PathBuf| {
+        it.ends_with("history.jsonl") || it.extension().is_some_and(|it| it == "log")
+    };
+    let files = files.map(walkdir::DirEntry::into_path).filter(is_recorded);
+    files
+        .map(|it| {
+            (
+                it.strip_prefix(run).unwrap().to_owned(),
+                fs::read(&it).unwrap(),
+            )
+        })
+        .collect()
+}
+
+fn assert_repeats(options: &str) {
+    let (_lock, here) = (cluster_lock(), store());
+    let (output, first) = run(&here.path().join("a"), options, &[]);
+    let again = here.path().join("a/much/longer/path");
+    let code = output.status.code().unwrap();
+    replay(&first, &again, &[])
+        .expect(code)
+        .says(&["steps are the original's"]);
+    assert!(recorded(&first) == recorded(&only_run(&again)), "{options}");
+    assert!(
+        [0, 3].contains(&code) && recorded(&first).len() > 3,
+        "{options}"
+    );
+}
+
+#[test]
+fn a_replay_of_raft_kv_has_the_same_history_and_logs() {
+    if is_possible() {
+        assert_repeats(
+            "--seed 1 --time 5s --fault-interval 400ms --faults kill,pause,partition,loss,clock-drift,pause-thread",
+        );
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_replay_of_etcd_has_the_same_history_and_logs() {
+    if is_possible() && there_is("etcd", "--version") {
+        assert_repeats("--system etcd --seed 1 --time 5s");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_replay_repeats_disk_faults() {
+    if is_possible() && Path::new("/dev/fuse").exists() {
+        assert_repeats("--seed 2 --time 5s --profile disk");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_seed_decides_the_history_and_the_user_does_not() {
+    if !is_possible() {
+        return;
+    }
+    let (_lock, here, user) = (cluster_lock(), store(), User::new());
+    let options = |seed| {
+        format!("run --deterministic --time 2s --rate 40 --faults none --seed {seed} --store")
+    };
+    let history = |seed, store: &Path, command: &dyn Fn(&[&str]) -> Command| {
+        let options = options(seed);
+        let mut command = command(&Vec::from_iter(options.split(' ').chain([text(store)])));
+        let code = command.output().unwrap().status.code();
+        assert!(matches!(code, Some(0 | 3)), "{code:?}");
+        fs::read(only_run(store).join("history.jsonl")).unwrap()
+    };
+    let first = history(1, &here.path().join("1"), &crate::support::command);
+    assert!(first == history(1, &user.folder().join("1"), &|it| user.command(it)));
+    assert!(first != history(2, &here.path().join("2"), &crate::support::command));
+}
+
+#[test]
+fn the_emulation_answers_as_the_kernel_does() {
+    if !is_possible() || !there_is("python3", "--version") {
+        return;
+    }
+    let (_lock, here) = (cluster_lock(), store());
+    let cases = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/programs/kernel_cases.py");
+    let [real, emulated] = [false, true].map(|is_deterministic| {
+        let answers = here.path().join(format!("{is_deterministic}.txt"));
+        let command = format!("python3 '{}' > '{}' 2>&1", text(&cases), text(&answers));
+        let (output, _) = run_test(&answers.with_extension(""), is_deterministic, &command);
+        let answers = fs::read_to_string(answers).unwrap();
+        assert!(answers.ends_with("all cases were asked\n"), "{answers}");
+        output.expect(0);
+        answers
+    });
+    real.lines()
+        .zip(emulated.lines())
+        .for_each(|(real, emulated)| assert_eq!(real, emulated));
+}
+
+#[test]
+fn a_call_that_is_not_emulated_makes_a_failure_unknown() {
+    if !is_possible() || !there_is("ipcmk", "--version") {
+        return;
+    }
+    let (_lock, here) = (cluster_lock(), store());
+    let (output, run) = run_test(here.path(), true, "ipcmk --queue");
+    output
+        .expect(3)
+        .says(&["msgget is not emulated", "(ipcmk) on clients"]);
+    whitewater(&["check", text(&run)]).expect(3);
+}
+
+#[test]
+fn a_replay_names_the_first_step_that_differs_and_its_cause() {
+    if !is_possible() {
+        return;
+    }
+    let (_lock, here) = (cluster_lock(), store());
+    let input = here.path().join("input");
+    fs::write(&input, "one").unwrap();
+    let (output, run) = run_test(
+        &here.path().join("a"),
+        true,
+        &format!("head '{}'", text(&input)),
+    );
+    output.expect(0);
+    fs::write(&input, "two").unwrap();
+    let output = replay(&run, &here.path().join("b"), &["--json"])
+        .expect(3)
+        .json();
+    let reason = output["reason"].as_str().unwrap();
+    assert!(
+        reason.contains("write by thread") && reason.contains("(head) on clients"),
+        "{reason}"
+    );
+    assert!(reason.ends_with("/input changed"), "{reason}");
+}
+
+/// Compiles a program in which the main thread does this until another has slept.
+fn waiting_loop(folder: &Path, body: &str) -> String {
+    let source = format!(
+        "#include <pthread.h>\n#include <unistd.h>\nvolatile long done, count;\n\
+         void *finish(void *it) {{ usleep(1000); done = 1; return it; }}\n\
+         int main() {{ pthread_t it; pthread_create(&it, 0, finish, 0); while (!done) {body}; }}"
+    );
+    let [file, program] = ["loop.c", "loop"].map(|it| folder.join(it));
+    fs::write(&file, source).unwrap();
+    let compiled = Command::new("cc")
+        .args([text(&file), "-pthread", "-o", text(&program)])
+        .status();
+    assert!(compiled.unwrap().success());
+    format!("'{}' && true", text(&program))
+}
+
+#[test]
+fn a_loop_that_waits_without_a_call_repeats() {
+    if !is_possible() {
+        return;
+    }
+    let (_lock, here) = (cluster_lock(), store());
+    let (output, run) = run_test(&here.path().join("a"), true, &waiting_loop(here.path(), ""));
+    output.expect(0);
+    replay(&run, &here.path().join("b"), &[])
+        .expect(0)
+        .says(&["steps are the original's"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_loop_that_counts_is_preempted_and_says_so() {
+    if !is_possible() {
+        return;
+    }
+    let (_lock, here) = (cluster_lock(), store());
+    let (output, _) = run_test(
+        &here.path().join("a"),
+        true,
+        &waiting_loop(here.path(), "count++"),
+    );
+    output.expect(0).says(&["this run cannot be repeated"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_failure_can_be_stopped_at_rewound_and_shrunk() {
+    if !is_possible() || !there_is("gdb", "--version") {
+        return;
+    }
+    let (_lock, here) = (cluster_lock(), store());
+    let options = "--bug stale-read --scenarios deposed-leader --time 1s --test-count 20 --seed 1";
+    let (found, others) = (here.path().join("found"), here.path().join("others"));
+    let options = format!("--deterministic --nodes 3 --rate 100 --json {options}");
+    let verdict = run_in(&found, &Vec::from_iter(options.split(' ')))
+        .expect(1)
+        .json();
+    let run = Path::new(verdict["run"]["folder"].as_str().unwrap());
+
+    replay(run, &others, &["--until", "violation", "--core", "n1"]).expect(0);
+    assert!(
+        fs::read(only_run(&others).join("n1.0.core"))
+            .unwrap()
+            .starts_with(b"\x7fELF")
+    );
+
+    let on_run = |command, options: &str| {
+        let options = options
+            .split(' ')
+            .chain([text(run), "--json", "--store", text(&others)]);
+        whitewater(&Vec::from_iter([command].into_iter().chain(options)))
+            .expect(0)
+            .json()
+    };
+    assert!(on_run("rewind", "--moments 2 --seeds 2")["certain_ms"].is_u64());
+    let page = fs::read_to_string(run.join("report.html")).unwrap();
+    assert!(
+        page.contains("When the failure became certain") && page.contains("Messages between nodes")
+    );
+    assert_eq!(
+        read_json(&run.join("rewind.json"))["moments"]["0"]["runs"],
+        2
+    );
+
+    let rate = &on_run("shrink", "--times 3 --time 2m")["rate"];
+    assert!(
+        rate["failed"] == rate["runs"] && rate["runs"] != 0,
+        "{rate}"
+    );
+    assert_nothing_left(here.path());
+}
