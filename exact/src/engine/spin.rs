@@ -28,7 +28,7 @@ const BUSY_LIMIT_AFTERWARDS: Duration = Duration::from_millis(30);
 /// The looks at one thread since its last stop.
 pub(super) struct Probes {
     process: Tracee,
-    /// The processor time of its process at their beginning.
+    /// The processor time of its process at their beginning, and what they have cost it.
     began: Duration,
     next: Duration,
 }
@@ -76,6 +76,8 @@ impl World {
                 id.resume(Resume::OneInstruction, 0);
             }
         }
+        // Where single steps are slow, they would soon use up the limit themselves.
+        probes.began = probes.process.processor_time().saturating_sub(busy);
         let preempted = &self.journal.record.shortfalls.preempted;
         if busy
             > preempted
