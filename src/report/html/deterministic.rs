@@ -93,7 +93,7 @@ pub(super) fn messages(facts: &Facts, folder: &Path, [from_ns, to_ns]: [u64; 2])
             .saturating_sub(MESSAGES_MAX / 10)
             .min(all.len().saturating_sub(MESSAGES_MAX));
     let shown = &all[end.saturating_sub(MESSAGES_MAX)..end];
-    let span = shown.first()?.sent_ns..shown.last()?.sent_ns.saturating_add(NS_PER_MS);
+    let span = shown.first()?.sent_ns..to_ns.max(shown.last()?.sent_ns).saturating_add(NS_PER_MS);
     let name = |port: u8| hosts.get(&port).map_or("?", String::as_str);
     Some(html! {
         section #messages .wide {
@@ -110,7 +110,7 @@ pub(super) fn messages(facts: &Facts, folder: &Path, [from_ns, to_ns]: [u64; 2])
                 table {
                     tr { th.number { "sent, ms" } th { "from" } th { "to" } th.number { "bytes" } th.number { "arrived, ms" } }
                     @for it in shown {
-                        tr.marked[(from_ns..=to_ns).contains(&it.sent_ns)] {
+                        tr {
                             td.number { (in_ms(it.sent_ns, 3)) } td { (name(it.from)) } td { (name(it.to)) }
                             td.number { (it.bytes) }
                             td.number { (it.arrived_ns.map_or("never".to_owned(), |it| in_ms(it, 3))) }
