@@ -41,7 +41,7 @@ const NEEDED_BY_SOME: [&str; 3] = ["io_uring_setup", "IPv6", "sendfile"];
 /// sandbox. Returns why the run is over.
 pub(crate) type Inspect<'a> = &'a mut dyn FnMut(Vec<Stopped>) -> Option<String>;
 
-/// Like [`sandbox::execute`]. Limits count virtual time, so the supervisor keeps them.
+/// Like [`sandbox::execute`], under the supervisor.
 pub(crate) fn execute(
     plan: &Plan,
     folder: &RunFolder,
@@ -54,6 +54,7 @@ pub(crate) fn execute(
         return None;
     }
     let (claim, wanted) = (claim_processor(), plan.deterministic.clone()?);
+    let mut watchdog = Watchdog::new(plan);
     let settings = Settings {
         seed: plan.seed,
         folder: folder.path().to_owned(),
@@ -63,7 +64,7 @@ pub(crate) fn execute(
             .chain(plan.system.secret_variables())
             .collect(),
         processor: claim.as_ref().map(|(processor, _)| *processor),
-        limit_ms: ms(Watchdog::new(plan).limit()),
+        limit_ms: ms(watchdog.hand_over()),
         replay: wanted.replay,
     };
     let text = match serde_json::to_string(&settings) {
@@ -71,7 +72,10 @@ pub(crate) fn execute(
         Err(error) => return Some((format!(": {error}"), String::new())),
     };
     let sandbox = Sandbox::new([SUBCOMMAND.into()]).env([(SETTINGS.to_owned(), text)]);
-    let guard = &mut |child: &SandboxChild, _, _| {
+    let guard = &mut |child: &SandboxChild, time, has_heard| {
+        if let Some(why) = watchdog.waited(time, has_heard) {
+            return Some(why);
+        }
         settings.replay.until_ms?;
         let mut stopped = Record::read(folder.path()).ok()??.stopped;
         stopped.retain_mut(|it| outer_pid(child, it.pid).map(|pid| it.pid = pid).is_some());

@@ -7,6 +7,8 @@ use crate::plan::format::Plan;
 /// The interval of the controller's heartbeats and the watchdog's checks.
 pub(super) const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
 const SILENCE_MAX: Duration = Duration::from_secs(20);
+/// The real time that may pass between two heartbeats under virtual time.
+const VIRTUAL_SILENCE_MAX: Duration = Duration::from_secs(600);
 /// The allowance for steps with no limit in the plan: preparing nodes, healing and final reads.
 const GRACE_MS: u64 = 300_000;
 /// Multiplies the duration of scenarios, because on a dead cluster each of their waits times out.
@@ -19,6 +21,7 @@ pub(super) struct Watchdog {
     limit: Duration,
     age: Duration,
     silence: Duration,
+    silence_max: Duration,
 }
 
 impl Watchdog {
@@ -71,12 +74,14 @@ impl Watchdog {
             limit,
             age: Duration::ZERO,
             silence: Duration::ZERO,
+            silence_max: SILENCE_MAX,
         }
     }
 
-    /// Returns how long the run may take.
-    pub fn limit(&self) -> Duration {
-        self.limit
+    /// Leaves the limit of a deterministic run to its supervisor, and returns it.
+    pub fn hand_over(&mut self) -> Duration {
+        self.silence_max = VIRTUAL_SILENCE_MAX;
+        std::mem::replace(&mut self.limit, Duration::MAX)
     }
 
     /// Accounts for one wait for the controller. Returns the reason if the run must be killed.
@@ -89,10 +94,10 @@ impl Watchdog {
         } else {
             self.silence + time
         };
-        if self.silence >= SILENCE_MAX {
+        if self.silence >= self.silence_max {
             return Some(format!(
                 "the controller gave no sign of life for {} s",
-                SILENCE_MAX.as_secs()
+                self.silence_max.as_secs()
             ));
         }
         (self.age > self.limit)
