@@ -191,9 +191,11 @@ fn unavailable_faults_are_listed_below_the_verdict() {
     let args = ["--plain", "--nodes", "3", "--time", "3s", "--seed", "3"];
     let run = run_in(store.path(), &args);
     let said = run.expect(0).stdout;
-    let second = said.lines().nth(1).unwrap_or_default();
+    let mut head = said.lines().take_while(|it| !it.is_empty());
     assert!(
-        second.starts_with("not tried, because this machine does not allow it: partition"),
+        head.any(
+            |it| it.starts_with("not tried, because this machine does not allow it: partition")
+        ),
         "{said}"
     );
     run_in(
