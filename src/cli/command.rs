@@ -7,7 +7,7 @@ use super::{
     systems, zoo,
 };
 use crate::options::GlobalArgs;
-use crate::plan::for_maelstrom::options::MaelstromArgs;
+use crate::plan::for_maelstrom::options::MaelstromCommand;
 use crate::plan::options::RunArgs;
 use crate::search::campaign::options::CampaignArgs;
 
@@ -49,7 +49,7 @@ pub enum Command {
     /// Find the first commit or binary at which a plan fails
     Bisect(bisect::BisectArgs),
     /// Test a node program that was written for Maelstrom
-    Maelstrom(Box<MaelstromArgs>),
+    Maelstrom(Box<MaelstromCommand>),
     /// Run the example nodes for Maelstrom; needs python3
     Demo(demo::DemoArgs),
     /// Show the stored runs in a browser

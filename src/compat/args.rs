@@ -18,7 +18,7 @@ use crate::import::options::CheckOptions;
 pub use crate::import::options::{FailedCasArg, KeysArg, NilReadsArg};
 use crate::options::GlobalArgs;
 pub use crate::options::{LimitArgs, OutputArgs, StoreArgs};
-use crate::plan::for_maelstrom::options::MaelstromArgs;
+use crate::plan::for_maelstrom::options::{MaelstromArgs, MaelstromCommand};
 pub use crate::plan::options::{MixArgs, ScenarioArgs, TransactionArgs};
 use crate::plan::{self, options as planned};
 use crate::search::campaign::options as campaign;
@@ -120,11 +120,31 @@ released! {
         Run(it: RunArgs as _), Check(it: CheckArgs as _), Convert(it: ConvertArgs as _),
         Replay(it: ReplayArgs as _), Runs(it: RunsArgs), Campaign(it: CampaignArgs as _),
         Merge(it: MergeArgs), Shrink(it: ShrinkArgs), Bisect(it: BisectArgs),
-        Maelstrom(it: Box<MaelstromArgs>), Demo(it: demo::DemoArgs), Serve(it: serve::ServeArgs),
+        Maelstrom(it: Box<MaelstromArgs> as _), Demo(it: demo::DemoArgs), Serve(it: serve::ServeArgs),
         Zoo(it: ZooArgs as _), Known(it: KnownArgs as _), Systems(it: SystemsArgs as _),
         Init(it: InitArgs as _),
         Doctor(it: DoctorArgs), Heal(it: HealArgs), Completions(it: manual::CompletionsArgs),
         Man(it: manual::ManArgs), RaftKv(it: raft_kv::cli::Args),
+    }
+}
+
+impl Released for Box<MaelstromArgs> {
+    type Successor = Box<MaelstromCommand>;
+    type Error = TooNew;
+
+    fn into_successor(self) -> Self::Successor {
+        let (args, deterministic) = (*self, false);
+        Box::new(MaelstromCommand {
+            args,
+            deterministic,
+        })
+    }
+
+    fn from_successor(new: Self::Successor) -> Result<Self, TooNew> {
+        match new.deterministic {
+            true => Err(TooNew("MaelstromArgs")),
+            false => Ok(Box::new(new.args)),
+        }
     }
 }
 

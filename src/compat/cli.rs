@@ -8,7 +8,8 @@ pub mod maelstrom {
     pub use crate::plan::for_maelstrom::options::MaelstromArgs;
 
     pub fn maelstrom(args: &MaelstromArgs) -> crate::exit::Exit {
-        crate::cli::run::maelstrom(args).unwrap_or_else(crate::cli::complain)
+        let command = basics::Released::into_successor(Box::new(args.clone()));
+        crate::cli::run::maelstrom(&command).unwrap_or_else(crate::cli::complain)
     }
 }
 

@@ -35,7 +35,7 @@ pub struct DeterministicPlan {
 
 impl Plan {
     /// Makes the run deterministic, unless it is.
-    pub(super) fn make_deterministic(&mut self) {
+    pub(crate) fn make_deterministic(&mut self) {
         let inherited = |name: &&str| Some((name.to_string(), std::env::var(name).ok()?));
         self.deterministic.get_or_insert_with(|| DeterministicPlan {
             env: INHERITED.iter().filter_map(inherited).collect(),

@@ -53,9 +53,6 @@ pub(crate) fn plan_of(
     });
     plan.check.model = workload.model().unwrap_or("").to_owned();
     plan.check.keep_going = args.keep_going;
-    if args.deterministic {
-        plan.make_deterministic();
-    }
     if let Some(time_ms) = args.limits.check_time {
         plan.check.time_limit_ms = time_ms;
     }

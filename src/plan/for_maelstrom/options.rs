@@ -10,6 +10,20 @@ use crate::units::time_ms;
 
 /// `maelstrom`.
 #[derive(Debug, Clone, Args)]
+#[non_exhaustive]
+pub struct MaelstromCommand {
+    /// The released options.
+    #[command(flatten)]
+    pub args: MaelstromArgs,
+    /// Run one thread at a time under virtual time, so that the seed repeats the history
+    ///
+    /// See `whitewater docs deterministic`.
+    #[arg(long)]
+    pub deterministic: bool,
+}
+
+/// The released options of `maelstrom`.
+#[derive(Debug, Clone, Args)]
 pub struct MaelstromArgs {
     /// Optional, for compatibility with Maelstrom. `serve` and `demo` run those commands
     #[arg(value_name = "test")]
@@ -129,11 +143,6 @@ pub struct MaelstromArgs {
     /// Continue after the live check finds a violation
     #[arg(long)]
     pub keep_going: bool,
-    /// Run one thread at a time under virtual time, so that the seed repeats the history
-    ///
-    /// See `whitewater docs deterministic`.
-    #[arg(long)]
-    pub deterministic: bool,
     /// Limits of the check.
     #[command(flatten)]
     pub limits: LimitArgs,
