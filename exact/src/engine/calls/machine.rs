@@ -174,7 +174,8 @@ impl World {
             "S"
         };
         // Its `/proc` tells IDs as it knows them.
-        let real = || fs::read(format!("/proc/{}/root/proc/{who}/{file}", call.thread.0)).ok();
+        let root = format!("/proc/{}/root", call.thread.0);
+        let real = || fs::read(format!("{root}/proc/{who}/{file}")).ok();
         let real = || real().map(|it| String::from_utf8_lossy(&it).into_owned());
         let text = match file {
             "stat" => real().and_then(|it| disguise_stat(&it, state)),
