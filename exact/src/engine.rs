@@ -198,7 +198,7 @@ impl World {
         }
     }
 
-    /// Lets all happen that is due, and wakes whoever waits for it. Returns the next deadline.
+    /// Fires due timers, delivers due packets and wakes their threads. Returns the next deadline.
     fn wake(&mut self) -> Option<u64> {
         self.is_stirred |= self.fire_timers() | self.net.advance(self.now_ns);
         while std::mem::take(&mut self.is_stirred) {

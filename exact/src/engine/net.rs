@@ -57,7 +57,7 @@ enum Owner {
     Queue,
     Socket(SocketId),
     /// Its socket was closed, and it only sends the rest.
-    Nobody,
+    Orphan,
 }
 
 pub(super) struct Net {
@@ -242,7 +242,7 @@ impl Net {
             Body::Tcp(segment) => segment,
         };
         if let Some(Connection { tcp, owner }) = self.connections.get_mut(&ends) {
-            if *owner == Owner::Nobody && tcp.is_news(&segment) {
+            if *owner == Owner::Orphan && tcp.is_news(&segment) {
                 return self.abort(ends, now_ns);
             }
             tcp.receive(segment, now_ns);
@@ -287,7 +287,7 @@ impl Net {
         self.retry_ns = [self.retry_ns, tcp.retry_ns()].into_iter().flatten().min();
         let is_done = tcp
             .outcome()
-            .filter(|it| it.is_err() || tcp.is_drained() || *owner == Owner::Nobody);
+            .filter(|it| it.is_err() || tcp.is_drained() || *owner == Owner::Orphan);
         // One that waits to be accepted keeps its outcome for its program.
         if let Some(outcome) = is_done.filter(|_| *owner != Owner::Queue) {
             if let Owner::Socket(id) = *owner {
@@ -321,7 +321,7 @@ impl Net {
 
     fn disown(&mut self, ends: Ends, resets: bool, now_ns: u64) {
         if let Some(Connection { tcp, owner }) = self.connections.get_mut(&ends) {
-            *owner = Owner::Nobody;
+            *owner = Owner::Orphan;
             match resets || !tcp.is_open() || !tcp.is_drained() {
                 true => tcp.abort(),
                 false => tcp.finish(),
