@@ -1,8 +1,8 @@
 //! A run from its plan to its reports.
 //!
 //! This file is portable. The controller and all that it uses need Linux. Imports run one way:
-//! `clock` and `phase` < `clients` and `nemesis` < `system` < `monitors` < `drivers` and `backends` <
-//! `controller`.
+//! `clock`, `pace` and `phase` < `clients` and `nemesis` < `system` < `monitors` < `drivers` and
+//! `backends` < `controller`.
 
 #[cfg(target_os = "linux")]
 mod backends;
@@ -19,6 +19,8 @@ pub(crate) mod execution;
 mod monitors;
 #[cfg(target_os = "linux")]
 mod nemesis;
+#[cfg(target_os = "linux")]
+mod pace;
 #[cfg(target_os = "linux")]
 mod phase;
 #[cfg(target_os = "linux")]

@@ -12,6 +12,7 @@ use histories::{Fault, FaultPhase, Value};
 
 use super::drivers::quiet::Quiet;
 use super::monitors::disks::DiskWatch;
+use super::pace::Pace;
 use super::phase::{Phase, Signal};
 use crate::units::ms;
 
@@ -40,6 +41,8 @@ pub struct Nemesis<'a> {
     pub quiet: Option<&'a Quiet>,
     /// Ends the schedule early.
     pub signal: &'a Signal,
+    /// Stretches its polls.
+    pub pace: Pace,
     /// Returns the leaders and operations observed so far. The nemesis adds the faults.
     pub observed: &'a dyn Fn() -> Observed,
     /// Whether every node answers and all agree on one leader.
@@ -125,7 +128,8 @@ pub fn follow(nemesis: &Nemesis<'_>, injector: &mut Injector) -> Vec<Fault> {
                 } else {
                     POLL_MS
                 };
-                let next_poll = Instant::now() + Duration::from_millis(poll_ms);
+                let next_poll =
+                    Instant::now() + nemesis.pace.stretch(Duration::from_millis(poll_ms));
                 let until = match next {
                     Next::At(at_ms) => {
                         let at = start + Duration::from_millis(at_ms);

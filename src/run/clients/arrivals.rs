@@ -7,6 +7,7 @@ use tokio::time::{Instant, sleep_until};
 use workloads::Client;
 
 use crate::plan::format::Plan;
+use crate::run::pace::Pace;
 use crate::run::phase::{Phase, Signal};
 
 /// How often a waiting client checks the phase.
@@ -20,6 +21,7 @@ pub(super) struct Arrivals {
     stream: Stream,
     next: Instant,
     mean_ns: u64,
+    poll: Duration,
 }
 
 impl Arrivals {
@@ -34,6 +36,7 @@ impl Arrivals {
                 stream,
                 next: Instant::now() + first,
                 mean_ns,
+                poll: Pace::of(plan).stretch(Duration::from_millis(POLL_MS)),
             }
         })
     }
@@ -48,8 +51,7 @@ impl Arrivals {
                 _ => return false,
             }
             client.idle().await;
-            let next_poll = Instant::now() + Duration::from_millis(POLL_MS);
-            sleep_until(self.next.min(next_poll)).await;
+            sleep_until(self.next.min(Instant::now() + self.poll)).await;
         }
         self.next += Duration::from_nanos(self.stream.exponential(self.mean_ns));
         true

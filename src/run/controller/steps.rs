@@ -36,6 +36,7 @@ use crate::run::monitors::leader::{Change, LeaderMonitor};
 use crate::run::monitors::logs::{Excuses, Keeper};
 use crate::run::monitors::outages;
 use crate::run::monitors::replicas::Probes;
+use crate::run::pace::Pace;
 use crate::run::phase::{Phase, Signal};
 use crate::run::system::System;
 use crate::store::{RunFolder, TESTS};
@@ -140,6 +141,7 @@ fn start_run_and_stop(
         reconnected: Mutex::new(begun),
         excuses: &exits.excuses,
         signal,
+        pace: Pace::of(plan),
         recorder: &recorder,
         start_took_ms: after_ms,
         clock: &clock,
@@ -207,6 +209,7 @@ struct Run<'a> {
     /// The log ranges in which a fault explains failures.
     excuses: &'a Excuses,
     signal: Signal,
+    pace: Pace,
     recorder: &'a Recorder,
     /// How long the cluster took to start.
     start_took_ms: u64,
@@ -336,9 +339,11 @@ impl Run<'_> {
     fn watch_leaders(&self, group: &Group<'_>) {
         let entered = self.backend.control_entrance().enter();
         let watched = entered.map_err(Error::failed).and_then(|()| {
-            (group.leaders).watch(&self.signal, self.election_ms(), &|change| match change {
-                Change::Leader(leader) => self.note_leader(group, leader),
-                Change::Role(node, answer) => self.note_role(group, node, answer),
+            (group.leaders).watch(&self.signal, self.election_ms(), self.pace, &|change| {
+                match change {
+                    Change::Leader(leader) => self.note_leader(group, leader),
+                    Change::Role(node, answer) => self.note_role(group, node, answer),
+                }
             })
         });
         // If the leader is unknown, the schedule's node order picks the fault targets.
@@ -348,7 +353,7 @@ impl Run<'_> {
     }
 
     fn watch_digests(&self, probes: &Probes<'_>) {
-        match probes.sample(&self.signal, self.clock) {
+        match probes.sample(&self.signal, self.clock, self.pace) {
             Ok(sampled) => self.note(sampled),
             Err(error) => self.note_skip(&format!("no digests were sampled: {error}")),
         }

@@ -8,6 +8,7 @@ use parking_lot::Mutex;
 use systems::definition::Status;
 use workloads::clients::Node;
 
+use crate::run::pace::Pace;
 use crate::run::phase::{Phase, Signal};
 use crate::run::system::probe::{RoleProbe, Silence, runtime};
 
@@ -265,15 +266,18 @@ impl LeaderMonitor {
         &self,
         signal: &Signal,
         election_ms: Option<u64>,
+        pace: Pace,
         on_change: &dyn Fn(Change<'_>),
     ) -> Result<()> {
         let poll_ms = election_ms.map_or(POLL_MS, |time_ms| {
             (time_ms / POLLS_PER_ELECTION).clamp(POLL_MS_MIN, POLL_MS)
         });
+        let pause = pace.stretch(Duration::from_millis(poll_ms));
         let runtime = runtime()?;
+        let probes = Vec::from_iter(self.probes.iter().cloned().map(RoleProbe::for_polling));
         let mut reported = Reported(vec![None; self.nodes.len()]);
         while signal.phase() != Phase::Over {
-            let answers = runtime.block_on(self.ask());
+            let answers = runtime.block_on(ask(&probes));
             let now = Instant::now();
             for (at, (node, answer)) in self.nodes.iter().zip(&answers).enumerate() {
                 if reported.should_report(at, answer, now) {
@@ -286,7 +290,7 @@ impl LeaderMonitor {
                 on_change(Change::Leader(seen.leader.as_ref()));
             }
             drop(seen);
-            runtime.block_on(async { tokio::time::sleep(Duration::from_millis(poll_ms)).await });
+            runtime.block_on(async { tokio::time::sleep(pause).await });
         }
         Ok(())
     }
@@ -299,7 +303,7 @@ impl LeaderMonitor {
         let runtime = runtime()?;
         let deadline = Instant::now() + Duration::from_millis(limit_ms);
         loop {
-            let answers = runtime.block_on(self.ask());
+            let answers = runtime.block_on(ask(&self.probes));
             let mut seen = Seen::default();
             seen.apply_poll(&self.nodes, &answers, Instant::now());
             if let Some(leader) = seen.leader
@@ -322,10 +326,6 @@ impl LeaderMonitor {
         }
     }
 
-    async fn ask(&self) -> Vec<Answer> {
-        futures_util::future::join_all(self.probes.iter().map(RoleProbe::answer)).await
-    }
-
     /// Returns whether a majority reports the same leader and term as the leader itself.
     fn is_followed(&self, leader: &Leader, answers: &[Answer]) -> bool {
         if self.probes.iter().all(|one| one.roles.follows.is_none()) {
@@ -341,6 +341,10 @@ impl LeaderMonitor {
         };
         answers.iter().filter(agrees).count() > answers.len() / 2
     }
+}
+
+async fn ask(probes: &[RoleProbe]) -> Vec<Answer> {
+    futures_util::future::join_all(probes.iter().map(RoleProbe::answer)).await
 }
 
 /// Describes a node's answer for the user.

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use basics::{Context, Error, Result};
 use cluster::remote::Shell;
+use parking_lot::Mutex;
 use systems::Scope;
 use systems::definition::{HttpProbe, Probe, Roles, Status};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -40,6 +41,8 @@ const QUOTED_CHARS_MAX: usize = 200;
 pub struct NodeProbe {
     query: Query,
     limit_ms: u64,
+    /// The connection of the last answer, if the probe keeps it.
+    kept: Option<Arc<Mutex<Option<Line>>>>,
 }
 
 #[derive(Debug, Clone)]
@@ -89,6 +92,12 @@ struct Refusal {
 }
 
 impl RoleProbe {
+    /// See [`NodeProbe::for_polling`].
+    pub fn for_polling(self) -> Self {
+        let probe = self.probe.for_polling();
+        RoleProbe { probe, ..self }
+    }
+
     pub async fn ask(&self) -> Result<Status> {
         self.answer().await.map_err(|silence| silence.why)
     }
@@ -196,7 +205,21 @@ impl NodeProbe {
             Query::Client(..) | Query::Sql(..) => CLIENT_LIMIT_MS,
             _ => ANSWER_LIMIT_MS,
         };
-        Ok(NodeProbe { query, limit_ms })
+        Ok(NodeProbe {
+            query,
+            limit_ms,
+            kept: None,
+        })
+    }
+
+    /// Returns the probe for repeated use on one runtime. Under virtual time it keeps its HTTP
+    /// connection, since a new one takes most of a poll's steps. It does so only at the clients'
+    /// port: another may serve one connection at a time.
+    pub fn for_polling(self) -> Self {
+        let is_at_clients_port =
+            matches!(&self.query, Query::Http(.., it) if it.0.port == "client");
+        let kept = (is_at_clients_port && exact::is_inside()).then(Arc::default);
+        NodeProbe { kept, ..self }
     }
 
     /// Sets the time limit for the response.
@@ -228,10 +251,13 @@ impl NodeProbe {
         let answer = match &self.query {
             Query::Http(connector, address, asked) => {
                 let (http, request) = &**asked;
-                match Line::new(connector.clone())
-                    .exchange(*address, request, until)
-                    .await
-                {
+                let line = self.kept.as_ref().and_then(|it| it.lock().take());
+                let mut line = line.unwrap_or_else(|| Line::new(connector.clone()));
+                let reply = line.exchange(*address, request, until).await;
+                if let Some(kept) = &self.kept {
+                    *kept.lock() = Some(line);
+                }
+                match reply {
                     Reply::Answer { status, body, .. } if http.accepts(status) => {
                         Ok(String::from_utf8_lossy(&body).into_owned())
                     }

@@ -41,6 +41,7 @@ impl Run<'_> {
             end: start + Duration::from_millis(self.plan.duration_ms),
             quiet: self.quiet.as_ref(),
             signal: &self.signal,
+            pace: self.pace,
             observed: &|| {
                 let mut observed = self.observe(self.main());
                 let named = self

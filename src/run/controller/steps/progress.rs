@@ -18,7 +18,7 @@ impl Run<'_> {
         let mut rate = Rate::since(start);
         let mut last_progress = Instant::now();
         while Instant::now() < end || is_playing() {
-            let next_poll = Instant::now() + Duration::from_millis(POLL_MS);
+            let next_poll = Instant::now() + self.pace.stretch(Duration::from_millis(POLL_MS));
             let next_poll = if is_playing() {
                 next_poll
             } else {

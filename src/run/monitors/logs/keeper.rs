@@ -20,12 +20,15 @@ use crate::notes::events::LogEvents;
 use crate::notes::incidents::LogFailures;
 use crate::notes::inside::Assertions;
 use crate::plan::format::Plan;
+use crate::run::pace::Pace;
 use crate::run::system::System;
 use crate::store::RunFolder;
 use crate::store::log_times;
 
 /// The polling interval, and so the precision of log times.
 const PERIOD: Duration = Duration::from_millis(10);
+/// The same under virtual time, where a look at every log costs as much as a heartbeat of the cluster.
+const VIRTUAL_PERIOD: Duration = Duration::from_millis(50);
 
 /// Watches all logs of a run.
 pub struct Keeper {
@@ -105,8 +108,12 @@ impl Keeper {
         for node in plan.system.nodes.iter().filter(|_| has_definition) {
             keeper.add_sdk(folder, node, &folder.node_path(node), is_here);
         }
+        let period = match exact::is_inside() {
+            true => Pace::of(plan).stretch(VIRTUAL_PERIOD),
+            false => PERIOD,
+        };
         let watch = move || {
-            while stopped.recv_timeout(PERIOD) == Err(RecvTimeoutError::Timeout) {
+            while stopped.recv_timeout(period) == Err(RecvTimeoutError::Timeout) {
                 logs.lock().iter_mut().for_each(|log| log.poll(&excuses));
             }
         };

@@ -14,6 +14,7 @@ use systems::definition::Replicas;
 use super::{Probes, shortened};
 use crate::notes::watch::{Conflict, Sample, Sampled};
 use crate::run::clock::Clock;
+use crate::run::pace::Pace;
 use crate::run::phase::{Phase, Signal};
 use crate::run::system::probe::{NodeProbe, runtime};
 use crate::units::ms;
@@ -40,11 +41,11 @@ impl Probes<'_> {
     }
 
     /// Samples on the calling thread until the run is over, or two samples conflict.
-    pub fn sample(&self, signal: &Signal, clock: &Clock) -> Result<Sampled> {
+    pub fn sample(&self, signal: &Signal, clock: &Clock, pace: Pace) -> Result<Sampled> {
         self.entrance.enter().map_err(Error::failed)?;
         let (runtime, mut samples) = (runtime()?, Samples::default());
         let probes = || self.digests.iter().zip(&self.names);
-        let brief = |probe: &NodeProbe| probe.clone().within(ANSWER_LIMIT_MS);
+        let brief = |probe: &NodeProbe| probe.clone().within(ANSWER_LIMIT_MS).for_polling();
         let mut nodes =
             Vec::from_iter(probes().map(|(it, name)| (brief(it), name, Instant::now())));
         let (mut positions, mut cost) = (Vec::new(), PAUSE / PAUSE_PER_ANSWER);
@@ -73,7 +74,7 @@ impl Probes<'_> {
                 false => PAUSE.max(cost * PAUSE_PER_ANSWER),
             };
             let phase = signal.phase().min(Phase::FinalReads);
-            signal.wait_until(Instant::now() + pause.min(PAUSE_MAX), phase);
+            signal.wait_until(Instant::now() + pace.stretch(pause.min(PAUSE_MAX)), phase);
         }
         // The nodes are idle now, so even slow answers meet.
         for (probe, name) in probes() {

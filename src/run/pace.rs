@@ -1,0 +1,30 @@
+//! How often the controller polls.
+//!
+//! Under virtual time a wait is free, and each poll costs real time. So the polls of a slow system
+//! are stretched with its election timeout, or they would be most of what its run costs.
+
+use std::time::Duration;
+
+use crate::plan::format::Plan;
+
+/// The usual intervals suit election timeouts up to this one.
+const USUAL_ELECTION_MS: u64 = 1_000;
+/// The monitors give a node a second or more before they take it for silent.
+const STRETCHED_MAX: Duration = Duration::from_millis(500);
+
+/// The factor of a run's polling intervals.
+#[derive(Debug, Clone, Copy)]
+pub struct Pace(u32);
+
+impl Pace {
+    pub fn of(plan: &Plan) -> Self {
+        let election_ms = plan.election_ms().filter(|_| exact::is_inside());
+        let factor = election_ms.map_or(1, |it| it / USUAL_ELECTION_MS);
+        Pace(u32::try_from(factor).unwrap_or(u32::MAX))
+    }
+
+    /// Returns the interval to use for this usual one.
+    pub fn stretch(self, usual: Duration) -> Duration {
+        usual.saturating_mul(self.0).min(STRETCHED_MAX).max(usual)
+    }
+}
