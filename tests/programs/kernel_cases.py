@@ -237,7 +237,11 @@ def asynchronous_io():
         )
         event = (ctypes.c_long * 4)()
         yield os.eventfd_read(done), call(208, context, 1, 1, event, 0), event[0], event[2], file.read()
-        yield call(208, context, 1, 1, event, (ctypes.c_long * 2)(0, 1_000)), call(207, context), call(207, context)
+        yield call(208, context, 1, 1, event, (ctypes.c_long * 2)(0, 1_000))
+        answers = []
+        waiter = in_thread(lambda: answers.append(call(208, context, 1, 1, event, 0)))
+        waiter.join(0.02)
+        yield call(207, context), waiter.join(), answers, call(207, context)
 
 
 for each in CASES:

@@ -207,6 +207,8 @@ fn handling(name: Sysno) -> Handling {
         rseq | statx | openat2 | epoll_pwait2 | futex_waitv | io_uring_setup | userfaultfd
         | perf_event_open | bpf | adjtimex | clock_adjtime | fchmodat2 | sched_getattr | keyctl
         | landlock_create_ruleset | name_to_handle_at | map_shadow_stack | mseal => Refused(Errno::ENOSYS),
+        // As for a user without the right. No program may move the machine's clock.
+        clock_settime | settimeofday => Refused(Errno::EPERM),
         sendfile | splice | tee | vmsplice => Refused(Errno::EINVAL),
         _ => Unknown,
     }

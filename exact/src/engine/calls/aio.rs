@@ -41,9 +41,12 @@ impl World {
                 contexts.insert(new, VecDeque::new());
                 call.thread.write_words(call.args[1], [new]).and(DONE)
             }
-            Some(Sysno::io_destroy) => contexts
-                .remove(&context)
-                .map_or(Err(Errno::EINVAL), |_| DONE),
+            Some(Sysno::io_destroy) => {
+                contexts.remove(&context).ok_or(Errno::EINVAL)?;
+                // Libraries end the thread that waits for events this way.
+                self.wake_takers(call);
+                DONE
+            }
             _ if !contexts.contains_key(&context) => Err(Errno::EINVAL),
             Some(Sysno::io_submit) if call.args[1] == 0 => DONE,
             Some(Sysno::io_submit) => self.submit(call),
@@ -77,13 +80,16 @@ impl World {
                     &1_u64.to_ne_bytes(),
                 )?;
             }
-            let threads = world.threads_of(call.process);
-            threads
-                .filter(|it| matches!(it.state, State::Waiting(On::Events, _)))
-                .for_each(|it| it.wake());
+            world.wake_takers(call);
             Ok(Outcome::Return(1))
         });
         self.take_disk_time(call, Ok(made))
+    }
+
+    fn wake_takers(&mut self, call: &Call) {
+        (self.threads_of(call.process))
+            .filter(|it| matches!(it.state, State::Waiting(On::Events, _)))
+            .for_each(|it| it.wake());
     }
 
     fn take_events(&mut self, call: &Call) -> Handled {
