@@ -72,10 +72,10 @@ class Trial:
                 return confirm(verdict, time.time() - began, partial(run, self.original, seed))
         return Result(Outcome.MISSED, round(time.time() - began), reason=verdict["reason"] or "")
 
-    def campaign(self, budget: str) -> Result:
+    def campaign(self, options: list[str]) -> Result:
         began = time.time()
         system = self.server.folder / self.definition
-        campaign = self.ask("campaign", "--system", system, "--time", budget, "--fail-fast", "--seed", str(self.seed))
+        campaign = self.ask("campaign", "--system", system, *options, "--fail-fast", "--seed", str(self.seed))
         if any(run["interrupted"] for run in campaign["runs"]):
             raise Failure("the campaign was stopped")
         files = [
