@@ -274,6 +274,13 @@ pub fn check_pause(mode: Mode) {
     eventually("it counts from the start", || {
         started.output("n1").matches("child 0\n").count() > 1
     });
+
+    // A start returns before the init has made the program.
+    for _ in 0..5 {
+        cluster.kill("n1").unwrap();
+        cluster.start("n1").unwrap();
+        assert!(!states(&cluster.pause("n1").unwrap()).is_empty());
+    }
 }
 
 fn an_unexpected_exit_is_reported() {

@@ -39,6 +39,23 @@ pub(super) const PROGRAM_LIMIT: Duration = Duration::from_secs(1);
 /// The polling interval while waiting for a new node's program to appear.
 pub(super) const PROGRAM_POLL: Duration = Duration::from_millis(1);
 
+/// Waits up to `limit` for the first process below an init. Until then there is nothing to pause
+/// or limit, and the init would miss a SIGTERM.
+pub(super) fn await_program(
+    init: &Watched,
+    scope: &Scope,
+    limit: Duration,
+) -> io::Result<Vec<Process>> {
+    let begin = Instant::now();
+    loop {
+        let processes = scope.processes()?;
+        if begin.elapsed() >= limit || init.status().is_some() || !processes.is_empty() {
+            return Ok(processes);
+        }
+        thread::sleep(PROGRAM_POLL);
+    }
+}
+
 /// One run of a node's init and programs, from start to exit.
 pub(super) struct Life {
     pub init: Watched,
@@ -93,19 +110,6 @@ impl Life {
     pub fn await_report(&self) {
         // Nothing is ever sent. The wait returns when the sender is dropped.
         let _ = self.reported.recv_timeout(REPORT_LIMIT);
-    }
-
-    /// Waits up to `limit` for the node's first process. Until then the init would miss a SIGTERM.
-    pub fn await_program(&self, limit: Duration) -> io::Result<Vec<Process>> {
-        let begin = Instant::now();
-        loop {
-            let processes = self.scope.processes()?;
-            let is_over = begin.elapsed() >= limit || self.init.status().is_some();
-            if is_over || !processes.is_empty() {
-                return Ok(processes);
-            }
-            thread::sleep(PROGRAM_POLL);
-        }
     }
 
     /// Starts a governor if the node has a CPU limit.

@@ -16,6 +16,7 @@ use nix::sys::signal::Signal;
 
 use crate::error::ClusterError;
 use crate::mode::Mode;
+use crate::node::life::{KILL_LIMIT, PROGRAM_LIMIT, await_program};
 use crate::node::log::Logs;
 use crate::node::spec::NodeCommand;
 use crate::node::stage;
@@ -26,9 +27,6 @@ use crate::process::uptime::Uptime;
 use crate::process::watched::Watched;
 use crate::sdk;
 use crate::trace::OrWarn;
-
-/// How long a killed program's processes may take to exit.
-const KILL_LIMIT: Duration = Duration::from_secs(10);
 
 /// The program to start.
 #[derive(Debug, Clone)]
@@ -171,7 +169,7 @@ impl Program {
         let begin = Instant::now();
         let mut ended = Ended::default();
         if self.init.status().is_none() {
-            ended.gone = self.scope.processes().map_err(failed)?;
+            ended.gone = await_program(&self.init, &self.scope, grace).map_err(failed)?;
             self.init
                 .signal(Signal::SIGTERM)
                 .map_err(|error| failed(error.into()))?;
@@ -222,6 +220,7 @@ impl Program {
         if self.init.status().is_some() {
             return Err(failed(io::Error::other("it does not run")));
         }
+        await_program(&self.init, &self.scope, PROGRAM_LIMIT).map_err(failed)?;
         let processes = self.scope.stop_all().map_err(failed)?;
         match processes.is_empty() {
             true => Err(failed(io::Error::other("it has no process"))),

@@ -9,7 +9,7 @@ use histories::Value;
 use super::Node;
 use crate::error::ClusterError;
 use crate::limits::limited::Limited;
-use crate::node::life::{Life, PROGRAM_LIMIT};
+use crate::node::life::{Life, PROGRAM_LIMIT, await_program};
 
 impl Node {
     /// Replaces the distortions of a clock in every process of the node.
@@ -70,7 +70,7 @@ impl Node {
             (Some(life), Resource::CpuPercent) => life.governor = None,
             // Memory and file limits apply to existing processes, so wait for one.
             (Some(life), _) if amount.is_some() => {
-                life.await_program(PROGRAM_LIMIT).map_err(failed)?;
+                await_program(&life.init, &life.scope, PROGRAM_LIMIT).map_err(failed)?;
             }
             _ => {}
         }
