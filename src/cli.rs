@@ -36,7 +36,6 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 
 use basics::{Context, Error, ErrorKind, Result};
-use clap::error::ContextKind;
 use clap::{ArgMatches, FromArgMatches};
 
 use crate::exit::Exit;
@@ -80,12 +79,9 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
     {
         args.remove(1);
     }
-    let (cli, matches) = match parse(&args) {
+    let (cli, matches) = match parse(&args).map_err(crate::options::reworded) {
         Ok(parsed) => parsed,
-        Err(mut error) => {
-            // The error lists all values, and the most similar may be the opposite of what was
-            // meant, as `valid` is for `failed`.
-            error.remove(ContextKind::SuggestedValue);
+        Err(error) => {
             // clap returns help and version output as errors, but they are not failures.
             let _ = error.print();
             return End::Command(if error.use_stderr() {

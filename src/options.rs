@@ -1,10 +1,13 @@
 //! Options that several commands share.
 
+use std::error::Error as _;
+use std::num::{IntErrorKind, ParseIntError};
 use std::path::PathBuf;
 
 use basics::{Error, Result};
 use checkers::Limits;
 use clap::Args;
+use clap::error::{ContextKind, ErrorKind};
 
 use crate::units::{size_mib, time_ms};
 
@@ -36,7 +39,23 @@ pub(crate) fn parse<'a, A: Args>(
     let matches = command.try_get_matches_from(words);
     matches
         .and_then(|it| A::from_arg_matches(&it))
-        .map_err(Error::usage)
+        .map_err(|it| Error::usage(reworded(it)))
+}
+
+/// Mends the messages of clap and of the standard library that would mislead.
+pub(crate) fn reworded(mut error: clap::Error) -> clap::Error {
+    // The error lists all values, and the most similar may be the opposite of what was meant, as
+    // `valid` is for `failed`.
+    error.remove(ContextKind::SuggestedValue);
+    let cause = (error.source()).and_then(|it| it.downcast_ref::<ParseIntError>());
+    let typed = [ContextKind::InvalidValue, ContextKind::InvalidArg].map(|it| error.get(it));
+    match (cause.map(ParseIntError::kind), typed) {
+        (Some(IntErrorKind::InvalidDigit), [Some(value), Some(option)]) => clap::Error::raw(
+            ErrorKind::ValueValidation,
+            format!("invalid value '{value}' for '{option}': expected a whole number, such as 3\n"),
+        ),
+        _ => error,
+    }
 }
 
 /// How a verdict is printed.

@@ -21,6 +21,7 @@ fn an_error_names_the_option_and_the_value_that_were_typed() {
         store().path(),
         &[
             ("run --nodes 4000", "--nodes is 4000, expected 1 to 31"),
+            ("run --rate 0.1", "'--rate <N>': expected a whole number"),
             ("run --reads 100", "--reads is 100, expected 0 to 99"),
             ("run --timeout 11m", "--timeout is 11m, expected 1ms to 10m"),
             ("run --check-memory 2TiB", "--check-memory is 2097152MiB"),

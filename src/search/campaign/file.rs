@@ -123,7 +123,7 @@ impl File<'_> {
                     .and_then(|it| CampaignArgs::from_arg_matches(&it));
                 let args = parsed.map_err(|error| {
                     PlanError::new(
-                        error
+                        crate::options::reworded(error)
                             .to_string()
                             .lines()
                             .next()
