@@ -68,11 +68,10 @@ fn losses(record: &Record<'_>, faults: &[&FaultSpan]) -> Vec<String> {
 pub(crate) fn of_fault(fault: &FaultSpan) -> Vec<String> {
     let mut losses: Vec<(String, Vec<&str>)> = Vec::new();
     for (node, loss) in Losses::of(fault) {
-        let parts = [unsynced_names(&loss), unsynced_bytes(&loss)];
-        let parts: Vec<String> = parts.into_iter().flatten().collect();
-        let what = parts.join("; ");
+        let Some(what) = described(&loss) else {
+            continue;
+        };
         match losses.iter_mut().find(|(known, _)| *known == what) {
-            _ if parts.is_empty() => {}
             Some((_, nodes)) => nodes.push(node),
             None => losses.push((what, vec![node])),
         }
@@ -86,6 +85,17 @@ pub(crate) fn of_fault(fault: &FaultSpan) -> Vec<String> {
         )
     });
     sentences.collect()
+}
+
+/// Describes what one node lost in a fault.
+pub(crate) fn of_node(fault: &FaultSpan, node: &str) -> Option<String> {
+    Losses::of(fault).find_map(|(it, loss)| described(&loss).filter(|_| it == node))
+}
+
+fn described(loss: &Losses) -> Option<String> {
+    let parts = [unsynced_names(loss), unsynced_bytes(loss)];
+    let parts: Vec<String> = parts.into_iter().flatten().collect();
+    (!parts.is_empty()).then(|| parts.join("; "))
 }
 
 /// Returns each node that lost writes which a failed fsync had stranded, and describes them.
@@ -103,6 +113,10 @@ fn unsynced_names(loss: &Losses) -> Option<String> {
             NameChange::Rename { from, to } => {
                 made.retain(|name| name != from);
                 Some(to.as_str())
+            }
+            NameChange::Remove(path) => {
+                made.retain(|name| name != path);
+                None
             }
             _ => None,
         };

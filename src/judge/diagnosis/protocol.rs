@@ -11,6 +11,7 @@ use super::causes::Finding;
 use super::onset::hits;
 use super::scene::{Scene, begin_ns};
 use crate::judge::checks::{recovery, replicas, terms};
+use crate::judge::losses;
 use crate::notes::Note;
 use crate::notes::ending::Replicas;
 use crate::notes::events::{Step, leaderships};
@@ -83,7 +84,9 @@ pub(super) fn failed_restart(scene: &Scene<'_>) -> Option<Finding> {
         None => "It never answered again".to_owned(),
     };
     let crash = format!("{node} was ended by {}", scene.name(fault));
-    Some((title, vec![crash, sequel]))
+    let loss = losses::of_node(fault, &node).map(|it| format!("It lost {it}"));
+    let facts = [Some(crash), loss, Some(sequel)];
+    Some((title, facts.into_iter().flatten().collect()))
 }
 
 /// A node is behind for good, and the transfer that may have been meant for it has no installation.

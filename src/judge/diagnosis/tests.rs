@@ -296,6 +296,20 @@ fn what_the_nodes_report_names_a_cause() {
 }
 
 #[test]
+fn a_node_that_does_not_start_again_is_named_with_what_it_lost() {
+    let lost = r#":evidence {:n2 {:lost_names 4
+        :names ["create .probe" "remove .probe" "create member" "create member/wal"]}}"#;
+    let (_, causes) = told(&format!(
+        "n1 write 1\nrole {{:node :n2 :leads false}}\n{}role {{:node :n2 :silent :refused}}\n\
+         nodes {{:problems {{:n2 :refused}}}}",
+        fault(1, "power-loss", "n2", &lost.replace('\n', ""))
+    ));
+    let said = causes[0].to_string();
+    let loss = "It lost `member`, made or renamed, but the parent folder was not synced.";
+    assert!(said.contains(loss), "{said}");
+}
+
+#[test]
 fn a_failed_write_that_was_read_is_a_cause_and_is_listed() {
     for update in ["write 2", "cas [1 2]"] {
         let (report, causes) = told(&format!("n1 write 1\nn1 {update} ! busy\nn2 read nil -> 2"));
