@@ -8,7 +8,7 @@
 pub(crate) mod criteria;
 mod deterministic;
 pub(crate) mod drivers;
-mod elections;
+pub(crate) mod elections;
 pub(crate) mod for_maelstrom;
 pub(crate) mod format;
 mod groups;

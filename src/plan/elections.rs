@@ -7,8 +7,8 @@ use faults::schedule::Condition;
 use super::format::Plan;
 use super::scenarios::TIME_MS_MAX;
 
-/// The profiles' times suit election timeouts up to this one.
-pub(super) const USUAL_MS: u64 = 1_000;
+/// The profiles' times and the polls' intervals suit election timeouts up to this one.
+pub(crate) const USUAL_MS: u64 = 1_000;
 /// Up to this election timeout, nearly every drawn fault outlasts a failover.
 const QUICK_MS: u64 = 500;
 /// A shorter run has no room for a fault that outlasts a usual failover, besides its other faults.

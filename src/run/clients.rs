@@ -22,7 +22,7 @@ use workloads::{Client, Context, Generator};
 use super::clock::Clock;
 use super::phase::{Phase, Signal};
 use crate::plan::format::Plan;
-use arrivals::Arrivals;
+use arrivals::{Arrivals, Polls};
 use back_off::BackOff;
 use final_reads::{ATTEMPTS_MAX, Doubt, Doubts, FinalReads};
 use load::Load;
@@ -42,6 +42,7 @@ pub struct Clients<'a> {
     pub load: Load,
     count: u32,
     signal: Signal,
+    polls: Polls,
     recorder: &'a Recorder,
     /// Started when every client is ready.
     clock: Clock,
@@ -81,6 +82,7 @@ impl<'a> Clients<'a> {
             load,
             count: u32::try_from(plan.workload.clients).unwrap_or(u32::MAX),
             signal,
+            polls: Polls::default(),
             recorder,
             clock,
             tally: Tally::default(),
@@ -147,7 +149,11 @@ impl<'a> Clients<'a> {
             let recorded = one.run(self, milestones).await;
             recorded.inspect_err(|_| self.signal.advance(Phase::Over))
         });
-        join_all(running).await.into_iter().collect()
+        tokio::select! {
+            biased;
+            recorded = join_all(running) => recorded.into_iter().collect(),
+            never = self.polls.run(self.plan) => never,
+        }
     }
 }
 
@@ -201,7 +207,9 @@ impl ClientLoop {
             match all.signal.phase() {
                 Phase::Main | Phase::Heal | Phase::Recover => {
                     if let Some(arrivals) = &mut arrivals
-                        && !arrivals.wait(&all.signal, &mut *self.client).await
+                        && !arrivals
+                            .wait(&all.signal, &all.polls, &mut *self.client)
+                            .await
                     {
                         continue;
                     }

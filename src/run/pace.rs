@@ -5,10 +5,9 @@
 
 use std::time::Duration;
 
+use crate::plan::elections::USUAL_MS;
 use crate::plan::format::Plan;
 
-/// The usual intervals suit election timeouts up to this one.
-const USUAL_ELECTION_MS: u64 = 1_000;
 /// The monitors give a node a second or more before they take it for silent.
 const STRETCHED_MAX: Duration = Duration::from_millis(500);
 
@@ -19,7 +18,7 @@ pub struct Pace(u32);
 impl Pace {
     pub fn of(plan: &Plan) -> Self {
         let election_ms = plan.election_ms().filter(|_| exact::is_inside());
-        let factor = election_ms.map_or(1, |it| it / USUAL_ELECTION_MS);
+        let factor = election_ms.map_or(1, |it| it / USUAL_MS);
         Pace(u32::try_from(factor).unwrap_or(u32::MAX))
     }
 

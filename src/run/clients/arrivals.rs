@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use seeds::{Purpose, Stream};
-use tokio::time::{Instant, sleep_until};
+use tokio::sync::Notify;
+use tokio::time::{Instant, sleep, timeout_at};
 use workloads::Client;
 
 use crate::plan::format::Plan;
@@ -16,12 +17,27 @@ const POLL_MS: u64 = 50;
 /// recovered cluster without a request until the limit.
 const RECOVERY_GAP_MAX: Duration = Duration::from_millis(500);
 
+/// Wakes all waiting clients at once. With a timer each, they would be most of what an idle
+/// deterministic run costs.
+#[derive(Default)]
+pub(super) struct Polls(Notify);
+
+impl Polls {
+    /// Never returns.
+    pub async fn run<T>(&self, plan: &Plan) -> T {
+        let pause = Pace::of(plan).stretch(Duration::from_millis(POLL_MS));
+        loop {
+            sleep(pause).await;
+            self.0.notify_waiters();
+        }
+    }
+}
+
 /// One client's open-loop arrival times, an independent Poisson process.
 pub(super) struct Arrivals {
     stream: Stream,
     next: Instant,
     mean_ns: u64,
-    poll: Duration,
 }
 
 impl Arrivals {
@@ -36,14 +52,13 @@ impl Arrivals {
                 stream,
                 next: Instant::now() + first,
                 mean_ns,
-                poll: Pace::of(plan).stretch(Duration::from_millis(POLL_MS)),
             }
         })
     }
 
     /// Waits for the next arrival, unless it is overdue. Returns `false` if the run reaches a phase
     /// without generated operations first.
-    pub async fn wait(&mut self, signal: &Signal, client: &mut dyn Client) -> bool {
+    pub async fn wait(&mut self, signal: &Signal, polls: &Polls, client: &mut dyn Client) -> bool {
         while Instant::now() < self.next {
             match signal.phase() {
                 Phase::Main | Phase::Heal => {}
@@ -51,7 +66,7 @@ impl Arrivals {
                 _ => return false,
             }
             client.idle().await;
-            sleep_until(self.next.min(Instant::now() + self.poll)).await;
+            let _ = timeout_at(self.next, polls.0.notified()).await;
         }
         self.next += Duration::from_nanos(self.stream.exponential(self.mean_ns));
         true

@@ -11,7 +11,7 @@ use super::{ClientsThread, RECOVERY_LIMIT_MIN_MS, Run};
 use crate::run::monitors::replicas::{Probes, State};
 use crate::units::ms;
 
-/// The polling interval while waiting for the first update.
+/// The shortest polling interval while waiting for the first update. It grows with the wait.
 const POLL_MS: u64 = 2;
 /// The clients' error is shown after this long, while the wait goes on.
 const NOTICE_MS: u64 = 2_000;
@@ -125,7 +125,8 @@ impl Run<'_> {
                 self.notifier
                     .phase(format!("no update has succeeded yet: {error}"));
             }
-            thread::sleep(Duration::from_millis(POLL_MS));
+            let poll_ms = (waited_ms / 10).clamp(POLL_MS, super::POLL_MS);
+            thread::sleep(Duration::from_millis(poll_ms));
         }
         Ok(())
     }
