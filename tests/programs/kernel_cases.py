@@ -226,6 +226,22 @@ def files():
 
 
 @case
+def tables_of_sockets():
+    def states(table, own):
+        """Finds a socket by its port, and by the number that its descriptor has in /proc."""
+        port, link = f":{own.getsockname()[1]:04X}", os.readlink(f"/proc/self/fd/{own.fileno()}")
+        with open(f"/proc/net/{table}") as file:
+            rows = [line.split() for line in file]
+        return [(it[1][:8], it[3]) for it in rows if it[1].endswith(port) and link == f"socket:[{it[9]}]"]
+
+    with listener() as server, socket.socket(type=socket.SOCK_DGRAM) as udp:
+        yield states("tcp", server), states("udp", server), states("udp", udp)
+        udp.bind(("127.0.0.1", 0))
+        with socket.create_connection(server.getsockname()) as client:
+            yield states("tcp", client), states("udp", udp)
+
+
+@case
 def asynchronous_io():
     context, text, done = ctypes.c_long(), ctypes.create_string_buffer(b"text"), os.eventfd(0)
     with tempfile.TemporaryFile() as file:

@@ -151,7 +151,7 @@ fn handling(name: Sysno) -> Handling {
         // Files and descriptors.
         lseek | pread64 | pwrite64 | preadv | pwritev | preadv2 | pwritev2 | copy_file_range | creat
         | truncate | ftruncate | fallocate | fadvise64 | readahead | sync_file_range | access
-        | faccessat | faccessat2 | readlink | readlinkat | getcwd | chdir | fchdir | mkdir | mkdirat
+        | faccessat | faccessat2 | getcwd | chdir | fchdir | mkdir | mkdirat
         | rmdir | rename | renameat | renameat2 | link | linkat | unlink | unlinkat | symlink
         | symlinkat | mknod | mknodat | chmod | fchmod | fchmodat | chown | fchown | lchown
         | fchownat | utime | utimes | futimesat | utimensat | getxattr | lgetxattr | fgetxattr
@@ -165,6 +165,7 @@ fn handling(name: Sysno) -> Handling {
         stat | lstat | fstat | newfstatat => Quiet(files::stat),
         statfs | fstatfs => Quiet(files::statfs),
         getdents64 => Quiet(files::list),
+        readlink | readlinkat => Quiet(files::read_link),
         close | dup2 | dup3 | close_range => Quiet(World::close),
         fsync | fdatasync | syncfs | sync => Step(World::sync),
         io_setup | io_destroy | io_submit | io_getevents => Step(World::aio),

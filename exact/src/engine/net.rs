@@ -6,6 +6,7 @@
 mod messages;
 mod operations;
 mod socket;
+mod tables;
 mod tcp;
 
 use std::collections::BTreeMap;

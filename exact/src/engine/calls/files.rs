@@ -88,6 +88,22 @@ pub(super) fn stat(_: &mut World, call: &Call) -> Handled {
     })
 }
 
+/// Gives a TCP or UDP socket the number that it has in `/proc/net`.
+pub(super) fn read_link(_: &mut World, call: &Call) -> Handled {
+    call.then(|world, call, result| {
+        let index = 1 + usize::from(call.is(Sysno::readlinkat));
+        let (at, room) = (call.args[index], call.args[index + 1]);
+        let target = call.thread.read(at, result.max(0) as usize)?;
+        let Some(socket) = world.net.find(&String::from_utf8_lossy(&target)) else {
+            return Ok(Outcome::Return(result));
+        };
+        let mut target = format!("socket:[{}]", socket.inode()).into_bytes();
+        target.truncate(room as usize);
+        call.thread.write(at, &target)?;
+        Ok(Outcome::Return(target.len() as i64))
+    })
+}
+
 /// Every file system has 64 of 128 GiB free.
 pub(super) fn statfs(_: &mut World, call: &Call) -> Handled {
     call.then(|_, call, result| {

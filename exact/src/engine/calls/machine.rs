@@ -147,6 +147,12 @@ impl World {
             ["", "proc", "sys" | "filesystems", ..] | ["", "proc", "" | "self"] => Found::Real,
             ["", "proc", "mounts"] => text("none / ext4 rw 0 0\n"),
             ["", "proc", name] if name.parse::<u32>().is_err() => Found::Nothing,
+            ["", "proc", "net", table @ ("tcp" | "udp")]
+            | ["", "proc", "self", "net", table @ ("tcp" | "udp")] => {
+                // A socket may just have been closed.
+                self.net.attend(self.now_ns);
+                Found::Text(self.net.table(call.host, table == "udp"))
+            }
             ["", "proc", "net" | "pressure", ..] | ["", "proc", _, "net", ..] => Found::Nothing,
             ["", "proc", process, file] => self.find_of_thread(call, process, file),
             ["", "proc", _, "task", thread, file] => self.find_of_thread(call, thread, file),

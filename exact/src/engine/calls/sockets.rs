@@ -77,6 +77,8 @@ impl World {
 
     pub(super) fn socket(&mut self, call: &Call) -> Handled {
         match (call.int(0), call.int(1) & !TYPE_FLAGS, call.int(2)) {
+            // The kernel knows of no TCP socket. Those who ask then read `/proc/net` instead.
+            (libc::AF_NETLINK, _, libc::NETLINK_SOCK_DIAG) => Err(Errno::EPROTONOSUPPORT),
             (libc::AF_UNIX | libc::AF_NETLINK, ..) => Ok(Outcome::Run),
             (libc::AF_INET, libc::SOCK_STREAM, 0 | libc::IPPROTO_TCP)
             | (libc::AF_INET, libc::SOCK_DGRAM, 0 | libc::IPPROTO_UDP) => {
