@@ -9,6 +9,7 @@ mod calls;
 mod clocks;
 mod flight;
 mod image;
+mod instructions;
 mod journal;
 #[allow(unsafe_code, reason = "it speaks to the kernel")]
 mod kernel;
@@ -83,6 +84,8 @@ struct World {
     timers: Timers,
     inodes: Inodes,
     images: Images,
+    leaves: instructions::Leaves,
+    loops: spin::Loops,
     journal: Journal,
     /// Whether a thread has run since the waiters' descriptors were polled.
     is_stirred: bool,
@@ -126,6 +129,8 @@ pub fn supervise(settings: &Settings, program: Command, switch: Box<dyn Switch>)
         timers: Timers::default(),
         inodes: Inodes::new(),
         images,
+        leaves: BTreeMap::new(),
+        loops: spin::Loops::default(),
         journal,
         is_stirred: true,
         is_unsettled: true,

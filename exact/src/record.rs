@@ -66,7 +66,7 @@ pub struct Shortfalls {
     pub gaps: BTreeMap<String, Place>,
     /// The calls that failed as on an older kernel. Programs usually do without them.
     pub refused: BTreeSet<String>,
-    /// The first thread that was preempted at a real time, after which nothing repeats.
+    /// The first thread that was preempted at a real time, after which a replay may differ.
     pub preempted: Option<Place>,
 }
 

@@ -54,7 +54,12 @@ fn explain(original: &Record, replay: &Record) -> (String, &'static str) {
     );
     named
         .extend((changed.len() > NAMED_MAX).then(|| format!("{} more", changed.len() - NAMED_MAX)));
+    let differs_at = replay.difference.as_ref().map_or(u64::MAX, |it| it.step);
     let preempted = [original, replay].map(|it| it.shortfalls.preempted.as_ref());
+    let preempted = preempted
+        .into_iter()
+        .flatten()
+        .find(|it| it.step <= differs_at);
     if replay.asked_to_stop != original.asked_to_stop
         && replay.asked_to_stop <= replay.difference.as_ref().map(|it| it.step)
         && replay.asked_to_stop.is_some()
@@ -63,7 +68,7 @@ fn explain(original: &Record, replay: &Record) -> (String, &'static str) {
     } else if !named.is_empty() {
         let remedy = "a seed belongs to one build; try another on many seeds, with `run --plan FILE --test-count N`";
         (format!("{} changed", named.join(", ")), remedy)
-    } else if let Some(at) = preempted[0].or(preempted[1]) {
+    } else if let Some(at) = preempted {
         let cause = format!("a loop had to be preempted by force after {at}");
         (cause, "let it sleep or yield while it waits")
     } else if original.machine != replay.machine {
@@ -78,5 +83,28 @@ fn explain(original: &Record, replay: &Record) -> (String, &'static str) {
             cause.to_owned(),
             "`whitewater docs deterministic` lists what does not repeat",
         )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use exact::record::Place;
+
+    use super::*;
+
+    #[test]
+    fn a_preemption_explains_only_a_later_difference() {
+        let at = |step| {
+            Some(Place {
+                step,
+                ..Place::default()
+            })
+        };
+        let (mut original, mut replay) = (Record::default(), Record::default());
+        original.shortfalls.preempted = at(100);
+        for (step, cause) in [(99, "something real"), (101, "preempted")] {
+            replay.difference = at(step);
+            assert!(explain(&original, &replay).0.contains(cause), "{step}");
+        }
     }
 }

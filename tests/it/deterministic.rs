@@ -145,6 +145,38 @@ fn the_emulation_answers_as_the_kernel_does() {
 }
 
 #[test]
+fn ss_sees_a_port_and_a_replay_of_that_is_the_same() {
+    if !is_possible() || !there_is("python3", "--version") || !there_is("ss", "--version") {
+        return;
+    }
+    let (_lock, here) = (cluster_lock(), store());
+    let serve =
+        "python3 -c 'import socket, time; it = socket.create_server((\"\", 4444)); time.sleep(9)'";
+    let wait = "until ss -ltnpe | grep ':4444 .*python3'; do sleep 0.1; done";
+    let command = format!("{serve} & timeout 5 sh -c \"{wait}\"");
+    let (output, run) = run_test(&here.path().join("a"), true, &command);
+    output.expect(0);
+    replay(&run, &here.path().join("b"), &[]).expect(0);
+}
+
+#[test]
+fn waiting_clients_cost_few_steps() {
+    if !is_possible() {
+        return;
+    }
+    let (_lock, here) = (cluster_lock(), store());
+    let [few, many] = ["1", "40"].map(|clients| {
+        let store = here.path().join(clients);
+        let options =
+            "--deterministic --nodes 1 --faults none --seed 1 --time 3s --rate 5 --clients";
+        run_in(&store, &Vec::from_iter(options.split(' ').chain([clients])));
+        let record = read_json(&only_run(&store).join("deterministic/record.json"));
+        record["steps"].as_u64().unwrap()
+    });
+    assert!(many < few * 3 / 2, "{few} and {many} steps");
+}
+
+#[test]
 fn a_call_that_is_not_emulated_makes_a_failure_unknown() {
     if !is_possible() || !there_is("ipcmk", "--version") {
         return;
@@ -186,17 +218,40 @@ fn a_replay_names_the_first_step_that_differs_and_its_cause() {
 /// Compiles a program in which the main thread does this until another has slept.
 fn waiting_loop(folder: &Path, body: &str) -> String {
     let source = format!(
-        "#include <pthread.h>\n#include <unistd.h>\nvolatile long done, count;\n\
-         void *finish(void *it) {{ usleep(1000); done = 1; return it; }}\n\
+        "#include <pthread.h>\n#include <unistd.h>\nvolatile long done, count, place;\n\
+         void *finish(void *it) {{\n\
+         for (int i = 0; i < 9; i++) {{ usleep(200); write(1, &\"0123\"[place], 1); }}\n\
+         done = 1; return it; }}\n\
          int main() {{ pthread_t it; pthread_create(&it, 0, finish, 0); while (!done) {body}; }}"
     );
-    let [file, program] = ["loop.c", "loop"].map(|it| folder.join(it));
+    compiled(folder, &source)
+}
+
+/// Returns the command of a C program.
+fn compiled(folder: &Path, source: &str) -> String {
+    let [file, program] = ["program.c", "program"].map(|it| folder.join(it));
     fs::write(&file, source).unwrap();
     let compiled = Command::new("cc")
         .args([text(&file), "-pthread", "-o", text(&program)])
         .status();
     assert!(compiled.unwrap().success());
     format!("'{}' && true", text(&program))
+}
+
+#[test]
+fn rdrand_is_hidden_where_the_processor_allows_that() {
+    if !is_possible() {
+        return;
+    }
+    let (_lock, here) = (cluster_lock(), store());
+    let machine = fs::read_to_string("/proc/cpuinfo").unwrap();
+    let is_seen = u8::from(machine.contains(" rdrand") && !machine.contains(" cpuid_fault"));
+    let source = format!(
+        "#include <cpuid.h>\nint main() {{ unsigned a, b, c, d; __cpuid(1, a, b, c, d);\n\
+         return !(d & bit_SSE2) || !!(c & bit_RDRND) != {is_seen}; }}"
+    );
+    let command = compiled(here.path(), &source);
+    run_test(&here.path().join("a"), true, &command).0.expect(0);
 }
 
 #[test]
@@ -219,12 +274,15 @@ fn a_loop_that_counts_is_preempted_and_says_so() {
         return;
     }
     let (_lock, here) = (cluster_lock(), store());
-    let (output, _) = run_test(
+    // The other thread sees where in its round the loop was left.
+    let body = "{ count++; place = 1; place = 2; place = 3; }";
+    let (output, run) = run_test(
         &here.path().join("a"),
         true,
-        &waiting_loop(here.path(), "count++"),
+        &waiting_loop(here.path(), body),
     );
-    output.expect(0).says(&["this run cannot be repeated"]);
+    output.expect(0).says(&["a replay may differ"]);
+    replay(&run, &here.path().join("b"), &[]).expect(0);
 }
 
 #[test]

@@ -10,6 +10,7 @@ use nix::errno::Errno;
 use object::read::elf::ElfFile64;
 use object::{Endianness, Object, ObjectSymbol};
 
+use super::kernel::cpuid::ARCH_SET_CPUID;
 use super::kernel::page::{self, Page};
 use super::kernel::{Resume, Stop, Tracee};
 use super::threads::Progress;
@@ -159,6 +160,8 @@ impl World {
             [page::ADDRESS, page::BYTES, access, flags, fd, 0],
         )?;
         call(libc::SYS_close, [fd, 0, 0, 0, 0, 0])?;
+        // Not every machine can make `cpuid` fault.
+        let _ = call(libc::SYS_arch_prctl, [ARCH_SET_CPUID, 0, 0, 0, 0, 0]);
         let thread = self.thread(id);
         (thread.registers, thread.is_changed) = (registers, true);
         id.patch(registers.rip, code)

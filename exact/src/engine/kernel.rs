@@ -1,5 +1,6 @@
-//! All that needs `unsafe`: ptrace, the start of the first program, and the clock's page.
+//! All that needs `unsafe`: ptrace, the start of the first program, `cpuid` and the clock's page.
 
+pub(super) mod cpuid;
 mod launch;
 pub(super) mod page;
 mod status;

@@ -1,9 +1,12 @@
 //! Takes a thread out of a loop in which it waits for another without a system call.
 //!
 //! Such a loop goes through the same registers again and again. The thread is left in the state
-//! with the smallest hash, which does not depend on when it was interrupted. A loop that counts while
-//! it waits has no such state. It is preempted by force, and the run cannot be repeated.
+//! with the smallest hash, which does not depend on when it was interrupted.
+//!
+//! A loop that counts while it waits has no such state, and looks like a long computation. It is
+//! preempted by force, always at the same instruction. The run repeats unless the count matters.
 
+use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::time::Duration;
 
@@ -19,6 +22,9 @@ const FIRST_LOOK: Duration = Duration::from_millis(10);
 /// A look takes one instruction for so much of that time, and so costs less than the wait before it.
 const TIME_PER_INSTRUCTION: Duration = Duration::from_micros(20);
 const INSTRUCTIONS_MAX: usize = 30_000;
+
+/// So many equal rounds make a loop.
+const ROUNDS: usize = 3;
 
 /// A thread may compute for this long without a system call.
 const BUSY_LIMIT: Duration = Duration::from_secs(10);
@@ -43,6 +49,17 @@ impl Probes {
     }
 }
 
+/// The loops that were preempted by force.
+#[derive(Default)]
+pub(super) struct Loops {
+    /// The instruction at which each is left.
+    exits: BTreeSet<u64>,
+    /// So long a look recognises any of them.
+    instructions: usize,
+    /// Whether one had no fixed course, so that the run will not repeat.
+    is_hopeless: bool,
+}
+
 impl World {
     /// Looks at a busy thread if that is due. Returns `None` if it runs on.
     pub(super) fn probe(&mut self, id: Tracee, probes: &mut Probes) -> Result<Option<Arrival>> {
@@ -51,18 +68,18 @@ impl World {
             return Ok(None);
         }
         let instructions = probes.next.as_micros() / TIME_PER_INSTRUCTION.as_micros();
-        let instructions = INSTRUCTIONS_MAX.min(instructions as usize);
+        let instructions = (instructions as usize).clamp(self.loops.instructions, INSTRUCTIONS_MAX);
         probes.next = busy * 3;
         id.interrupt();
-        let mut states = Vec::new();
+        let (mut states, mut course) = (Vec::new(), Vec::new());
         let mut goal = None;
         while goal.is_some() || states.len() < instructions {
-            match self.await_stop(id)? {
-                Arrival::At(_, Stop::Interrupted) => {}
-                Arrival::At(_, Stop::Signal(libc::SIGTRAP)) if !states.is_empty() => {}
-                arrival => return Ok(Some(arrival)),
+            if let Some(arrival) = self.await_instruction(id, !states.is_empty())? {
+                return Ok(Some(arrival));
             }
-            states.push(state(&id.registers()));
+            let registers = id.registers();
+            states.push(state(&registers));
+            course.push(registers.rip);
             goal = goal.or_else(|| least_of_cycle(&states).map(|it| (it, 2 * states.len())));
             match goal {
                 Some((least, _)) if states.last() == Some(&least) => {
@@ -72,30 +89,69 @@ impl World {
                 Some((_, limit)) if states.len() > limit => goal = None,
                 _ => {}
             }
-            if goal.is_some() || states.len() < instructions {
-                id.resume(Resume::OneInstruction, 0);
-            }
         }
         // Where single steps are slow, they would soon use up the limit themselves.
         probes.began = probes.process.processor_time().saturating_sub(busy);
-        let preempted = &self.journal.record.shortfalls.preempted;
-        if busy
-            > preempted
-                .as_ref()
-                .map_or(BUSY_LIMIT, |_| BUSY_LIMIT_AFTERWARDS)
-        {
-            let place = self.place(id);
-            self.journal
-                .record
-                .shortfalls
-                .preempted
-                .get_or_insert(place);
-            return Ok(Some(Arrival::Parked));
+        let round = last_round(&course);
+        let is_known = (round.and_then(exit_of)).is_some_and(|it| self.loops.exits.contains(&it));
+        let limit = match self.loops.is_hopeless {
+            true => BUSY_LIMIT_AFTERWARDS,
+            false => BUSY_LIMIT,
+        };
+        if is_known || busy > limit {
+            return self.preempt(id, round.unwrap_or_default()).map(Some);
         }
         probes.next = probes.next.min(BUSY_LIMIT.max(busy));
         id.resume(Resume::Freely, 0);
         Ok(None)
     }
+
+    /// Takes a thread out of a loop whose rounds go through these instructions, if they are known.
+    fn preempt(&mut self, id: Tracee, round: &[u64]) -> Result<Arrival> {
+        let place = self.place(id);
+        (self.journal.record.shortfalls.preempted).get_or_insert(place);
+        let Some(exit) = exit_of(round) else {
+            self.loops.is_hopeless = true;
+            return Ok(Arrival::Parked);
+        };
+        self.loops.exits.insert(exit);
+        let instructions = INSTRUCTIONS_MAX.min(ROUNDS * round.len());
+        self.loops.instructions = self.loops.instructions.max(instructions);
+        for _ in round.iter().take_while(|_| id.registers().rip != exit) {
+            if let Some(arrival) = self.await_instruction(id, true)? {
+                return Ok(arrival);
+            }
+        }
+        Ok(Arrival::Parked)
+    }
+
+    /// Waits until a thread has been interrupted, or has made a single step. Returns any other
+    /// arrival.
+    fn await_instruction(&mut self, id: Tracee, steps: bool) -> Result<Option<Arrival>> {
+        if steps {
+            id.resume(Resume::OneInstruction, 0);
+        }
+        Ok(match self.await_stop(id)? {
+            Arrival::At(_, Stop::Interrupted) => None,
+            Arrival::At(_, Stop::Signal(libc::SIGTRAP)) if steps => None,
+            arrival => Some(arrival),
+        })
+    }
+}
+
+/// Returns the last round of a course that is all rounds of one loop.
+fn last_round(course: &[u64]) -> Option<&[u64]> {
+    let repeats = |length: &usize| course[*length..] == course[..course.len() - length];
+    let length = (1..=course.len() / ROUNDS).find(repeats)?;
+    Some(&course[course.len() - length..])
+}
+
+/// Returns the least instruction that a round has only once.
+fn exit_of(round: &[u64]) -> Option<u64> {
+    let mut sorted = round.to_vec();
+    sorted.sort_unstable();
+    let mut equals = sorted.chunk_by(PartialEq::eq);
+    equals.find(|it| it.len() == 1).map(|it| it[0])
 }
 
 /// Hashes the registers, without what single steps change.
@@ -111,12 +167,12 @@ fn state(it: &Registers) -> u64 {
     hasher.finish()
 }
 
-/// If the states end with three rounds of one cycle, returns the least of its states.
+/// If the states end with enough rounds of one cycle, returns the least of its states.
 fn least_of_cycle(states: &[u64]) -> Option<u64> {
     let (last, earlier) = states.split_last()?;
     let length = 1 + earlier.iter().rev().position(|it| it == last)?;
-    let rounds = states.get(states.len().checked_sub(3 * length)?..)?;
-    let repeats = rounds[length..] == rounds[..2 * length];
+    let rounds = states.get(states.len().checked_sub(ROUNDS * length)?..)?;
+    let repeats = rounds[length..] == rounds[..rounds.len() - length];
     rounds.iter().copied().min().filter(|_| repeats)
 }
 
@@ -133,5 +189,15 @@ mod tests {
             assert_eq!(least_of_cycle(&states[1..]), None);
         }
         assert_eq!(least_of_cycle(&[1, 9, 2, 9, 3, 9, 4, 9]), None);
+    }
+
+    #[test]
+    fn a_loop_with_inner_loops_has_one_exit_wherever_it_is_entered() {
+        let round = [7, 1, 1, 1, 9, 2, 5, 2];
+        for entry in 0..round.len() {
+            let course = Vec::from_iter(round.into_iter().cycle().skip(entry).take(26));
+            assert_eq!(last_round(&course).and_then(exit_of), Some(5));
+            assert_eq!(last_round(&course[3..]), None);
+        }
     }
 }

@@ -14,9 +14,6 @@ const QUIET_CALLS_MAX: u32 = 10_000;
 /// How long a thread sleeps that was taken out of a loop.
 const PARKED_NS: u64 = 200_000;
 
-/// The rate of the virtual time stamp counter.
-const CYCLES_PER_NS: u64 = 2;
-
 impl World {
     /// Takes one step of a thread that can run.
     pub(super) fn step(&mut self, mut id: Tracee) -> Result<()> {
@@ -80,14 +77,21 @@ impl World {
     }
 
     fn resume(&mut self, id: Tracee) -> Result<Arrival> {
-        let thread = self.thread(id);
-        thread.flush();
-        let how = match thread.progress.stage {
-            Stage::Within(_) => Resume::ToEndOfCall,
-            _ => Resume::Freely,
-        };
-        id.resume(how, std::mem::take(&mut thread.signal));
-        self.await_stop(id)
+        // Only some processors can make `cpuid` fault, so that must leave no trace in the steps.
+        for _ in 0..QUIET_CALLS_MAX {
+            let thread = self.thread(id);
+            thread.flush();
+            let how = match thread.progress.stage {
+                Stage::Within(_) => Resume::ToEndOfCall,
+                _ => Resume::Freely,
+            };
+            id.resume(how, std::mem::take(&mut thread.signal));
+            match self.await_stop(id)? {
+                Arrival::At(_, Stop::Signal(libc::SIGSEGV)) if self.emulate_cpuid(id) => {}
+                arrival => return Ok(arrival),
+            }
+        }
+        Ok(Arrival::Parked)
     }
 
     /// Handles a stop. Returns whether the step goes on.
@@ -180,24 +184,5 @@ impl World {
                 Stage::Before
             }
         };
-    }
-
-    /// Executes `rdtsc` or `rdtscp` for a thread, if one of them has made it fault.
-    fn emulate_counter(&mut self, id: Tracee) -> bool {
-        let call = self.thread(id).call;
-        let cycles = self.monotonic_ns(&call) * CYCLES_PER_NS;
-        let thread = self.thread(id);
-        let registers = &mut thread.registers;
-        registers.rip += match id.read(registers.rip, 3).as_deref() {
-            Ok([0x0f, 0x31, _]) => 2,
-            Ok([0x0f, 0x01, 0xf9]) => {
-                registers.rcx = 0;
-                3
-            }
-            _ => return false,
-        };
-        (registers.rax, registers.rdx) = (cycles & u64::from(u32::MAX), cycles >> 32);
-        thread.is_changed = true;
-        true
     }
 }

@@ -41,7 +41,7 @@ fn emulation(record: &Record<'_>) -> Option<Check> {
     };
     let preempted = preempted.map(|at| {
         format!(
-            "this run cannot be repeated: a loop had to be preempted by force after {at} \
+            "a replay may differ: a loop had to be preempted by force after {at} \
              (hint: let it sleep or yield while it waits)"
         )
     });

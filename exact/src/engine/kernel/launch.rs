@@ -35,7 +35,7 @@ const VARIABLES: [(&str, &str); 6] = [
     ("TZ", "UTC"),
     // The first run would differ from those that find its files.
     ("PYTHONDONTWRITEBYTECODE", "1"),
-    // Hides RDRAND and RDSEED from OpenSSL.
+    // Hides RDRAND and RDSEED from OpenSSL, also where `cpuid` cannot be made to fault.
     ("OPENSSL_ia32cap", "~0x4000000000000000:~0x40000"),
 ];
 
