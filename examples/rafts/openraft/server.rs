@@ -12,7 +12,7 @@
 //! ```
 //!
 //! A node that does not lead answers 307 with the leader's address, or 503 if it knows of none: in both
-//! cases nothing was done. After a 500 the outcome is unknown.
+//! cases nothing was done. After a 500 or 504 the outcome is unknown.
 
 mod machine;
 mod store;
@@ -49,6 +49,8 @@ use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
 const CHANGES_PENDING_MAX: usize = 8;
+/// The library never answers a change whose entry was replaced by a snapshot.
+const CHANGE_LIMIT: Duration = Duration::from_secs(2);
 
 openraft::declare_raft_types!(
     /// A command changes the state, and says whether it did.
@@ -95,6 +97,9 @@ struct Args {
     /// Remove entries when the library says so, even if their snapshot is not on disk yet
     #[arg(long, value_enum, default_value = "off")]
     early_purge: Switch,
+    /// Stop waiting for a change that the library does not answer
+    #[arg(long, value_enum, default_value = "on")]
+    give_up: Switch,
 }
 
 #[derive(Clone, Copy, PartialEq, ValueEnum)]
@@ -133,6 +138,7 @@ struct Node {
     reads: Reads,
     /// The library queues changes without a limit, also those whose clients have left.
     pending: Arc<Semaphore>,
+    change_limit: Duration,
 }
 
 impl Node {
@@ -166,11 +172,13 @@ async fn change(
     };
     let write = async move {
         let _place = place;
-        node.raft.client_write(Command { key, change }).await
+        let written = node.raft.client_write(Command { key, change });
+        timeout(node.change_limit, written).await
     };
     match tokio::spawn(write).await.expect("it does not panic") {
-        Ok(done) => Json(json!({ "swapped": done.data })).into_response(),
-        Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
+        Ok(Ok(done)) => Json(json!({ "swapped": done.data })).into_response(),
+        Ok(Err(error)) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
+        Err(_) => StatusCode::GATEWAY_TIMEOUT.into_response(),
     }
 }
 
@@ -370,6 +378,10 @@ async fn main() -> Result<(), Box<dyn Error>> {
         state,
         reads: args.reads,
         pending: Arc::new(Semaphore::new(CHANGES_PENDING_MAX)),
+        change_limit: match args.give_up {
+            Switch::On => CHANGE_LIMIT,
+            Switch::Off => Duration::MAX,
+        },
     };
     let app = Router::new()
         .route("/kv/{key}", get(read).put(change))
