@@ -23,6 +23,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#ifdef RAFT_VERSION_NUMBER /* Later versions have other names. */
+#define RAFT_IO_REQUEST_VOTE RAFT_REQUEST_VOTE
+#define RAFT_IO_REQUEST_VOTE_RESULT RAFT_REQUEST_VOTE_RESULT
+#define RAFT_IO_INSTALL_SNAPSHOT RAFT_INSTALL_SNAPSHOT
+#define raft_tribool_true true
+#endif
+
 /* Texts have a fixed size, so that log entries and snapshots are plain copies of memory. */
 enum { TEXT = 64, DIGESTS_KEPT = 256, BODY = 40 * DIGESTS_KEPT };
 
@@ -432,6 +439,9 @@ int main(int argc, char **argv) {
     const char *address = cluster.servers[id - 1].address;
 
     static struct raft_uv_transport transport;
+#ifdef RAFT_VERSION_NUMBER
+    transport.version = 1;
+#endif
     static struct raft_io io;
     static struct raft_fsm fsm = {.version = 1, .apply = apply, .snapshot = snapshot, .restore = restore};
     uv_loop_t *loop = uv_default_loop();
