@@ -91,6 +91,10 @@ pub fn replicas(
             "a node that is stuck behind looks the same; a position tells them apart: \
              `commit` under [roles], or a group `position` in the digest's pattern",
         ),
+        Some(Difference::Stuck(..)) => check.with_hint(
+            "a node also stands still while its log is repaired or a snapshot arrives; \
+             if that may take longer, raise `settle_ms` under [replicas] in the definition",
+        ),
         _ => check,
     };
     let check = match (laggards, check.verdict) {

@@ -113,6 +113,8 @@ fn check(rows: &str, verdict: Option<Verdict>, expected: &str) {
             (false, _) => Concern::Doubt,
         };
         assert_eq!(check.concern(), concern, "{rows}");
+        let hint = check.hint.as_deref().unwrap_or_default();
+        assert_eq!(hint.contains("`settle_ms`"), is_behind, "{rows}");
         assert_facts_are_typed(check, None);
     }
     let text = found.map_or_else(String::new, |check| {
