@@ -194,9 +194,9 @@ scenarios! {
     ShiftingMajority = "shifting-majority", elections::shifting_majority,
         with [Kill, Pause, Partition] and [], nodes 3..=ANY, weight 5,
         load Any, aim LaggardNeeded;
-    /// Nodes are killed as fast as they restart.
+    /// Nodes are killed again and again, mostly while they catch up.
     KillStorm = "kill-storm", elections::kill_storm,
-        with [Kill] and [], nodes 3..=ANY, weight 3,
+        with [Kill] and [], nodes 3..=ANY, weight 5,
         load Dense, aim FaultTookEffect;
     /// A new leader depends on a voter that lags, behind a slow link.
     SlowVoter = "slow-voter", reads::slow_voter,

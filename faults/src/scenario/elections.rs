@@ -199,19 +199,25 @@ pub(super) fn shifting_majority(script: &mut Script<'_>, first_by: Kind) {
 }
 
 pub(super) fn kill_storm(script: &mut Script<'_>, by: Kind) {
-    // The same followers never quite catch up, so every kill finds them in the middle of their work.
     let nodes = script.aliases();
     let victims = match script.one_in(5) {
         true => &[],
         false => &nodes[1..],
     };
-    for _ in 0..script.number(20..=30) {
+    for kill in 0..script.number(15..=20) {
+        // A node that works off a backlog is nearly always between two writes. Changing victims
+        // must be back first, or a majority would be down.
+        if kill > 0 && (victims.is_empty() || script.one_in(4)) {
+            script.all_follow();
+            let up_ms = script.number(50..=300);
+            script.sleep_ms(up_ms);
+        } else if kill > 0 {
+            script.catching_up();
+        }
         let down = script.stop(by, Role::Minority, victims);
         // Longer than a poll, so that the node is seen to be gone.
-        script.sleep_ms(120);
+        let down_ms = script.number(120..=300);
+        script.sleep_ms(down_ms);
         script.end(down);
-        script.all_follow();
-        let up_ms = script.number(50..=300);
-        script.sleep_ms(up_ms);
     }
 }

@@ -22,6 +22,8 @@ pub(super) const CLIENTS_LIMIT_MS: u64 = 1_000;
 const ELECTION_TIMEOUTS_MAX: f64 = 6.0;
 /// The shortest election timeout by which waits for disks are measured.
 const DISK_UNIT_MS_MIN: f64 = 400.0;
+/// When a node catches up after its start. A system that starts slowly gets a later end.
+const CATCHING_UP_MS: (u64, u64) = (250, 700);
 /// Guesses at the writes after which a log is compacted, for a definition that does not say.
 const COMPACTION_WRITES: [u64; 3] = [300, 1_500, 3_000];
 
@@ -304,6 +306,13 @@ impl<'a> Script<'a> {
     pub fn all_follow(&mut self) {
         let limit_ms = self.ms(4.0) + self.timing.start_ms;
         self.wait(Condition::AllFollow, self.ms(0.5), limit_ms);
+    }
+
+    /// Waits for a moment at which a restarted node may still catch up, or until it has.
+    pub fn catching_up(&mut self) {
+        let (least_ms, most_ms) = CATCHING_UP_MS;
+        let limit_ms = self.number(least_ms..=most_ms.max(self.timing.start_ms / 4));
+        self.wait(Condition::AllFollow, self.ms(0.5).min(limit_ms), limit_ms);
     }
 
     /// Waits until the cluster serves and every node is back.

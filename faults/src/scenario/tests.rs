@@ -237,6 +237,31 @@ fn a_majority_that_does_not_serve_is_left_alone_for_the_liveness_limit() {
     }
 }
 
+#[test]
+fn a_storm_kills_the_same_nodes_before_they_are_back_and_waits_for_others() {
+    let (kinds, nodes) = (BTreeMap::from([(Kill, 1)]), Fake::new(3).nodes());
+    let (mut hasty, mut patient) = (0, 0);
+    for seed in 0..40 {
+        let (schedule, scenes) = drawn(seed, &[Scenario::KillStorm], &kinds, &nodes, TIMING);
+        assert_eq!(scenes.len(), 1);
+        let mut agenda = Agenda::new(&schedule, Kind::ALL);
+        let mut healed_ms = None;
+        // No node ever comes back, so every wait reaches its limit.
+        for now_ms in (0..60_000).step_by(10) {
+            match (agenda.next(now_ms, &Observed::default()), healed_ms) {
+                (Next::Heal(_), _) => healed_ms = Some(now_ms),
+                (Next::Inject(at), Some(ms)) if now_ms - ms < 4 * TIMING.election_ms => {
+                    assert!(schedule.faults[at].order[0].starts_with("follower1@"));
+                    hasty += 1;
+                }
+                (Next::Inject(_), Some(_)) => patient += 1,
+                _ => {}
+            }
+        }
+    }
+    assert!(hasty > patient && patient > 0, "{hasty} and {patient}");
+}
+
 /// A fault passes over a node that is down, so a step in the wrong order would hit another node.
 #[test]
 fn a_delay_hits_the_node_that_its_scenario_names() {
