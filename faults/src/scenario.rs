@@ -108,7 +108,7 @@ scenarios! {
         load Any, aim LeaderChanged;
     /// The leader is gone, and two minorities each try to elect another.
     SplitVote = "split-vote", elections::split_vote,
-        with [Partition] and [], nodes 4..=ANY, weight 2,
+        with [Partition] and [], nodes 4..=ANY, weight 3,
         load Any, aim ElectionFailed;
     /// Voters restart in the middle of an election.
     RestartInElection = "restart-in-election", elections::restart_in_election,
@@ -132,7 +132,7 @@ scenarios! {
         load Any, aim LaggardNeeded;
     /// Figure 8 of the Raft paper: entries of an old term reach a majority and are replaced.
     Figure8 = "figure-8", logs::figure_8,
-        with [Partition] and [Delay, RateLimit], nodes 3..=ANY, weight 3,
+        with [Partition] and [Delay, RateLimit], nodes 3..=ANY, weight 4,
         load Log, aim OldLeaderReturned;
     /// A paused leader wakes up cut off, after its successor took writes.
     PausedLeader = "paused-leader", reads::paused_leader,
@@ -291,6 +291,11 @@ impl Scenario {
         pattern.nodes.contains(&nodes)
             && pattern.needs.iter().all(|kind| kinds.contains_key(kind))
             && kinds.keys().any(|kind| self.is_played_with(*kind))
+    }
+
+    /// Returns whether it needs this kind, or can be played with it.
+    pub fn uses(self, kind: Kind) -> bool {
+        self.pattern().needs.contains(&kind) || self.is_played_with(kind)
     }
 
     /// Describes its requirements.

@@ -67,11 +67,15 @@ pub(super) fn failed_sync(script: &mut Script<'_>, by: Kind) {
         script.end(failing);
         script.writes(3..=8);
     }
-    if script.one_in(2) {
-        script.begin(error(Role::All, false), &[]);
-        script.sleep(0.5..=1.0);
-    }
-    script.stop(by, Role::All, &[]);
+    // After a kill, a node reads back from the page cache what never reached its disk.
+    script.bounce(by, Role::All, &[]);
+    script.end_all();
+    script.settle();
+    // Only a power loss shows that a write was acknowledged although no node could sync it.
+    script.begin(error(Role::All, false), &[]);
+    script.sleep(0.5..=1.0);
+    let hardest = script.kind(|it| it == Kind::PowerLoss).unwrap_or(by);
+    script.stop(hardest, Role::All, &[]);
 }
 
 pub(super) fn torn_log(script: &mut Script<'_>, _: Kind) {
@@ -99,7 +103,7 @@ pub(super) fn damaged_log(script: &mut Script<'_>, _: Kind) {
     let minority = script.minority();
     let (sound, damaged) = nodes.split_at(nodes.len() - minority);
     // The lagging node will be in a majority with the damaged ones.
-    let isolation = script.one_in(2).then(|| script.isolate(&sound[minority]));
+    let isolation = (!script.one_in(4)).then(|| script.isolate(&sound[minority]));
     script.writes(5..=30);
     // At the end of a file there is mostly a value, where damage shows only in a checksum.
     let last_bytes = script.pick([0, 2, 4, 64]);
@@ -116,14 +120,23 @@ pub(super) fn damaged_log(script: &mut Script<'_>, _: Kind) {
         script.writes(2..=5);
         script.end(flipped);
     }
+    // More writes would replace a damaged value, or the whole log by a snapshot.
+    let quiet = script.hush(&nodes);
     let down = script.stop(Kind::Kill, Role::Minority, damaged);
     if let Some(isolation) = isolation {
-        script.cut(Shape::MajorityMinority, sound);
-        script.end(isolation);
-        script.end(down);
+        let cut = script.cut(Shape::MajorityMinority, sound);
+        script.end_each([isolation, down]);
         script.elected();
-    } else {
-        script.end(down);
+        // The new leader commits its first entry.
+        script.sleep(0.3..=0.5);
+        script.end(cut);
+    }
+    script.end(down);
+    script.all_follow();
+    // The nodes apply their logs, and their digests are sampled.
+    script.sleep(1.0..=2.0);
+    script.end_each(quiet);
+    if isolation.is_none() {
         script.settle();
         script.make_leader(&damaged[0]);
     }

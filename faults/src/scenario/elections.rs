@@ -31,7 +31,10 @@ pub(super) fn failover_on_bad_links(script: &mut Script<'_>, link_fault: Kind) {
     let permille = script.pick([100, 250]);
     let late_ms = script.time_ms(0.05..=0.25);
     match link_fault {
-        Kind::Duplicate => script.double_packets(),
+        Kind::Duplicate => {
+            let gap = script.pick([0.02, 0.02, 0.3, 1.5]);
+            script.double_packets(gap)
+        }
         Kind::Loss => script.begin(
             Action::Loss(Loss {
                 target,
@@ -60,14 +63,24 @@ pub(super) fn failover_on_bad_links(script: &mut Script<'_>, link_fault: Kind) {
 pub(super) fn split_vote(script: &mut Script<'_>, _: Kind) {
     let nodes = script.aliases();
     if script.has(Kind::Duplicate) {
-        script.double_packets();
+        // The copy of a vote must arrive within its election.
+        script.double_packets(0.02);
     }
-    let by = script.kill_or_cut();
-    script.take_out(by, &nodes[0]);
-    // With a bridge, one voter hears the candidates of both sides.
-    let shape = script.pick([Shape::Halves, Shape::Halves, Shape::Bridge]);
-    script.cut(shape, &nodes[1..]);
+    let halves = script.cut(Shape::Halves, &nodes[1..]);
+    // Each side is to be one vote short. Among an even number, that takes the old leader's.
+    if nodes.len().is_multiple_of(2) && script.has(Kind::Kill) {
+        script.bounce(Kind::Kill, Role::One, &nodes[..1]);
+    } else {
+        let by = script.kill_or_cut();
+        script.take_out(by, &nodes[0]);
+    }
     script.sleep(3.0..=4.0);
+    if script.one_in(2) {
+        // One voter now hears the candidates of both sides.
+        script.cut(Shape::Bridge, &nodes[1..]);
+        script.end(halves);
+        script.sleep(2.0..=3.0);
+    }
 }
 
 pub(super) fn restart_in_election(script: &mut Script<'_>, by: Kind) {
@@ -174,8 +187,10 @@ pub(super) fn shifting_majority(script: &mut Script<'_>, first_by: Kind) {
     if script.has(Kind::Kill) && script.one_in(3) {
         script.pass_terms();
     }
+    // One fault can mask another: a restart, for example, repairs what is wrong only in memory.
+    let mut ways = vec![Kind::Kill, Kind::Pause, Kind::Partition, Kind::PowerLoss];
+    ways.retain(|_| !script.one_in(4));
     for _ in 0..script.number(4..=8) {
-        let ways = [Kind::Kill, Kind::Pause, Kind::Partition, Kind::PowerLoss];
         let by = script.kind(|kind| ways.contains(&kind)).unwrap_or(first_by);
         let hits_leader = !script.one_in(3);
         away.push_back(match (hits_leader, by) {

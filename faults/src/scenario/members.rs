@@ -35,8 +35,16 @@ fn even_membership(script: &mut Script<'_>) -> Vec<Name> {
 }
 
 pub(super) fn lost_vote(script: &mut Script<'_>, _: Kind) {
+    // A leader counts itself and its followers in different places, so each gets a turn.
+    cut_off_without_vote(script, 0, false);
+    script.end_all();
+    script.settle();
+    let learner = !script.one_in(3);
+    cut_off_without_vote(script, 1, learner);
+}
+
+fn cut_off_without_vote(script: &mut Script<'_>, place: usize, learner: bool) {
     let nodes = even_membership(script);
-    let (place, learner) = script.pick([(0, false), (0, false), (1, true), (1, true), (1, false)]);
     remove_voter(script, &nodes[place], learner, 4.0);
     script.writes(1..=3);
     script.cut(Shape::Halves, &nodes);

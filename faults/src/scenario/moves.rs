@@ -164,9 +164,8 @@ impl Script<'_> {
         self.begin(Action::Delay(delay), first)
     }
 
-    /// Sends every packet between nodes twice.
-    pub fn double_packets(&mut self) -> Begun {
-        let gap = self.pick([0.02, 0.02, 0.3, 1.5]);
+    /// Sends every packet between nodes twice, up to `gap` election timeouts apart.
+    pub fn double_packets(&mut self, gap: f64) -> Begun {
         let duplicate = Duplicate {
             target: Role::All,
             permille: 1_000,

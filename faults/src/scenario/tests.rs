@@ -180,9 +180,12 @@ fn a_seed_gives_one_schedule_and_times_follow_the_election_timeout() {
     assert_ne!(of(2, 200), of(4, 200));
     for election_ms in [50, 5_000] {
         let schedule = of(2, election_ms);
-        let Some(Condition::Time(split_ms)) = schedule.faults[1].until.last() else {
-            panic!("{schedule:#?}")
-        };
+        let waits = (schedule.faults.iter()).flat_map(|it| it.after.iter().chain(&it.until));
+        let times = waits.filter_map(|it| match it {
+            Condition::Time(ms) => Some(ms),
+            _ => None,
+        });
+        let split_ms = times.max().expect("a wait");
         assert!((3 * election_ms..=4 * election_ms).contains(split_ms));
     }
 }
@@ -260,6 +263,35 @@ fn a_storm_kills_the_same_nodes_before_they_are_back_and_waits_for_others() {
         }
     }
     assert!(hasty > patient && patient > 0, "{hasty} and {patient}");
+}
+
+/// A campaign plays a scenario only a few times, so its decisive step must not be left to chance.
+#[test]
+fn every_play_has_its_decisive_step() {
+    let (kinds, nodes) = (all_kinds(), Fake::new(4).nodes());
+    for seed in 0..30 {
+        let play = |scenario| {
+            let (mut schedule, scenes) = drawn(seed, &[scenario], &kinds, &nodes, TIMING);
+            schedule.faults.retain(|it| it.id < scenes[1].first_fault);
+            schedule.faults
+        };
+        let loses_what_no_node_synced = play(Scenario::FailedSync).windows(2).any(|pair| {
+            matches!(&pair[0].action, Action::IoError(it) if !it.once)
+                && pair[1].action.kind() == PowerLoss
+        });
+        assert!(loses_what_no_node_synced, "seed {seed}");
+        let mut changes = play(Scenario::LostVote);
+        changes.retain(|it| it.action.kind() == MemberChange);
+        let removed = changes
+            .iter()
+            .filter_map(|it| it.order[0].split('@').next());
+        assert!(removed.eq(["leader", "follower1"]), "seed {seed}");
+        let split = play(Scenario::SplitVote);
+        let kill = split.iter().find(|it| it.action.kind() == Kill);
+        let is_back_at_once =
+            kill.is_some_and(|it| matches!(it.until[..], [Condition::Time(..=20)]));
+        assert!(is_back_at_once, "seed {seed}: {kill:?}");
+    }
 }
 
 /// A fault passes over a node that is down, so a step in the wrong order would hit another node.

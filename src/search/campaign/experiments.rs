@@ -247,17 +247,21 @@ impl Experiments {
 
     fn vary(&mut self, plan: &mut Plan, left_ms: u64) -> Result<(), PlanError> {
         let definition = plan.system.definition()?;
-        settings::vary_system(plan, &definition, &self.sizes, &mut self.decks);
+        if let Some(nodes) = self.decks.deal("nodes", &self.sizes) {
+            plan.system.set_nodes(Some(nodes as u64));
+        }
+        let urgent = self.is_for_failpoints().then_some(State::FailpointFired);
+        let mut due = self.plays.due(plan, urgent, &mut self.decks.stream);
+        let met = |option: &str, value: &str| self.plays.have_met(&due, option, value);
+        settings::vary_options(plan, &definition, &mut self.decks, met);
         // Unlike scenarios, timed faults cannot do with a few election timeouts.
         let has_time = |timing: Timing| left_ms >= timing.election_ms * SHORT_ELECTIONS;
-        let is_timed = self.runs.is_multiple_of(TIMED_EVERY)
+        if self.runs.is_multiple_of(TIMED_EVERY)
             && self.typed.scenarios.scenarios.is_none()
-            && self.timing(plan)?.is_none_or(has_time);
-        let urgent = self.is_for_failpoints().then_some(State::FailpointFired);
-        let mut due = match is_timed {
-            true => Vec::new(),
-            false => self.plays.due(plan, urgent, &mut self.decks.stream),
-        };
+            && self.timing(plan)?.is_none_or(has_time)
+        {
+            due.clear();
+        }
         let load = plays::load_of(&due);
         settings::space_snapshots(plan, load, &definition, &self.base.system.options);
         let near = due.first().and_then(|first| self.plays.near(*first));
@@ -319,19 +323,16 @@ impl Experiments {
             && !self.inside.has_tried_failpoints()
     }
 
-    /// Drops each fault kind that the scenarios do not need with probability 1/4. One fault can
-    /// mask another: a restart, for example, repairs a node's in-memory state.
+    /// Every kind that `--faults` names must occur in a run, which costs scenes of its own. So each that
+    /// the scenarios are not played with is dropped with probability 1/4. Other kinds all stay: a
+    /// scenario that finds no delay or no power loss goes on without it, and misses its bugs.
     fn leave_out_kinds(&mut self, plan: &mut Plan, among: &BTreeSet<Scenario>) {
+        if !plan.faults.required {
+            return;
+        }
         for kind in self.optional_kinds(plan) {
-            let mut fewer = plan.faults.kinds.clone();
-            fewer.remove(&kind);
-            let is_dropped = self.decks.stream.chance(1, 4);
-            if is_dropped
-                && among
-                    .iter()
-                    .all(|it| it.fits(&fewer, plan.system.main_count()))
-            {
-                plan.faults.kinds = fewer;
+            if !among.iter().any(|it| it.uses(kind)) && self.decks.stream.chance(1, 4) {
+                plan.faults.kinds.remove(&kind);
             }
         }
     }

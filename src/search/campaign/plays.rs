@@ -20,6 +20,8 @@ pub(super) struct Plays(BTreeMap<Scenario, Record>);
 struct Record {
     /// How often it was drawn, in any shard.
     drawn: u64,
+    /// The system's options and their values in those runs.
+    options: BTreeSet<(String, String)>,
     /// How many of this shard's plays reached its state, and how many did not.
     reached: u64,
     missed: u64,
@@ -44,8 +46,18 @@ impl Plays {
     /// Counts the scenes of a plan.
     pub fn draw(&mut self, plan: &Plan) {
         for scene in plan.scenes() {
-            self.0.entry(scene.scenario).and_modify(|it| it.drawn += 1);
+            self.0.entry(scene.scenario).and_modify(|record| {
+                record.drawn += 1;
+                record.options.extend(plan.system.options.clone());
+            });
         }
+    }
+
+    /// Returns how many of these scenarios were drawn with this value of a system's option.
+    pub fn have_met(&self, scenarios: &[Scenario], option: &str, value: &str) -> usize {
+        let pair = (option.to_owned(), value.to_owned());
+        let records = scenarios.iter().filter_map(|it| self.0.get(it));
+        records.filter(|it| it.options.contains(&pair)).count()
     }
 
     /// Counts a scene that was played under this plan.

@@ -32,6 +32,7 @@ struct Cards {
     /// Few keys expose stale reads. Many keys expose lost writes before they are overwritten.
     keys: &'static [u64],
     read_percent: &'static [Option<u64>],
+    value_bytes: &'static [u64],
 }
 
 impl Needs {
@@ -43,6 +44,7 @@ impl Needs {
             clients: &[5, 10, 20, 20, 40],
             keys: &[1, 3, 10, 40, 100],
             read_percent: &[None, None, Some(15), Some(75)],
+            value_bytes: &[0, 0, 100, 1_500],
         };
         let (least, most) = WRITING_RATES;
         // Two snapshots' worth of writes in two election timeouts.
@@ -56,6 +58,7 @@ impl Needs {
             clients: &[20, 40],
             keys: &[20, 100],
             read_percent: &[Some(15)],
+            value_bytes: any.value_bytes,
         };
         match self.load {
             Load::Reads => Cards {
@@ -66,7 +69,11 @@ impl Needs {
                 ..any
             },
             Load::Writes => writes(vec![writing.unwrap_or(most).clamp(least, most)]),
-            Load::Log => writes(vec![least, 2 * least]),
+            Load::Log => Cards {
+                // No long entry would pass the narrow links of `figure-8` in time.
+                value_bytes: &[0, 100],
+                ..writes(vec![least, 2 * least])
+            },
             Load::Dense => Cards {
                 rates: vec![0],
                 clients: &[50],
@@ -92,15 +99,14 @@ pub(super) fn sizes(plan: &Plan, definition: &Definition, typed: &PlanArgs) -> V
     }
 }
 
-pub(super) fn vary_system(
+/// Deals the system's options. A value gives way to one that fewer of the run's scenarios have `met`:
+/// each is played only a few times, and a bug may need it together with one value.
+pub(super) fn vary_options(
     plan: &mut Plan,
     definition: &Definition,
-    sizes: &[usize],
     decks: &mut Decks,
+    met: impl Fn(&str, &str) -> usize,
 ) {
-    if let Some(nodes) = decks.deal("nodes", sizes) {
-        plan.system.set_nodes(Some(nodes as u64));
-    }
     // A binary that replaces the embedded system may lack its options.
     if definition.program.embedded.is_some() && plan.system.binary.is_some() {
         return;
@@ -113,8 +119,14 @@ pub(super) fn vary_system(
         {
             continue;
         }
-        if let Some(value) = decks.deal(&format!("option {name}"), values) {
-            plan.system.options.entry(name.clone()).or_insert(value);
+        // Scenarios stretch with the election timeout, so a longer one is mostly slower.
+        let rivals = match &definition.timing.election_ms {
+            Some(Setting::Option { option, .. }) if option == name => &[],
+            _ => &values[..],
+        };
+        let dealt = decks.deal(&format!("option {name}"), values);
+        if let Some(value) = dealt.iter().chain(rivals).min_by_key(|it| met(name, it)) {
+            (plan.system.options.entry(name.clone())).or_insert_with(|| value.clone());
         }
     }
     // The listed values are compatible with each other, but may conflict with the user's options.
@@ -214,10 +226,10 @@ pub(super) fn vary_load(
     );
     if workload.has_text_values() {
         decks.vary(
-            "value bytes",
+            &deck("value bytes"),
             &typed.mix.value_bytes,
             &mut load.mix.value_bytes,
-            &[0, 0, 100, 1_500],
+            cards.value_bytes,
         );
     } else if load.clients <= 10 {
         let values = ["unique", "unique", "unique", "few:5"].map(str::to_owned);

@@ -136,6 +136,36 @@ fn the_first_run_has_all_named_kinds_and_later_runs_drop_optional_ones() {
 }
 
 #[test]
+fn a_scenario_keeps_the_kinds_that_it_can_use() {
+    for (options, kind) in [
+        ("--scenarios second-vote", Kind::Delay),
+        ("--scenarios split-vote", Kind::Duplicate),
+        ("--scenarios failed-sync --profile disk", Kind::PowerLoss),
+    ] {
+        for plan in plans(options, 20) {
+            assert!(kinds(&plan).contains(&kind), "{options}");
+        }
+    }
+}
+
+#[test]
+fn a_scenario_soon_meets_each_value_of_an_option() {
+    // Each has a load of its own, so they take turns.
+    let made = plans(
+        "--scenarios failover,longer-log,paused-leader,cut-snapshot,kill-storm",
+        40,
+    );
+    for scenario in values(&made, |it| it.scenes()[0].scenario) {
+        let own = made.iter().filter(|it| it.scenes()[0].scenario == scenario);
+        let first = Vec::from_iter(own.take(2).cloned());
+        for option in ["transport", "reads", "heartbeat-ms"] {
+            let met = values(&first, |it| it.system.options[option].clone());
+            assert_eq!(met.len(), 2, "{option} in {scenario}");
+        }
+    }
+}
+
+#[test]
 fn every_system_workload_and_profile_makes_plans() {
     let systems = ["etcd", "redis", "zookeeper", "postgresql", "mariadb"]
         .map(|name| format!("--system {name}"));
