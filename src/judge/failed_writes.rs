@@ -16,6 +16,12 @@ pub(super) fn list(counterexample: &mut Counterexample, operations: &Operations<
     let Some(operation) = culprit.and_then(|it| source(&it.operation, operations)) else {
         return;
     };
+    if core
+        .iter()
+        .any(|it| it.operation.invoked == operation.invoked)
+    {
+        return;
+    }
     let at = core.partition_point(|it| it.operation.invoked.index < operation.invoked.index);
     counterexample.culprit += usize::from(at <= counterexample.culprit);
     let weakened = false;
@@ -41,7 +47,7 @@ pub(super) fn source(reader: &Operation, operations: &Operations<'_>) -> Option<
         .take_while(|it| it.invoked.index < ended.index);
     let (failed, possible): (Vec<_>, Vec<_>) = before
         .filter(|it| it.key == reader.key && it.invoked != reader.invoked)
-        .partition(|it| it.outcome == Outcome::Fail);
+        .partition(is_refused);
     let possible: HashSet<Value> = possible.iter().flat_map(written).collect();
     let strange: HashSet<Value> = seen
         .into_iter()
@@ -51,7 +57,14 @@ pub(super) fn source(reader: &Operation, operations: &Operations<'_>) -> Option<
     failed.into_iter().rfind(explains)
 }
 
-fn written(update: &Operation) -> Vec<Value> {
+/// A compare-and-set that found another value is recorded as `ok`, and must not write either.
+fn is_refused(update: &Operation) -> bool {
+    let is_mismatch = &*update.f == "cas" && update.output == Value::Bool(false);
+    update.outcome == Outcome::Fail || update.outcome == Outcome::Ok && is_mismatch
+}
+
+/// Returns the elements that an update writes if it takes effect.
+pub(super) fn written(update: &Operation) -> Vec<Value> {
     let mut all = match (&*update.f, &update.input) {
         ("cas", Value::List(pair)) => pair.last().map_or_else(Vec::new, elements),
         ("write" | "put" | "append" | "add", input) => elements(input),

@@ -9,7 +9,7 @@ use histories::{FaultSpan, Operation, Outcome};
 
 use super::fsync::failed_fsync;
 use super::inside::{self, FAILED_ASSERTION, FAILED_TEST};
-use super::onset::AFTERMATH_NS;
+use super::onset::{self, AFTERMATH_NS, Onset};
 use super::protocol;
 use super::repeats::{applied_twice, rewritten, shows};
 use super::scene::{Scene, end_ns};
@@ -17,7 +17,7 @@ use crate::judge::checks::{logs, nodes, recovery, replicas};
 use crate::judge::{failed_writes, losses};
 use crate::notes::Note;
 use crate::notes::incidents::NodeExit;
-use crate::notes::watch::Conflict;
+use crate::notes::watch::{Checkpoint, Conflict};
 use crate::terminal::shortened;
 use crate::units::{seconds, span};
 
@@ -42,7 +42,9 @@ pub(super) const ALL: &[(&str, Test)] = &[
     ("clock-fault", clock_fault),
     ("member-change", member_change),
     ("deposed-leader", deposed_leader),
-    ("damaged-data", damaged_data),
+    ("damaged-data", |scene| {
+        damaged_data(scene).or_else(|| damaged_replica(scene))
+    }),
     ("power-loss", power_loss),
     ("follower-read", follower_read),
     ("restart", restart),
@@ -163,6 +165,33 @@ fn damaged_data(scene: &Scene<'_>) -> Option<Finding> {
     ))
 }
 
+/// One of two nodes that differ had its files damaged since the replicas were last seen to agree.
+fn damaged_replica(scene: &Scene<'_>) -> Option<Finding> {
+    let conflict = scene.conflict()?;
+    let to_ns = Onset::of_conflict(&conflict).to_ns;
+    let passed = Checkpoint::all(&scene.nemesis)
+        .filter(|it| it.time_ns < to_ns && it.note.as_ref().is_ok_and(|it| it.problem.is_none()));
+    let agreed_ns = passed.last().map_or(0, |it| it.time_ns);
+    let nodes = [&conflict.first.node, &conflict.second.node];
+    let faults = scene.faults_within(Kind::damages_files, agreed_ns, to_ns);
+    let fault = (faults.into_iter()).find(|it| nodes.iter().any(|node| onset::hits(it, node)))?;
+    let damage = format!("Before that came {}", scene.name(fault));
+    Some((
+        "A replica diverged after its files were damaged".to_owned(),
+        vec![difference(&conflict), damage],
+    ))
+}
+
+fn difference(conflict: &Conflict) -> String {
+    format!(
+        "By {}, {} and {} had told different digests for position {} of the log",
+        seconds(Onset::of_conflict(conflict).to_ns),
+        conflict.first.node,
+        conflict.second.node,
+        conflict.position
+    )
+}
+
 fn power_loss(scene: &Scene<'_>) -> Option<Finding> {
     let (missed, culprit) = lost(scene)?;
     let faults = scene.faults_within(Kind::cuts_power, missed.invoked.time_ns, end_ns(culprit));
@@ -177,26 +206,23 @@ fn power_loss(scene: &Scene<'_>) -> Option<Finding> {
 }
 
 fn diverged_replicas(scene: &Scene<'_>) -> Option<Finding> {
-    let fact = match scene.conflict() {
-        Some(Conflict {
-            position,
-            first,
-            second,
-        }) => format!(
-            "{} and {} told different digests for position {position} of the log",
-            first.node, second.node
-        ),
+    let (fact, fault) = match scene.conflict() {
+        Some(conflict) => {
+            let onset = Onset::of_conflict(&conflict);
+            (difference(&conflict), scene.fault_near(onset.to_ns, &onset))
+        }
         None => {
             scene
                 .violated(replicas::NAME)
                 .filter(|it| it.concern() != Concern::Liveness)?;
-            "The nodes' states still differed when every fault was healed and no client wrote"
-                .to_owned()
+            let fact =
+                "The nodes' states still differed when every fault was healed and no client wrote";
+            (fact.to_owned(), scene.nearest_fault())
         }
     };
     Some((
         "The replicas diverged".to_owned(),
-        [fact].into_iter().chain(scene.nearest_fault()).collect(),
+        [fact].into_iter().chain(fault).collect(),
     ))
 }
 

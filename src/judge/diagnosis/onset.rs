@@ -46,11 +46,7 @@ impl Onset {
             let breach = scene.breaches().into_iter().min_by_key(|it| it.at_ns)?;
             Some(between(breach.since_ns, breach.at_ns, breach.node))
         };
-        let of_digests = || {
-            let Conflict { first, second, .. } = scene.conflict()?;
-            let [one, other] = [first, second].map(|it| it.at_ms.saturating_mul(NS_PER_MS));
-            Some(between(one.min(other), one.max(other), None))
-        };
+        let of_digests = || scene.conflict().as_ref().map(Onset::of_conflict);
         let of_node = || {
             let (node, fault) = scene.fatal_crash()?;
             Some(Onset {
@@ -78,16 +74,28 @@ impl Onset {
         .or_else(of_node)
         .or_else(of_service)
     }
+
+    /// The onset of two digests at one position. A client may see the difference much later.
+    pub fn of_conflict(Conflict { first, second, .. }: &Conflict) -> Onset {
+        let [one, other] = [first, second].map(|it| it.at_ms.saturating_mul(NS_PER_MS));
+        Onset {
+            from_ns: one.min(other).saturating_sub(AFTERMATH_NS),
+            to_ns: one.max(other),
+            node: None,
+        }
+    }
+
+    pub fn concerns(&self, fault: &FaultSpan) -> bool {
+        begin_ns(fault) <= self.to_ns
+            && fault.heal.is_none_or(|it| it.time_ns >= self.from_ns)
+            && self.node.as_ref().is_none_or(|node| hits(fault, node))
+    }
 }
 
 impl Scene<'_> {
     /// Whether this fault can have had a part in the violation.
     pub fn concerns(&self, fault: &FaultSpan) -> bool {
-        self.onset.as_ref().is_some_and(|onset| {
-            begin_ns(fault) <= onset.to_ns
-                && fault.heal.is_none_or(|it| it.time_ns >= onset.from_ns)
-                && onset.node.as_ref().is_none_or(|node| hits(fault, node))
-        })
+        self.onset.as_ref().is_some_and(|it| it.concerns(fault))
     }
 
     /// Returns the violations of the check `terms`.

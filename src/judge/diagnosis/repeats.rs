@@ -12,7 +12,8 @@ use crate::units::seconds;
 /// A result has an element twice that only one operation put there.
 pub(super) fn applied_twice(scene: &Scene<'_>) -> Option<Finding> {
     let title = |what: &str| format!("{what} was applied twice");
-    if scene.pattern == Some(Pattern::AppliedTwice) {
+    // Replicas that have diverged each apply an update once, which fits this pattern too.
+    if scene.pattern == Some(Pattern::AppliedTwice) && scene.conflict().is_none() {
         return Some((title("An operation"), Vec::new()));
     }
     // The result of a transaction lists its steps, which may well repeat.

@@ -5,6 +5,8 @@ use checkers::{Pattern, Verdict};
 use histories::{Event, FaultSpan, History, Operation, Outcome};
 
 use super::onset::{AFTERMATH_NS, Onset};
+use super::repeats::elements;
+use crate::judge::failed_writes::written;
 use crate::judge::words::describe_operation;
 use crate::notes::events::Step;
 use crate::notes::groups::Group;
@@ -212,13 +214,17 @@ impl<'a> Scene<'a> {
     /// Relates the violation to the faults in force, or else to the last one that ended, of those that
     /// can have had a part in it.
     pub fn nearest_fault(&self) -> Option<String> {
-        let time_ns = self.time_ns();
+        self.fault_near(self.time_ns(), self.onset.as_ref()?)
+    }
+
+    /// Like `nearest_fault`, for something that showed at this time and has this onset.
+    pub(super) fn fault_near(&self, time_ns: u64, onset: &Onset) -> Option<String> {
         let ended_ns =
             |fault: &FaultSpan| fault.heal.map_or(time_ns, |heal| heal.time_ns.min(time_ns));
         let faults = self
             .faults
             .iter()
-            .filter(|fault| begin_ns(fault) <= time_ns && self.concerns(fault));
+            .filter(|fault| begin_ns(fault) <= time_ns && onset.concerns(fault));
         let fault = faults.clone().max_by_key(|fault| ended_ns(fault))?;
         // A single operation has no beginning that would rule out any fault.
         if self.operations.len() == 1 && time_ns - ended_ns(fault) > AFTERMATH_NS {
@@ -274,12 +280,21 @@ fn anomalies(report: &Report) -> impl Iterator<Item = &Anomaly> {
         .filter(|it| it.is_violation)
 }
 
-/// Returns the last acknowledged operation before the culprit, or else one that overlaps it.
+/// Returns the last acknowledged operation before the culprit, or else one that overlaps it. The
+/// update that wrote the culprit's result comes last, since those two do not contradict each other.
 fn predecessor<'a>(operations: &'a [Operation], culprit: &Operation) -> Option<&'a Operation> {
     let others = operations
         .iter()
         .filter(|it| it.outcome == Outcome::Ok && it.invoked != culprit.invoked);
-    others.max_by_key(|it| (end_ns(it) <= culprit.invoked.time_ns, end_ns(it)))
+    let seen = elements(&culprit.output);
+    others.max_by_key(|it| {
+        let is_before = end_ns(it) <= culprit.invoked.time_ns;
+        (
+            is_before,
+            seen.is_empty() || written(it) != seen,
+            end_ns(it),
+        )
+    })
 }
 
 /// Returns the operations of an anomaly, in order of completion.

@@ -353,3 +353,94 @@ n2 txn [[:r :x nil] [:r :x nil]]",
         "unknown"
     );
 }
+
+/// The note that n1 and n2 told different digests at this time.
+fn conflict(at_ms: u64) -> String {
+    let sample = |node| format!("{{:node :{node} :digest :{node} :at_ms {at_ms}}}");
+    let (first, second) = (sample("n1"), sample("n2"));
+    format!(
+        "digests {{:samples 2 :compared 1 :conflict {{:position 7 :first {first} :second {second}}}}}\n"
+    )
+}
+
+#[test]
+fn damage_explains_a_difference_of_its_node_since_the_last_checkpoint() {
+    for (kind, node, between, expected) in [
+        ("bit-flip", "n2", "", "damaged-data"),
+        ("torn-write", "n1", "", "damaged-data"),
+        ("bit-flip", "n3", "", "diverged-replicas"),
+        ("kill", "n2", "", "diverged-replicas"),
+        (
+            "torn-write",
+            "n1",
+            "checkpoint {:took_ms 1}\n",
+            "diverged-replicas",
+        ),
+    ] {
+        let (damage, conflict) = (fault(1, kind, node, ""), conflict(5_000));
+        let (_, causes) = told(&format!(
+            "n1 write 1\n{damage}{between}wait 5000\n{conflict}"
+        ));
+        assert_eq!(causes[0].name, expected, "{kind} of {node} {between}");
+    }
+}
+
+#[test]
+fn a_difference_is_told_with_the_fault_of_its_own_time() {
+    let [early, late] = [1, 2].map(|id| fault(id, "pause", "n2", ""));
+    let conflict = conflict(1_000);
+    let steps =
+        format!("n1 write 1\nn1 write 2\n{early}wait 5000\n{late}n2 read nil -> 1\n{conflict}");
+    let said = told(&steps).1[0].to_string();
+    assert!(
+        said.contains("fault 1") && !said.contains("fault 2"),
+        "{said}"
+    );
+}
+
+#[test]
+fn an_append_to_two_diverged_replicas_was_not_applied_twice() {
+    let steps = r#"n1 append "a "
+n3 put "p " ? lost
+n1 append "b "
+n1 get nil -> "a b "
+n2 get nil -> "p b "
+"#;
+    for (ending, expected) in [("", "applied-twice"), (&*conflict(1), "diverged-replicas")] {
+        let history = Story::run("raft-kv", "kv", "", &[]).tell(&format!("{steps}{ending}"));
+        let criteria = Criteria::of_model(ModelOptions::new(ModelKind::Kv));
+        let judged = judge(&history, &criteria, &Limits::default(), &Cancel::new());
+        assert_eq!(
+            diagnose(&history, &judged.unwrap().report)[0].name,
+            expected
+        );
+    }
+}
+
+#[test]
+fn a_mismatched_cas_whose_value_was_read_is_a_failed_write() {
+    let (report, causes) = told("n1 write 1\nn1 cas [3 2] -> false\nn2 read nil -> 2");
+    assert_eq!(causes[0].name, "failed-write");
+    let core = report.counterexample.unwrap().core;
+    assert!(core.iter().map(|it| &*it.operation.f).eq(["cas", "read"]));
+}
+
+#[test]
+fn a_stale_read_is_set_against_the_write_that_it_missed() {
+    let steps = "n1 write 1\nn1 cas [1 2] -> true\nn2 write 3\nn1 read nil -> 2";
+    let mut history = Story::run("raft-kv", "register", "", &[]).tell(steps);
+    // The cas ends last, and yet must have come before the write of 3.
+    let events = Vec::from_iter(std::mem::take(&mut history.events).iter());
+    for (place, moved) in events.iter().zip([0, 1, 2, 4, 5, 3, 6, 7]) {
+        let (index, time_ns) = (place.index, place.time_ns);
+        history.events.push(Event {
+            index,
+            time_ns,
+            ..events[moved].clone()
+        });
+    }
+    let criteria = Criteria::of_model(ModelOptions::new(ModelKind::CasRegister));
+    let judged = judge(&history, &criteria, &Limits::default(), &Cancel::new());
+    let said = diagnose(&history, &judged.unwrap().report)[0].to_string();
+    assert!(said.contains("n2 answered write 3;"), "{said}");
+}
