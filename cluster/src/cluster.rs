@@ -292,6 +292,13 @@ impl Cluster {
             .collect())
     }
 
+    /// Returns whether a node has exited, and no policy starts it again.
+    pub fn stays_down(&self, node: &str) -> bool {
+        let stays =
+            |node: &Node| (node.exit()).is_some_and(|it| !node.is_restarted_after(it.status));
+        self.node(node).is_ok_and(stays)
+    }
+
     /// Waits until a node is ready. Fails at once if it exits.
     pub fn await_ready(&self, node: &str, limit_ms: u64) -> Result<(), ClusterError> {
         let deadline = Instant::now() + Duration::from_millis(limit_ms);

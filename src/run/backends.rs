@@ -107,6 +107,11 @@ pub trait Backend: Sync {
         false
     }
 
+    /// Returns whether a node is known to have exited, with no restart to come.
+    fn stays_down(&self, _node: &str) -> bool {
+        false
+    }
+
     /// Returns why the run cannot continue, such as a lost host.
     fn lost(&self) -> Option<Error>;
 

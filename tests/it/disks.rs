@@ -131,6 +131,25 @@ fn each_kind_of_fault_shows_its_effect() {
     }
 }
 
+#[test]
+fn a_node_that_refuses_its_damaged_log_is_not_awaited() {
+    if !has_disks() {
+        return;
+    }
+    let (_lock, store) = (cluster_lock(), store());
+    let file = store.path().join("schedule.toml");
+    let flip = "fault = \"bit-flip\"; order = [\"n1\"]; path = \"log\"; count = 50";
+    let kill = "fault = \"kill\"; order = [\"n1\"]; after = \"fault 1 healed\"";
+    fs::write(&file, schedule(&[(500, flip), (500, kill)])).unwrap();
+    // A run that sat out this limit would never end within the test.
+    let args = "--nodes 3 --time 5s --rate 100 --recovery-limit 1h --schedule";
+    let args = Vec::from_iter(args.split(' ').chain([text(&file)]));
+    run_in(&store.path().join("runs"), &args).expect(0).says(&[
+        "n1 does not serve, and its data was damaged",
+        "the digests of n2 and n3 are equal",
+    ]);
+}
+
 /// Repeated power losses of all nodes drop unsynced data. A server that syncs before it
 /// acknowledges loses no acknowledged write.
 #[test]

@@ -98,3 +98,40 @@ fn a_node_is_replaced_while_a_command_hangs() {
     assert!(!has_n2(&event(3, "inject")["evidence"]["n2"]));
     assert!(has_n2(&event(3, "heal")["evidence"]["n2"]["added"]));
 }
+
+const REPLACE_AND_KILL: &str = r#"
+[[schedule]]
+at = "1ms"
+fault = "replace"
+target = "one"
+order = ["n2"]
+wait_ms = 5000
+for = "9m"
+
+[[schedule]]
+after = "fault 1 injected"
+fault = "kill"
+target = "one"
+order = ["n1"]
+for = "9m"
+"#;
+
+#[test]
+#[ignore = "slow"]
+fn a_node_is_not_blamed_for_a_replacement_that_the_others_cannot_finish() {
+    let (_lock, folder) = (cluster_lock(), store());
+    let [schedule, runs] = ["schedule.toml", "runs"].map(|name| folder.path().join(name));
+    fs::write(&schedule, REPLACE_AND_KILL).unwrap();
+    let run = ["run", "--nodes", "3", "--time", "10m", "--rate", "50"];
+    let files = ["--schedule", text(&schedule), "--store", text(&runs)];
+    let mut running = Running::start(command(&[&run[..], &files].concat()));
+    running.await_said("inject kill on n1");
+    fs::write(only_run(&runs).join("nodes/n1/data/log"), [1; 100]).unwrap();
+    running.signal(Signal::SIGINT);
+    let output = running.finish().expect(1);
+    let output = output.says(&["n1 does not serve", "n2 is not judged"]);
+    assert!(
+        !output.to_string().contains("n2 does not serve"),
+        "{output}"
+    );
+}

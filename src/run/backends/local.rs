@@ -137,6 +137,10 @@ impl Backend for Local {
         !holds_data(&node.folder)
     }
 
+    fn stays_down(&self, node: &str) -> bool {
+        self.cluster.stays_down(node)
+    }
+
     fn lost(&self) -> Option<Error> {
         None
     }

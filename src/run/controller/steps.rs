@@ -318,7 +318,7 @@ impl Run<'_> {
                 if has_recovered {
                     self.finish_healing(&mut injector)?;
                 }
-                self.await_nodes(has_recovered)?;
+                self.await_nodes(has_recovered, &injector)?;
                 drivers.map_or(Ok(()), |it| self.finish_tests(it, has_recovered))?;
                 match self.plan.has_only_tests() {
                     true => drop(self.compare_replicas(&probes, 0)?),

@@ -46,18 +46,21 @@ fn problem(system: &System, at: usize, patience_ms: u64) -> Option<String> {
     }
 }
 
-/// Polls the nodes until all serve, `limit_ms` passes or `is_over` is true. Returns each node's
-/// error, if any. Call it on a thread whose network reaches the nodes.
+/// Polls the nodes until each serves or `is_gone`, `limit_ms` passes or `is_over` is true. Returns
+/// each node's error, if any. Call it on a thread whose network reaches the nodes.
 pub fn await_all(
     nodes: &[(&System, usize)],
     limit_ms: u64,
+    is_gone: &dyn Fn(&str) -> bool,
     is_over: &dyn Fn() -> bool,
 ) -> Vec<Option<Unready>> {
     let end = Instant::now() + Duration::from_millis(limit_ms);
     loop {
         let is_last = Instant::now() >= end;
         let problems = Vec::from_iter(nodes.iter().map(|(system, at)| ask(system, *at, is_last)));
-        if problems.iter().all(Option::is_none) || is_last || is_over() {
+        let mut unready = nodes.iter().zip(&problems).filter(|(_, it)| it.is_some());
+        if unready.all(|((system, at), _)| is_gone(&system.place(*at).name)) || is_last || is_over()
+        {
             return problems;
         }
         thread::sleep(POLL_INTERVAL);

@@ -166,14 +166,16 @@ impl<'a> Probes<'a> {
     }
 
     /// Waits until the nodes agree, or none has changed for `settle_ms`. The first `grace_ms` do
-    /// not count. Gives up if `is_over`.
+    /// not count. A node that `is_gone` need not answer. Gives up if `is_over`.
     pub fn settled(
         &self,
         settle_ms: u64,
         grace_ms: &dyn Fn() -> u64,
+        is_gone: &dyn Fn(&str) -> bool,
         is_over: &dyn Fn() -> bool,
     ) -> Result<Digests> {
         let mut digests = Digests::new(settle_ms);
+        (digests.gone).extend(self.names.iter().filter(|it| is_gone(it)).cloned());
         self.poll(|round, at_ms| {
             (digests.observe(round, at_ms, grace_ms()) || is_over()).then_some(())
         })?;
@@ -226,6 +228,8 @@ impl Start {
 #[derive(Debug)]
 pub struct Digests {
     settle_ms: u64,
+    /// The nodes that will never answer.
+    gone: Vec<String>,
     /// The last round of probes.
     states: Vec<State>,
     /// How long the cluster had been quiescent before that round.
@@ -240,6 +244,7 @@ impl Digests {
     fn new(settle_ms: u64) -> Self {
         Digests {
             settle_ms,
+            gone: Vec::new(),
             states: Vec::new(),
             quiet_ms: 0,
             goal: None,
@@ -270,7 +275,8 @@ impl Digests {
             }
         }
         (self.states, self.quiet_ms) = (round, at_ms);
-        let agree = !self.states.iter().any(State::has_failed) && self.are_level();
+        let is_awaited = |it: &State| it.has_failed() && !self.gone.contains(&it.node);
+        let agree = !self.states.iter().any(is_awaited) && self.are_level();
         let still_ms = self.settle_ms.saturating_add(grace_ms);
         let is_still = at_ms >= still_ms && self.advancing().is_empty();
         agree || is_still || at_ms >= still_ms.saturating_add(CATCH_UP_LIMIT_MS)

@@ -61,7 +61,7 @@ impl Run<'_> {
                 false => Ok(Some(Problem::Service)),
             };
         }
-        let (unready, _) = self.watching(|_| self.await_readiness(&|| self.is_over()));
+        let (unready, _) = self.watching(|_| self.await_readiness(&[], &|| self.is_over()));
         if unready?.iter().any(Option::is_some) {
             return Ok(Some(Problem::Nodes));
         }

@@ -35,6 +35,17 @@ fn not_healed() -> Error {
     Error::failed("a fault could not be healed").with_hint("the history says which and why")
 }
 
+/// Returns the nodes whose replacement is not finished.
+fn being_replaced(injector: &Injector) -> Vec<&str> {
+    let faults = injector
+        .active()
+        .filter(|(_, kind, _)| kind.empties_nodes());
+    faults
+        .flat_map(|(.., nodes)| nodes)
+        .map(Name::as_ref)
+        .collect()
+}
+
 impl Run<'_> {
     /// Heals every fault and restarts the nodes that exited. A replacement may stay unfinished, since
     /// it needs a cluster that serves, and whether it does is judged next.
@@ -44,11 +55,8 @@ impl Run<'_> {
         if let Some(why) = self.backend.lost() {
             return Err(why);
         }
-        let (replaced, others): (Vec<_>, Vec<_>) =
-            (injector.active()).partition(|(_, kind, _)| kind.empties_nodes());
-        let replaced = replaced.into_iter().flat_map(|(.., nodes)| nodes);
-        self.start_exited_nodes(&Vec::from_iter(replaced))?;
-        if !others.is_empty() {
+        self.start_exited_nodes(&being_replaced(injector))?;
+        if injector.active().any(|(_, kind, _)| !kind.empties_nodes()) {
             return Err(not_healed());
         }
         self.backend.await_restarts()
@@ -61,10 +69,13 @@ impl Run<'_> {
         healed.then_some(()).ok_or_else(not_healed)
     }
 
-    pub(super) fn start_exited_nodes(&self, except: &[&Name]) -> Result<()> {
+    pub(super) fn start_exited_nodes(&self, except: &[&str]) -> Result<()> {
         let target = self.backend.target();
         let nodes = target.nodes();
-        let mut nodes = nodes.iter().filter(|node| !except.contains(node));
+        let mut nodes = nodes
+            .iter()
+            .map(Name::as_ref)
+            .filter(|node| !except.contains(node));
         nodes.try_for_each(|node| {
             let started = target.start(node).map(drop);
             started.or_failed(format!("failed to start {node} again"))
@@ -141,12 +152,13 @@ impl Run<'_> {
 
     /// Waits until every node serves, since one update shows only that a majority does. Records the
     /// nodes that do not, with their log tails. If no update succeeded, records all log tails.
-    pub(super) fn await_nodes(&self, has_recovered: bool) -> Result<()> {
+    pub(super) fn await_nodes(&self, has_recovered: bool, injector: &Injector) -> Result<()> {
         if self.groups.is_empty() {
             return Ok(());
         }
         let is_over = || self.signal.phase() >= Phase::Over || self.is_broken();
-        let (problems, stall) = self.watching(|_| self.await_readiness(&is_over));
+        let replaced = being_replaced(injector);
+        let (problems, stall) = self.watching(|_| self.await_readiness(&replaced, &is_over));
         let problems = problems?;
         tracing::info!(?problems, "asked every node whether it serves");
         let mut note = Nodes {
@@ -156,6 +168,14 @@ impl Run<'_> {
         };
         for ((system, at), problem) in self.places().zip(problems) {
             let place = system.place(at);
+            // The run itself keeps this node down, and may have emptied it.
+            if problem.is_some() && replaced.contains(&&*place.name) {
+                self.note_skip(&format!(
+                    "{} is not judged: its replacement needs a cluster that serves",
+                    place.name
+                ));
+                continue;
+            }
             if (problem.is_some() || !has_recovered)
                 && let Some(lines) = logs::last_lines(system, self.folder, at)
             {
@@ -181,16 +201,24 @@ impl Run<'_> {
         limits_ms.fold(self.recovery_limit_ms(), u64::max)
     }
 
+    /// Returns whether a node has refused its damaged files, as it may. No wait brings it back.
+    fn has_given_up(&self, node: &str) -> bool {
+        self.excuses.is_damaged(node) && self.backend.stays_down(node)
+    }
+
     /// Waits until every node serves. Returns each node's error, if any.
     pub(super) fn await_readiness(
         &self,
+        except: &[&str],
         is_over: &(dyn Fn() -> bool + Sync),
     ) -> Result<Vec<Option<readiness::Unready>>> {
         let (nodes, limit_ms) = (Vec::from_iter(self.places()), self.readiness_limit_ms());
         let is_over = || is_over() || self.excuses.has_dead();
+        let is_gone = |node: &str| except.contains(&node) || self.has_given_up(node);
         let entrance = self.backend.control_entrance();
         loop {
-            let problems = entrance.run(|| readiness::await_all(&nodes, limit_ms, &is_over));
+            let problems =
+                entrance.run(|| readiness::await_all(&nodes, limit_ms, &is_gone, &is_over));
             if !self.start_dead_nodes() {
                 return problems.map_err(Error::failed);
             }
@@ -326,7 +354,8 @@ impl Run<'_> {
     ) -> Result<Digests> {
         let back_off_ms = self.back_off_ms();
         let grace_ms = || back_off_ms + watch.granted_ms();
-        probes.settled(self.settle_ms(probes), &grace_ms, is_over)
+        let is_gone = |node: &str| self.has_given_up(node);
+        probes.settled(self.settle_ms(probes), &grace_ms, &is_gone, is_over)
     }
 
     /// Returns how long a replica may stand still. It may have to wait for an election.

@@ -153,6 +153,12 @@ impl Excuses {
         }
     }
 
+    /// Returns whether a fault has damaged the node's files for good.
+    pub fn is_damaged(&self, node: &str) -> bool {
+        let excuses = self.0.lock();
+        (excuses.iter()).any(|it| it.kind.damage_lasts() && *it.node == *node)
+    }
+
     /// Returns whether a node has died of a healed fault and was not taken yet.
     pub fn has_dead(&self) -> bool {
         self.0.lock().iter().any(|it| it.awaits_start)

@@ -111,3 +111,12 @@ fn a_node_does_not_replicate_if_it_alone_keeps_its_first_state() {
         );
     }
 }
+
+#[test]
+fn a_node_that_is_gone_is_not_awaited_but_the_others_are() {
+    for (answers, is_over) in [("a a !", true), ("a b !", false), ("a ! !", false)] {
+        let mut digests = Digests::new(5_000);
+        digests.gone.push("n3".to_owned());
+        assert_eq!(digests.observe(round(answers), 0, 0), is_over, "{answers}");
+    }
+}
