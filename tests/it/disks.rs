@@ -141,9 +141,17 @@ fn a_node_that_refuses_its_damaged_log_is_not_awaited() {
     let flip = "fault = \"bit-flip\"; order = [\"n1\"]; path = \"log\"; count = 50";
     let kill = "fault = \"kill\"; order = [\"n1\"]; after = \"fault 1 healed\"";
     fs::write(&file, schedule(&[(500, flip), (500, kill)])).unwrap();
+    // The port opens before the log is read, so only an answer shows that a node is up.
+    let asking = "[ready]\nask.http.path = \"/status\"\n";
+    let raft_kv = include_str!("../../systems/raft-kv.toml").replace("[ready]\n", asking);
+    let system = store.path().join("system.toml");
+    fs::write(&system, raft_kv).unwrap();
     // A run that sat out this limit would never end within the test.
     let args = "--nodes 3 --time 5s --rate 100 --recovery-limit 1h --schedule";
-    let args = Vec::from_iter(args.split(' ').chain([text(&file)]));
+    let args = Vec::from_iter(
+        args.split(' ')
+            .chain([text(&file), "--system", text(&system)]),
+    );
     run_in(&store.path().join("runs"), &args).expect(0).says(&[
         "n1 does not serve, and its data was damaged",
         "the digests of n2 and n3 are equal",
