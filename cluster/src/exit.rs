@@ -8,6 +8,8 @@ use std::sync::Arc;
 use faults::Name;
 use serde::{Deserialize, Serialize};
 
+use crate::crash::{self, Crash};
+
 /// An unexpected exit of a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeExit {
@@ -16,7 +18,7 @@ pub struct NodeExit {
     /// The program's exit status. Death by a signal is reported as 128 + the signal's number.
     pub status: ExitStatus,
     /// The last lines it wrote since it was started: on standard error, or if it wrote nothing
-    /// there, on standard output.
+    /// there, on standard output. If they end with the report of a crash, they begin with it too.
     pub last_lines: Vec<String>,
 }
 
@@ -52,6 +54,13 @@ impl NodeExit {
         }
     }
 
+    /// Returns its crash, if its signal or its last lines show one.
+    #[doc(hidden)]
+    pub fn crash(&self) -> Option<Crash> {
+        let by_signal = self.status.signal().map(|signal| 128 + signal);
+        Crash::of_exit(self.status.code().or(by_signal)?, &self.last_lines)
+    }
+
     /// Describes the exit without the last lines.
     #[doc(hidden)]
     pub fn summary(&self) -> String {
@@ -70,10 +79,5 @@ pub(crate) fn tail_text(lines: &[String]) -> String {
     if lines.is_empty() {
         return "; it wrote nothing".into();
     }
-    let mut text = String::from("; its last lines:");
-    for line in lines {
-        text.push_str("\n  | ");
-        text.push_str(line);
-    }
-    text
+    format!("; its last lines:{}", crash::quoted(lines))
 }

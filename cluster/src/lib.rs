@@ -15,16 +15,18 @@
 //! | `switch`, `clock`, `disk`, `limits` | the faults of packets, time, files and resources |
 //! | `process`, `sdk` | starts, finds, signals and waits for processes; the files for their assertions |
 //! | `error` | the errors |
-//! | `exit`, `interfaces`, `mode`, `programs`, `trace` | what all of these share |
+//! | `crash`, `exit`, `interfaces`, `mode`, `programs`, `trace` | what all of these share |
 //!
 //! A program that uses this crate must call `hidden::run` first in `main`. The crate re-executes
 //! the program for the sandbox stages, the node inits and the doctor's trials.
 //!
-//! Other systems than Linux get only `programs`, `trace`, `remote::Host` and the rules of a link.
+//! Other systems than Linux get only `crash`, `programs`, `trace`, `remote::Host` and the rules of a link.
 
 // Portable modules have parts that only a run uses.
 #![cfg_attr(not(target_os = "linux"), allow(dead_code))]
 
+#[doc(hidden)]
+pub mod crash;
 #[cfg(target_os = "linux")]
 #[doc(hidden)]
 pub mod doctor;

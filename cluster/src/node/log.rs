@@ -4,11 +4,16 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 
+use crate::crash::last_report;
+
 /// How many lines are quoted when a node exits unexpectedly.
 const TAIL_LINES: usize = 20;
 
-/// How much of a log is read for that.
+/// How long those lines may be together.
 const TAIL_BYTES: u64 = 16 << 10;
+
+/// How much of a log is searched for the beginning of a crash report. Go lists every goroutine.
+const REPORT_BYTES: u64 = 1 << 20;
 
 /// The two log files of a node, and where in them the current process began to write.
 #[derive(Debug, Clone)]
@@ -31,14 +36,18 @@ impl Logs {
         Ok((Self { stdout, stderr }, stdout_file, stderr_file))
     }
 
-    /// The last lines the process wrote on standard error, or else on standard output. A file that
-    /// cannot be read has none.
+    /// The report of the process's crash. Without one, the last lines it wrote on standard error, or
+    /// else on standard output. A file that cannot be read has none.
     pub fn last_lines(&self) -> Vec<String> {
-        let lines = self.stderr.last_lines().unwrap_or_default();
-        if lines.is_empty() {
-            return self.stdout.last_lines().unwrap_or_default();
+        let report = |log: &Log| last_report(log.tail(REPORT_BYTES).ok()?.lines());
+        let reports = [&self.stdout, &self.stderr].into_iter().filter_map(report);
+        if let Some(report) = reports.max_by_key(|report| report.reach) {
+            return report.lines;
         }
-        lines
+        let tails = [&self.stderr, &self.stdout].map(|log| log.tail(TAIL_BYTES));
+        let tail = tails.into_iter().flatten().find(|tail| !tail.is_empty());
+        let mut lines = Vec::from_iter(tail.unwrap_or_default().lines().map(String::from));
+        lines.split_off(lines.len().saturating_sub(TAIL_LINES))
     }
 }
 
@@ -49,24 +58,20 @@ impl Log {
         Ok((Self { path, begin }, file))
     }
 
-    fn last_lines(&self) -> io::Result<Vec<String>> {
+    /// Returns the end of what the current process wrote.
+    fn tail(&self, bytes_max: u64) -> io::Result<String> {
         let mut file = File::open(&self.path)?;
         let end = file.metadata()?.len();
-        let begin = self.begin.max(end.saturating_sub(TAIL_BYTES));
+        let begin = self.begin.max(end.saturating_sub(bytes_max));
         file.seek(SeekFrom::Start(begin))?;
         let mut bytes = Vec::new();
-        file.take(TAIL_BYTES).read_to_end(&mut bytes)?;
+        file.take(bytes_max).read_to_end(&mut bytes)?;
         let text = String::from_utf8_lossy(&bytes);
-        let mut lines: Vec<&str> = text.lines().collect();
-        if begin > self.begin && lines.len() > 1 {
-            // Probably the end of a longer line.
-            lines.remove(0);
-        }
-        let skipped = lines.len().saturating_sub(TAIL_LINES);
-        Ok(lines[skipped..]
-            .iter()
-            .map(|line| line.to_string())
-            .collect())
+        Ok(match text.split_once('\n') {
+            // The first is probably the end of a longer line.
+            Some((_, rest)) if begin > self.begin && !rest.is_empty() => rest.to_owned(),
+            _ => text.into_owned(),
+        })
     }
 }
 
@@ -91,6 +96,16 @@ mod tests {
         let lines = logs.last_lines();
         assert_eq!(lines.len(), TAIL_LINES);
         assert_eq!(lines.last().unwrap(), "torn \u{fffd} end");
+    }
+
+    #[test]
+    fn the_last_lines_begin_with_the_message_of_a_long_crash_report() {
+        let folder = tempfile::tempdir().unwrap();
+        let (logs, mut stdout, mut stderr) = Logs::open(folder.path()).unwrap();
+        writeln!(stderr, "starting").unwrap();
+        let stacks = "\ngoroutine 7 [select]:\nmain.serve()\n\t/src/main.go:3\n".repeat(2_000);
+        write!(stdout, "up\nfatal error: concurrent map writes\n{stacks}").unwrap();
+        assert_eq!(logs.last_lines()[0], "fatal error: concurrent map writes");
     }
 
     #[test]

@@ -1,0 +1,117 @@
+//! Recognises the reports that runtimes and sanitizers print: panics, failed assertions, uncaught
+//! exceptions, memory errors and data races.
+
+mod formats;
+mod reader;
+#[cfg(test)]
+mod tests;
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use formats::Reach;
+pub(crate) use reader::last_report;
+pub use reader::{Reader, Report};
+
+const MESSAGE_CHARS_MAX: usize = 240;
+/// How many lines are quoted from the beginning and from the end of a long report. Most runtimes
+/// print the message first, and Python prints it last.
+const QUOTED_LINES: (usize, usize) = (14, 6);
+
+/// What a program reported, or the signal that ended it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Crash {
+    /// Such as `panic: log has a gap`.
+    pub message: String,
+    /// The top frame that is not the runtime's, such as `raft.(*Log).apply (log.go:7)`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub frame: Option<String>,
+    /// What went wrong.
+    pub class: Class,
+}
+
+/// What kind of thing went wrong.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Class {
+    /// An invalid access or a corrupt heap. No program stops this way on purpose.
+    MemoryError,
+    /// It ran out of memory or disk space, which may be the machine's doing.
+    Exhaustion,
+    /// A data race, undefined behaviour or a leak.
+    Warning,
+    /// Any other panic, assertion, exception or signal.
+    Stop,
+}
+
+impl Crash {
+    /// Returns the crash of a program that exited with `code` after it wrote these lines. A signal
+    /// has the code 128 + its number.
+    pub(crate) fn of_exit(code: i32, last_lines: &[String]) -> Option<Self> {
+        let signal = match code - 128 {
+            4 => Some("SIGILL (illegal instruction)"),
+            5 => Some("SIGTRAP (trap)"),
+            6 => Some("SIGABRT (abort)"),
+            // No memory error: this is how a mapped file reports an I/O error or a full disk.
+            7 => Some("SIGBUS (bus error)"),
+            8 => Some("SIGFPE (arithmetic error)"),
+            11 => Some("SIGSEGV (segmentation fault)"),
+            13 => Some("SIGPIPE (broken pipe)"),
+            // SIGHUP, SIGINT, SIGKILL and SIGTERM come from outside, whatever it wrote before.
+            1 | 2 | 9 | 15 => return None,
+            _ => None,
+        };
+        let by_signal = signal.map(|name| Crash::new(name, None, formats::class_of(name)));
+        let is_memory_error = |crash: &Crash| crash.class == Class::MemoryError;
+        let reported = last_report(last_lines.iter().map(String::as_str))
+            // A wrapper script or a main thread can turn a crash into status 0.
+            .filter(|report| code != 0 || report.reach >= Reach::Thread)
+            .map(|report| report.crash)
+            .filter(|crash| is_memory_error(crash) || !by_signal.iter().any(is_memory_error));
+        reported.or(by_signal)
+    }
+
+    fn new(message: &str, frame: Option<String>, class: Class) -> Self {
+        // A secret that is cut in two would no longer be found.
+        let message = basics::secrets::hide(message);
+        let words = Vec::from_iter(message.split_whitespace());
+        Crash {
+            message: words.join(" ").chars().take(MESSAGE_CHARS_MAX).collect(),
+            frame,
+            class,
+        }
+    }
+
+    /// Returns the message and the frame, without what differs between two occurrences of one
+    /// crash. Each number, address, id and absolute path of the message becomes `N`.
+    pub fn identity(&self) -> String {
+        let message = formats::without_variables(&self.message);
+        Crash {
+            message,
+            ..self.clone()
+        }
+        .to_string()
+    }
+}
+
+impl fmt::Display for Crash {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.frame {
+            Some(frame) => write!(f, "{}, at {frame}", self.message),
+            None => f.write_str(&self.message),
+        }
+    }
+}
+
+/// Quotes log lines, each on a line of its own. The middle of a long report is left out.
+pub fn quoted(lines: &[String]) -> String {
+    let (first, last) = QUOTED_LINES;
+    let mut shown = Vec::from_iter(lines.iter().map(|line| line.replace('\t', "    ")));
+    if shown.len() > first + last {
+        shown.splice(first..lines.len() - last, ["…".to_owned()]);
+    }
+    shown.iter().map(|line| format!("\n  | {line}")).collect()
+}

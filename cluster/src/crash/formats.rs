@@ -1,0 +1,329 @@
+//! How each runtime prints its reports.
+
+use std::borrow::Cow;
+use std::sync::{LazyLock, OnceLock};
+
+use regex::bytes::{Captures, Regex, RegexBuilder, RegexSet, RegexSetBuilder};
+
+use super::{Class, Crash};
+
+/// How much of a program ends with a report, from least to most.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Reach {
+    /// It is printed when the program exits for another reason.
+    AtExit,
+    /// An exception that was caught and logged. It is a crash only if the program then exits.
+    Caught,
+    /// A sanitizer goes on, unless it was told to halt.
+    Warning,
+    Thread,
+    Process,
+}
+
+/// One kind of report.
+pub(super) struct Format {
+    /// Matches its first line.
+    beginning: &'static str,
+    /// Matches the report. The groups that matched make the message, after `label`.
+    message: Pattern,
+    label: &'static str,
+    stack: &'static Stack,
+    pub reach: Reach,
+    /// For an exception: what shows that nothing caught it.
+    uncaught: Option<Pattern>,
+}
+
+/// How a runtime prints frames.
+struct Stack {
+    /// Each matches a frame, with any of the groups `function`, `file` and `line`.
+    frames: &'static [&'static Pattern],
+    /// Matches the frames of the runtime, its standard library and its loggers.
+    foreign: Pattern,
+    is_top_last: bool,
+}
+
+/// A regular expression on ASCII lines, which is compiled when a report first needs it.
+struct Pattern(&'static str, OnceLock<Regex>);
+
+const fn pattern(source: &'static str) -> Pattern {
+    Pattern(source, OnceLock::new())
+}
+
+impl Pattern {
+    fn regex(&self) -> &Regex {
+        self.1.get_or_init(|| {
+            let built = RegexBuilder::new(self.0)
+                .unicode(false)
+                .multi_line(true)
+                .build();
+            built.expect("the tests use each pattern")
+        })
+    }
+
+    fn is_in(&self, text: &str) -> bool {
+        self.regex().is_match(text.as_bytes())
+    }
+
+    fn replaced(&self, text: &str, by: &str) -> String {
+        String::from_utf8_lossy(&self.regex().replace_all(text.as_bytes(), by.as_bytes())).into()
+    }
+}
+
+macro_rules! stack {
+    ([$($frame:expr),+], $foreign:expr, $is_top_last:expr) => {
+        Stack {
+            frames: &[$({ static FRAME: Pattern = pattern($frame); &FRAME }),+],
+            foreign: pattern($foreign),
+            is_top_last: $is_top_last,
+        }
+    };
+}
+
+static GO: Stack = stack!(
+    [r"^(?: *(?:\S*/)?(?<function>\S+)\([^()\n]*\)\n)?[ \t]+(?<file>\S+\.go):(?<line>\d+)"],
+    r"(?x) \A\ *(?: panic\( | (?: runtime | internal | sync | log | reflect | bytes | strings | slices
+        | maps | sort | encoding | container | math | bufio | io | os | net | time | context | fmt
+        | syscall | golang\.org/x/sys )[./] ) | go\.uber\.org/zap | logrus | zerolog | capnslog | /[gk]log
+        | (?i: \.(?: panic | fatal | _?assert | must )(?: f | ln | w )? (?:\[\.\.\.\])? \( )",
+    false
+);
+static RUST: Stack = stack!(
+    [
+        r"panicked at (?:'(?s:.*?)', )?(?<file>\S+\.rs):(?<line>\d+)",
+        // Without the function, so that RUST_BACKTRACE does not change an identity.
+        r"^ +at (?<file>\S+\.rs):(?<line>\d+)"
+    ],
+    r"/rustc/|library/(?:core|std|alloc)/",
+    false
+);
+static NATIVE: Stack = stack!(
+    [
+        // An assertion of glibc, and the first line of UBSan and of glog.
+        r"\A.*?(?<file>[^\s:#]+\.[ch]\w*):(?<line>\d+)(?:: (?<function>\w+): Assertion)?",
+        // An assertion of musl.
+        r"\((?<file>\S+): (?<function>\S+): (?<line>\d+)\)$",
+        r"^ +#\d+ (?:0x\w+ in )?(?<function>[^(\n]+?)(?:\(.*)? (?:(?<file>[^\s:(]+):(?<line>\d+)|<null>|\(\S+\+0x).*"
+    ],
+    r"sanitizer|lib[atml]san|__interceptor|__[atm]san|sysdeps/|/libc\.so|/include/c\+\+/|/rustc/|(?: in|#\d+) (?:__|std::|operator |(?:malloc|calloc|realloc|free|abort|raise|mem\w{3,4}|str\w{3,4}) )",
+    false
+);
+const PYTHON_FRAME: &str = r#"File "(?<file>.+)", line (?<line>\d+),?(?: in (?<function>\S+))?"#;
+/// Installed packages count as the system's own code, since its Raft library is one.
+const PYTHON_LIBRARY: &str = r#"<frozen|/lib(?:64)?/python[\d.]+/[^-"]*""#;
+static PYTHON: Stack = stack!([PYTHON_FRAME], PYTHON_LIBRARY, true);
+static PYTHON_FAULT: Stack = stack!([PYTHON_FRAME], PYTHON_LIBRARY, false);
+static JVM: Stack = stack!(
+    [
+        r"^\s+at (?:\S*/)?(?<function>[^\s(]+)\((?<file>[^:)\n]+)(?::(?<line>\d+))?\)",
+        r"^# [CVJj] +(?:\[\S+\] +|\d+%? \w+ )?(?<function>[\w.:$]+)"
+    ],
+    r"[ /](?:javax?|jdk|sun|com\.sun|kotlin|scala|clojure)\.|\.Preconditions\.",
+    false
+);
+static NODE: Stack = stack!(
+    [
+        r"^ +at (?:async )?(?:(?<function>.+) \()?(?<file>\S+):(?<line>\d+):\d+",
+        r"\A(?<file>\S+):(?<line>\d+)$"
+    ],
+    r"(?:^|[ (])node:",
+    false
+);
+
+const fn format(
+    beginning: &'static str,
+    message: &'static str,
+    stack: &'static Stack,
+    reach: Reach,
+) -> Format {
+    Format {
+        beginning,
+        message: pattern(message),
+        label: "",
+        stack,
+        reach,
+        uncaught: None,
+    }
+}
+
+impl Format {
+    const fn labelled(mut self, label: &'static str) -> Self {
+        self.label = label;
+        self
+    }
+
+    const fn exception(
+        beginning: &'static str,
+        message: &'static str,
+        stack: &'static Stack,
+        uncaught: &'static str,
+    ) -> Self {
+        Format {
+            beginning,
+            message: pattern(message),
+            label: "",
+            stack,
+            reach: Reach::Caught,
+            uncaught: Some(pattern(uncaught)),
+        }
+    }
+}
+
+const FIRST_LINE: &str = r"\A(.+)";
+
+#[rustfmt::skip]
+pub(super) static FORMATS: [Format; 25] = [
+    format(r"^panic: ", r"\A(.+?)(?: \[recovered.*\])?$", &GO, Reach::Process),
+    format(r"^(?:fatal error|SIG[A-Z]+): ", r"\A(.+)(?:\n\[signal (SIG\w+))?(?s:.*?)^goroutine ", &GO, Reach::Process),
+    format(r"http2?: panic serving ", r"serving \S+ (.+)", &GO, Reach::Thread).labelled("panic:"),
+    format(r"^WARNING: DATA RACE", r"(DATA RACE)", &GO, Reach::Warning),
+
+    format(r"thread '.*' (?:\(\d+\) )?panicked at ", r"panicked at (?:'(.*?)(?:', \S+)?$|.*(?:\n(.*))?)", &RUST, Reach::Thread).labelled("panic:"),
+    format(r"^fatal runtime error: |^memory allocation of \d+ bytes failed", FIRST_LINE, &RUST, Reach::Process),
+
+    format(r":\d+: .*Assertion [`'].*' failed", r"(Assertion [`'].*' failed)", &NATIVE, Reach::Process),
+    format(r"^Assertion failed: .*\d\)$", r"\A(.+) \(", &NATIVE, Reach::Process),
+    format(r"^F\d{4}.*\.c\w*:\d+\] ", r"\d\] (.+)", &NATIVE, Reach::Process),
+    format(r"^terminate called |^libc\+\+abi: terminating", r"\A(.+)(?:\n +what\(\)(:.+))?", &NATIVE, Reach::Process),
+    // The assertions of Redis and its modules.
+    format(r"==> \S+:\d+ '.*' is not true|Guru Meditation: ", r"('.*' is not true)|(Guru Meditation: .*) #", &NATIVE, Reach::Process),
+    // What a shell and PostgreSQL say of a child process.
+    format(r"(?:^|line \d+: +\d+ |terminated by signal 11: )Segmentation fault", r"(Segmentation fault)", &NATIVE, Reach::Process),
+    format(HEAP_ERROR, FIRST_LINE, &NATIVE, Reach::Process),
+    format(r"(?:ERROR|WARNING): (?:Address|HWAddress|Memory)Sanitizer: |ERROR: (?:Thread|UndefinedBehavior)Sanitizer: ", SANITIZER, &NATIVE, Reach::Process),
+    format(r"WARNING: ThreadSanitizer: ", SANITIZER, &NATIVE, Reach::Warning),
+    format(r"ERROR: LeakSanitizer: ", SANITIZER, &NATIVE, Reach::AtExit),
+    format(r"\.[ch]\w*:\d+:\d+: runtime error: ", r"(runtime error: .+)", &NATIVE, Reach::Warning).labelled("UndefinedBehaviorSanitizer:"),
+
+    Format::exception(r"Traceback \(most recent call last\):$", r#"(?s:.*)File ".*\n(?s:.*?)^(?: +\| )?([A-Za-z_][\w.<>]*(?:: .*)?)$"#, &PYTHON, r"\A.*\n.* in (?:<module>|_run_module_as_main|_bootstrap(?:_inner)?)$"),
+    format(r"^Fatal Python error: ", FIRST_LINE, &PYTHON_FAULT, Reach::Process),
+
+    // The last cause is the first thing that went wrong.
+    Format::exception(r#"^Exception in thread "|^(?:[\w$]+\.)+[\w$]*(?:Exception|Error)(?::|$)"#, r#"\A(?:(?s:.*)^Caused by: |Exception in thread ".*?" |)(.+)(?s:.*?)^\s+(?:at \S+\(|\.\.\. )"#, &JVM, r"\AException in thread "),
+    format(r"^# A fatal error has been detected by the Java", r"^#  (SIG\w+|.+?, )", &JVM, Reach::Process).labelled("fatal error of the JVM:"),
+    format(r"^Terminating due to java\.|^# There is insufficient memory for the Java", r"\A(?:# )?(.+)", &JVM, Reach::Process),
+
+    // Node shows the line that threw only for an exception that ends it.
+    format(r"^(?:/|file://|node:|\[eval\])\S*:\d+$", r"^[ \t]*\^+\n+(.+)", &NODE, Reach::Process),
+    format(r"^\w*Error(?: \[\w+\])?(?::|$)", r"\A(.+)(?s:.*?)^    at .*\.[cm]?[jt]s:\d+:\d+", &NODE, Reach::Caught),
+    format(r"^FATAL ERROR: .*out of memory", FIRST_LINE, &NODE, Reach::Process),
+];
+
+const SANITIZER: &str = r"(\w+Sanitizer: .+?)(?: on | \(|$)";
+/// What glibc prints before it aborts.
+const HEAP_ERROR: &str = r"^(?:(?:free|malloc|realloc|munmap_chunk|malloc_consolidate|tcache_thread_shutdown)\(\): (?:invalid|double|corrupt|unaligned|unsorted|memory corr|mismatch|smallbin|largebin)|double free or corruption|corrupted (?:size vs|double-linked)|\*\*\* (?:stack smashing|buffer overflow) detected)";
+
+/// Returns the index of each format whose reports can begin with this line.
+pub(super) fn beginning_with(line: &str) -> impl Iterator<Item = usize> + use<> {
+    static BEGINNINGS: LazyLock<RegexSet> = LazyLock::new(|| {
+        let sources = FORMATS.iter().map(|format| format.beginning);
+        let built = RegexSetBuilder::new(sources).unicode(false).build();
+        built.expect("the tests use each pattern")
+    });
+    let line = line.as_bytes();
+    let matches = BEGINNINGS.is_match(line).then(|| BEGINNINGS.matches(line));
+    matches.into_iter().flatten()
+}
+
+impl Format {
+    /// Reads a report. Also returns the text after its message and its last frame.
+    pub fn parse<'a>(&self, text: &'a str) -> Option<(Crash, Reach, &'a str)> {
+        let groups = self.message.regex().captures(text.as_bytes())?;
+        let (mut message, mut message_end) = (self.label.to_owned(), 0);
+        for group in groups.iter().skip(1).flatten() {
+            let piece = text.get(group.range())?;
+            message.extend([if piece.starts_with(':') { "" } else { " " }, piece]);
+            message_end = group.end();
+        }
+        let patterns = self.stack.frames.iter();
+        let frames = patterns.flat_map(|frame| frame.regex().captures_iter(text.as_bytes()));
+        let mut frames = Vec::from_iter(frames);
+        let frame_ends = frames.iter().map(|frame| frame.get_match().end());
+        let end = frame_ends.fold(message_end, usize::max);
+        if self.stack.is_top_last {
+            frames.reverse();
+        }
+        // The frames above a JVM's last cause belong to the exceptions that wrap it.
+        let cause = text.rfind("\nCaused by: ").filter(|at| *at < message_end);
+        let top = frames.iter().min_by_key(|frame| {
+            let is_foreign = self.stack.foreign.regex().is_match(&frame[0]);
+            (is_foreign, Some(frame.get_match().start()) < cause)
+        });
+        let reach = match self.uncaught.iter().any(|sign| sign.is_in(text)) {
+            true => Reach::Thread,
+            false => self.reach,
+        };
+        let class = match (class_of(message.trim()), reach) {
+            (Class::Stop, Reach::Warning | Reach::AtExit) => Class::Warning,
+            // The runtime has caught a nil pointer, and only a request has failed.
+            (Class::MemoryError, Reach::Thread | Reach::Caught) => Class::Stop,
+            (class, _) => class,
+        };
+        let crash = Crash::new(&message, top.map(describe), class);
+        Some((crash, reach, text.get(end..)?))
+    }
+}
+
+/// Names a frame without the directories, which differ between builds.
+fn describe(frame: &Captures<'_>) -> String {
+    let group = |name| Some(String::from_utf8_lossy(frame.name(name)?.as_bytes()));
+    let place = group("file").map(|path| {
+        let mut names = path.rsplit('/');
+        let file = match (names.next().unwrap_or_default(), names.next()) {
+            (file @ ("mod.rs" | "__init__.py"), Some(module)) => format!("{module}/{file}"),
+            (file, _) => file.to_owned(),
+        };
+        group("line").map_or(file.clone(), |line| format!("{file}:{line}"))
+    });
+    match (group("function"), place) {
+        (Some(function), Some(place)) => format!("{function} ({place})"),
+        (function, place) => place.or(function.map(String::from)).unwrap_or_default(),
+    }
+}
+
+pub(super) fn class_of(message: &str) -> Class {
+    static EXHAUSTION: Pattern = pattern(
+        r"(?i)out.?of.?memory|insufficient memory|cannot allocate memory|memory allocation of|bad_alloc|^MemoryError|no space left on device",
+    );
+    static MEMORY: Pattern = pattern(
+        r"SEGV|Segmentation fault|invalid memory address|^fatal.* stack overflow|use-after-|(?:Address|Memory)Sanitizer: [a-z]",
+    );
+    static HEAP: Pattern = pattern(HEAP_ERROR);
+    if EXHAUSTION.is_in(message) {
+        Class::Exhaustion
+    } else if MEMORY.is_in(message) || HEAP.is_in(message) {
+        Class::MemoryError
+    } else {
+        Class::Stop
+    }
+}
+
+/// Returns whether a line looks like one of a stack trace or a register dump.
+pub(super) fn is_part_of_report(line: &str) -> bool {
+    static PARTS: Pattern = pattern(
+        r"^(?:$|[\s#}]|=[=>]|goroutine |created by |\S+\(.*\)$|\w+ +0x\w+$|Caused by: |SUMMARY: |note: |stack backtrace:|Node\.js v)",
+    );
+    PARTS.is_in(line)
+}
+
+/// Returns whether a Rust panic only follows from that of another thread.
+pub(super) fn is_sequel(message: &str) -> bool {
+    static SEQUELS: Pattern = pattern(
+        r"PoisonError|poisoned|JoinError::Panic|Any \{|RecvError|SendError|thread panicked|cannot unwind|during cleanup",
+    );
+    SEQUELS.is_in(message)
+}
+
+pub(super) fn without_colours(line: &str) -> Cow<'_, str> {
+    static COLOURS: Pattern = pattern(r"\x1b\[[\d;]*m");
+    match line.contains('\x1b') {
+        true => COLOURS.replaced(line, "").into(),
+        false => line.into(),
+    }
+}
+
+pub(super) fn without_variables(message: &str) -> String {
+    static VARIABLES: Pattern = pattern(r#"\B/[^\s:'",)]+|-?\b\w*\d\w*"#);
+    // The length of a list varies too.
+    static LISTS: Pattern = pattern(r"\bN(?:[ ,.:-]*N)+\b");
+    LISTS.replaced(&VARIABLES.replaced(message, "N"), "N")
+}

@@ -1,0 +1,78 @@
+use super::*;
+
+/// Yields the status, the expectation and the output of each sample.
+fn samples() -> impl Iterator<Item = (&'static str, &'static str, &'static str)> {
+    let samples = include_str!("samples.txt").split("\n>>> ").skip(1);
+    samples.map(|sample| {
+        let (heading, output) = sample.split_once('\n').unwrap();
+        let (status, expected) = heading.split_once(' ').unwrap();
+        (status, expected, output)
+    })
+}
+
+fn found(status: &str, output: &str) -> String {
+    let crashes = match status.parse() {
+        Ok(code) => {
+            // A host sends only the report's lines, which must tell the same.
+            let lines = last_report(output.lines()).map(|report| report.lines);
+            Vec::from_iter(Crash::of_exit(code, &lines.unwrap_or_default()))
+        }
+        Err(_) => {
+            let mut reader = Reader::default();
+            let mut reports = Vec::from_iter(output.lines().flat_map(|line| reader.push(line, 0)));
+            reports.extend(reader.finish());
+            reports.into_iter().map(|report| report.crash).collect()
+        }
+    };
+    let described = crashes
+        .iter()
+        .map(|crash| format!("{:?}: {crash}", crash.class));
+    (described.reduce(|all, next| format!("{all} + {next}"))).unwrap_or("nothing".into())
+}
+
+#[test]
+fn each_runtime_gives_its_message_and_its_own_top_frame() {
+    let results = samples().map(|(status, expected, output)| (found(status, output), expected));
+    let wrong = Vec::from_iter(results.filter(|(found, expected)| found != expected));
+    assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+#[test]
+fn an_earlier_report_that_the_program_outlived_changes_nothing() {
+    let log = "n1 applied an entry\n".repeat(40);
+    for (.., earlier) in samples().filter(|(status, ..)| *status == "lives") {
+        assert_eq!(found("1", &format!("{earlier}\n{log}")), "nothing");
+        for (status, expected, output) in samples().filter(|(status, ..)| *status != "lives") {
+            assert_eq!(
+                found(status, &format!("{earlier}\n{log}{output}")),
+                expected
+            );
+        }
+    }
+}
+
+#[test]
+fn a_poisoned_lock_is_traced_to_the_panic_that_poisoned_it() {
+    let panic = |line, message| format!("thread 'a' panicked at a.rs:{line}:1:\n{message}\n");
+    for lines_between in [0, 1, 29, 30, 100] {
+        let log = "n1 applied an entry\n".repeat(lines_between);
+        let output = panic(1, "a gap") + &log + &panic(2, "PoisonError { .. }").repeat(3);
+        assert_eq!(found("101", &output), "Stop: panic: a gap, at a.rs:1");
+    }
+}
+
+#[test]
+fn an_identity_ignores_only_what_varies_between_occurrences() {
+    let identity =
+        |message, frame: &str| Crash::new(message, Some(frame.into()), Class::Stop).identity();
+    for (one, other) in [
+        ("index [5] with length 3", "index [-1] with length 120"),
+        ("open /runs/a/n1/wal: denied", "open /runs/b/n2/wal: denied"),
+        ("member 8e9e05c5 of [1, 2]", "member ab12 of [1, 2, 3]"),
+        ("KeyError: 'k0-3'", "KeyError: 'k12-0'"),
+    ] {
+        assert_eq!(identity(one, "a.go:1"), identity(other, "a.go:1"));
+        assert_ne!(identity(one, "a.go:1"), identity(one, "a.go:2"));
+        assert_ne!(identity(one, "a.go:1"), identity("a gap", "a.go:1"));
+    }
+}
