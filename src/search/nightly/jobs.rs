@@ -4,6 +4,7 @@ use std::fmt::Display;
 
 use basics::{Error, Result};
 
+use crate::plan::SandboxMode;
 use crate::search::campaign::Cell;
 use crate::search::campaign::options::{CampaignArgs, Engine};
 use crate::search::merge::objects;
@@ -91,6 +92,13 @@ pub(super) fn emit(
     if args.plan.seed.is_none() {
         campaign += " --seed \"$seed\"";
     }
+    // Without a sandbox, the shards would pass every night without a network fault.
+    let needs_sandbox =
+        |cell: &Cell| cell.plan.system.is_here() && cell.plan.sandbox != SandboxMode::Plain;
+    let doctor = match cells.iter().any(needs_sandbox) {
+        true => "whitewater doctor --require partition && ",
+        false => "",
+    };
     let if_cloud = |text: &str| if needs_cloud { text } else { "" }.to_owned();
     let runner = match spread.self_hosted {
         true => "[self-hosted, linux]",
@@ -107,6 +115,7 @@ pub(super) fn emit(
         ("STORE", quoted(&args.store.store.to_string_lossy())?),
         ("REPORTS", reports),
         ("CAMPAIGN", campaign),
+        ("DOCTOR", doctor.to_owned()),
     ];
     Ok(filled(template, &fields))
 }

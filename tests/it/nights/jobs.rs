@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use super::{QUICK, sh};
-use crate::support::{Output, read_json, store, there_is, whitewater};
+use crate::support::{Output, has_namespaces, read_json, store, there_is, whitewater};
 
 fn emit(options: &str) -> Output {
     whitewater(&Vec::from_iter(
@@ -47,6 +47,20 @@ fn a_job_keeps_within_its_engine() {
     }
 }
 
+#[test]
+fn a_job_requires_the_sandbox_unless_it_does_without() {
+    for engine in ["github", "gitlab", "kubernetes", "slurm", "parallel"] {
+        for (option, is_required) in [("", true), (" --plain", false)] {
+            let job = emit(&format!("{engine}{option}")).expect(0).stdout;
+            assert_eq!(
+                job.contains("whitewater doctor --require partition && "),
+                is_required,
+                "{job}"
+            );
+        }
+    }
+}
+
 const LABEL: &str = r##"{= 1+1 =} {} {#} ##[error] ${{ github.token }} $[[ inputs.x ]] $(JOB) $$ `id` 'a" \n @SHARDS@ @CAMPAIGN@ $"##;
 
 /// Prints a job with `LABEL` as the label and as the store.
@@ -67,7 +81,7 @@ fn no_engine_reads_a_label_as_code() {
         for code in ["${{", "$[[", "$(", "$$", "##["] {
             assert!(!line.contains(code), "{line}");
         }
-        let line = line.trim().trim_start_matches("exec ");
+        let line = line.replace("exec whitewater", "whitewater");
         sh(
             store.path(),
             &format!("whitewater() {{ printf '%s\\n' \"$@\"; }}; {line}"),
@@ -78,7 +92,7 @@ fn no_engine_reads_a_label_as_code() {
 
 #[test]
 fn parallel_reads_no_label_or_store_as_code() {
-    if !there_is("parallel", "--version") {
+    if !there_is("parallel", "--version") || !has_namespaces() {
         return;
     }
     let store = store();

@@ -39,7 +39,7 @@ jobs:
         continue-on-error: true
         run: |
           export seed=$GITHUB_RUN_ID
-          @CAMPAIGN@ --store shard
+          @DOCTOR@@CAMPAIGN@ --store shard
       - run: tar czf shard.tar.gz shard
         if: always()
       - uses: actions/upload-artifact@v4

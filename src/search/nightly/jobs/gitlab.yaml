@@ -1,7 +1,7 @@
 # Add to .gitlab-ci.yml, and start it by a pipeline schedule.
 # Set the variable WHITEWATER_GIT to the URL of Whitewater's repository.
 # With runners of your own, name them under `tags`: those of GitLab.com end a job after 3 h.
-# A Docker runner needs `privileged = true` for network and disk faults.
+# A Docker runner needs `privileged = true` for the sandbox.
 @CREDENTIALS@.whitewater:
   image: rust:1
   rules:
@@ -27,7 +27,7 @@ whitewater-shard:
     # Build or install the system under test here.
     - |
       seed=$CI_PIPELINE_ID
-      @CAMPAIGN@ --shards @SHARDS@ --store "shards/$CI_NODE_INDEX"
+      @DOCTOR@@CAMPAIGN@ --shards @SHARDS@ --store "shards/$CI_NODE_INDEX"
   artifacts:
     when: always
     expire_in: 7 days

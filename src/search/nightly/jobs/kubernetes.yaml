@@ -30,7 +30,7 @@ spec:
             - -c
             - |
               seed=$(echo "$JOB" | cksum | cut -d ' ' -f 1)
-              exec @CAMPAIGN@ --shards @SHARDS@ --store "/results/$JOB"
+              @DOCTOR@exec @CAMPAIGN@ --shards @SHARDS@ --store "/results/$JOB"
           env:
             - name: JOB
               valueFrom:

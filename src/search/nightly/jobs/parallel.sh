@@ -5,7 +5,7 @@ seed=${1:-$(date +%s)}
 night=@STORE@/night-$seed
 # In a variable, because parallel reads braces in its arguments as code.
 read -r shard <<'END'
-exec @CAMPAIGN@ --shard "$1/@SHARDS@" --store "$night/shards"
+@DOCTOR@exec @CAMPAIGN@ --shard "$1/@SHARDS@" --store "$night/shards"
 END
 export seed night shard
 seq @SHARDS@ | parallel --jobs @SHARDS@ --line-buffer --quote sh -c 'eval "$shard"' sh {}

@@ -7,4 +7,4 @@
 #SBATCH --time=@MINUTES@
 #SBATCH --requeue
 seed=$SLURM_ARRAY_JOB_ID
-exec @CAMPAIGN@ --shards @SHARDS@ --store @STORE@/night-"$seed"
+@DOCTOR@exec @CAMPAIGN@ --shards @SHARDS@ --store @STORE@/night-"$seed"
