@@ -58,6 +58,9 @@ pub(crate) struct RoleChange {
     /// Why the node does not answer. Only `node` is known then, and perhaps `term`.
     #[serde(deserialize_with = "as_text", skip_serializing_if = "Option::is_none")]
     pub silent: Option<String>,
+    /// The beginning of its answer, if it reports term 0.
+    #[serde(deserialize_with = "as_text", skip_serializing_if = "Option::is_none")]
+    pub answer: Option<String>,
 }
 
 impl Note for RoleChange {

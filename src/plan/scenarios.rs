@@ -28,6 +28,9 @@ const NODES_MIN: usize = 3;
 pub struct ScenarioPlan {
     /// The scenarios to choose from.
     pub among: BTreeSet<Scenario>,
+    /// Whether the user named them. A run that lacks the faults for one is then refused.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) required: bool,
     /// The assumed timing of the system.
     pub timing: Timing,
     /// The events that the system logs.
@@ -51,6 +54,7 @@ impl ScenarioPlan {
     pub(crate) fn new(among: BTreeSet<Scenario>, timing: Timing) -> Self {
         ScenarioPlan {
             among,
+            required: false,
             timing,
             events: Vec::new(),
             points: Vec::new(),
@@ -94,6 +98,36 @@ impl Plan {
             .scenarios
             .as_ref()
             .map_or(&[], |plan| &plan.scenes)
+    }
+
+    /// Returns a named scenario that cannot do without this kind of fault, as the schedule has it.
+    pub(crate) fn scenario_that_needs(&self, kind: Kind, available: &[Kind]) -> Option<Scenario> {
+        let named = self
+            .faults
+            .scenarios
+            .as_ref()
+            .filter(|plan| plan.required)?;
+        let scheduled = |scenario| {
+            let faults = self.schedule.faults.iter().filter(move |fault| {
+                let scene = named
+                    .scenes
+                    .iter()
+                    .rfind(|scene| scene.first_fault <= fault.id);
+                scene.is_some_and(|scene| scene.scenario == scenario)
+            });
+            BTreeSet::from_iter(faults.map(|fault| fault.action.kind()))
+        };
+        named.among.iter().copied().find(|scenario| {
+            let mut left = self.faults.kinds.clone();
+            left.retain(|kind, _| available.contains(kind));
+            // It may have a choice of kinds, and have drawn only those that are unavailable.
+            let drawn = scheduled(*scenario);
+            let is_void = drawn.contains(&kind)
+                && !drawn
+                    .iter()
+                    .any(|kind| left.contains_key(kind) && scenario.uses(*kind));
+            scenario.uses(kind) && (is_void || !scenario.fits(&left, self.system.main_count()))
+        })
     }
 
     /// Returns how drawn crash points may crash a node.
@@ -246,8 +280,12 @@ pub(super) fn overlay(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError>
         PlanError::new(format!("scenarios need the election timeout of {}", definition.name))
             .with_hint("--election-timeout 1s, or [timing] in its definition; `whitewater campaign` measures it")
     })?;
+    let required = named.is_some();
     let among = named.unwrap_or_else(|| plan.fitting_scenarios());
-    plan.faults.scenarios = Some(ScenarioPlan::of(&definition, among, timing));
+    plan.faults.scenarios = Some(ScenarioPlan {
+        required,
+        ..ScenarioPlan::of(&definition, among, timing)
+    });
     Ok(())
 }
 

@@ -12,6 +12,7 @@ pub mod probe;
 mod steps;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -341,7 +342,27 @@ impl System {
 
     /// Resolves a program name from the definition to the path to execute.
     pub fn program_named(&self, name: &str) -> PathBuf {
-        cluster::programs::find(name).unwrap_or_else(|| name.into())
+        let beside = self
+            .tools_folder()
+            .filter(|_| !name.contains('/'))
+            .map(|folder| folder.join(name));
+        let found = beside.filter(|path| cluster::programs::is_program(path));
+        found
+            .or_else(|| cluster::programs::find(name))
+            .unwrap_or_else(|| name.into())
+    }
+
+    /// Returns the folder of `--binary`. Tools there are of the nodes' version, so they come first.
+    fn tools_folder(&self) -> Option<&Path> {
+        let folder = self.plan.binary.as_deref()?.parent()?;
+        (self.is_local && folder != Path::new("")).then_some(folder)
+    }
+
+    /// Returns `PATH` for the definition's commands, if it differs from ours. A script needs it.
+    fn search_path(&self) -> Option<OsString> {
+        let usual = std::env::var_os("PATH").unwrap_or_default();
+        let first = [self.tools_folder()?.to_owned()];
+        std::env::join_paths(first.into_iter().chain(std::env::split_paths(&usual))).ok()
     }
 
     fn layout(&self) -> Layout<'_> {

@@ -16,7 +16,7 @@ use super::{Checker, Method, Scope, groups, recovery};
 use crate::judge::record::Record;
 use crate::notes::events::{LogEvents, Logged, Step, leaderships};
 use crate::notes::groups::{Group, Groups};
-use crate::notes::roles::{Role, Roles};
+use crate::notes::roles::{Role, RoleChange, Roles};
 use crate::units::{amount, seconds};
 
 pub(crate) const NAME: &str = "terms";
@@ -100,6 +100,7 @@ fn of_group(record: &Record<'_>, at: usize) -> Option<Check> {
     if count > LISTED_MAX {
         findings.push(format!("and {} more", count - LISTED_MAX));
     }
+    findings.extend(loading(record, &roles));
     findings.extend(gaps.into_iter().chain(rivals(&roles)));
     Some(check.with_details(findings))
 }
@@ -169,6 +170,35 @@ pub(crate) struct Breach {
     pub text: String,
 }
 
+/// A node that has not read its state yet may report term 0. If it has really forgotten its term, that
+/// shows when it counts up again.
+fn may_be_loading(role: &Role) -> bool {
+    role.term == Some(0) && !role.leads
+}
+
+/// Remarks on the first such report that follows a real term of its node.
+fn loading(record: &Record<'_>, roles: &Roles) -> Option<String> {
+    let mut terms = BTreeMap::new();
+    let (role, term) = roles
+        .said
+        .iter()
+        .filter(|_| roles.terms_are_kept)
+        .find_map(|role| {
+            let before = terms.insert(&role.node, role.term?)?;
+            (before > 0 && may_be_loading(role)).then_some((role, before))
+        })?;
+    let noted = record
+        .notes::<RoleChange>()
+        .filter(|noted| noted.time_ns == role.at_ns);
+    let answer = noted.filter_map(|noted| noted.ok()?.answer).next();
+    Some(format!(
+        "{} reported term 0 at {}, after term {term}: it was still loading, or had forgotten its term{}",
+        role.node,
+        seconds(role.at_ns),
+        String::from_iter(answer.map(|answer| format!("; its answer: {answer}")))
+    ))
+}
+
 /// Finds nodes whose term decreased.
 pub(crate) fn forgotten(said: &[Role]) -> Vec<Breach> {
     // Per node: the persisted term, the last reported term, and when that was first reported.
@@ -179,7 +209,9 @@ pub(crate) fn forgotten(said: &[Role]) -> Vec<Breach> {
         if role.at_ns - *since_ns >= PERSISTED_AFTER_NS {
             *kept = *last;
         }
-        let Some(term) = role.term else { continue };
+        let Some(term) = role.term.filter(|_| !may_be_loading(role)) else {
+            continue;
+        };
         if term < *kept {
             let text = format!(
                 "{} forgot its term: it was in term {kept}, and in term {term} at {}",
@@ -301,6 +333,9 @@ mod tests {
     fn a_persistent_term_never_decreases_and_has_one_leader() {
         let forgot = "n2 forgot its term: it was in term 7, and in term 3 at 0.30 s";
         check("n1 7*; n2 7; n3 7; n2 3; n2 7", true, Some(forgot));
+        // Term 0 may only mean that it is loading.
+        check("n1 7*; n2 7; n3 7; n2 0; n2 7", true, None);
+        check("n2 7; n3 7; n2 0; n2 3", true, Some(forgot));
         // Killed before it persisted the term.
         check("n1 7*; n2 7; n2 8; n2 7", true, None);
         check(

@@ -98,6 +98,7 @@ fn start_run_and_stop(
     let groups: Vec<Group<'_>> = groups.iter().map(Group::new).collect::<Result<_>>()?;
     let (available, unavailable) = setup::split_by_availability(plan, backend.target())?;
     for Group { system, .. } in &groups {
+        setup::require_tools(plan, system)?;
         logs.add_files(system, folder);
         notifier.phase(system.describe());
     }
@@ -342,7 +343,7 @@ impl Run<'_> {
             (group.leaders).watch(&self.signal, self.election_ms(), self.pace, &|change| {
                 match change {
                     Change::Leader(leader) => self.note_leader(group, leader),
-                    Change::Role(node, answer) => self.note_role(group, node, answer),
+                    Change::Role(node, answer, text) => self.note_role(group, node, answer, text),
                 }
             })
         });

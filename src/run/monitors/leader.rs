@@ -229,8 +229,8 @@ impl Seen {
 pub enum Change<'a> {
     /// The leader changed or was lost.
     Leader(Option<&'a Leader>),
-    /// A node's answer changed, or it stopped answering.
-    Role(&'a Node, &'a Answer),
+    /// A node's answer changed, or it stopped answering. With the answer's text.
+    Role(&'a Node, &'a Answer, &'a str),
 }
 
 /// The last reported answer of each node, with its time.
@@ -277,11 +277,11 @@ impl LeaderMonitor {
         let probes = Vec::from_iter(self.probes.iter().cloned().map(RoleProbe::for_polling));
         let mut reported = Reported(vec![None; self.nodes.len()]);
         while signal.phase() != Phase::Over {
-            let answers = runtime.block_on(ask(&probes));
+            let (answers, texts) = runtime.block_on(ask(&probes));
             let now = Instant::now();
             for (at, (node, answer)) in self.nodes.iter().zip(&answers).enumerate() {
                 if reported.should_report(at, answer, now) {
-                    on_change(Change::Role(node, answer));
+                    on_change(Change::Role(node, answer, &texts[at]));
                 }
             }
             let mut seen = self.seen.lock();
@@ -303,7 +303,7 @@ impl LeaderMonitor {
         let runtime = runtime()?;
         let deadline = Instant::now() + Duration::from_millis(limit_ms);
         loop {
-            let answers = runtime.block_on(ask(&self.probes));
+            let (answers, _) = runtime.block_on(ask(&self.probes));
             let mut seen = Seen::default();
             seen.apply_poll(&self.nodes, &answers, Instant::now());
             if let Some(leader) = seen.leader
@@ -343,8 +343,9 @@ impl LeaderMonitor {
     }
 }
 
-async fn ask(probes: &[RoleProbe]) -> Vec<Answer> {
-    futures_util::future::join_all(probes.iter().map(RoleProbe::answer)).await
+async fn ask(probes: &[RoleProbe]) -> (Vec<Answer>, Vec<String>) {
+    let answers = futures_util::future::join_all(probes.iter().map(RoleProbe::answer));
+    answers.await.into_iter().unzip()
 }
 
 /// Describes a node's answer for the user.

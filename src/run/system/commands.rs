@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::mpsc;
 use std::thread;
 
-use basics::{Context, Error, Result};
+use basics::{Context, Error, ErrorKind, Result};
 use cluster::Entrance;
 use faults::target::{Job, Purpose};
 use faults::{Commands, TargetError};
 use histories::Value;
 use systems::definition::FaultCommand;
 use tokio::sync::oneshot;
+use workloads::clients::Complaints;
 
 use super::System;
 use super::probe::{NodeProbe, runtime};
@@ -24,6 +25,7 @@ pub struct SystemCommands {
     nodes: Vec<String>,
     /// Enters a network that reaches every node.
     entrance: Entrance,
+    complaints: Complaints,
 }
 
 struct Command {
@@ -61,6 +63,7 @@ impl SystemCommands {
             commands,
             nodes: system.places.iter().map(|it| it.name.clone()).collect(),
             entrance,
+            complaints: system.probers.complaints(),
         }))
     }
 
@@ -109,7 +112,18 @@ impl Commands for SystemCommands {
         let failed = move |why: Error| TargetError(format!("{what}: {why}"));
         let probe = self.probe(node, command, leader).map_err(&failed)?;
         let ((sender, outcome), (guard, stop)) = (mpsc::channel(), oneshot::channel());
-        let (entrance, refused) = (self.entrance.clone(), failed.clone());
+        let (entrance, complaints, describe) = (
+            self.entrance.clone(),
+            self.complaints.clone(),
+            failed.clone(),
+        );
+        let refused = move |why: Error| {
+            // The system may refuse a command, but one that cannot be started has asked it nothing.
+            if why.kind() == ErrorKind::Usage {
+                complaints.add(describe(why.clone()).0);
+            }
+            describe(why)
+        };
         // The send fails only if the command was cancelled, and then its result is not needed.
         let work = move || drop(sender.send(output(&probe, &entrance, stop).map_err(refused)));
         let spawned = thread::Builder::new().name("command".into()).spawn(work);

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use basics::Result;
-use cluster::programs::{find, is_program};
+use cluster::programs::is_program;
 use serde::Serialize;
 use systems::definition::{Members, Probe};
 use systems::version_numbers;
@@ -84,6 +84,17 @@ impl System {
             }
         }
         Ok(programs)
+    }
+
+    /// Returns a program that the definition's commands run, and that this machine lacks.
+    pub fn missing_tool(&self) -> Option<&str> {
+        let tools = self
+            .programs
+            .iter()
+            .filter(|used| self.is_local && used.used_by.contains("commands"));
+        tools
+            .map(|used| &*used.path)
+            .find(|path| !is_program(Path::new(path)))
     }
 
     /// Returns the nodes' program in each version of the run.
@@ -162,7 +173,8 @@ impl System {
         };
         let script = script.replace(['\'', '"'], "");
         let mut folders: Vec<&str> = Vec::new();
-        for word in script.split(|c: char| c.is_whitespace() || "();|&`".contains(c)) {
+        let words = script.split(|c: char| c.is_whitespace() || "();|&`".contains(c));
+        for (previous, word) in ["exec"].into_iter().chain(words.clone()).zip(words) {
             if let Some(list) = word.strip_prefix("PATH=") {
                 folders = list
                     .split(':')
@@ -172,7 +184,12 @@ impl System {
             let word = word.rsplit('=').next().unwrap_or(word);
             if TOOLS.contains(&name_of(word)) || self.is_candidate(name_of(word)) {
                 let mut first = folders.iter().map(|folder| Path::new(folder).join(word));
-                paths.extend(first.find(|it| is_program(it)).or_else(|| find(word)));
+                let path = first
+                    .find(|it| is_program(it))
+                    .unwrap_or_else(|| self.program_named(word));
+                // A word such as `mysql` may name a user or a database instead.
+                let is_run = previous == "exec";
+                paths.extend((is_run || is_program(&path)).then_some(path));
             }
         }
         paths

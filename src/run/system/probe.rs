@@ -1,6 +1,8 @@
 //! Probes nodes by HTTP, TCP, SQL, a command or the client program.
 
 use std::collections::BTreeMap;
+use std::ffi::{OsStr, OsString};
+use std::io;
 use std::net::SocketAddr;
 use std::process::Stdio;
 use std::sync::Arc;
@@ -50,7 +52,8 @@ enum Query {
     Http(Connector, SocketAddr, Box<(HttpProbe, Request)>),
     Tcp(Connector, SocketAddr, String),
     Sql(Connector, SocketAddr, Arc<dyn Asker>, String),
-    Command(Vec<String>),
+    /// A command on this machine, with its own `PATH` if it has one.
+    Command(Vec<String>, Option<OsString>),
     /// A command that runs in the node's container.
     Remote(Shell, Vec<String>),
     /// Words for the client program, about the node of this name.
@@ -99,18 +102,18 @@ impl RoleProbe {
     }
 
     pub async fn ask(&self) -> Result<Status> {
-        self.answer().await.map_err(|silence| silence.why)
+        self.answer().await.0.map_err(|silence| silence.why)
     }
 
-    /// Like `ask`, but keeps the term of a node that is unavailable.
-    pub async fn answer(&self) -> Result<Status, Silence> {
+    /// Like `ask`, but keeps the term of a node that is unavailable. Also returns the answer's text.
+    pub async fn answer(&self) -> (Result<Status, Silence>, String) {
         match self.probe.exchange().await {
-            Ok(answer) => Ok(self.roles.judge(&answer)),
+            Ok(answer) => (Ok(self.roles.judge(&answer)), answer),
             Err(Refusal { why, unavailable }) => {
                 let term = unavailable.and_then(|answer| self.roles.judge(&answer).term);
                 // A node that is starting may not have read its term yet.
                 let term = term.filter(|term| *term > 0);
-                Err(Silence { why, term })
+                (Err(Silence { why, term }), String::new())
             }
         }
     }
@@ -188,7 +191,7 @@ impl NodeProbe {
                     if let Some(program) = words.first_mut() {
                         *program = system.program_named(program).display().to_string();
                     }
-                    Query::Command(words)
+                    Query::Command(words, system.search_path())
                 }
             }
             Probe::Client(words) => {
@@ -201,7 +204,7 @@ impl NodeProbe {
         };
         let limit_ms = match query {
             _ if query.is_secure() => COMMAND_LIMIT_MS,
-            Query::Command(_) | Query::Remote(..) => COMMAND_LIMIT_MS,
+            Query::Command(..) | Query::Remote(..) => COMMAND_LIMIT_MS,
             Query::Client(..) | Query::Sql(..) => CLIENT_LIMIT_MS,
             _ => ANSWER_LIMIT_MS,
         };
@@ -277,7 +280,9 @@ impl NodeProbe {
                     .await
                     .unwrap_or_else(late)
             }
-            Query::Command(words) => timeout_at(until, output(words)).await.unwrap_or_else(late),
+            Query::Command(words, path) => timeout_at(until, output(words, path.as_deref()))
+                .await
+                .unwrap_or_else(late),
             Query::Client(probers, program, node, words) => {
                 probers.ask(program, node, words, limit_ms).await
             }
@@ -293,7 +298,7 @@ impl NodeProbe {
 }
 
 /// Quotes the beginning of an answer for an error.
-pub(super) fn quoted(answer: &str) -> String {
+pub fn quoted(answer: &str) -> String {
     // A secret that is cut in two would no longer be found.
     let answer = basics::secrets::hide(answer);
     let text: String = answer.trim().chars().take(QUOTED_CHARS_MAX).collect();
@@ -332,20 +337,36 @@ async fn exchange(connector: &Connector, address: SocketAddr, text: &str) -> Res
     Ok(String::from_utf8_lossy(&answer).into_owned())
 }
 
-/// Runs a command and returns its standard output. Fails unless it exits with status 0.
-async fn output(words: &[String]) -> Result<String> {
+/// Runs a command and returns its standard output. Fails unless it exits with status 0. The error
+/// is one of usage if its program, or that of its script, cannot be started.
+async fn output(words: &[String], path: Option<&OsStr>) -> Result<String> {
     let (program, args) = words
         .split_first()
         .ok_or_else(|| Error::usage("there is no command"))?;
     let mut command = Command::new(program);
     command.args(args).stdin(Stdio::null()).kill_on_drop(true);
+    command.envs(path.map(|path| ("PATH", path)));
     cluster::end_with_parent(command.as_std_mut());
     let output = command.output().await;
-    let output = output.or_failed(format!("cannot run {program}"))?;
+    let output = match output {
+        Err(ref error)
+            if matches!(
+                error.kind(),
+                io::ErrorKind::NotFound | io::ErrorKind::PermissionDenied
+            ) =>
+        {
+            output.or_usage(format!("cannot run {program}"))
+        }
+        _ => output.or_failed(format!("cannot run {program}")),
+    }?;
     if output.status.success() {
         return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
     }
     let stderr = String::from_utf8_lossy(&output.stderr);
     let ended = format!("{program} ended with {}", output.status);
-    Err(Error::failed(stderr.trim()).within(ended))
+    Err(match output.status.code() {
+        // A shell's codes for a program that is not executable, and not found.
+        Some(126 | 127) => Error::usage(stderr.trim()).within(ended),
+        _ => Error::failed(stderr.trim()).within(ended),
+    })
 }

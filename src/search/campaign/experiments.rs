@@ -142,11 +142,9 @@ impl Experiments {
     /// Returns what no run reached. A count of runs or a choice of scenarios asks for no more, so a
     /// limit applies only if the time ran out, and to freely drawn faults.
     pub(super) fn untried(&self, is_out_of_time: bool) -> Untried {
-        let asked = self.typed.scenarios.scenarios.as_deref();
-        let are_picked =
-            matches!(asked.map(scenarios::named), Some(Ok(Some(it))) if !it.is_empty());
-        let fits = |it: Scenario| (self.sizes.iter()).any(|nodes| self.base.can_play(it, *nodes));
-        let unplayed = (self.plays.scenarios()).filter(|it| !self.played.contains(it) && fits(*it));
+        let are_picked = !self.named().is_empty();
+        let unplayed =
+            (self.plays.scenarios()).filter(|it| !self.played.contains(it) && self.can_play(*it));
         let idle = self
             .base
             .faults
@@ -187,6 +185,33 @@ impl Experiments {
         self.drop_unused_disks(&mut plan);
         plan.validate()?;
         Ok(plan)
+    }
+
+    /// Returns the scenarios that the user named.
+    fn named(&self) -> BTreeSet<Scenario> {
+        let asked = self.typed.scenarios.scenarios.as_deref();
+        asked
+            .and_then(|text| scenarios::named(text).ok()?)
+            .unwrap_or_default()
+    }
+
+    fn can_play(&self, scenario: Scenario) -> bool {
+        (self.sizes.iter()).any(|nodes| self.base.can_play(scenario, *nodes))
+    }
+
+    /// Says why a named scenario is impossible, once `run` has shown what the machine refuses.
+    pub(super) fn refusal(&self, run: &RunSummary) -> Option<String> {
+        let scenario = self
+            .named()
+            .into_iter()
+            .find(|scenario| !self.can_play(*scenario))?;
+        let mut unavailable = run.unavailable.iter();
+        let fault =
+            unavailable.find(|fault| fault.kind.parse().is_ok_and(|kind| scenario.uses(kind)))?;
+        Some(format!(
+            "the scenario {scenario} needs the fault {}, which is unavailable: {} (hint: {})",
+            fault.kind, fault.cause, fault.remedy
+        ))
     }
 
     /// Records what a run exercised, and what the machine refused.

@@ -303,6 +303,10 @@ impl Campaign {
         }
         if let Some(experiments) = &mut cell.experiments {
             experiments.learn(run);
+            if let Some(why) = experiments.refusal(run) {
+                (run.failure, run.is_refused) = (Some(why), true);
+                run.verdict = run.verdict.max(Verdict::Unknown);
+            }
             if !job.is_measuring {
                 experiments.learn_aims(run, &job.plan);
             }
@@ -320,6 +324,14 @@ impl Campaign {
             };
             self.replays
                 .extend(vec![replay; self.rules.replays as usize]);
+        }
+        // Its other runs would be refused too, or would pass without what was asked for.
+        if run.is_refused {
+            self.sequence.refuse(job.cell);
+            let problem = self.summary.about(&run.cell, run.why());
+            if !self.summary.problems.contains(&problem) {
+                self.summary.problems.push(problem);
+            }
         }
         self.summary.add(run);
         on_progress(Progress::Ran(&mut self.summary));

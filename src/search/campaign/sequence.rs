@@ -23,6 +23,8 @@ pub(super) struct Sequence {
     round: Vec<usize>,
     /// The cells whose runs no longer fit the time.
     closed: BTreeSet<usize>,
+    /// The cells that this machine cannot run as they were asked for.
+    refused: BTreeSet<usize>,
 }
 
 /// A run that is due.
@@ -42,12 +44,18 @@ impl Sequence {
             shuffler: Stream::new(seed, Purpose::Campaign, 2),
             round: Vec::new(),
             closed: BTreeSet::new(),
+            refused: BTreeSet::new(),
         }
     }
 
     /// Returns whether a run of this cell was due and did not fit the time.
     pub fn is_closed(&self, cell: usize) -> bool {
         self.closed.contains(&cell)
+    }
+
+    /// Gives a cell no further runs.
+    pub fn refuse(&mut self, cell: usize) {
+        self.refused.insert(cell);
     }
 
     /// Returns whether fewer runs were drawn than were asked for.
@@ -57,7 +65,8 @@ impl Sequence {
 
     /// Returns the next run whose workload fits into `left_ms`, unless it awaits a measurement.
     pub fn next(&mut self, cells: &mut [Cell], left_ms: u64) -> Option<Turn> {
-        while self.number < self.runs_max && self.closed.len() < cells.len() {
+        while self.number < self.runs_max && self.closed.union(&self.refused).count() < cells.len()
+        {
             if self.round.is_empty() {
                 // The first round ignores weights, so that a short campaign reaches every cell.
                 let turns = |cell: &Cell| {
@@ -81,6 +90,9 @@ impl Sequence {
             self.number += 1;
             // Seeds that are easy to read and to type.
             let (cell, seed) = (self.round.pop()?, self.seeds.below(1_000_000_000));
+            if self.refused.contains(&cell) {
+                continue;
+            }
             match cells[cell].next(seed, left_ms) {
                 Ok(plan) if plan.duration_ms > left_ms => self.closed.insert(cell),
                 plan => {

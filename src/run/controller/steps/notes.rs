@@ -20,7 +20,7 @@ use crate::notes::watch::Liveness;
 use crate::plan::criteria::Criteria;
 use crate::run::monitors::leader::{Answer, Leader};
 use crate::run::phase::Phase;
-use crate::run::system::probe::Silence;
+use crate::run::system::probe::{Silence, quoted};
 
 impl Run<'_> {
     pub(super) fn note(&self, note: impl Note) {
@@ -138,7 +138,7 @@ impl Run<'_> {
     }
 
     /// Records the role that a node reports, or why it does not answer.
-    pub(super) fn note_role(&self, group: &Group<'_>, node: &Node, answer: &Answer) {
+    pub(super) fn note_role(&self, group: &Group<'_>, node: &Node, answer: &Answer, text: &str) {
         let node = Some(node.name.to_string());
         self.note(match answer {
             Ok(role) => RoleChange {
@@ -149,6 +149,7 @@ impl Run<'_> {
                 follows: role.follows.as_deref().map(String::from),
                 term_is_kept: group.roles().map(|it| it.term_is_kept).filter(|it| *it),
                 silent: None,
+                answer: (role.term == Some(0)).then(|| quoted(text)),
             },
             Err(Silence { why, term }) => RoleChange {
                 node,

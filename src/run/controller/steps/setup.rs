@@ -41,20 +41,33 @@ pub(super) fn find_leader(
 /// Splits the plan's fault kinds into available and unavailable ones.
 ///
 /// # Errors
-/// Fails if a fault requested by name, by profile or by enabling disk faults is unavailable.
+/// Fails if a fault requested by name, by a scenario, by profile or by enabling disk faults is unavailable.
 /// Skipping it would suggest that it had been tested.
 pub(super) fn split_by_availability(
     plan: &Plan,
     target: &dyn Target,
 ) -> Result<(Vec<Kind>, Vec<UnavailableFault>), Failure> {
     let faults = &plan.faults;
-    let (mut available, mut unavailable, mut missed) = (Vec::new(), Vec::new(), None);
+    let (mut unavailable, mut missed) = (Vec::new(), None);
+    let trials = Vec::from_iter(
+        faults
+            .kinds
+            .keys()
+            .map(|kind| (kind, kind.available(target))),
+    );
+    let available = Vec::from_iter(
+        trials
+            .iter()
+            .filter_map(|(kind, trial)| trial.is_ok().then_some(**kind)),
+    );
     let needs_disks = plan.disk_faults && faults.profile != faults::Profile::Explore;
-    for kind in faults.kinds.keys() {
-        let Err(why) = kind.available(target) else {
-            available.push(*kind);
-            continue;
-        };
+    for (kind, trial) in trials {
+        let Err(why) = trial else { continue };
+        if let Some(scenario) = plan.scenario_that_needs(*kind, &available) {
+            return Err(Failure::unavailable(format!(
+                "the scenario {scenario} needs the fault {kind}, which is unavailable: {why}"
+            )));
+        }
         let is_asked_for = faults.are_asked_for() || faults.must_have.contains(kind);
         if is_asked_for || needs_disks && kind.needs_disk() {
             missed.get_or_insert_with(|| format!("the fault {kind} is unavailable: {why}"));
@@ -81,6 +94,18 @@ pub(super) fn split_by_availability(
             )))
         }
     }
+}
+
+/// Requires the programs of the definition's commands, if the plan's faults include those.
+pub(super) fn require_tools(plan: &Plan, system: &System) -> Result<(), Failure> {
+    let missing = system
+        .missing_tool()
+        .filter(|_| system.is_main && plan.faults.kinds.contains_key(&Kind::Command));
+    missing.map_or(Ok(()), |program| Err(Failure::unavailable(format!(
+        "the commands of {} need the program {program}, which was not found (hint: put it on PATH or \
+         beside --binary, or name the other faults with --faults)",
+        system.definition.name
+    ))))
 }
 
 /// Starts recording the history, with timestamps from `clock`.
