@@ -1,16 +1,19 @@
 //! Runs all checks on a history and builds the report. The worst verdict wins.
 //!
 //! A history is read once into a `Record`. Each of the `checks` judges that record, and the `rules`
-//! then amend results that would blame the system unfairly.
+//! then amend results that would blame the system unfairly. Any of the run's `obligations` that no
+//! check has discharged makes the verdict `unknown`.
 
 pub(crate) mod certificates;
 pub(crate) mod checks;
 pub(crate) mod coverage;
+pub(crate) mod crashes;
 pub(crate) mod diagnosis;
 mod failed_writes;
 pub(crate) mod judgement;
 pub(crate) mod live;
 mod losses;
+pub(crate) mod obligations;
 pub(crate) mod outcome;
 pub(crate) mod parts;
 mod program;

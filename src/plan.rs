@@ -18,6 +18,7 @@ pub(crate) mod make;
 pub(crate) mod model_program;
 pub(crate) mod named_models;
 mod names;
+pub(crate) mod obligations;
 pub(crate) mod options;
 mod origin;
 pub(crate) mod programs;

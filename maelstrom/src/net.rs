@@ -48,6 +48,9 @@ struct Shared {
     /// Notified when the next deadline may have changed.
     changed: Condvar,
     failure: OnceLock<String>,
+    /// Called on each unexpected exit of a node.
+    #[cfg(target_os = "linux")]
+    on_exit: OnceLock<cluster::ExitCallback>,
 }
 
 // Each step leaves the state consistent, so a panic only loses a message.
@@ -144,6 +147,8 @@ impl Net {
             state: Mutex::new(state),
             changed: Condvar::new(),
             failure: OnceLock::new(),
+            #[cfg(target_os = "linux")]
+            on_exit: OnceLock::new(),
         }))
     }
 
@@ -203,6 +208,20 @@ impl Net {
     pub fn fail(&self, why: String) {
         tracing::debug!(why, "the run fails");
         self.0.failure.get_or_init(|| why);
+    }
+
+    /// Sets who is told of unexpected exits. Only the first call counts.
+    #[cfg(target_os = "linux")]
+    #[doc(hidden)]
+    pub fn on_exit(&self, callback: cluster::ExitCallback) {
+        let _ = self.0.on_exit.set(callback);
+    }
+
+    #[cfg(target_os = "linux")]
+    pub(crate) fn report_exit(&self, exit: cluster::NodeExit) {
+        if let Some(callback) = self.0.on_exit.get() {
+            callback(exit);
+        }
     }
 
     /// Registers a client and returns its name and inbox.

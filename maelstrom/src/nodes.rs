@@ -454,9 +454,13 @@ impl Reader {
         } else {
             text.push_str("; its last lines on standard error:");
         }
-        for line in lines {
-            text.push_str("\n  | ");
-            text.push_str(&line);
+        text.push_str(&cluster::crash::quoted(&lines));
+        if let Some(status) = exit {
+            self.net.report_exit(cluster::NodeExit {
+                node: self.name.clone(),
+                status,
+                last_lines: lines,
+            });
         }
         self.net.fail(text);
     }

@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use checkers::analyses::AnalysisContext;
+use checkers::analyses::{Analysis, AnalysisContext};
 use checkers::judge::Judgement;
 use checkers::models::ModelKind;
 use checkers::results::Concern;
@@ -10,6 +10,7 @@ use checkers::results::{Check, Counterexample};
 use checkers::{Cancel, Consistency, JudgeError, Limits, Verdict};
 
 use super::record::{Record, settled_index};
+use crate::plan::obligations::Obligation;
 use crate::units::ms;
 
 pub(crate) mod analyses;
@@ -17,7 +18,6 @@ pub(crate) mod assertions;
 pub(crate) mod assumptions;
 pub(crate) mod availability;
 pub(crate) mod checkpoints;
-pub(crate) mod criteria;
 pub(crate) mod digests;
 pub(crate) mod drivers;
 pub(crate) mod durability;
@@ -28,10 +28,12 @@ mod groups;
 pub(crate) mod linearizability;
 pub(crate) mod liveness;
 pub(crate) mod logs;
+pub(crate) mod membership;
 pub(crate) mod node_exits;
 pub(crate) mod nodes;
 pub(crate) mod positions;
 pub(crate) mod protocol;
+mod read_back;
 pub(crate) mod recovery;
 pub(crate) mod replicas;
 pub(crate) mod terms;
@@ -46,8 +48,10 @@ pub(super) const ALL: &[Checker] = &[
     drivers::CHECK,
     environment::CHECK,
     nodes::CHECK,
+    membership::CHECK,
     terms::CHECK,
     recovery::CHECK,
+    read_back::CHECK,
     replicas::CHECK,
     digests::CHECK,
     liveness::CHECK,
@@ -58,7 +62,6 @@ pub(super) const ALL: &[Checker] = &[
     analyses::CHECK,
     durability::CHECK,
     positions::CHECK,
-    criteria::CHECK,
     protocol::CHECK,
 ];
 
@@ -70,6 +73,8 @@ pub(super) struct Checker {
     /// What it means if the check gives this verdict, which ranks it among others with the same.
     /// `None` if it never gives the reason of a report, or if the crate `checkers` says.
     pub concern: Option<(Verdict, Concern)>,
+    /// What a valid result demonstrates. `None` for a check that can only object.
+    pub discharges: Option<Obligation>,
     pub scope: Scope,
     pub method: Method,
 }
@@ -117,6 +122,17 @@ impl Checker {
             Some((verdict, concern)) if verdict == result.verdict => result.with_concern(concern),
             _ => result,
         }
+    }
+}
+
+/// Returns the check that gives results of this name.
+pub(super) fn named(name: &str) -> Option<&'static Checker> {
+    match Analysis::ALL
+        .iter()
+        .any(|analysis| analysis.as_str() == name)
+    {
+        true => Some(&analyses::CHECK),
+        false => ALL.iter().find(|check| check.name == name),
     }
 }
 

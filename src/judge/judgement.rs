@@ -12,7 +12,7 @@ use histories::{Encoding, History, Value};
 use super::checks::{self, Search, assumptions};
 use super::coverage::{self, KindCoverage};
 use super::record::Record;
-use super::{failed_writes, losses, parts, program, rules};
+use super::{failed_writes, losses, obligations, parts, program, rules};
 use crate::notes::messages::Messages;
 use crate::plan::criteria::Criteria;
 use crate::plan::format::Plan;
@@ -92,9 +92,15 @@ pub(crate) fn run_checks(
     let mut search = Search::new(start, limits, cancel);
     search.by_program = by_program;
     let mut results = Vec::new();
-    for check in checks::ALL.iter().filter(|it| (it.applies)(&record)) {
-        let found = check.run(&record, &mut search)?.into_iter();
-        results.extend(found.map(|result| check.rank(rules::amend(&record, result))));
+    let mut owed = obligations::owed(&record);
+    for check in checks::ALL {
+        if (check.applies)(&record) {
+            for result in check.run(&record, &mut search)? {
+                owed.retain(|obligation| Some(*obligation) != check.discharges);
+                results.push(check.rank(rules::amend(&record, result)));
+            }
+        }
+        results.extend(obligations::unaddressed(check, &owed));
     }
     let (keys, mut counterexample) = (record.keys(search.parts), search.counterexample);
     if let Some(counterexample) = &mut counterexample {

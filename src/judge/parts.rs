@@ -14,7 +14,7 @@ use checkers::results::{Check, Report};
 use checkers::{Cancel, Limits, Verdict};
 use histories::{History, Parts};
 
-use super::checks::{assumptions, availability, positions, replicas};
+use super::checks::{assumptions, availability, membership, positions, replicas};
 use super::judgement::{Judged, judge};
 use crate::judge::coverage::KindCoverage;
 use crate::plan::criteria::Criteria;
@@ -179,6 +179,7 @@ impl Total {
                 availability::NAME => continue,
                 // The final reads are those of the newest keys.
                 replicas::NAME if !is_last && lacks_final_reads(&check) => continue,
+                membership::NAME if !is_last => continue,
                 // A gap in one part's operations does not mean that the system stalled.
                 assumptions::NAME => check.forget_silence(),
                 _ => {}

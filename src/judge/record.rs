@@ -3,8 +3,9 @@
 use std::collections::HashSet;
 
 use checkers::Contention;
-use histories::{Event, FaultSpan, History, Operations, RunInfo};
+use histories::{Event, FaultSpan, History, Operation, Operations, RunInfo};
 use maelstrom::Challenge;
+use workloads::Workload;
 
 use crate::notes::drivers::Tests;
 use crate::notes::ending::Settled;
@@ -29,6 +30,8 @@ pub(crate) struct Record<'a> {
     pub roles: Roles,
     /// The events of faults and notes.
     pub nemesis: Vec<Event>,
+    /// The name of the read of the run's workload.
+    read: Option<&'static str>,
 }
 
 /// What differs between Whitewater's own runs and Maelstrom's, and is in no note.
@@ -79,6 +82,7 @@ impl<'a> Record<'a> {
             groups: Group::all(&nemesis),
             roles: Roles::among(&nemesis),
             nemesis,
+            read: run.and_then(|run| workloads::kinds::find(&run.workload)?.read()),
         }
     }
 
@@ -90,6 +94,11 @@ impl<'a> Record<'a> {
     /// Whether the user's tests drove the cluster without clients, so that there are no operations.
     pub fn has_only_tests(&self) -> bool {
         self.run.is_some_and(|it| it.clients == 0) && self.has::<Tests>()
+    }
+
+    /// Whether this operation is the one by which the run's workload reads a key.
+    pub fn is_read(&self, operation: &Operation) -> bool {
+        self.read == Some(&*operation.f)
     }
 
     /// Whether this is a run with a note of this kind, even a malformed one.

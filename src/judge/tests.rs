@@ -29,6 +29,11 @@ pub(super) fn verdict(name: &str, steps: &str) -> Option<Verdict> {
     find(name, &run(steps)).map(|check| check.verdict)
 }
 
+/// Returns the results of all checks on a run with the steps of a [`Story`].
+pub(super) fn results(steps: &str) -> Vec<Check> {
+    report(&run(steps), &Criteria::default()).checks
+}
+
 /// Returns the result of one check on a run with these events.
 pub(super) fn result(name: &str, events: Vec<Event>) -> Option<Check> {
     let mut history = run("");
@@ -57,6 +62,9 @@ fn without_criteria_the_verdict_is_unknown() {
 fn a_malformed_note_never_favours_the_system() {
     for (name, note) in [
         ("node-exits", "node-exit"),
+        ("node-exits", "logged-crash"),
+        ("read-back", "read-back"),
+        ("read-back", "obligations"),
         ("logs", "log-failures"),
         ("nodes", "nodes"),
         ("recovery", "recovery"),

@@ -43,6 +43,9 @@ pub(crate) struct Nodes {
     /// The nodes whose last probe ran out of time on an overloaded machine.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub starved: Vec<String>,
+    /// The nodes whose last probe ran out of time, on any machine.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub late: Vec<String>,
     #[serde(flatten)]
     pub stall: Option<Stall>,
 }
@@ -100,4 +103,32 @@ pub(crate) struct States {
     /// How long the nodes had been left alone.
     #[serde(default)]
     pub quiet_ms: u64,
+}
+
+/// How the reads went that follow the last fault.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(crate) struct ReadBack {
+    /// How many keys were to be read.
+    pub keys: u64,
+    /// How many of them were not.
+    pub unread: u64,
+    /// How many reads were answered. A queue takes many.
+    pub answers: u64,
+    /// Whether older keys were left out, since there were too many.
+    #[serde(default)]
+    pub is_partial: bool,
+    /// How long the reads were tried after the last answer.
+    pub limit_ms: u64,
+    /// The most frequent error of these reads.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub error: Option<String>,
+    /// Why a key that was never written could not be read, if so.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub absent_key_error: Option<String>,
+    #[serde(flatten)]
+    pub stall: Option<Stall>,
+}
+
+impl Note for ReadBack {
+    const NAME: &str = "read-back";
 }

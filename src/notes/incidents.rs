@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use cluster::crash::Crash;
 use exact::record::Place;
 use serde::{Deserialize, Serialize};
 
@@ -23,6 +24,18 @@ pub(crate) struct NodeExit {
     /// Set if its restart policy starts it again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restarted: Option<Restarted>,
+    /// Its exit code, or 128 + the number of its signal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub code: Option<i32>,
+    /// Set if its signal or its last lines show a crash.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub crash: Option<Crash>,
+    /// Whether a pattern of the definition tolerates it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_tolerated: bool,
+    /// Set if the run gave the node up, after this many starts in a row had failed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failed_starts: Option<u64>,
 }
 
 impl NodeExit {
@@ -46,6 +59,28 @@ pub(crate) struct Restarted {
 
 impl Note for NodeExit {
     const NAME: &str = "node-exit";
+}
+
+/// The reports of one crash, data race or sanitizer in one log, whether or not the node exited.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct LoggedCrash {
+    pub node: String,
+    /// Such as `n1/stderr.log`.
+    pub log: String,
+    /// Whether that is a standard stream, whose last lines an exit has too.
+    pub is_in_stream: bool,
+    pub count: u64,
+    /// When the first was read. The other fields are of that one too.
+    pub at_ms: u64,
+    pub crash: Crash,
+    /// Its lines, quoted.
+    pub quote: String,
+    /// Whether a pattern of the definition tolerates it.
+    pub is_tolerated: bool,
+}
+
+impl Note for LoggedCrash {
+    const NAME: &str = "logged-crash";
 }
 
 /// A disturbance that no fault caused, as a sentence.

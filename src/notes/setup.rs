@@ -1,11 +1,22 @@
 //! Notes on how a run was set up, so that its history can be judged without its plan.
 
+use std::collections::BTreeSet;
+
 use serde::ser::Error;
 use serde::{Deserialize, Serialize, Serializer};
 use workloads::clients::sql::Script;
 
 use super::Note;
 use crate::plan::DiskKind;
+use crate::plan::obligations::Obligation;
+
+/// What the plan obliges the run to demonstrate. Recorded first, so a run that is cut short owes it.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Obligations(pub BTreeSet<Obligation>);
+
+impl Note for Obligations {
+    const NAME: &str = "obligations";
+}
 
 /// The durability mode of the fault-injecting disks, if the run has them.
 #[derive(Debug, Serialize, Deserialize)]

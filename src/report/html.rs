@@ -159,6 +159,7 @@ impl Page<'_> {
                 @if !others.is_empty() { p.muted { "Also fits:" @for cause in others { " " (cause.title) "." } } }
             }
             @if let Some(failure) = self.failure { p.warning.lines { "The run stopped early: " (failure) } }
+            @for line in super::text::reservations(self.report, self.history) { p.warning { (line) } }
             @if let Some(reason) = &self.report.reason { p.reason.muted[!causes.is_empty()] { (reason) } }
             @else if verdict == Verdict::Valid {
                 p.reason { "A correct system could have produced this history." }

@@ -6,8 +6,10 @@ use histories::History;
 use serde::Serialize;
 
 use crate::judge::coverage::KindCoverage;
+use crate::judge::crashes::CrashCount;
 use crate::judge::diagnosis::{Cause, diagnose};
 use crate::judge::judgement::Judged;
+use crate::judge::obligations::Account;
 use crate::judge::outcome::Outcome;
 use crate::notes::versions::{VersionSpan, versions};
 use crate::notice::UnavailableFault;
@@ -33,6 +35,12 @@ pub struct Document<'a> {
     pub elapsed_ms: u64,
     /// Each check.
     pub checks: &'a [Check],
+    /// What the history of a run had to demonstrate.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    obligations: Vec<Account>,
+    /// The crashes and other exits of its nodes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    crashes: Vec<CrashCount>,
     /// The operations by type, for the history of a run.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub operation_types: Vec<OperationType>,
@@ -95,6 +103,8 @@ impl<'a> Document<'a> {
             keys: report.keys,
             elapsed_ms: judged.elapsed_ms,
             checks: &report.checks,
+            obligations: Vec::new(),
+            crashes: Vec::new(),
             operation_types: Vec::new(),
             faults: &judged.coverage,
             versions: Vec::new(),
@@ -116,6 +126,12 @@ impl<'a> Document<'a> {
         );
         Document {
             causes: diagnose(history, &report),
+            obligations: history
+                .header
+                .run
+                .as_ref()
+                .map_or_else(Vec::new, |_| Account::all(self.checks)),
+            crashes: CrashCount::of(history),
             operation_types: by_type(history),
             versions: versions(history),
             transactions: violation.map_or_else(Vec::new, |it| it.transactions),
@@ -144,6 +160,8 @@ impl<'a> Document<'a> {
                 keys: 0,
                 elapsed_ms: 0,
                 checks: &[],
+                obligations: Vec::new(),
+                crashes: Vec::new(),
                 operation_types: Vec::new(),
                 faults: &[],
                 versions: Vec::new(),

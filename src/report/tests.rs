@@ -142,6 +142,7 @@ fn a_valid_run_with_faults() {
         n1 write 2 ! connection refused
         role {:node :n2 :leads true :term 2 :follows :n2 :term_is_kept true}
         role {:node :n1 :silent "connection refused"}
+        role {:node :n3 :leads false :term 2 :follows :n2 :term_is_kept true}
         leader {:leader :n2 :term 2}
         n2 write 3 @ 5
         kill {:id 1 :phase :heal :targets [:n1]}

@@ -9,7 +9,9 @@ use histories::History;
 
 use super::{messages, operations, proof};
 use crate::judge::coverage::KindCoverage;
+use crate::judge::crashes::{CrashCount, Standing};
 use crate::judge::judgement::Judged;
+use crate::judge::obligations::Account;
 use crate::notes::Note;
 use crate::notes::drivers::TestEnded;
 use crate::notes::setup::Disk;
@@ -65,6 +67,11 @@ pub(crate) fn render_with_keys(
     }
     text.extend(not_tried(context.unavailable).map(|lost| format!("{lost}\n")));
     text.extend(idle(judged).map(|idle| format!("{idle}\n")));
+    text.extend(
+        reservations(report, history)
+            .iter()
+            .map(|line| hanging("", &one_line(line))),
+    );
     text.extend(
         super::transactions::headings(history, report)
             .first()
@@ -153,6 +160,23 @@ pub fn not_tried(unavailable: &[UnavailableFault]) -> Option<String> {
         kinds.join(", "),
         first.cause
     ))
+}
+
+/// Returns what a reader of the headline alone would miss: the obligations that a valid run had no
+/// means to discharge, and the crashes and sanitizer reports that are no violation.
+pub(crate) fn reservations(report: &Report, history: &History) -> Vec<String> {
+    const CRASHES_MAX: usize = 5;
+    let is_valid_run = report.verdict == Verdict::Valid && history.header.run.is_some();
+    let waived = Account::all(&report.checks)
+        .into_iter()
+        .filter(|_| is_valid_run);
+    let waived = waived.filter_map(|account| Some(format!("not shown: {}", account.reason?)));
+    let crashes = CrashCount::of(history).into_iter();
+    let crashes = crashes
+        .filter(|crash| (Standing::Logged..=Standing::RestartPolicy).contains(&crash.standing));
+    waived
+        .chain(crashes.take(CRASHES_MAX).map(|crash| crash.to_string()))
+        .collect()
 }
 
 /// Lists the fault kinds that a valid run did not exercise.

@@ -9,7 +9,7 @@ pub mod tally;
 mod tests;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::mpsc;
+use std::sync::{OnceLock, mpsc};
 use std::time::Duration;
 
 use basics::{Context as _, Error, Result};
@@ -30,6 +30,8 @@ use tally::Tally;
 
 /// How often an idle client checks for final reads.
 const IDLE_POLL_MS: u64 = 5;
+/// The longest pause of a client after a final read that failed.
+const RETRY_PAUSE_MAX_MS: u64 = 500;
 
 /// The maximum number of consecutive draws of unsupported operations.
 const DRAWS_MAX: u32 = 10_000;
@@ -53,6 +55,8 @@ pub struct Clients<'a> {
     is_held: AtomicBool,
     /// The keys whose state may differ between nodes.
     pub doubts: Doubts,
+    /// The key of the first update that took effect.
+    first_key: OnceLock<histories::Value>,
     /// The reads of the last phase.
     pub final_reads: FinalReads,
     /// How many clients have completed their last generated operation.
@@ -89,6 +93,7 @@ impl<'a> Clients<'a> {
             disturbed: AtomicBool::default(),
             is_held: AtomicBool::default(),
             doubts: Doubts::default(),
+            first_key: OnceLock::new(),
             final_reads: FinalReads::default(),
             resting: AtomicU64::default(),
             done_reading: AtomicU64::default(),
@@ -102,6 +107,14 @@ impl<'a> Clients<'a> {
 
     pub fn is_held(&self) -> bool {
         self.is_held.load(Ordering::Relaxed)
+    }
+
+    /// Stops the use of a key that was written, unless the user has said when keys are retired. At a
+    /// low rate, the clients could otherwise overwrite all that a restart has lost before they read it.
+    pub fn preserve_a_write(&self) {
+        if let (Some(key), 0) = (self.first_key.get(), self.plan.workload.ops_per_key) {
+            self.load.keys.retire(key);
+        }
     }
 
     /// Returns whether all final reads are done, both shared and per client.
@@ -167,6 +180,8 @@ struct ClientLoop {
     is_resting: bool,
     /// Whether it has made its own final reads.
     is_done_reading: bool,
+    /// How long it waited after its last final read.
+    pause_ms: u64,
 }
 
 impl ClientLoop {
@@ -189,6 +204,7 @@ impl ClientLoop {
             context,
             is_resting: false,
             is_done_reading: false,
+            pause_ms: 0,
         }
     }
 
@@ -228,7 +244,7 @@ impl ClientLoop {
                     };
                     let recovering = all.signal.phase() == Phase::Recover;
                     let begun = Instant::now();
-                    let outcome = self.operate(all, &invocation).await?;
+                    let outcome = self.operate(all, &invocation).await?.outcome;
                     if recovering
                         && matches!(outcome, workloads::Outcome::Ok(_))
                         && !all.load.workload.is_read(&invocation)
@@ -282,7 +298,7 @@ impl ClientLoop {
     async fn read_own(&mut self, all: &Clients<'_>) -> Result<(), RecordError> {
         if let Some(read) = self.generator.next_final(&self.context) {
             for _ in (0..ATTEMPTS_MAX).take_while(|_| all.signal.phase() < Phase::Over) {
-                if let workloads::Outcome::Ok(_) = self.operate(all, &read).await? {
+                if let workloads::Outcome::Ok(_) = self.operate(all, &read).await?.outcome {
                     return Ok(());
                 }
             }
@@ -302,9 +318,27 @@ impl ClientLoop {
             all.final_reads.refused();
             return Ok(());
         }
-        let outcome = self.operate(all, read.invocation()).await?;
+        let completion = match read.is_of_absent_key {
+            true => self.client.invoke(read.invocation()).await,
+            false => self.operate(all, read.invocation()).await?,
+        };
+        if read.is_of_absent_key && completion.outcome == workloads::Outcome::Info {
+            self.retire_process(all);
+        }
         self.client.keep_to(None, false);
-        all.final_reads.done(read, all.load.workload, &outcome);
+        let has_failed =
+            read.is_required() && !matches!(completion.outcome, workloads::Outcome::Ok(_));
+        all.final_reads.done(read, all.load.workload, &completion);
+        // This client's node may refuse all reads. A growing pause gives every other client a turn.
+        self.pause_ms = if has_failed {
+            (2 * self.pause_ms).clamp(2 * IDLE_POLL_MS, RETRY_PAUSE_MAX_MS)
+        } else {
+            0
+        };
+        let until = Instant::now() + Duration::from_millis(self.pause_ms);
+        while Instant::now() < until && !all.final_reads.are_over() {
+            tokio::time::sleep(Duration::from_millis(IDLE_POLL_MS)).await;
+        }
         Ok(())
     }
 
@@ -334,7 +368,7 @@ impl ClientLoop {
         &mut self,
         all: &Clients<'_>,
         invocation: &workloads::Invocation,
-    ) -> Result<workloads::Outcome, RecordError> {
+    ) -> Result<workloads::Completion, RecordError> {
         let process = self.process;
         all.recorder.invoke(Invocation {
             process,
@@ -343,7 +377,7 @@ impl ClientLoop {
             value: invocation.value.clone(),
             node: None,
         })?;
-        let completion = self.client.invoke(invocation).await;
+        let mut completion = self.client.invoke(invocation).await;
         let is_read = all.load.workload.is_read(invocation);
         let (outcome, value, count) = match &completion.outcome {
             workloads::Outcome::Ok(value) => {
@@ -365,9 +399,9 @@ impl ClientLoop {
             key: invocation.key.clone(),
             outcome,
             value,
-            node: completion.node,
+            node: completion.node.take(),
             error: completion.error.clone(),
-            path: completion.path,
+            path: std::mem::take(&mut completion.path),
         };
         let position = self.client.position();
         all.recorder.complete_at(recorded, position)?;
@@ -377,16 +411,26 @@ impl ClientLoop {
                 all.tally.note_refusal(completion.error.clone());
             }
             self.note_doubt(all, invocation, outcome);
+            if let (workloads::Outcome::Ok(result), Some(key)) =
+                (&completion.outcome, &invocation.key)
+                && *result != false.into()
+            {
+                all.first_key.get_or_init(|| key.clone());
+            }
         }
         self.generator.observe(invocation, &completion.outcome);
         if let Some(error) = &completion.error {
             self.generator.observe_error(invocation, error);
         }
         if outcome == Outcome::Info {
-            self.process += u64::from(all.count);
-            self.client.open(self.process);
+            self.retire_process(all);
         }
-        Ok(completion.outcome)
+        Ok(completion)
+    }
+
+    fn retire_process(&mut self, all: &Clients<'_>) {
+        self.process += u64::from(all.count);
+        self.client.open(self.process);
     }
 
     /// Remembers a key whose change may not have reached every node.

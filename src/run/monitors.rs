@@ -7,4 +7,5 @@ pub mod logs;
 pub mod outages;
 pub mod readiness;
 pub mod replicas;
+pub mod starts;
 mod versions;

@@ -18,6 +18,7 @@ mod plays;
 mod rare;
 mod reach;
 pub(crate) mod report;
+mod reservations;
 mod runs;
 mod sequence;
 mod settings;

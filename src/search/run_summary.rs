@@ -12,7 +12,9 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::exit::Exit;
 use crate::judge::coverage::aims::Aims;
+use crate::judge::crashes::CrashCount;
 use crate::judge::judgement::lacking_kinds;
+use crate::judge::obligations::{Account, Status};
 use crate::judge::outcome::Outcome;
 use crate::notes::Note;
 use crate::notes::files::FileOperations;
@@ -82,6 +84,12 @@ pub struct RunSummary {
     /// The unexercised fault kinds, if they are the only obstacle to a valid verdict.
     #[serde(default)]
     pub lacking: Vec<String>,
+    /// The obligations that are open or waived, unless the run is invalid.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) obligations: Vec<Account>,
+    /// The crashes and other exits of its nodes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) crashes: Vec<CrashCount>,
     /// How many operations were recorded.
     pub operations: u64,
     /// When the run began, unless an earlier release made it.
@@ -140,6 +148,8 @@ impl Default for RunSummary {
             failure: None,
             unavailable: Vec::new(),
             lacking: Vec::new(),
+            obligations: Vec::new(),
+            crashes: Vec::new(),
             operations: 0,
             began: None,
             elapsed_ms: 0,
@@ -178,6 +188,8 @@ impl RunSummary {
             self.verdict = Verdict::Valid;
             self.reason = Some(format!("no effect of {kinds} here, but in other runs"));
             self.text = None;
+            self.obligations
+                .retain(|account| account.status != Status::Open);
         }
         is_excused
     }
@@ -236,9 +248,20 @@ impl RunSummary {
         let judged = outcome.judged.as_ref();
         let is_valid = outcome.verdict() == Verdict::Valid;
         let text = if is_valid { None } else { outcome.text() };
-        let aims = judged.map_or_else(Aims::default, |it| Aims::of(&outcome.plan, &it.0));
+        // In a run that was set up wrongly, a fault may not have been what it seems.
+        let aims = judged
+            .filter(|_| outcome.exit() != Exit::NotRun)
+            .map_or_else(Aims::default, |it| Aims::of(&outcome.plan, &it.0));
         let (scenarios, reached) = aims.scenes.into_iter().unzip();
+        let mut obligations =
+            judged.map_or_else(Vec::new, |(_, judged)| Account::all(&judged.report.checks));
+        // A violation ends a run early, so what it leaves open says nothing.
+        obligations.retain(|account| {
+            account.status != Status::Discharged && outcome.verdict() != Verdict::Invalid
+        });
         RunSummary {
+            obligations,
+            crashes: judged.map_or_else(Vec::new, |(history, _)| CrashCount::of(history)),
             signature: Signature::of(outcome),
             misses_update: judged.is_some_and(|(_, judged)| misses_update(&judged.report)),
             interrupted: outcome.stopped

@@ -125,6 +125,9 @@ of_each_group {
     /// The log lines that count as failures.
     #[serde(default, skip_serializing_if = "Logs::is_empty")]
     pub logs: Logs,
+    /// The crashes that are no violation.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub crashes: Crashes,
     /// The log lines that tell of roles, votes and snapshots.
     #[serde(default, skip_serializing_if = "is_default")]
     pub events: Events,
@@ -388,6 +391,17 @@ impl Logs {
         };
         any(&self.failures) && !any(&self.except)
     }
+}
+
+/// The crashes of nodes.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
+pub struct Crashes {
+    /// Patterns for crashes that are only counted. Each is searched in a crash's message and top
+    /// frame, as the verdict prints them. For any other exit, it is searched in the last log line.
+    pub tolerate: Vec<Pattern>,
 }
 
 impl Default for Ready {

@@ -348,6 +348,15 @@ fn a_node_that_does_not_keep_to_the_protocol_is_named() {
             &["node n0 ended by itself with exit status 0"],
         ),
     ];
+    let crash = format!("{AFTER_INIT}echo 'panic: no topology' >&2\nexit 2\n");
+    let options = "-w echo --node-count 1 --time-limit 20 --rate 50 --init-timeout 60s";
+    run(
+        store().path(),
+        &program(folder.path(), "crashes", &crash),
+        options,
+    )
+    .expect(1)
+    .says(&["INVALID: n0 crashed: panic: no topology"]);
     for (name, lines, said) in rows {
         let store = store();
         let program = program(folder.path(), name, lines);

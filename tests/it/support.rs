@@ -1,6 +1,7 @@
 //! Shared test support: the real binary with a timeout, temporary stores and checks for leftovers.
 
 pub mod docker_engine;
+pub mod flawed_store;
 pub mod ssh_hosts;
 
 use std::ffi::OsStr;

@@ -69,6 +69,14 @@ impl KeyRing {
         )
     }
 
+    /// Replaces this key now, if it is the first of its slot and still in use.
+    #[doc(hidden)]
+    pub fn retire(&self, key: &Value) {
+        if let Some(slot) = (0..self.slots()).find(|slot| self.key(*slot, 0) == *key) {
+            self.begun[slot as usize].fetch_max(self.ops_per_key, Ordering::Relaxed);
+        }
+    }
+
     /// Returns up to `keys_max` used keys, starting with the newest generation of every slot.
     pub fn used(&self, keys_max: usize) -> Vec<Value> {
         let counts = self.begun.iter().map(|begun| begun.load(Ordering::Relaxed));

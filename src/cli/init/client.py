@@ -20,7 +20,7 @@ class Fail(Exception):
 
 
 class Info(Exception):
-    """The outcome is unknown. Always safe to report. Do not retry: that would be a second operation."""
+    """The outcome is unknown. Not for a missing key. Do not retry: that would be a second operation."""
 
 
 class Client:

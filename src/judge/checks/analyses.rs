@@ -4,7 +4,7 @@ use checkers::analyses::Analysis;
 use checkers::results::Check;
 use checkers::{JudgeError, Verdict};
 
-use super::{Checker, Method, Scope, Search};
+use super::{Checker, Method, Obligation, Scope, Search};
 use crate::judge::promise::Promise;
 use crate::judge::record::Record;
 use crate::plan::named_models;
@@ -13,6 +13,7 @@ pub(super) const CHECK: Checker = Checker {
     name: "analyses",
     applies: |record| !record.criteria.analyses.is_empty(),
     concern: None,
+    discharges: Some(Obligation::Consistency),
     scope: Scope::Part,
     method: Method::Search(analyses),
 };

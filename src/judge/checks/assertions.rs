@@ -9,7 +9,7 @@ use checkers::results::{Check, Concern};
 use histories::{Event, FaultSpan};
 
 use super::node_exits::may_end;
-use super::{Checker, Method, Scope};
+use super::{Checker, Method, Obligation, Scope};
 use crate::judge::record::Record;
 use crate::notes::inside::{Assertions, FailedAssertion};
 use crate::notes::{Note, Noted};
@@ -21,6 +21,7 @@ pub(super) const CHECK: Checker = Checker {
     name: NAME,
     applies: |record| record.has::<Assertions>() || record.has::<FailedAssertion>(),
     concern: Some((Verdict::Invalid, Concern::NodeState)),
+    discharges: Some(Obligation::Assertions),
     scope: Scope::WholeRun,
     method: Method::Read(assertions),
 };

@@ -4,7 +4,7 @@ use checkers::results::Check;
 use checkers::{Contention, Verdict};
 use histories::{History, RunInfo};
 
-use super::{Checker, Method, Scope, drivers, protocol};
+use super::{Checker, Method, Obligation, Scope, drivers, protocol};
 use crate::judge::coverage;
 use crate::judge::record::Record;
 use crate::notes::drivers::TestsOver;
@@ -18,6 +18,7 @@ pub(super) const CHECK: Checker = Checker {
     name: NAME,
     applies: |_| true,
     concern: None,
+    discharges: Some(Obligation::Exercise),
     scope: Scope::Part,
     method: Method::Read(assumptions),
 };

@@ -16,6 +16,7 @@ pub(super) const CHECK: Checker = Checker {
     name: NAME,
     applies: |_| true,
     concern: Some((Verdict::Invalid, Concern::Liveness)),
+    discharges: None,
     scope: Scope::WholeRun,
     method: Method::Read(|record| availability(&record.nemesis, &record.operations)),
 };

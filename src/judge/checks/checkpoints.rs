@@ -18,6 +18,7 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| record.has::<Checkpoint>(),
     // It says why the later faults never came.
     concern: Some((Verdict::Unknown, Concern::Liveness)),
+    discharges: None,
     scope: Scope::WholeRun,
     method: Method::Read(checkpoints),
 };

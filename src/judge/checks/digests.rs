@@ -15,6 +15,7 @@ pub(super) const CHECK: Checker = Checker {
     name: NAME,
     applies: |record| record.has::<Sampled>(),
     concern: Some((Verdict::Invalid, Concern::NodeState)),
+    discharges: None,
     scope: Scope::WholeRun,
     method: Method::Read(digests),
 };

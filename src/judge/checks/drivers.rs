@@ -6,7 +6,7 @@ use checkers::Verdict;
 use checkers::results::{Check, Concern};
 use histories::Event;
 
-use super::{Checker, Method, Scope};
+use super::{Checker, Method, Obligation, Scope};
 use crate::judge::record::Record;
 use crate::notes::drivers::{TestEnd, TestEnded, Tests, TestsOver};
 use crate::notes::inside::Assertions;
@@ -19,6 +19,7 @@ pub(super) const CHECK: Checker = Checker {
     name: NAME,
     applies: |record| record.has::<Tests>(),
     concern: Some((Verdict::Invalid, Concern::Crash)),
+    discharges: Some(Obligation::Tests),
     scope: Scope::WholeRun,
     method: Method::Read(tests),
 };

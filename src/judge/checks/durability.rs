@@ -10,6 +10,7 @@ pub(super) const CHECK: Checker = Checker {
         record.conventions.reads_transactions_back && record.criteria.has_transactions()
     },
     concern: None,
+    discharges: None,
     scope: Scope::Part,
     method: Method::Read(|record| {
         Some(checkers::analyses::durability(

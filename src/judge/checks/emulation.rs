@@ -13,6 +13,7 @@ pub(super) const CHECK: Checker = Checker {
     name: NAME,
     applies: |record| record.has::<Emulation>(),
     concern: Some((Verdict::Unknown, Concern::ClientData)),
+    discharges: None,
     scope: Scope::WholeRun,
     method: Method::Read(emulation),
 };

@@ -14,6 +14,7 @@ pub(super) const CHECK: Checker = Checker {
     name: NAME,
     applies: |record| record.has::<Disturbance>(),
     concern: None,
+    discharges: None,
     scope: Scope::WholeRun,
     method: Method::Read(environment),
 };

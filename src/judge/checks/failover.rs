@@ -5,7 +5,7 @@ use faults::evidence::Parameters;
 use faults::kinds::Kind;
 use histories::FaultSpan;
 
-use super::{Checker, Method, Scope};
+use super::{Checker, Method, Obligation, Scope};
 use crate::judge::record::Record;
 use crate::notes::setup::Failover;
 use crate::units::{amount, span};
@@ -16,6 +16,7 @@ pub(super) const CHECK: Checker = Checker {
     name: NAME,
     applies: |record| record.has::<Failover>(),
     concern: None,
+    discharges: Some(Obligation::Failover),
     scope: Scope::WholeRun,
     method: Method::Read(failover),
 };

@@ -12,8 +12,10 @@ pub(super) fn join(results: impl IntoIterator<Item = (Option<String>, Check)>) -
         }
         checks.push(check);
     }
-    let worst = checks.iter().map(|it| it.verdict).max()?;
-    let mut joined = checks.remove(checks.iter().position(|it| it.verdict == worst)?);
+    // A valid result with a reason has a reservation, which must stay.
+    let rank = |check: &Check| (check.verdict, check.reason.is_some());
+    let worst = checks.iter().map(rank).max()?;
+    let mut joined = checks.remove(checks.iter().position(|check| rank(check) == worst)?);
     for check in checks {
         joined
             .details
@@ -59,9 +61,9 @@ mod tests {
                 Valid,
             ),
             ("terms", format!("{a1}; {n1}; groups 7"), Unknown),
-            ("nodes", format!("{follows}; {nodes}"), Valid),
+            ("membership", format!("{follows}; {nodes}"), Valid),
             (
-                "nodes",
+                "membership",
                 format!("{follows}; role {{:node :a2 :leads false}}; {nodes}"),
                 Unknown,
             ),

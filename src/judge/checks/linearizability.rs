@@ -3,7 +3,7 @@
 use checkers::JudgeError;
 use checkers::results::Check;
 
-use super::{Checker, Method, Scope, Search};
+use super::{Checker, Method, Obligation, Scope, Search};
 use crate::judge::record::Record;
 
 pub(crate) const NAME: &str = "linearizability";
@@ -12,6 +12,7 @@ pub(super) const CHECK: Checker = Checker {
     name: NAME,
     applies: |record| record.criteria.has_any_model(),
     concern: None,
+    discharges: Some(Obligation::Consistency),
     scope: Scope::Part,
     method: Method::Search(linearizability),
 };

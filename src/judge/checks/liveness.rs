@@ -12,7 +12,7 @@ use checkers::results::{Check, Concern};
 use faults::kinds::Kind;
 use histories::FaultSpan;
 
-use super::{Checker, Method, Scope, failover};
+use super::{Checker, Method, Obligation, Scope, failover};
 use crate::judge::record::Record;
 use crate::judge::rules::stalled;
 use crate::notes::stall::Stall;
@@ -26,6 +26,7 @@ pub(super) const CHECK: Checker = Checker {
     name: NAME,
     applies: |record| record.has::<Liveness>(),
     concern: Some((Verdict::Invalid, Concern::Liveness)),
+    discharges: Some(Obligation::Liveness),
     scope: Scope::WholeRun,
     method: Method::Read(liveness),
 };

@@ -16,6 +16,7 @@ pub(super) const CHECK: Checker = Checker {
     name: NAME,
     applies: |record| record.has::<LogFailures>(),
     concern: Some((Verdict::Invalid, Concern::Crash)),
+    discharges: None,
     scope: Scope::WholeRun,
     method: Method::Read(logs),
 };

@@ -1,23 +1,24 @@
 //! Checks that every node ran until it was killed or a fault justified its exit.
 //!
-//! Any other exit gives `unknown`: the user must find out whether it was a bug or a lack of memory
-//! or disk space. Exits that a restart policy covers are only counted, unless they form a loop.
+//! A crash is a violation. Any other exit gives `unknown`: the user must find out whether it was a
+//! bug or a lack of memory or disk space. Exits that a restart policy covers are only counted, unless
+//! they form a loop.
 
 mod restarts;
-
-use std::collections::BTreeMap;
 
 use checkers::Verdict;
 use checkers::results::Check;
 use checkers::results::Concern;
+use cluster::crash::Class;
 use faults::evidence::FailpointHit;
 use faults::kinds::Kind;
-use histories::{FaultSpan, Point};
+use histories::{Event, FaultSpan, Point};
+use indexmap::IndexMap;
 
-use super::{Checker, Method, Scope};
+use super::{Checker, Method, Obligation, Scope};
+use crate::judge::crashes::{Incident, Standing};
 use crate::judge::record::Record;
 use crate::notes::Noted;
-use crate::notes::incidents::NodeExit;
 use crate::units::amount;
 use restarts::Restarts;
 
@@ -27,66 +28,123 @@ pub(super) const CHECK: Checker = Checker {
     name: NAME,
     applies: |record| record.is_run(),
     concern: Some((Verdict::Unknown, Concern::Crash)),
+    discharges: Some(Obligation::Exits),
     scope: Scope::WholeRun,
     method: Method::Read(node_exits),
 };
 
 /// The maximum delay between a node's exit and its detection.
-const NOTICED_LIMIT_NS: u64 = 1_000_000_000;
+pub(crate) const NOTICED_LIMIT_NS: u64 = 1_000_000_000;
+
+/// How many different exits and reports are quoted with their lines.
+const QUOTED_MAX: usize = 5;
 
 fn node_exits(record: &Record<'_>) -> Option<Check> {
-    let (mut check, mut details) = (Check::valid(NAME), Vec::new());
-    let (mut restarts, mut crashes) = (Restarts::default(), BTreeMap::new());
-    for exit in record.notes::<NodeExit>() {
-        let excuse = record.faults.iter().find(|it| is_excused_by(&exit, it));
-        if let Ok(note) = &exit.note
-            && restarts.add(note, exit.time_ns, excuse.is_some(), &record.faults)
-        {
-            continue;
-        }
-        let exit = exit.note.unwrap_or_else(|value| NodeExit {
-            text: value.to_string(),
-            ..NodeExit::default()
-        });
-        match excuse {
-            // The stack of a panic that was asked for says nothing.
-            Some(fault) if has_crashed(fault, &exit.node) => {
-                *crashes.entry(exit.node).or_default() += 1;
-            }
-            Some(FaultSpan { id, kind, .. }) => {
-                details.push(format!("under fault {id} ({kind}): {}", exit.text));
-            }
-            None => {
-                if check.verdict == Verdict::Valid {
-                    check = Check::unknown(NAME, exit.summary())
-                        .with_hint("the node's logs are in the run folder");
-                }
-                details.push(exit.text);
-            }
-        }
-    }
-    details.extend(
-        crashes.iter().map(|(node, count)| {
-            format!("{node} exited {} at a failpoint", amount(*count, "time"))
-        }),
-    );
-    details.extend(restarts.details());
+    let incidents = Incident::all(&record.nemesis, &record.faults);
+    let restarts = Restarts::among(&incidents, &record.faults);
+    let first = |standing| {
+        incidents
+            .iter()
+            .find(|incident| incident.standing == standing)
+    };
+    let given_up = incidents.iter().find_map(|Incident { note, .. }| {
+        Some(format!(
+            "{} cannot start again: it exited soon after each of {} starts, so the run ended",
+            note.node, note.failed_starts?
+        ))
+    });
+    let check = match (
+        first(Standing::Violation),
+        first(Standing::Unexplained),
+        &given_up,
+    ) {
+        (Some(crash), ..) => Check::invalid(NAME, crash.headline())
+            .with_concern(Concern::Crash)
+            .with_hint(hint(crash)),
+        (_, Some(exit), _) => Check::unknown(NAME, exit.headline()).with_hint(hint(exit)),
+        (.., Some(reason)) => Check::unknown(NAME, reason),
+        _ => Check::valid(NAME),
+    };
+    let mut details = quotes(&incidents);
+    details.extend(given_up.into_iter().chain(restarts.details()));
     let looped = restarts
         .worst_loop()
         .filter(|it| it.verdict > check.verdict);
     Some(looped.unwrap_or(check).with_details(details))
 }
 
-/// Returns whether this fault explains the node's exit.
-fn is_excused_by(exit: &Noted<NodeExit>, fault: &FaultSpan) -> bool {
-    let Ok(NodeExit { node, died_of, .. }) = &exit.note else {
-        return false;
+/// Returns the crash that violates this check, by itself or in a loop.
+pub(crate) fn blamed<'a>(nemesis: &[Event], faults: &'a [FaultSpan]) -> Option<Incident<'a>> {
+    let incidents = Incident::all(nemesis, faults);
+    let loop_ns = Restarts::among(&incidents, faults).violation_ns();
+    let blamed = incidents.into_iter().filter(|incident| {
+        let is_in_loop = Some(incident.at_ns) == loop_ns && incident.note.crash.is_some();
+        incident.standing == Standing::Violation || is_in_loop
+    });
+    blamed.min_by_key(|incident| incident.standing)
+}
+
+fn hint(incident: &Incident<'_>) -> String {
+    let Some(crash) = &incident.note.crash else {
+        return "the node's logs are in the run folder".to_owned();
     };
-    may_end(fault, node, exit) || *died_of == Some(fault.id)
+    match (crash.class, incident.doubt) {
+        (Class::MemoryError, _) if crash.frame.is_none() => {
+            "no fault justifies a memory error; a build with -fsanitize=address names its line"
+                .to_owned()
+        }
+        (Class::MemoryError, _) => "no fault justifies a memory error".to_owned(),
+        (Class::Exhaustion, _) => "see whether the machine lacked memory or disk space".to_owned(),
+        (_, Some(FaultSpan { id, kind, .. })) => {
+            format!("a correct node may stop too after fault {id} ({kind}); run without it to tell")
+        }
+        _ => "if it is meant to stop so, add a pattern to `crashes.tolerate` in the definition"
+            .to_owned(),
+    }
+}
+
+/// Describes each node's different incidents, the gravest first. Restarts have their own lines.
+fn quotes(incidents: &[Incident<'_>]) -> Vec<String> {
+    let mut different: IndexMap<_, (&Incident<'_>, u64)> = IndexMap::new();
+    for incident in incidents
+        .iter()
+        .filter(|incident| incident.note.restarted.is_none())
+    {
+        let identity = (incident.standing != Standing::Failpoint).then(|| incident.identity());
+        let key = (incident.standing, &incident.note.node, identity);
+        let (_, count) = different.entry(key).or_insert((incident, 0));
+        *count = count.saturating_add(incident.count);
+    }
+    different.sort_by_key(|(standing, ..), _| *standing);
+    let mut quoted = Vec::new();
+    let lines = different
+        .into_iter()
+        .map(|((standing, node, identity), (incident, count))| {
+            let times = amount(count, "time");
+            let context = match (standing, incident.fault) {
+                // The stack of a panic that was asked for says nothing.
+                (Standing::Failpoint, _) => return format!("{node} exited {times} at a failpoint"),
+                (Standing::Pattern, _) => format!("{standing}: "),
+                (_, Some(FaultSpan { id, kind, .. })) => format!("under fault {id} ({kind}): "),
+                _ => String::new(),
+            };
+            let is_new = incident.note.crash.is_none() || !quoted.contains(&identity);
+            let text = if is_new && quoted.len() < QUOTED_MAX {
+                quoted.push(identity);
+                incident.note.text.clone()
+            } else {
+                incident.headline()
+            };
+            match count {
+                1 => format!("{context}{text}"),
+                _ => format!("{times}, the first: {context}{text}"),
+            }
+        });
+    lines.collect()
 }
 
 /// Returns whether a correct node may give up under this fault, at the time of a note.
-pub(super) fn may_end<N>(fault: &FaultSpan, node: &str, noted: &Noted<N>) -> bool {
+pub(crate) fn may_end<N>(fault: &FaultSpan, node: &str, noted: &Noted<N>) -> bool {
     let Ok(kind) = fault.kind.parse::<Kind>() else {
         return false;
     };
@@ -104,7 +162,7 @@ pub(super) fn may_end<N>(fault: &FaultSpan, node: &str, noted: &Noted<N>) -> boo
 }
 
 /// Returns whether the evidence of a healed fault shows that it crashed the node at a failpoint.
-fn has_crashed(fault: &FaultSpan, node: &str) -> bool {
+pub(crate) fn has_crashed(fault: &FaultSpan, node: &str) -> bool {
     FailpointHit::on(node, &fault.heal_evidence).is_some_and(|it| it.crashed)
 }
 

@@ -1,5 +1,4 @@
-//! Checks that every node serves after healing, unless its disk was corrupted. If nodes report
-//! their leader, also checks that each one led or followed at some point.
+//! Checks that every node serves after healing, unless its disk was corrupted.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +8,7 @@ use checkers::results::Concern;
 use faults::kinds::Kind;
 use histories::{FaultSpan, Operations, Outcome};
 
-use super::{Checker, Method, Scope};
+use super::{Checker, Method, Obligation, Scope};
 use crate::judge::record::Record;
 use crate::judge::rules::RUN_LESS;
 use crate::notes::ending::Nodes;
@@ -22,6 +21,7 @@ pub(super) const CHECK: Checker = Checker {
     name: NAME,
     applies: |record| record.has::<Nodes>(),
     concern: Some((Verdict::Invalid, Concern::Liveness)),
+    discharges: Some(Obligation::Readiness),
     scope: Scope::WholeRun,
     method: Method::Read(nodes),
 };
@@ -33,23 +33,14 @@ fn nodes(record: &Record<'_>) -> Option<Check> {
     let Some(noted) = record.note::<Nodes>() else {
         return Some(Check::unknown(NAME, "the nodes' reports are missing"));
     };
-    let roles = record
-        .groups
-        .iter()
-        .map(|it| Roles::of_group(&record.nemesis, it));
-    let unjoined = Vec::from_iter(roles.flat_map(|it| unjoined(&it)));
     let refused = refused(&record.operations);
     let (mut dead, mut details, mut cause) = (Vec::new(), Vec::new(), None);
-    let mut starved = Vec::new();
+    let (mut starved, mut slow) = (Vec::new(), Vec::new());
     for (node, why) in noted.problems.iter() {
         let Some(why) = why else {
-            let but = match (unjoined.contains(&node.to_owned()), refused.get(node)) {
-                (true, _) => ", and never led or followed a leader".to_owned(),
-                (_, Some(count)) => {
-                    format!(", and acknowledged none of {}", amount(*count, "operation"))
-                }
-                _ => String::new(),
-            };
+            let but = refused.get(node).map_or_else(String::new, |count| {
+                format!(", and acknowledged none of {}", amount(*count, "operation"))
+            });
             details.push(format!("{node} serves{but}"));
             continue;
         };
@@ -66,6 +57,11 @@ fn nodes(record: &Record<'_>) -> Option<Check> {
         details.extend(last.map(|lines| format!("its log ends with: {lines}")));
         if !is_damaged && noted.starved.iter().any(|it| it == node) {
             starved.push(node);
+        } else if !is_damaged
+            && noted.late.iter().any(|late| late == node)
+            && answers_others(record, node)
+        {
+            slow.push(node);
         } else if !is_damaged {
             let line =
                 last.and_then(|lines| lines.split(" | ").find(|line| looks_like_error(line)));
@@ -73,24 +69,24 @@ fn nodes(record: &Record<'_>) -> Option<Check> {
             dead.push(node);
         }
     }
-    let check = match (&dead[..], &unjoined[..]) {
-        ([], _) if !starved.is_empty() => {
+    let check = match &dead[..] {
+        [] if !starved.is_empty() => {
             let reason = format!(
                 "the probe of {} ran out of time, but the machine was overloaded",
                 starved.join(", ")
             );
             Check::unknown(NAME, reason).with_hint(RUN_LESS)
         }
-        ([], []) => Check::valid(NAME),
-        ([], unjoined) => {
+        [] if !slow.is_empty() => {
             let reason = format!(
-                "{} never led or followed a leader: the cluster may have been smaller than it seems",
-                unjoined.join(", ")
+                "the probe of {} ran out of time, but other requests were answered",
+                slow.join(", ")
             );
             Check::unknown(NAME, reason)
-                .with_hint("see in the nodes' logs whether they have joined")
+                .with_hint("give `ready.ask` a request that takes under 5 s")
         }
-        (dead, _) => {
+        [] => Check::valid(NAME),
+        dead => {
             let do_not = match dead.len() {
                 1 => "does not",
                 _ => "do not",
@@ -131,17 +127,22 @@ fn refused(operations: &Operations<'_>) -> BTreeMap<String, u64> {
     refused.map(|(node, (all, _))| (node, all)).collect()
 }
 
-/// Returns the responsive nodes that never led or followed. Empty if no node reports its leader.
-fn unjoined(roles: &Roles) -> Vec<String> {
-    let mut belongs: BTreeMap<&str, bool> = BTreeMap::new();
-    for role in roles.said.iter().filter(|role| role.answers) {
-        *belongs.entry(&role.node).or_default() |= role.leads || role.follows.is_some();
-    }
-    if roles.said.iter().all(|role| role.follows.is_none()) {
-        return Vec::new();
-    }
-    let unjoined = belongs.into_iter().filter(|(_, belongs)| !belongs);
-    unjoined.map(|(node, _)| node.to_owned()).collect()
+/// Returns whether a node told its role in the end, or answered or redirected a client after its probe.
+fn answers_others(record: &Record<'_>, node: &str) -> bool {
+    let probed = record
+        .notes::<Nodes>()
+        .last()
+        .map_or(u64::MAX, |noted| noted.index);
+    let groups = record.groups.iter();
+    let roles = groups.flat_map(|group| Roles::of_group(&record.nemesis, group).said);
+    let last_role = roles.rev().find(|role| role.node == node);
+    last_role.is_some_and(|role| role.answers)
+        || record.operations.iter().any(|operation| {
+            let mut asked = operation.path.iter().chain(&operation.node);
+            operation.outcome == Outcome::Ok
+                && operation.invoked.index > probed
+                && asked.any(|name| **name == *node)
+        })
 }
 
 #[cfg(test)]
@@ -158,20 +159,15 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_never_had_a_leader_may_not_belong_to_the_cluster() {
-        for (first, second, expected) in [
-            (":n3", "nil", Verdict::Unknown),
-            (":n3", ":n3", Verdict::Valid),
-            // No node reports its leader.
-            ("nil", "nil", Verdict::Valid),
+    fn a_slow_probe_blames_no_node_that_answers_others() {
+        for (late, sequel, expected) in [
+            (":n1", "n1 read nil -> 1", Verdict::Unknown),
+            (":n1", "role {:node :n1 :leads false}", Verdict::Unknown),
+            (":n1", "n2 read nil -> 1", Verdict::Invalid),
+            ("", "n1 read nil -> 1", Verdict::Invalid),
         ] {
-            let steps = format!(
-                "
-                role {{:node :n1 :leads false :follows {first}}}
-                role {{:node :n2 :leads false}}
-                role {{:node :n2 :leads false :follows {second}}}
-                nodes {{:problems {{:n1 nil :n2 nil}}}}"
-            );
+            let steps =
+                format!("n1 write 1\nnodes {{:problems {{:n1 :why}} :late [{late}]}}\n{sequel}");
             assert_eq!(verdict(NAME, &steps), Some(expected), "{steps}");
         }
     }

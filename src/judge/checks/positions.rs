@@ -13,6 +13,7 @@ pub(super) const CHECK: Checker = Checker {
     name: NAME,
     applies,
     concern: None,
+    discharges: None,
     scope: Scope::Part,
     method: Method::Search(positions),
 };

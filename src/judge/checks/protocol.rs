@@ -14,6 +14,7 @@ pub(super) const CHECK: Checker = Checker {
     name: NAME,
     applies: |record| record.has::<Messages>(),
     concern: None,
+    discharges: None,
     scope: Scope::WholeRun,
     method: Method::Read(protocol),
 };

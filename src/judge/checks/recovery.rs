@@ -3,26 +3,32 @@
 use std::collections::BTreeMap;
 
 use checkers::Verdict;
-use checkers::results::Check;
+use checkers::results::{Check, Concern};
+use faults::kinds::Kind;
 use histories::Outcome;
 
-use super::{Checker, Method, Scope};
+use super::read_back::ABSENT_KEY_HINT;
+use super::{Checker, Method, Obligation, Scope};
 use crate::judge::record::Record;
-use crate::notes::ending::{Nodes, Recovery};
+use crate::judge::rules::stalled;
+use crate::notes::ending::{Nodes, ReadBack, Recovery};
 
 pub(crate) const NAME: &str = "recovery";
 
 pub(super) const CHECK: Checker = Checker {
     name: NAME,
-    applies: |record| record.is_run() && (!record.has_only_tests() || record.has::<Recovery>()),
+    applies: |record| record.has::<Recovery>(),
     concern: None,
+    discharges: Some(Obligation::Recovery),
     scope: Scope::WholeRun,
     method: Method::Read(recovery),
 };
 
 fn recovery(record: &Record<'_>) -> Option<Check> {
-    let unchecked = || Check::unknown(NAME, "the run ended before recovery could be checked");
-    let mut check = checkers::analyses::recovery(&record.nemesis).unwrap_or_else(unchecked);
+    let mut check = checkers::analyses::recovery(&record.nemesis)?;
+    if check.verdict == Verdict::Valid {
+        check = without_reads(record).unwrap_or(check);
+    }
     if record.has_only_tests() {
         check
             .details
@@ -32,6 +38,38 @@ fn recovery(record: &Record<'_>) -> Option<Check> {
         check.details.extend(last_errors(record));
     }
     Some(check)
+}
+
+/// Judges a cluster that took an update again, but answered none of the final reads.
+fn without_reads(record: &Record<'_>) -> Option<Check> {
+    let reads = record
+        .note()
+        .filter(|reads: &ReadBack| reads.keys > 0 && reads.answers == 0)?;
+    if let Some(stall) = reads.stall.filter(|stall| stall.is_severe()) {
+        return Some(stalled(NAME, stall));
+    }
+    let reason = format!(
+        "after every fault was healed, the cluster took updates but answered no read for {} ms{}",
+        reads.limit_ms,
+        String::from_iter(reads.error.map(|error| format!(": {error}")))
+    );
+    // The system is to blame only if the client understands both answers that a read can have.
+    let has_read = |is_absent: bool| {
+        record.operations.iter().any(|operation| {
+            operation.outcome == Outcome::Ok
+                && record.is_read(&operation)
+                && operation.output.is_nil() == is_absent
+        })
+    };
+    let is_damaged =
+        (record.faults.iter()).any(|fault| fault.kind.parse().is_ok_and(Kind::damage_lasts));
+    Some(if is_damaged {
+        Check::unknown(NAME, reason).with_hint("a node may refuse to read damaged files")
+    } else if has_read(true) && has_read(false) {
+        Check::invalid(NAME, reason).with_concern(Concern::Liveness)
+    } else {
+        Check::unknown(NAME, reason).with_hint(ABSENT_KEY_HINT)
+    })
 }
 
 /// Returns whether the cluster served again in time.

@@ -4,7 +4,7 @@ use checkers::Verdict;
 use checkers::results::{Check, Concern};
 use histories::History;
 
-use super::{Checker, Method, Scope, groups};
+use super::{Checker, Method, Obligation, Scope, groups};
 use crate::judge::record::Record;
 use crate::notes::Note;
 use crate::notes::ending::Replicas;
@@ -15,6 +15,7 @@ pub(super) const CHECK: Checker = Checker {
     name: NAME,
     applies: |record| record.has::<Replicas>(),
     concern: None,
+    discharges: Some(Obligation::Replicas),
     scope: Scope::Part,
     method: Method::Read(replicas),
 };

@@ -25,6 +25,7 @@ pub(super) const CHECK: Checker = Checker {
     name: NAME,
     applies: |record| record.is_run(),
     concern: Some((Verdict::Invalid, Concern::NodeState)),
+    discharges: None,
     scope: Scope::WholeRun,
     method: Method::Read(terms),
 };

@@ -8,7 +8,7 @@ use faults::kinds::{Family, Kind};
 use histories::{FaultSpan, Operation, Outcome};
 
 use super::fsync::failed_fsync;
-use super::inside::{self, FAILED_ASSERTION, FAILED_TEST};
+use super::inside::{self, CRASH, FAILED_ASSERTION, FAILED_TEST};
 use super::onset::{self, AFTERMATH_NS, Onset};
 use super::protocol;
 use super::repeats::{applied_twice, rewritten, shows};
@@ -30,6 +30,7 @@ const ERROR_COLUMNS_MAX: usize = 60;
 /// All causes, the most specific first.
 pub(super) const ALL: &[(&str, Test)] = &[
     (FAILED_ASSERTION, |it| inside::finding(it, FAILED_ASSERTION)),
+    (CRASH, |scene| inside::finding(scene, CRASH)),
     (FAILED_TEST, |it| inside::finding(it, FAILED_TEST)),
     ("failed-write", failed_write),
     ("failed-fsync", failed_fsync),

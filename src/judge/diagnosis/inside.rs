@@ -1,16 +1,20 @@
 //! The causes that the system and its tests report themselves.
 
 use super::causes::Finding;
-use super::scene::Scene;
-use crate::judge::checks::{assertions, drivers};
+use super::protocol::failed_restart;
+use super::scene::{Scene, begin_ns};
+use crate::judge::checks::{assertions, drivers, node_exits};
+use crate::units::seconds;
 
 pub(crate) const FAILED_ASSERTION: &str = "failed-assertion";
 pub(crate) const FAILED_TEST: &str = "failed-test";
+pub(crate) const CRASH: &str = "crash";
 
-/// The first failed assertion without an excuse, or else the first failed test.
+/// The first failed assertion without an excuse, or else the crash that heads the report, or else
+/// the first failed test.
 pub(crate) struct Reported {
     pub cause: &'static str,
-    /// The assertion's message, or the test's name.
+    /// The assertion's message, the crash's identity or the test's name.
     pub name: String,
     pub from_ns: u64,
     pub to_ns: u64,
@@ -55,7 +59,32 @@ impl Scene<'_> {
                 to_ns: first.to_ns,
             })
         };
-        of_assertion().or_else(of_test)
+        let of_crash = || {
+            let check = self.violated(node_exits::NAME)?;
+            self.report.leading().filter(|leading| *leading == check)?;
+            let faults = self.history.faults();
+            let first = node_exits::blamed(&self.nemesis, &faults)?;
+            let mut facts = vec![format!("At {}, {}", seconds(first.at_ns), first.headline())];
+            // For a crash at a start, it matters how the node had been ended.
+            if let Some((node, fault)) = self.fatal_crash()
+                && node == first.note.node
+                && begin_ns(fault) <= first.at_ns
+            {
+                facts.extend(
+                    failed_restart(self)
+                        .into_iter()
+                        .flat_map(|(title, more)| [vec![title], more].concat()),
+                );
+            }
+            Some(Reported {
+                cause: CRASH,
+                finding: ("A node crashed".to_owned(), facts),
+                name: first.identity(),
+                from_ns: first.at_ns,
+                to_ns: first.at_ns,
+            })
+        };
+        of_assertion().or_else(of_crash).or_else(of_test)
     }
 }
 

@@ -34,7 +34,14 @@ pub const STARTER: Starter = Starter {
 const DESCRIPTORS_PER_NODE: u64 = 16;
 
 /// Starts every node, and waits until each has answered `init`.
-fn start(&Setup { plan, folder, .. }: &Setup<'_>) -> Result<Started> {
+fn start(
+    &Setup {
+        plan,
+        folder,
+        exits,
+        ..
+    }: &Setup<'_>,
+) -> Result<Started> {
     let options =
         (plan.maelstrom.as_ref()).ok_or_else(|| Error::usage("the plan has no [maelstrom]"))?;
     let name = &plan.workload.name;
@@ -45,6 +52,8 @@ fn start(&Setup { plan, folder, .. }: &Setup<'_>) -> Result<Started> {
     let cluster = Cluster::open(cluster_spec(plan, options, folder), Instant::now())?;
     cluster.nodes().launch_all()?;
     let net = cluster.net().clone();
+    let exits = exits.clone();
+    net.on_exit(Arc::new(move |exit| exits.report(&exit)));
     let introduced = challenge.set_up(&nodes, options.topology, &mut Client::new(&net));
     introduced.map_err(|why| cluster.lost().unwrap_or(why))?;
     // Clients may send requests before the controller sets the exact start time.

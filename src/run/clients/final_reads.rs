@@ -2,13 +2,15 @@
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use histories::Value;
 use parking_lot::Mutex;
-use workloads::{Client, Invocation, Outcome, Workload};
+use workloads::{Client, Completion, Invocation, KeyRing, Outcome, Workload};
 
-/// The maximum number of attempts for a final read.
+use super::tally::Errors;
+
+/// The maximum number of attempts for a client's own final read.
 pub const ATTEMPTS_MAX: u32 = 5;
 /// The maximum number of attempts for a read pinned to one node.
 const ATTEMPTS_THROUGH_MAX: u32 = 2;
@@ -22,6 +24,8 @@ pub struct FinalRead {
     /// Whether that node answers from its own state.
     stale: bool,
     attempt: u32,
+    /// Whether it only shows that the client can see a missing key. It is not recorded.
+    pub is_of_absent_key: bool,
 }
 
 impl FinalRead {
@@ -32,7 +36,24 @@ impl FinalRead {
             through: None,
             stale: false,
             attempt: 1,
+            is_of_absent_key: false,
         }
+    }
+
+    /// Creates a read of a key that no client has used, unless the workload's reads have effects.
+    pub fn of_absent_key(workload: &dyn Workload, used: &KeyRing) -> Option<Self> {
+        let unused = KeyRing::new(used.slots() + 1, 1);
+        unused.take(used.slots());
+        let read = workload.final_reads(&unused).pop()?;
+        (workload.has_pure_reads() || read.is_read_only_txn()).then(|| FinalRead {
+            is_of_absent_key: true,
+            ..FinalRead::anywhere(read)
+        })
+    }
+
+    /// Returns whether the verdict needs its answer. It is then tried until the run gives up.
+    pub fn is_required(&self) -> bool {
+        self.through.is_none()
     }
 
     /// Creates a read pinned to `node`.
@@ -59,15 +80,11 @@ impl FinalRead {
 
     /// Returns the read to queue again after `outcome`, if any.
     fn again(self, workload: &dyn Workload, outcome: &Outcome) -> Option<Self> {
-        let attempts_max = match self.through {
-            Some(_) => ATTEMPTS_THROUGH_MAX,
-            None => ATTEMPTS_MAX,
-        };
         match outcome {
             Outcome::Ok(_) => workload
                 .is_unfinished(&self.invocation, outcome)
                 .then_some(self),
-            _ if self.attempt < attempts_max => Some(FinalRead {
+            _ if self.is_required() || self.attempt < ATTEMPTS_THROUGH_MAX => Some(FinalRead {
                 attempt: self.attempt + 1,
                 ..self
             }),
@@ -82,12 +99,27 @@ pub struct FinalReads {
     waiting: Mutex<VecDeque<FinalRead>>,
     /// The number of reads queued or in flight.
     open: AtomicU64,
+    /// Whether the reads in flight have their last attempt.
+    is_given_up: AtomicBool,
+    pub progress: Mutex<Progress>,
+}
+
+/// How far the required reads have come.
+#[derive(Debug, Default)]
+pub struct Progress {
+    /// How many reads of used keys were answered, and how many of those keys are finished.
+    pub answers: u64,
+    pub keys: u64,
+    pub errors: Errors,
+    pub has_read_absent_key: bool,
+    pub absent_key_errors: Errors,
 }
 
 impl FinalReads {
     /// Adds reads, to be made in this order.
     pub fn add(&self, reads: impl IntoIterator<Item = FinalRead>) {
         let mut waiting = self.waiting.lock();
+        self.is_given_up.store(false, Ordering::Relaxed);
         let before = waiting.len();
         waiting.extend(reads);
         let added = waiting.len() - before;
@@ -99,10 +131,24 @@ impl FinalReads {
         self.waiting.lock().pop_front()
     }
 
-    /// Completes a read, or queues it again if `outcome` calls for that.
-    pub fn done(&self, read: FinalRead, workload: &dyn Workload, outcome: &Outcome) {
-        match read.again(workload, outcome) {
-            Some(again) => self.waiting.lock().push_back(again),
+    /// Completes a read, or queues it again if its outcome calls for that.
+    pub fn done(&self, read: FinalRead, workload: &dyn Workload, completion: &Completion) {
+        let (is_required, is_of_absent_key) = (read.is_required(), read.is_of_absent_key);
+        let again = read.again(workload, &completion.outcome);
+        let mut progress = self.progress.lock();
+        match (&completion.outcome, is_of_absent_key) {
+            _ if !is_required => {}
+            (Outcome::Ok(_), true) => progress.has_read_absent_key = true,
+            (Outcome::Ok(_), false) => {
+                progress.answers += 1;
+                progress.keys += u64::from(again.is_none());
+            }
+            (_, true) => progress.absent_key_errors.add(completion.error.clone()),
+            (_, false) => progress.errors.add(completion.error.clone()),
+        }
+        let mut waiting = self.waiting.lock();
+        match again.filter(|_| !self.is_given_up.load(Ordering::Relaxed)) {
+            Some(again) => waiting.push_back(again),
             None => drop(self.open.fetch_sub(1, Ordering::Relaxed)),
         }
     }
@@ -121,6 +167,7 @@ impl FinalReads {
     pub fn give_up(&self) {
         let mut waiting = self.waiting.lock();
         self.open.fetch_sub(waiting.len() as u64, Ordering::Relaxed);
+        self.is_given_up.store(true, Ordering::Relaxed);
         waiting.clear();
     }
 }
@@ -168,19 +215,31 @@ mod tests {
         }
     }
 
+    fn completed(outcome: Outcome) -> Completion {
+        Completion {
+            outcome,
+            node: None,
+            path: Vec::new(),
+            error: None,
+        }
+    }
+
     #[test]
     fn a_read_is_tried_again_until_it_is_answered_or_given_up() {
         let workload = &workloads::kinds::REGISTER;
-        for (through, attempts) in [(false, ATTEMPTS_MAX), (true, ATTEMPTS_THROUGH_MAX)] {
+        for (through, attempts) in [(false, 50), (true, ATTEMPTS_THROUGH_MAX)] {
             let reads = FinalReads::default();
             reads.add([match through {
                 true => FinalRead::through(&read("a"), &"n1".into(), false),
                 false => FinalRead::anywhere(read("a")),
             }]);
-            for _ in 0..attempts {
+            for attempt in 1..=attempts {
                 assert!(!reads.are_over());
                 let next = reads.take().expect("a retry is queued");
-                reads.done(next, workload, &Outcome::Fail);
+                if !through && attempt == attempts {
+                    reads.give_up();
+                }
+                reads.done(next, workload, &completed(Outcome::Fail));
             }
             assert!(reads.are_over() && reads.take().is_none());
         }
@@ -190,7 +249,8 @@ mod tests {
             FinalRead::anywhere(read("b")),
         ]);
         let first = reads.take().expect("there are two");
-        reads.done(first, workload, &Outcome::Ok(Value::Nil));
+        reads.done(first, workload, &completed(Outcome::Ok(Value::Nil)));
+        assert_eq!(reads.progress.lock().keys, 1);
         reads.give_up();
         assert!(reads.are_over());
     }

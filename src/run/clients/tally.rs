@@ -9,11 +9,34 @@ use workloads::Completion;
 
 use crate::notes::Ordered;
 
-/// The maximum number of different errors that are counted before the first update succeeds.
-const REFUSALS_MAX: usize = 100;
-const REFUSALS_SHOWN_MAX: usize = 3;
+/// The maximum number of different errors that are counted.
+const ERRORS_MAX: usize = 100;
+const ERRORS_SHOWN_MAX: usize = 3;
 /// A client program may name any node, so the names that are counted have a limit.
 const NAMES_MAX: usize = 100;
+
+/// Errors of operations. Those that differ only in numbers have one example and one count.
+#[derive(Debug, Default)]
+pub struct Errors(BTreeMap<String, (Arc<str>, u64)>);
+
+impl Errors {
+    pub(super) fn add(&mut self, error: Option<Arc<str>>) {
+        let error = error.unwrap_or_else(|| "the client gave no reason".into());
+        let shape = error.replace(|character: char| character.is_ascii_digit(), "");
+        if self.0.len() < ERRORS_MAX || self.0.contains_key(&shape) {
+            self.0.entry(shape).or_insert((error, 0)).1 += 1;
+        }
+    }
+
+    /// Lists the most frequent ones. One alone may only be a replica's refusal of all requests.
+    pub fn commonest(&self) -> Option<String> {
+        let mut errors = Vec::from_iter(self.0.values());
+        errors.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
+        let errors = errors.iter().take(ERRORS_SHOWN_MAX);
+        let errors = Vec::from_iter(errors.map(|(error, _)| &**error));
+        (!errors.is_empty()).then(|| errors.join("; "))
+    }
+}
 
 /// Counts of operations by outcome.
 #[derive(Debug, Default)]
@@ -26,8 +49,8 @@ pub struct Tally {
     pub fail: AtomicU64,
     /// Operations with an unknown outcome.
     pub info: AtomicU64,
-    /// The errors of updates before the first that succeeded, with their counts.
-    refusals: Mutex<BTreeMap<Arc<str>, u64>>,
+    /// The errors of updates before the first that succeeded.
+    refusals: Mutex<Errors>,
     /// How many updates each node was lately asked for in vain.
     failed: Mutex<BTreeMap<Arc<str>, u64>>,
 }
@@ -38,23 +61,13 @@ impl Tally {
         self.ok_writes.load(Ordering::Relaxed) > 0
     }
 
-    /// Lists the most frequent errors of updates before that. One alone may only be a replica's
-    /// refusal of all updates.
+    /// Lists the most frequent errors of updates before that.
     pub fn refusal(&self) -> Option<String> {
-        let refusals = self.refusals.lock();
-        let mut errors = Vec::from_iter(refusals.iter());
-        errors.sort_by_key(|(_, count)| std::cmp::Reverse(**count));
-        let errors = errors.iter().take(REFUSALS_SHOWN_MAX);
-        let errors = Vec::from_iter(errors.map(|(error, _)| &***error));
-        (!errors.is_empty()).then(|| errors.join("; "))
+        self.refusals.lock().commonest()
     }
 
     pub(super) fn note_refusal(&self, error: Option<Arc<str>>) {
-        let error = error.unwrap_or_else(|| "the client gave no reason".into());
-        let mut refusals = self.refusals.lock();
-        if refusals.len() < REFUSALS_MAX || refusals.contains_key(&error) {
-            *refusals.entry(error).or_default() += 1;
-        }
+        self.refusals.lock().add(error);
     }
 
     /// Counts an update that did not succeed, for each node on its way.

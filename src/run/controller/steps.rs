@@ -6,6 +6,7 @@ mod ending;
 mod injection;
 mod notes;
 mod progress;
+mod read_back;
 mod setup;
 mod testing;
 
@@ -36,6 +37,7 @@ use crate::run::monitors::leader::{Change, LeaderMonitor};
 use crate::run::monitors::logs::{Excuses, Keeper};
 use crate::run::monitors::outages;
 use crate::run::monitors::replicas::Probes;
+use crate::run::monitors::starts::Starts;
 use crate::run::pace::Pace;
 use crate::run::phase::{Phase, Signal};
 use crate::run::system::System;
@@ -141,6 +143,7 @@ fn start_run_and_stop(
         led: Mutex::default(),
         reconnected: Mutex::new(begun),
         excuses: &exits.excuses,
+        starts: &exits.starts,
         signal,
         pace: Pace::of(plan),
         recorder: &recorder,
@@ -174,6 +177,9 @@ fn start_run_and_stop(
     }
     if let Some(failures) = logs.failures {
         failures.record(&recorder);
+    }
+    for crash in logs.crashes {
+        crash.record(&recorder);
     }
     for events in logs.events {
         events.record(&recorder);
@@ -209,6 +215,7 @@ struct Run<'a> {
     reconnected: Mutex<Instant>,
     /// The log ranges in which a fault explains failures.
     excuses: &'a Excuses,
+    starts: &'a Starts,
     signal: Signal,
     pace: Pace,
     recorder: &'a Recorder,

@@ -7,9 +7,10 @@ use std::time::Instant;
 use cluster::{NodeExit, RestartPolicy};
 use histories::Recorder;
 use parking_lot::Mutex;
-use systems::definition::{Restart, RestartWhen};
+use systems::definition::{Definition, Restart, RestartWhen};
 
-use super::logs::Excuses;
+use super::logs::{Excuses, is_tolerated};
+use super::starts::Starts;
 use super::versions::Versions;
 use crate::notes::Note;
 use crate::notes::incidents::{self, Restarted};
@@ -23,8 +24,9 @@ pub struct Exits {
     target: Arc<OnceLock<ExitTarget>>,
     versions: Versions,
     pub excuses: Arc<Excuses>,
-    /// The restart policies, by node.
-    policies: Arc<Mutex<BTreeMap<String, Restart>>>,
+    pub starts: Arc<Starts>,
+    /// The definition of each node's group.
+    definitions: Arc<Mutex<BTreeMap<String, Arc<Definition>>>>,
     /// The exits that a restart followed before the history began.
     early: Arc<Mutex<Vec<incidents::NodeExit>>>,
 }
@@ -65,15 +67,32 @@ impl Exits {
         &self.versions
     }
 
-    /// Takes in that a node is started again after its exits. Returns the policy for its cluster.
-    pub fn supervise(&self, node: &str, restart: Restart) -> RestartPolicy {
-        self.policies.lock().insert(node.to_owned(), restart);
-        policy(restart)
+    /// Takes in a node's definition. Returns its restart policy, for its cluster.
+    pub fn supervise(&self, node: &str, definition: &Arc<Definition>) -> Option<RestartPolicy> {
+        self.definitions
+            .lock()
+            .insert(node.to_owned(), definition.clone());
+        definition.node.restart.map(policy)
+    }
+
+    /// Takes in that a node has started. A first start that fails is an error of the set-up.
+    pub fn note_start(&self, node: &str) {
+        if self.target.get().is_some() {
+            self.starts.note_start(node, Instant::now());
+        }
     }
 
     /// Records and reports a node's exit.
     pub fn report(&self, exit: &NodeExit) {
-        let restart = self.policies.lock().get(&*exit.node).copied();
+        let definition = self.definitions.lock().get(&*exit.node).cloned();
+        let restart = definition
+            .as_ref()
+            .and_then(|definition| definition.node.restart);
+        let crash = exit.crash();
+        let last_words = crash
+            .as_ref()
+            .map(ToString::to_string)
+            .or_else(|| exit.last_lines.last().cloned());
         let restart = restart.filter(|it| policy(*it).covers(exit.status));
         let mut early = self.early.lock();
         let version = self.versions.describe(&exit.node);
@@ -83,6 +102,12 @@ impl Exits {
             text: format!("{version}{exit}"),
             summary: Some(version + &exit.summary()),
             died_of: None,
+            failed_starts: None,
+            code: exit.status.code(),
+            is_tolerated: definition
+                .zip(last_words)
+                .is_some_and(|(definition, words)| is_tolerated(&definition, &words)),
+            crash,
             restarted: restart.map(|it| Restarted {
                 loop_exits: it.loop_exits,
                 loop_gap_ms: it.delay_ms + it.stable_ms,
@@ -104,6 +129,9 @@ impl Exits {
         };
         let ordered = self.excuses.ordered_crash(&exit.node);
         note.died_of = self.excuses.note_exit(&exit.node, Instant::now());
+        if restart.is_none() && note.died_of.is_none() && !self.excuses.may_end(&exit.node) {
+            note.failed_starts = self.starts.note_exit(&exit.node, Instant::now());
+        }
         note.record(recorder);
         // A crash loop or failpoints would fill the screen with last lines. The report has them.
         let ended = format!("node {} ended with {}", exit.node, exit.how());
@@ -113,7 +141,9 @@ impl Exits {
                 format!("{ended}, and is started again in {delay_ms} ms")
             }
             (None, Some(fault)) => format!("{ended} while fault {fault} was to crash it"),
-            (None, None) => note.text,
+            (None, None) => note.crash.map_or(note.text, |crash| {
+                format!("node {} crashed: {crash}", exit.node)
+            }),
         };
         let at_ms = ms(clock.elapsed());
         let notice = Notice::NodeExit {

@@ -1,6 +1,7 @@
-//! Finds failures, events and assertions in the logs of nodes and tests, and reads log tails.
+//! Finds failures, crashes, events and assertions in the logs of nodes and tests, and reads log tails.
 
 mod assertions;
+mod crashes;
 mod events;
 mod excuses;
 mod keeper;
@@ -13,6 +14,7 @@ use std::path::Path;
 
 use crate::run::system::System;
 use crate::store::RunFolder;
+pub use crashes::is_tolerated;
 pub use excuses::Excuses;
 pub use keeper::Keeper;
 

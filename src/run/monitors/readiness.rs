@@ -19,6 +19,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 #[derive(Debug)]
 pub struct Unready {
     pub why: String,
+    /// Whether its last probe ran out of time.
+    pub is_late: bool,
     /// Whether its last probe ran out of time on an overloaded machine. A command or a TLS handshake
     /// needs more of a processor than a stall shows, so the node may serve all the same.
     pub is_starved: bool,
@@ -30,7 +32,11 @@ fn ask(system: &System, at: usize, is_last: bool) -> Option<Unready> {
     let why = problem(system, at, if is_last { LAST_LIMIT_MS } else { 0 })?;
     let is_late = is_last && ms(begun.elapsed()) >= LAST_LIMIT_MS;
     let is_starved = is_late && stall::is_overloaded();
-    Some(Unready { why, is_starved })
+    Some(Unready {
+        why,
+        is_late,
+        is_starved,
+    })
 }
 
 /// Returns the error if node `at` does not serve.

@@ -76,16 +76,17 @@ pub fn collect<T: IntoIterator, C: FromIterator<T::Item>>(
 pub fn supervision(groups: &[System], exits: &Exits) -> Supervision {
     let mut supervision = Supervision::default();
     let callbacks = Vec::from_iter(groups.iter().map(System::on_start));
+    let monitor = exits.clone();
     supervision.on_start = Some(Arc::new(move |node, entrance| {
+        monitor.note_start(node);
         callbacks.iter().for_each(|it| it(node, entrance));
     }));
     for group in groups {
-        if let Some(restart) = group.definition.node.restart {
-            let policies = group
-                .names()
-                .iter()
-                .map(|it| (it.clone(), exits.supervise(it, restart)));
-            supervision.policies.extend(policies);
+        for node in group.names() {
+            let policy = exits.supervise(node, &group.definition);
+            supervision
+                .policies
+                .extend(policy.map(|policy| (node.clone(), policy)));
         }
     }
     supervision

@@ -1,11 +1,12 @@
 //! A failure: all invalid runs with one signature, followed from night to night.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
 
+use super::Untried;
 use crate::search::rate::Rate;
 use crate::search::run_summary::RunSummary;
 use crate::search::signature::Signature;
@@ -35,6 +36,12 @@ pub struct Failure {
     pub folder: Option<PathBuf>,
     /// The example's text report.
     pub text: Option<String>,
+    /// The kinds of faults that took effect in each of its runs, when it was last seen.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) faults: BTreeSet<String>,
+    /// Those that this campaign did not try, if the failure did not show.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) untried: BTreeSet<String>,
 }
 
 impl Failure {
@@ -46,6 +53,8 @@ impl Failure {
             since: day(seen),
             last_seen: day(seen),
             cells: BTreeSet::new(),
+            faults: BTreeSet::new(),
+            untried: BTreeSet::new(),
             rate: Rate::default(),
             replays: Rate::default(),
             folder: run.folder.clone(),
@@ -79,15 +88,25 @@ impl Failure {
             (self.folder, self.text, self.replays) = (other.folder, other.text, other.replays);
         }
         self.known |= other.known;
+        if self.faults.is_empty() {
+            self.faults = other.faults;
+        }
         self.since = other.since.min(self.since.clone());
         self.last_seen = other.last_seen.max(self.last_seen.clone());
     }
 
-    pub(super) fn count(&mut self, runs: &[RunSummary]) {
+    pub(super) fn count(&mut self, runs: &[RunSummary], untried: &BTreeMap<String, Untried>) {
         let own = runs
             .iter()
             .filter(|run| run.signature.as_ref() == Some(&self.signature));
         self.cells = own.clone().map(|run| run.cell.clone()).collect();
+        let faults = own
+            .clone()
+            .map(|run| BTreeSet::from_iter(run.exercised.clone()));
+        match faults.reduce(|shared, next| &shared & &next) {
+            Some(shared) => (self.faults, self.untried) = (shared, BTreeSet::new()),
+            None => self.untried = self.untried_in(runs, untried),
+        }
         self.rate = Rate {
             failed: own.count() as u64,
             runs: runs
@@ -97,25 +116,53 @@ impl Failure {
         };
     }
 
+    /// Returns its faults that the runs of its system and workload could not have had, or all if they
+    /// had none. Most faults of a run are incidental, so one that chance left out does not count.
+    fn untried_in(
+        &self,
+        runs: &[RunSummary],
+        by_chance: &BTreeMap<String, Untried>,
+    ) -> BTreeSet<String> {
+        let Signature {
+            system, workload, ..
+        } = &self.signature;
+        let alike = runs
+            .iter()
+            .filter(|run| (&run.system, &run.workload) == (system, workload));
+        let exercised = BTreeSet::from_iter(alike.clone().flat_map(|run| run.exercised.clone()));
+        let mut untried = &self.faults - &exercised;
+        if untried != self.faults {
+            let cells = alike.filter_map(|run| by_chance.get(&run.cell));
+            untried.retain(|kind| !cells.clone().any(|cell| cell.faults.contains(kind)));
+        }
+        untried
+    }
+
     /// Returns whether this campaign showed it.
     pub fn is_seen(&self) -> bool {
         self.rate.failed > 0
     }
 
-    /// Returns `NEW`, `KNOWN`, or `QUIET` for a known failure that did not show.
+    /// Returns `NEW`, `KNOWN`, or `QUIET` for a known failure that did not show. That is `NOTRUN`
+    /// instead if its faults were not tried.
     pub fn status(&self) -> &'static str {
         match (self.is_seen(), self.known) {
             (true, false) => "NEW",
             (true, true) => "KNOWN",
-            (false, _) => "QUIET",
+            (false, _) if self.untried.is_empty() => "QUIET",
+            (false, _) => "NOTRUN",
         }
     }
 
     /// Says how often, where and since when it shows.
     pub fn describe(&self) -> String {
         if !self.is_seen() {
+            let untried = match Vec::from_iter(self.untried.iter().cloned()).join(", ") {
+                kinds if kinds.is_empty() => kinds,
+                kinds => format!("; its faults were not tried: {kinds}"),
+            };
             return format!(
-                "last seen {} in {}/{}",
+                "last seen {} in {}/{}{untried}",
                 self.last_seen, self.signature.system, self.signature.workload
             );
         }

@@ -6,6 +6,7 @@ use checkers::Verdict;
 use quick_junit::{NonSuccessKind, SerializeError, TestCase, TestCaseStatus, TestSuite};
 
 use super::Summary;
+use super::reservations::Reservation;
 use crate::search::junit::document;
 
 /// Renders one test case per cell and one per failure, with names that stay from night to night.
@@ -27,6 +28,11 @@ pub(crate) fn render(summary: &Summary) -> Result<String, SerializeError> {
             .filter(|run| run.verdict != Verdict::Valid || !run.unavailable.is_empty());
         let lines: String = listed
             .map(|run| format!("seed {}: {}\n", run.seed, run.message()))
+            .chain(
+                Reservation::of_runs(&runs)
+                    .into_iter()
+                    .map(|reservation| reservation.text + "\n"),
+            )
             .collect();
         let mut case = TestCase::new(format!("{cell} is decided"), status);
         case.set_classname("whitewater.cells")
@@ -41,6 +47,8 @@ pub(crate) fn render(summary: &Summary) -> Result<String, SerializeError> {
     for failure in &summary.failures {
         let mut status = if failure.is_seen() {
             TestCaseStatus::non_success(NonSuccessKind::Failure)
+        } else if !failure.untried.is_empty() {
+            TestCaseStatus::skipped()
         } else {
             TestCaseStatus::success()
         };

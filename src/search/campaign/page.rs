@@ -8,6 +8,7 @@ use checkers::Verdict;
 use maud::{Markup, html};
 
 use super::report::counts;
+use super::reservations::Reservation;
 use super::{Failure, SUMMARY_FILE, Summary};
 use crate::judge::diagnosis::UNKNOWN;
 use crate::report::html::{badge, document, fact, href};
@@ -49,6 +50,7 @@ pub(crate) fn render(summary: &Summary, link: Link<'_>) -> String {
         }
         main {
             (failures(summary, link))
+            (reservations(summary))
             (coverage::section(summary))
             (shards(summary))
             (runs(summary, link))
@@ -122,9 +124,24 @@ fn failures(summary: &Summary, link: Link<'_>) -> Markup {
                 }
                 (left_out(summary.failures.len()))
                 p.muted {
-                    @if summary.against.is_some() { "KNOWN: an earlier night had it too. QUIET: an earlier night had it, and this one did not." }
+                    @if summary.against.is_some() { "KNOWN: an earlier night had it too. QUIET: an earlier night had it, and this one did not. NOTRUN: this night did not try its faults." }
                     @else { "No earlier night was compared (--against), so every failure is NEW." }
                 }
+            }
+        }
+    }
+}
+
+fn reservations(summary: &Summary) -> Markup {
+    let all = Reservation::all(summary);
+    html! {
+        @if !all.is_empty() {
+            section #reservations .wide {
+                h2 { "Obligations and crashes" }
+                @for reservation in all.iter().take(ROWS_MAX) {
+                    p.warning[reservation.is_warning] { (reservation.text) }
+                }
+                (left_out(all.len()))
             }
         }
     }

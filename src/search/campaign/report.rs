@@ -7,6 +7,7 @@ use basics::{Context, Error};
 use checkers::Verdict;
 
 use super::crash_points::CrashPoints;
+use super::reservations::Reservation;
 use crate::report::markdown::{escaped, fenced};
 use crate::report::replay_command;
 use crate::report::text::not_tried;
@@ -159,6 +160,11 @@ fn notes(summary: &Summary) -> Vec<String> {
     });
     let mut notes: Vec<String> = lost
         .into_iter()
+        .chain(
+            Reservation::all(summary)
+                .into_iter()
+                .map(|reservation| reservation.text),
+        )
         .chain(summary.remarks.clone())
         .chain(states)
         .chain(untried)
@@ -284,7 +290,11 @@ pub(crate) fn annotations(summary: &Summary) -> Vec<String> {
         .reason
         .iter()
         .filter(|_| summary.verdict == Verdict::Unknown);
+    let warnings = Reservation::all(summary)
+        .into_iter()
+        .filter(|reservation| reservation.is_warning);
     failures
+        .chain(warnings.map(|warning| command("warning", "Whitewater", &warning.text)))
         .chain(reason.map(|why| command("error", "Undecided", why)))
         .collect()
 }

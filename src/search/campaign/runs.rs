@@ -311,7 +311,8 @@ impl Campaign {
                 experiments.learn_aims(run, &job.plan);
             }
         }
-        let is_evidence = self.rules.keep_all || !run.is_valid();
+        let is_evidence =
+            self.rules.keep_all || !run.is_valid() || run.has_new_report(&self.summary.runs);
         let run = finished.close(is_evidence)?;
         if run
             .signature

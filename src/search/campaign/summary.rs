@@ -382,7 +382,9 @@ impl Summary {
         let cells = self.by_cell().into_iter();
         let states = cells.map(|(cell, runs)| (cell.to_owned(), Reach::of(&runs)));
         self.states = states.filter(|(_, states)| !states.is_empty()).collect();
-        self.failures.iter_mut().for_each(|it| it.count(&self.runs));
+        self.failures
+            .iter_mut()
+            .for_each(|it| it.count(&self.runs, &self.untried));
         self.failures
             .sort_by_key(|it| (it.known, Reverse(it.rate.failed), it.signature.clone()));
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::judge::diagnosis::inside::{FAILED_ASSERTION, FAILED_TEST};
+use crate::judge::diagnosis::inside::{CRASH, FAILED_ASSERTION, FAILED_TEST};
 use crate::search::rate::Rate;
 use crate::search::run_summary::RunSummary;
 use crate::search::signature::Signature;
@@ -45,7 +45,8 @@ impl Goal {
     fn resembles(&self, other: &Signature, misses_update: bool) -> bool {
         let own = &self.signature;
         own.pattern == other.pattern
-            || own.cause == other.cause && ![FAILED_ASSERTION, FAILED_TEST].contains(&&*own.cause)
+            || own.cause == other.cause
+                && ![CRASH, FAILED_ASSERTION, FAILED_TEST].contains(&&*own.cause)
             || (self.misses_update && misses_update)
     }
 

@@ -6,6 +6,7 @@ use checkers::results::{Check, Concern};
 use histories::FaultSpan;
 
 use super::NAME;
+use crate::judge::crashes::Incident;
 use crate::notes::incidents::NodeExit;
 use crate::units::{amount, span};
 
@@ -17,8 +18,8 @@ const QUOTED_MAX: usize = 3;
 #[derive(Default)]
 pub(super) struct Restarts {
     nodes: BTreeMap<String, Exits>,
-    /// The first loop far from any fault, and the first near one.
-    loops: [Option<String>; 2],
+    /// The first loop far from any fault, and the first near one, each with its time.
+    loops: [Option<(String, u64)>; 2],
 }
 
 #[derive(Default)]
@@ -33,16 +34,21 @@ struct Exits {
 }
 
 impl Restarts {
-    /// Takes in the next exit of the run. Returns `false` if no restart followed it.
-    pub fn add(
-        &mut self,
-        exit: &NodeExit,
-        at_ns: u64,
-        is_excused: bool,
-        faults: &[FaultSpan],
-    ) -> bool {
+    pub fn among(incidents: &[Incident<'_>], faults: &[FaultSpan]) -> Self {
+        let mut restarts = Restarts::default();
+        for Incident {
+            note, at_ns, fault, ..
+        } in incidents
+        {
+            restarts.add(note, *at_ns, fault.is_some(), faults);
+        }
+        restarts
+    }
+
+    /// Takes in the next exit of the run, if a restart followed it.
+    fn add(&mut self, exit: &NodeExit, at_ns: u64, is_excused: bool, faults: &[FaultSpan]) {
         let Some(restarted) = exit.restarted else {
-            return false;
+            return;
         };
         let exits = self.nodes.entry(exit.node.clone()).or_default();
         exits.count += 1;
@@ -52,7 +58,7 @@ impl Restarts {
             exits.quoted.push(exit.text.clone());
         }
         if restarted.is_early || is_excused {
-            return true;
+            return;
         }
         let gap_ns = restarted.loop_gap_ms.saturating_mul(NS_PER_MS);
         if (exits.row_ns.last()).is_some_and(|last| at_ns.saturating_sub(*last) > gap_ns) {
@@ -71,17 +77,25 @@ impl Restarts {
             };
             let (node, took) = (&exit.node, span(at_ns.saturating_sub(*first_ns)));
             self.loops[usize::from(faults.iter().any(is_near))].get_or_insert_with(|| {
-                format!("{node} was in a crash loop, with {length} exits in {took}")
+                let crash = String::from_iter(exit.crash.iter().map(|crash| format!(": {crash}")));
+                (
+                    format!("{node} was in a crash loop, with {length} exits in {took}{crash}"),
+                    at_ns,
+                )
             });
         }
-        true
+    }
+
+    /// Returns the time of the exit that completed the first loop far from any fault.
+    pub fn violation_ns(&self) -> Option<u64> {
+        self.loops[0].as_ref().map(|(_, at_ns)| *at_ns)
     }
 
     /// Returns the verdict on the worst crash loop, if there was one.
     pub fn worst_loop(&self) -> Option<Check> {
         let check = match &self.loops {
-            [Some(reason), _] => Check::invalid(NAME, reason).with_concern(Concern::Crash),
-            [_, Some(reason)] => Check::unknown(NAME, format!("around a fault, {reason}")),
+            [Some((reason, _)), _] => Check::invalid(NAME, reason).with_concern(Concern::Crash),
+            [_, Some((reason, _))] => Check::unknown(NAME, format!("around a fault, {reason}")),
             _ => return None,
         };
         Some(

@@ -22,7 +22,7 @@ use crate::units::{amount, ms};
 
 /// The default recovery limit, as a multiple of the cluster's startup time.
 const RECOVERY_PER_START: u64 = 3;
-/// The time limit for the final reads of all keys.
+/// The time limit for the operations in flight to end.
 const FINAL_READS_LIMIT_MS: u64 = 20_000;
 /// The time limit for the extra reads through every node.
 const REPLICA_READS_LIMIT_MS: u64 = 800;
@@ -187,6 +187,9 @@ impl Run<'_> {
             if problem.as_ref().is_some_and(|it| it.is_starved) {
                 note.starved.push(place.name.to_string());
             }
+            if problem.as_ref().is_some_and(|problem| problem.is_late) {
+                note.late.push(place.name.to_string());
+            }
             note.problems.push(&place.name, problem.map(|it| it.why));
         }
         self.note(note);
@@ -201,9 +204,11 @@ impl Run<'_> {
         limits_ms.fold(self.recovery_limit_ms(), u64::max)
     }
 
-    /// Returns whether a node has refused its damaged files, as it may. No wait brings it back.
+    /// Returns whether a node has refused its damaged files, as it may, or cannot start. No wait
+    /// brings it back.
     fn has_given_up(&self, node: &str) -> bool {
-        self.excuses.is_damaged(node) && self.backend.stays_down(node)
+        let cannot_start = self.starts.given_up().contains(&node.into());
+        (cannot_start || self.excuses.is_damaged(node)) && self.backend.stays_down(node)
     }
 
     /// Waits until every node serves. Returns each node's error, if any.
@@ -213,7 +218,7 @@ impl Run<'_> {
         is_over: &(dyn Fn() -> bool + Sync),
     ) -> Result<Vec<Option<readiness::Unready>>> {
         let (nodes, limit_ms) = (Vec::from_iter(self.places()), self.readiness_limit_ms());
-        let is_over = || is_over() || self.excuses.has_dead();
+        let is_over = || is_over() || self.excuses.has_dead() || self.starts.has_retries();
         let is_gone = |node: &str| except.contains(&node) || self.has_given_up(node);
         let entrance = self.backend.control_entrance();
         loop {
@@ -265,13 +270,8 @@ impl Run<'_> {
             keys => format!("reading {} once more", amount(keys, "key")),
         });
         let final_reads = &clients.final_reads;
-        final_reads.add(reads.iter().cloned().map(FinalRead::anywhere));
-        self.signal.advance(Phase::FinalReads);
-        if !wait(FINAL_READS_LIMIT_MS, &|| clients.has_read()) {
-            self.note_skip("the final reads ran out of time, so some keys were not read");
-            return Ok(());
-        }
-        if !workload.has_pure_reads() {
+        self.read_back(&reads, has_recovered, &wait);
+        if !workload.has_pure_reads() || !clients.has_read() {
             return Ok(());
         }
         clients.doubts.sort(&mut reads);

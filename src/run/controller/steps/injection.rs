@@ -106,6 +106,9 @@ impl Run<'_> {
             self.logs.flush_assertions();
         }
         if !self.groups.is_empty() {
+            if fault.phase == FaultPhase::Begin && fault.kind.parse().is_ok_and(Kind::ends_nodes) {
+                self.clients.preserve_a_write();
+            }
             self.excuses.note(fault, Instant::now(), |node| {
                 let places = self
                     .places()
@@ -158,8 +161,9 @@ impl Run<'_> {
         ms((self.reconnected.lock()).saturating_duration_since(Instant::now()))
     }
 
-    /// Starts the nodes that died of a fault after its healing, which would have started them. Does
-    /// nothing during a fault, since that may hold a node down. Returns whether it started any.
+    /// Starts the nodes that died of a fault after its healing, which would have started them, and
+    /// those whose start has failed. Does nothing during a fault, since that may hold a node down.
+    /// Returns whether it started any.
     pub(super) fn start_dead_nodes(&self) -> bool {
         // No fault begins while this lock is held.
         let active = self.active.lock();
@@ -167,11 +171,20 @@ impl Run<'_> {
         if !is_calm {
             return false;
         }
-        let dead = self.excuses.take_dead();
-        for node in &dead {
-            self.notifier.phase(format!(
-                "starting {node} again, which died of a healed fault"
-            ));
+        let dead = self
+            .excuses
+            .take_dead()
+            .into_iter()
+            .map(|node| (node, "died of a healed fault"));
+        let failed = self
+            .starts
+            .take_retries()
+            .into_iter()
+            .map(|node| (node, "exited soon after its start"));
+        let dead = Vec::from_iter(dead.chain(failed));
+        for (node, why) in &dead {
+            self.notifier
+                .phase(format!("starting {node} again, which {why}"));
             // A node that stays down fails the check `nodes`.
             if let Err(error) = self.backend.target().start(node) {
                 tracing::warn!(%node, %error, "failed to start it again");

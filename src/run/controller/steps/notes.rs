@@ -15,7 +15,7 @@ use crate::notes::groups::{self, Groups};
 use crate::notes::incidents::{CutShort, Disturbance, Emulation};
 use crate::notes::inside::FailpointNames;
 use crate::notes::roles::{LeaderChange, RoleChange, storable};
-use crate::notes::setup::{Availability, Capture, Disk, Failover, Sql};
+use crate::notes::setup::{Availability, Capture, Disk, Failover, Obligations, Sql};
 use crate::notes::watch::Liveness;
 use crate::plan::criteria::Criteria;
 use crate::run::monitors::leader::{Answer, Leader};
@@ -29,6 +29,7 @@ impl Run<'_> {
 
     /// Records the notes that precede the first operation.
     pub(super) fn note_beginning(&self) -> Result<()> {
+        self.note(Obligations(self.plan.obligations()));
         if self.plan.disk_faults && self.backend.target().disks().is_ok() {
             self.note(Disk(self.plan.disk));
         }

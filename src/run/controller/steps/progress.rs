@@ -33,6 +33,11 @@ impl Run<'_> {
             if self.is_broken() {
                 return false;
             }
+            if let Some(node) = self.starts.given_up().first() {
+                self.notifier
+                    .phase(format!("{node} cannot start again, so the run ends here"));
+                return false;
+            }
             self.start_dead_nodes();
             if last_progress.elapsed() >= Duration::from_millis(PROGRESS_MS) {
                 last_progress = Instant::now();

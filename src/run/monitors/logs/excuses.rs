@@ -153,6 +153,16 @@ impl Excuses {
         }
     }
 
+    /// Returns whether a fault that may end the node is in force, or has damaged its files.
+    pub fn may_end(&self, node: &str) -> bool {
+        let is_in_force =
+            |excuse: &Excuse| matches!(excuse.process, Process::UnderFault | Process::Down);
+        let excuses = self.0.lock();
+        excuses
+            .iter()
+            .any(|excuse| *excuse.node == *node && is_in_force(excuse))
+    }
+
     /// Returns whether a fault has damaged the node's files for good.
     pub fn is_damaged(&self, node: &str) -> bool {
         let excuses = self.0.lock();

@@ -17,7 +17,7 @@ use super::log::Log;
 use super::search::Search;
 use super::{Excuses, shown};
 use crate::notes::events::LogEvents;
-use crate::notes::incidents::LogFailures;
+use crate::notes::incidents::{LogFailures, LoggedCrash};
 use crate::notes::inside::Assertions;
 use crate::plan::format::Plan;
 use crate::run::pace::Pace;
@@ -48,6 +48,7 @@ pub struct Keeper {
 pub struct Kept {
     /// `None` if the definition names no failures.
     pub failures: Option<LogFailures>,
+    pub crashes: Vec<LoggedCrash>,
     /// One for each group that names events.
     pub events: Vec<LogEvents>,
     /// `None` if no program wrote for the SDK.
@@ -90,7 +91,7 @@ impl Keeper {
                 .iter()
                 .find(|it| it.1.contains(node))
                 .map(|it| it.0.clone());
-            let search = Search::new(shown(folder, &path), definition);
+            let search = Search::of_node(shown(folder, &path), definition, node);
             let search = search.feeding(&follower, node, begun);
             Log::new(search, path, Some(end_bytes), is_here)
         });
@@ -162,14 +163,15 @@ impl Keeper {
         let all: Vec<_> = nodes.map(|at| system.log_files(folder, at)).collect();
         for (at, path) in (all.iter().enumerate()).flat_map(|(at, it)| repeat(at).zip(it)) {
             if logs.iter().all(|log| log.path != *path) {
-                let mut search = Search::new(shown(folder, path), Some(system.definition.clone()));
+                let (definition, node) = (Some(system.definition.clone()), &system.place(at).name);
+                let mut search = Search::of_node(shown(folder, path), definition, node);
                 // A file outside the run folder may begin with the lines of earlier runs.
                 if let (Ok(old), false) = (path.metadata(), path.starts_with(folder.path())) {
                     search.begin_at(old.len());
                 }
                 // A file that several nodes share does not tell whose line it is.
                 if all.iter().filter(|it| it.contains(path)).count() == 1 {
-                    search = search.feeding(&self.follower, &system.place(at).name, self.begun);
+                    search = search.feeding(&self.follower, node, self.begun);
                 }
                 logs.push(Log::new(search, path.clone(), None, self.is_here));
             }
@@ -187,7 +189,7 @@ impl Keeper {
     pub fn finish(&self, zero: Instant) -> Kept {
         let mut logs = std::mem::take(&mut *self.logs.lock());
         logs.sort_by(|one, other| one.path.cmp(&other.path));
-        let mut cuts = Vec::new();
+        let (mut cuts, mut crashes) = (Vec::new(), Vec::new());
         for log in &mut logs {
             log.collect(Collector::finish);
             log.hurry();
@@ -195,6 +197,11 @@ impl Keeper {
             // A program need not write its own log file.
             if log.end_bytes.is_some() && !log.search.is_sdk || log.path.exists() {
                 log.search.read(&log.path, u64::MAX, &self.excuses);
+            }
+            if let Some(reports) = log.search.crashes.take() {
+                crashes.extend(reports.finish(&log.search.name, log.end_bytes.is_some(), zero));
+                let unread = log.search.unread();
+                cuts.extend(unread.map(|why| format!("not all was searched for crashes in {why}")));
             }
             if !log.dropped.is_empty() {
                 let (name, bytes) = (log.search.name.clone(), log.dropped.end - log.dropped.start);
@@ -230,6 +237,7 @@ impl Keeper {
             events: self.follower.to_notes(unread(false)),
             assertions: self.follower.book.lock().to_note(unread(true)),
             failures: Search::to_note(logs.iter().map(|log| &log.search), &self.excuses),
+            crashes,
             cuts,
         }
     }

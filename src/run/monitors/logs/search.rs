@@ -10,6 +10,7 @@ use std::time::Instant;
 use faults::Name;
 use systems::definition::Definition;
 
+use super::crashes::CrashReports;
 use super::events::Follower;
 use super::excuses::Cover;
 use super::{Excuses, LINE_CHARS_MAX};
@@ -28,6 +29,8 @@ pub(super) struct Search {
     /// None if there are no failures to search for.
     definition: Option<Arc<Definition>>,
     feed: Option<Feed>,
+    /// `None` unless it is a node's log.
+    pub crashes: Option<CrashReports>,
     /// Whether its lines are those of the SDK.
     pub is_sdk: bool,
     offset: u64,
@@ -56,6 +59,14 @@ impl Search {
             name,
             definition: definition.filter(|it| !it.logs.failures.is_empty()),
             ..Search::default()
+        }
+    }
+
+    /// Like `new`, and also looks for the crashes of this node.
+    pub fn of_node(name: String, definition: Option<Arc<Definition>>, node: &str) -> Self {
+        Search {
+            crashes: Some(CrashReports::new(node, definition.clone())),
+            ..Search::new(name, definition)
         }
     }
 
@@ -128,9 +139,10 @@ impl Search {
     }
 
     fn read_lines(&mut self, path: &Path, end: u64, excuses: &Excuses) -> io::Result<()> {
-        if self.definition.is_none() && self.feed.is_none() {
+        if self.definition.is_none() && self.feed.is_none() && self.crashes.is_none() {
             return Ok(());
         }
+        let now = Instant::now();
         let (mut reader, mut bytes) = (BufReader::new(File::open(path)?), Vec::new());
         reader.seek(SeekFrom::Start(self.offset))?;
         let line_bytes_max = match self.is_sdk {
@@ -156,6 +168,9 @@ impl Search {
                     true => feed.follower.read_sdk(&feed.node, line),
                     false => feed.follower.read(&feed.node, line, feed.since),
                 }
+            }
+            if let Some(crashes) = &mut self.crashes {
+                crashes.read(&line, now);
             }
             if (self.definition.as_ref()).is_some_and(|it| it.logs.is_failure(&line)) {
                 let under = excuses.note_failure(path, self.offset);

@@ -1,0 +1,76 @@
+//! Reads every key after the last fault, and records what could not be read.
+
+use std::time::Instant;
+
+use workloads::Invocation;
+
+use super::Run;
+use crate::notes::ending::ReadBack;
+use crate::run::clients::final_reads::FinalRead;
+use crate::run::phase::Phase;
+use crate::units::ms;
+
+/// How long reads go on that are still being answered.
+const TOTAL_LIMIT_MS: u64 = 120_000;
+/// The time limit for the clients' own final reads, and for the last attempts of the others.
+const REST_LIMIT_MS: u64 = 20_000;
+
+/// Waits up to so many milliseconds for a condition, and returns whether it holds.
+type Wait<'a> = &'a dyn Fn(u64, &dyn Fn() -> bool) -> bool;
+
+impl Run<'_> {
+    /// Tries these reads until each is answered, or none has been for the recovery limit.
+    pub(super) fn read_back(&self, reads: &[Invocation], has_recovered: bool, wait: Wait<'_>) {
+        let (load, queue) = (&self.clients.load, &self.clients.final_reads);
+        let absent = FinalRead::of_absent_key(load.workload, &load.keys)
+            .filter(|_| self.must_serve() && !reads.is_empty());
+        queue.add(
+            absent
+                .iter()
+                .cloned()
+                .chain(reads.iter().cloned().map(FinalRead::anywhere)),
+        );
+        self.signal.advance(Phase::FinalReads);
+        let two_attempts_ms = self.plan.workload.timeout_ms.saturating_mul(2);
+        // A cluster that has not recovered has had its time.
+        let limit_ms = match has_recovered {
+            true => self.recovery_limit_ms().max(two_attempts_ms),
+            false => two_attempts_ms,
+        };
+        let (begun, answers) = (Instant::now(), || queue.progress.lock().answers);
+        let ((), stall) = self.watching(|watch| {
+            while !queue.are_over() && ms(begun.elapsed()) < TOTAL_LIMIT_MS {
+                let before = answers();
+                let has_advanced = || answers() > before || queue.are_over();
+                if !wait(limit_ms, &has_advanced) && !wait(watch.granted_ms(), &has_advanced) {
+                    break;
+                }
+            }
+        });
+        queue.give_up();
+        let has_ended = wait(REST_LIMIT_MS, &|| self.clients.has_read());
+        let (progress, keys) = (queue.progress.lock(), reads.len() as u64);
+        // Maelstrom's nodes need not serve in the end. Their checks say which reads they need.
+        if !has_ended || !self.must_serve() && progress.keys < keys {
+            self.note_skip("the final reads ran out of time, so some keys were not read");
+        }
+        if self.must_serve() && !self.is_broken() {
+            let absent_key_error = absent.filter(|_| !progress.has_read_absent_key).map(|_| {
+                progress
+                    .absent_key_errors
+                    .commonest()
+                    .unwrap_or_else(|| "no answer".to_owned())
+            });
+            self.note(ReadBack {
+                keys,
+                unread: keys - progress.keys,
+                answers: progress.answers,
+                is_partial: keys > 0 && load.keys.used(reads.len() + 1).len() > reads.len(),
+                limit_ms,
+                error: progress.errors.commonest().filter(|_| progress.keys < keys),
+                absent_key_error,
+                stall: Some(stall),
+            });
+        }
+    }
+}

@@ -1,0 +1,89 @@
+//! What a campaign's counts of verdicts leave out: obligations that were not discharged, and crashes.
+
+use std::collections::BTreeMap;
+
+use super::Summary;
+use crate::judge::crashes::{CrashCount, Standing};
+use crate::judge::obligations::Status;
+use crate::search::run_summary::RunSummary;
+use crate::units::amount;
+
+/// One line for every output of a campaign.
+pub(super) struct Reservation {
+    pub text: String,
+    /// Whether it needs attention although the job may pass.
+    pub is_warning: bool,
+}
+
+impl Reservation {
+    /// Returns those of all cells, each with its cell's name if there are several.
+    pub fn all(summary: &Summary) -> Vec<Self> {
+        let cells = summary.by_cell().into_iter();
+        let all = cells.flat_map(|(cell, runs)| {
+            Reservation::of_runs(&runs)
+                .into_iter()
+                .map(|reservation| Reservation {
+                    text: summary.about(cell, &reservation.text),
+                    ..reservation
+                })
+        });
+        all.collect()
+    }
+
+    pub fn of_runs(runs: &[&RunSummary]) -> Vec<Self> {
+        let mut obligations = BTreeMap::new();
+        for account in runs.iter().flat_map(|run| &run.obligations) {
+            obligations
+                .entry((account.name, account.status))
+                .or_insert((account, 0))
+                .1 += 1;
+        }
+        let obligations = obligations.into_values().map(|(first, count)| Reservation {
+            text: format!(
+                "{} obligation `{}` in {count} of {}: {}{}",
+                first.status,
+                first.name,
+                amount(runs.len() as u64, "run"),
+                first.reason.as_deref().unwrap_or_default(),
+                String::from_iter(
+                    first
+                        .remedy
+                        .iter()
+                        .map(|remedy| format!(" (hint: {remedy})"))
+                )
+            ),
+            is_warning: first.status == Status::Open,
+        });
+        let crashes = CrashCount::sum(runs.iter().flat_map(|run| run.crashes.clone()));
+        let crashes = crashes.into_iter().map(|crash| {
+            let example = runs
+                .iter()
+                .find(|run| run.folder.is_some() && run.has_crash(&crash));
+            Reservation {
+                text: example.map_or(crash.to_string(), |run| {
+                    format!("{crash} (seed {})", run.seed)
+                }),
+                is_warning: crash.standing == Standing::Logged,
+            }
+        });
+        obligations.chain(crashes).collect()
+    }
+}
+
+impl RunSummary {
+    fn has_crash(&self, crash: &CrashCount) -> bool {
+        self.crashes
+            .iter()
+            .any(|own| (&own.identity, own.standing) == (&crash.identity, crash.standing))
+    }
+
+    /// Returns whether its logs have a report, such as of a data race, that no earlier run had. Its
+    /// folder is then kept even if it is valid.
+    pub(super) fn has_new_report(&self, earlier: &[RunSummary]) -> bool {
+        let mut reports = self
+            .crashes
+            .iter()
+            .filter(|crash| crash.standing == Standing::Logged);
+        reports.any(|report| !earlier.iter().any(|run| run.has_crash(report)))
+    }
+}

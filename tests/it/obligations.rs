@@ -1,0 +1,145 @@
+//! A run is valid only if it has demonstrated all that its plan obliges it to.
+
+use std::fs;
+use std::os::unix::fs::symlink;
+use std::thread;
+
+use crate::support::flawed_store::{DEFINITION, FlawedStore, KILL, without};
+use crate::support::{Output, there_is};
+
+const RUN: &str = "run --time 2s";
+
+fn run(left_out: &[&str], flaw: &str) -> Output {
+    FlawedStore::new(&without(left_out), KILL).test(RUN, flaw)
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_broken_server_is_valid_under_any_incomplete_definition() {
+    if !there_is("python3", "--version") {
+        return;
+    }
+    run(&[], "none").expect(0);
+    let flaws = [
+        "loses-all",
+        "answers-no-reads",
+        "ignores-writes",
+        "never-replicates",
+        "never-joins",
+        "crashes-once",
+    ];
+    let parts = DEFINITION
+        .lines()
+        .filter_map(|line| Some(line.split_once(" # ")?.1));
+    for part in parts.chain(["nothing"]) {
+        // They mostly wait.
+        thread::scope(|scope| {
+            for flaw in flaws {
+                scope.spawn(move || {
+                    let output = run(&[part], flaw);
+                    assert!(
+                        matches!(output.status.code(), Some(1 | 3 | 4)),
+                        "{flaw} without {part}: {output}"
+                    );
+                });
+            }
+        });
+    }
+}
+
+#[test]
+fn a_client_that_cannot_see_a_missing_key_is_named_in_each_output() {
+    if !there_is("python3", "--version") {
+        return;
+    }
+    FlawedStore::new(&without(&["not-found"]), KILL)
+        .campaign_says("", "loses-all", "could not be read after the last fault")
+        .expect(3)
+        .says(&[
+            "::warning title=Whitewater::open obligation `read-back`",
+            "no such key",
+            "status = 404",
+        ]);
+}
+
+#[test]
+fn a_cluster_that_answers_no_read_has_not_recovered() {
+    if there_is("python3", "--version") {
+        let output = run(&[], "answers-no-reads").says(&["keys could not be read", "cannot read"]);
+        assert!(matches!(output.status.code(), Some(1 | 3)), "{output}");
+    }
+}
+
+#[test]
+fn a_loss_shows_even_if_the_clients_overwrite_each_key_before_they_read_it() {
+    if there_is("python3", "--version") {
+        let store = FlawedStore::new(&without(&["replicas"]), KILL);
+        store
+            .test("run --time 3s --keys 3 --reads 0", "loses-all")
+            .expect(1)
+            .says(&["linearizability invalid"]);
+    }
+}
+
+#[test]
+fn a_node_must_have_joined_unless_the_definition_cannot_tell() {
+    if there_is("python3", "--version") {
+        run(&["replicas"], "never-joins")
+            .expect(3)
+            .says(&["n2 ended in term 0, and the cluster in term 5"]);
+        run(&["replicas", "roles"], "never-joins")
+            .expect(0)
+            .says(&["not shown: the definition cannot tell whether n2, n3 joined"]);
+    }
+}
+
+#[test]
+fn a_node_that_is_loading_has_not_forgotten_its_term() {
+    if there_is("python3", "--version") {
+        let output = FlawedStore::new(DEFINITION, KILL).test("run --time 4s", "loads-slowly");
+        output
+            .expect(0)
+            .says(&["n1 reported term 0", "its answer:", "role"]);
+    }
+}
+
+#[test]
+fn a_named_scenario_is_refused_without_its_essential_fault() {
+    let store = FlawedStore::new("", "");
+    for command in ["run --time 3s", "campaign --run-time 3s --runs 5 --jobs 1"] {
+        let output = store.whitewater(&format!(
+            "{command} --plain --nodes 3 --scenarios deposed-leader --rate 100 --seed 1"
+        ));
+        output
+            .expect(4)
+            .says(&["the scenario deposed-leader needs the fault partition"]);
+    }
+}
+
+#[test]
+fn a_tool_is_found_beside_the_binary_or_is_an_error_of_the_set_up() {
+    if !there_is("python3", "--version") {
+        return;
+    }
+    for command in ["['flawedctl']", "['sh', '-c', 'flawedctl transfer']"] {
+        let definition =
+            format!("{DEFINITION}commands.move = {{ does = 'transfer', command = {command} }}");
+        let store = FlawedStore::new(
+            &definition,
+            "fault = 'command'\nat = '500ms'\nfor = '300ms'",
+        );
+        let output = store.campaign_says("", "none", "flawedctl").expect(4);
+        assert!(!output.stdout.contains("transfer-asked"), "{output}");
+        let tools = store.0.path().join("bin");
+        fs::create_dir(&tools).unwrap();
+        symlink(
+            cluster::programs::find("python3").unwrap(),
+            tools.join("python3"),
+        )
+        .unwrap();
+        symlink("/bin/true", tools.join("flawedctl")).unwrap();
+        store
+            .test(&format!("{RUN} --binary bin/python3"), "none")
+            .expect(0);
+    }
+}

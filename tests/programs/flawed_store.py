@@ -1,0 +1,99 @@
+"""A key-value store with one flaw, or none. n1 leads, and the nodes share one directory.
+
+Arguments: the flaw, the node's name and address, and the shared directory.
+"""
+
+import ctypes
+import json
+import os
+import sys
+import threading
+import time
+import zlib
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+flaw, name, address, shared = sys.argv[1:]
+with open("starts", "a") as starts:
+    life = starts.tell()
+    starts.write(".")
+is_member = name == "n1" or flaw != "never-joins"
+data = Path(shared if is_member and flaw != "never-replicates" else "own").resolve()
+data.mkdir(exist_ok=True)
+lock = threading.Lock()
+has_told_term = False
+
+
+def load():
+    if flaw == "loses-all":
+        for file in data.iterdir():
+            file.unlink()
+    if flaw == "cannot-start" or (flaw == "crashes-once" and life == 1):
+        raise IndexError(f"no entry {time.time_ns()}")
+    if flaw == "crashes-elsewhere" and life == 1:
+        raise IndexError(f"no entry {time.time_ns()}")
+    if flaw == "races":
+        print("WARNING: DATA RACE\n  main.load()\n      /src/store.go:8 +0x30", file=sys.stderr)
+
+
+def journal():
+    try:
+        Path("journal").write_text("entry")
+    except OSError:
+        if flaw == "segfaults":
+            ctypes.string_at(0)
+        print("panic: cannot write the journal", file=sys.stderr)
+        os._exit(2)
+
+
+def status():
+    global has_told_term
+    is_loading = flaw == "loads-slowly" and life > 0 and not has_told_term
+    has_told_term = True
+    if is_loading or not is_member:
+        return {"role": "loading", "term": 0}
+    return {"role": "leader" if name == "n1" else "follower", "term": 5}
+
+
+def answer(path, value):
+    if path == "/status":
+        return 200, json.dumps(status())
+    if path == "/digest":
+        files = sorted(data.glob("k*"))
+        return 200, str(zlib.crc32(b"".join(file.read_bytes() for file in files)))
+    if name != "n1" and flaw != "never-replicates":
+        return 503, "not the leader"
+    file = data / path[1:]
+    if value is not None:
+        journal()
+        if flaw != "ignores-writes":
+            (data / "new").write_bytes(value)
+            (data / "new").rename(file)
+        return 200, ""
+    if flaw == "answers-no-reads" and life > 0:
+        return 500, "cannot read"
+    return (200, file.read_text()) if file.exists() else (404, "no such key")
+
+
+class Handler(BaseHTTPRequestHandler):
+    def do_GET(self, value=None):
+        with lock:
+            code, text = answer(self.path, value)
+        # The clients' operations must overlap.
+        time.sleep(0.01)
+        self.send_response(code)
+        self.send_header("content-length", len(text))
+        self.end_headers()
+        self.wfile.write(text.encode())
+
+    def do_PUT(self):
+        self.do_GET(self.rfile.read(int(self.headers["content-length"])))
+
+    def log_message(self, *_):
+        pass
+
+
+if life > 0 and name == "n1":
+    load()
+ThreadingHTTPServer.request_queue_size = 64
+ThreadingHTTPServer((address, 8080), Handler).serve_forever()
