@@ -19,6 +19,10 @@ const START: &str = "exec chromium --headless $([ $(id -u) != 0 ] || echo --no-s
     --disable-background-networking --disable-component-update --host-resolver-rules='MAP * ~NOTFOUND, EXCLUDE 127.0.0.1' \
     --window-size=1280,900 --remote-debugging-pipe --user-data-dir=\"$0\" about:blank 3<&0 4>&1 >/dev/null 2>&1";
 
+/// The code of the errors with which Chromium drops a question when the page navigates. Their texts
+/// vary with the moment and the version.
+const SERVER_ERROR: i32 = -32000;
+
 /// One tab. Any error in its console fails the test.
 pub struct Browser {
     child: Child,
@@ -65,6 +69,12 @@ impl Browser {
 
     #[track_caller]
     pub fn call(&mut self, method: &str, params: Value) -> Value {
+        self.try_call(method, params).expect(method)
+    }
+
+    /// Returns the error if the browser could not serve a well-formed request.
+    #[track_caller]
+    fn try_call(&mut self, method: &str, params: Value) -> Result<Value, Value> {
         let mut request = json!({ "id": 1, "method": method, "params": params });
         if let Some(session) = &self.session {
             request["sessionId"] = session.clone();
@@ -77,6 +87,9 @@ impl Browser {
             .unwrap();
         loop {
             let mut message = self.messages.recv_timeout(LIMIT).unwrap();
+            if message["error"]["code"] == SERVER_ERROR {
+                return Err(message["error"].take());
+            }
             let is_error = message["method"] == "Runtime.exceptionThrown"
                 || message["params"]["entry"]["level"] == "error";
             assert!(
@@ -86,7 +99,7 @@ impl Browser {
                 "{request}: {message}"
             );
             if message["id"] == 1 {
-                return message["result"].take();
+                return Ok(message["result"].take());
             }
         }
     }
@@ -97,6 +110,10 @@ impl Browser {
 
     pub fn go(&mut self, url: &str) {
         self.call("Page.navigate", json!({ "url": url }));
+        self.until_loaded(url);
+    }
+
+    fn until_loaded(&mut self, url: &str) {
         self.until(&format!(
             "location.href === {url:?} && document.readyState === 'complete'"
         ));
@@ -104,16 +121,30 @@ impl Browser {
 
     #[track_caller]
     pub fn eval(&mut self, expression: &str) -> Value {
-        self.call(
-            "Runtime.evaluate",
-            json!({ "expression": expression, "returnByValue": true, "awaitPromise": true }),
-        )["result"]["value"]
-            .take()
+        self.try_eval(expression).expect(expression)
     }
 
     #[track_caller]
+    fn try_eval(&mut self, expression: &str) -> Result<Value, Value> {
+        let params =
+            json!({ "expression": expression, "returnByValue": true, "awaitPromise": true });
+        Ok(self.try_call("Runtime.evaluate", params)?["result"]["value"].take())
+    }
+
+    /// Waits for a condition. If the page navigates before it answers, the next one is asked.
+    #[track_caller]
     pub fn until(&mut self, condition: &str) {
-        eventually(condition, || self.eval(condition) == true);
+        eventually(condition, || self.try_eval(condition) == Ok(json!(true)));
+    }
+
+    /// Clicks a link, and waits until its page is loaded.
+    #[track_caller]
+    pub fn follow(&mut self, selector: &str) {
+        let link = format!("document.querySelector({selector:?})");
+        let url = self.eval(&format!("{link}.href"));
+        // The page may be gone before it confirms the click.
+        _ = self.try_eval(&format!("{link}.click()"));
+        self.until_loaded(url.as_str().unwrap());
     }
 
     /// Returns the text of an element, once the page has been drawn again.
@@ -159,4 +190,17 @@ impl Drop for Browser {
         // It exits when its pipe is closed, which `wait` does first.
         let _ = self.child.wait();
     }
+}
+
+#[test]
+fn a_wait_outlasts_a_navigation() {
+    let (store, Some(mut browser)) = (store(), Browser::start()) else {
+        return;
+    };
+    for page in ["first", "second"] {
+        std::fs::write(store.path().join(format!("{page}.html")), page).unwrap();
+    }
+    browser.open(&store.path().join("first.html"), "");
+    // The first page never answers, so it always leaves during the question.
+    browser.until("location.href.endsWith('second.html') || new Promise(keep => { window.kept = keep; location = 'second.html' })");
 }

@@ -101,7 +101,7 @@ fn the_page_of_a_merge_has_its_failures_its_coverage_and_its_shards() {
             ("#shards", "2/22026-01-11 00:021m 1s1132"),
         ],
     );
-    browser.eval("document.querySelector('#failures a').click()");
+    browser.follow("#failures a");
     browser.until("location.pathname.endsWith('/moved/F1/report.html') && document.body?.textContent === 'power-loss'");
 }
 
