@@ -9,7 +9,7 @@ use crate::support::{
     skip, store, text, there_is, whitewater,
 };
 
-fn is_possible() -> bool {
+pub fn is_possible() -> bool {
     if !cfg!(target_arch = "x86_64") {
         skip("deterministic runs need x86-64");
         return false;

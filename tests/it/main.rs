@@ -49,6 +49,7 @@ mod online;
 mod pages;
 mod processes;
 mod records;
+mod released;
 mod replicas;
 mod report;
 mod runs;

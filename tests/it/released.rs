@@ -1,0 +1,134 @@
+//! What a release has stored keeps opening. `tests/released/` has an archive for each release.
+
+use std::fs::{self, File};
+use std::path::Path;
+
+use flate2::read::GzDecoder;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::deterministic;
+use crate::support::{cluster_lock, only_run, read_json, runs, store, text, whitewater};
+
+const RELEASES: [&str; 1] = ["0.1.2"];
+
+/// Returns a store with the release's `run`, `deterministic` and `campaign`.
+fn unpacked(release: &str) -> TempDir {
+    let archive = format!(
+        "{}/tests/released/{release}.tar.gz",
+        env!("CARGO_MANIFEST_DIR")
+    );
+    let mut archive = tar::Archive::new(GzDecoder::new(File::open(archive).unwrap()));
+    let store = store();
+    archive.unpack(store.path()).unwrap();
+    store
+}
+
+/// Asserts that `now` has all that was stored, except the `free` fields. It may have more fields.
+fn assert_kept(stored: &Value, now: &Value, free: &[&str], place: &str) {
+    match stored {
+        Value::Object(fields) => {
+            for (key, field) in fields
+                .iter()
+                .filter(|(key, _)| !free.contains(&key.as_str()))
+            {
+                assert_kept(field, &now[key], free, &format!("{place}.{key}"));
+            }
+        }
+        Value::Array(items) => {
+            assert_eq!(now.as_array().map(Vec::len), Some(items.len()), "{place}");
+            for (at, item) in items.iter().enumerate() {
+                assert_kept(item, &now[at], free, &format!("{place}.{at}"));
+            }
+        }
+        _ => assert_eq!(stored, now, "{place}"),
+    }
+}
+
+/// Returns the conclusions of a verdict, without the wording, which may change.
+fn conclusions(verdict: &Value) -> Value {
+    let checks = verdict["checks"].as_array().unwrap().iter();
+    let checks = checks.map(|check| {
+        (
+            check["name"].as_str().unwrap(),
+            check["verdict"].as_str().unwrap(),
+        )
+    });
+    json!({
+        "verdict": verdict["verdict"],
+        "operations": verdict["operations"],
+        "cause": verdict["causes"][0]["name"],
+        "checks": Value::from_iter(checks),
+    })
+}
+
+#[test]
+fn stored_runs_are_listed_and_keep_their_verdicts_and_their_reports() {
+    for store in RELEASES.map(unpacked) {
+        let listed = whitewater(&["runs", "--store", text(store.path())]).expect(0);
+        let mut all = runs(&store.path().join("campaign"));
+        all.retain(|run| run.is_dir());
+        assert!(!all.is_empty());
+        all.extend(["run", "deterministic"].map(|name| store.path().join(name)));
+        for run in all {
+            let (stored, page) = (read_json(&run.join("verdict.json")), run.join("again.html"));
+            let row = listed.stdout.lines().find(|row| row.ends_with(text(&run)));
+            assert_eq!(row.unwrap().split(' ').next(), stored["verdict"].as_str());
+
+            let now = whitewater(&["check", text(&run), "--json", "--report", text(&page)]).json();
+            assert_kept(&conclusions(&stored), &conclusions(&now), &[], text(&run));
+
+            // A report silently leaves out the section of a file that it cannot read.
+            let [old, new] =
+                [run.join("report.html"), page].map(|page| fs::read_to_string(page).unwrap());
+            let section = regex::Regex::new(r#"<section[^>]* (id="[^"]+")"#).unwrap();
+            assert!(section.is_match(&old));
+            for found in section.captures_iter(&old) {
+                assert!(new.contains(&found[1]), "{run:?}: {}", &found[1]);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_stored_deterministic_run_is_replayed_with_its_plan_and_compared() {
+    if !deterministic::is_possible() {
+        return;
+    }
+    let _lock = cluster_lock();
+    let plan = |run: &Path| -> Value {
+        toml::from_str(&fs::read_to_string(run.join("plan.toml")).unwrap()).unwrap()
+    };
+    for store in RELEASES.map(unpacked) {
+        let [run, again] = ["deterministic", "again"].map(|name| store.path().join(name));
+        let replayed = whitewater(&["replay", text(&run), "--json", "--store", text(&again)]);
+        // A seed belongs to one build, so the comparison may go either way.
+        assert!(
+            conclusions(&replayed.json())["checks"]["replay"].is_string(),
+            "{replayed}"
+        );
+        assert_kept(&plan(&run), &plan(&only_run(&again)), &[], "plan");
+    }
+}
+
+#[test]
+fn a_stored_campaign_is_merged_without_loss_and_serves_as_a_baseline() {
+    for store in RELEASES.map(unpacked) {
+        let campaign = store.path().join("campaign");
+        let merge = |name: &str, more: &[&str]| {
+            let out = store.path().join(name);
+            let merged =
+                whitewater(&[&["merge", text(&campaign), "--out", text(&out)], more].concat());
+            assert!(out.join("F1/plan.toml").is_file(), "{merged}");
+            read_json(&out.join("campaign.json"))
+        };
+        let stored = read_json(&campaign.join("campaign.json"));
+        let of_the_merge = ["whitewater", "merged", "runs_asked", "folder", "text"];
+        assert_kept(&stored, &merge("alone", &[]), &of_the_merge, "campaign");
+
+        let compared = merge("compared", &["--against", text(&campaign)]);
+        for failure in compared["failures"].as_array().unwrap() {
+            assert_eq!(failure["known"], true, "{failure}");
+        }
+    }
+}
