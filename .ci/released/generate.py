@@ -63,10 +63,12 @@ def public_paths(crates: list[Crate]) -> dict[Key, list[str]]:
             if item["visibility"] != "public" or (kind == "module" and inner["is_stripped"]):
                 continue
             source = inner if kind == "use" else item
-            key = crate.key(source["id"])
             if source.get("is_glob"):
-                modules.append((prefix, *items[key]))
+                # A private module has no key.
+                own = crate.index.get(str(source["id"]))
+                modules.append((prefix, crate, own) if own else (prefix, *items[crate.key(source["id"])]))
                 continue
+            key = crate.key(source["id"])
             path = f"{prefix}::{source['name']}"
             paths[key].append(path)
             if key.kind == "module":
@@ -190,6 +192,12 @@ def trait(rust: Syntax, path: str, item: Json) -> Iterator[str]:
         elif member["bounds"]:
             yield claim(rust, generics, f"(it: {full}) -> impl {rust.bounds(member['bounds'])}", "it", me)
 
+    # An extension trait is implemented for every type that could implement it.
+    blocks = rust.crate.children(inner["implementations"])
+    is_blanket = any("generic" in block["inner"]["impl"]["for"] for block in blocks)
+    if is_blanket and all(member.get("has_body") for _, _, member in members):
+        return
+
     # What an implementation has to give. Parameters stand for any choice of associated types.
     rust = rust.with_self("Self")
     names, parameters, body = ["Me"], ["Me"], []
@@ -258,7 +266,9 @@ def blocks(rust: Syntax) -> Iterator[str]:
             if block["trait"]:
                 if block["trait"]["path"].split("::")[-1] not in UNSTABLE_TRAITS:
                     line = claim(inside, generics, f"(it: {owner}) -> impl #", "it", *more)
-                    traits[line].add(inside.implemented(block))
+                    # This can fail, which must not leave a claim without traits.
+                    implemented = inside.implemented(block)
+                    traits[line].add(implemented)
                 continue
         except Unnameable:
             continue

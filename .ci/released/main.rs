@@ -31,3 +31,5 @@ macro_rules! numbered {
 mod v0_1_0;
 #[rustfmt::skip]
 mod v0_1_1;
+#[rustfmt::skip]
+mod v0_1_2;

@@ -189,6 +189,9 @@ class Syntax:
             case "dyn_trait":
                 traits = [self.binder(each) + self.path(each["trait"]) for each in it["traits"]]
                 return "dyn " + " + ".join(traits + ([self.lifetime(it["lifetime"])] if it["lifetime"] else []))
+            case "qualified_path" if not it["trait"]["path"] and it["self_type"] != {"generic": "Self"}:
+                # For the short form, rustdoc leaves out the trait's arguments.
+                return f"{self.type(it['self_type'])}::{it['name']}"
             case "qualified_path":
                 return f"<{self.type(it['self_type'])} as {self.path(it['trait'])}>::{it['name']}"
         raise NotImplementedError(kind)
