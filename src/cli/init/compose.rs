@@ -1,14 +1,18 @@
 //! Turns a Compose file into a definition whose nodes run in containers.
 //!
-//! `file` reads the YAML, `service` turns each service into the fields of a group, `alike` joins
-//! numbered services, and `client` chooses the group and the client that talks to it.
+//! `file` reads the project, with its `variables` and a `layer` for each document. `service` turns each
+//! service into the fields of a group, `alike` joins numbered services, and `client` chooses the
+//! group and the client that talks to it. Whatever differs from Compose gets a remark.
 
 mod alike;
 mod client;
 mod file;
+mod layer;
 mod service;
 #[cfg(test)]
 mod tests;
+mod variables;
+mod words;
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -46,7 +50,7 @@ pub(super) fn convert(
         let why = Vec::from_iter(remarks).join("; ");
         return Err(Error::usage(why).within("it has no service that can be a node"));
     }
-    let (served, client) = client::choose(&mut groups, port)?;
+    let (served, client) = client::choose(&mut groups, port, &mut remarks)?;
     let client = client.filter(|_| !is_client_chosen);
     if groups.len() > 1 && client.is_some() {
         remarks.insert(format!(
@@ -57,6 +61,7 @@ pub(super) fn convert(
             "the client is only a sample: fit it to the interface of {served}"
         ));
     }
+    remarks.extend(groups.iter().filter_map(|group| lost_order(group, &groups)));
     let mut text = String::from(
         "# From a Compose file. See `whitewater docs groups` and `whitewater docs docker`.\n",
     );
@@ -111,6 +116,16 @@ fn waits_for(group: &Service, all: &[Service]) -> Vec<String> {
         .filter(|it| !is_mutual(it))
         .map(|it| it.name.clone())
         .collect()
+}
+
+/// Says which of the services that a group depends on it does not wait for.
+fn lost_order(group: &Service, all: &[Service]) -> Option<String> {
+    let awaited = waits_for(group, all);
+    let others = all.iter().filter(|other| !awaited.contains(&other.name));
+    let services = others.flat_map(|other| &other.services);
+    let needed = services.filter(|name| group.needs.iter().any(|need| need.service == **name));
+    let needed = Vec::from_iter(needed.cloned()).join(", ");
+    (!needed.is_empty()).then(|| format!("{}: it starts without waiting for {needed}", group.name))
 }
 
 fn line(key: &str, value: &Value) -> String {

@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use toml::Value;
 
-use super::service::Service;
+use super::service::{Service, plain_name};
 
 /// Returns the groups. Services stay apart if they differ in more than their names and numbers.
 pub fn join(services: Vec<Service>, remarks: &mut BTreeSet<String>) -> Vec<Service> {
     let mut families: BTreeMap<String, Vec<Service>> = BTreeMap::new();
+    let hosts = Vec::from_iter(services.iter().flat_map(|service| service.hosts.clone()));
     for service in services {
         let stem = service
             .name
@@ -23,10 +24,27 @@ pub fn join(services: Vec<Service>, remarks: &mut BTreeSet<String>) -> Vec<Servi
     let mut groups = Vec::new();
     for (stem, mut family) in families {
         family.sort_by_key(|it| (it.name.len(), it.name.clone()));
-        match (family.len() > 1).then(|| joined(stem, &family)) {
-            Some(Ok(group)) => groups.push(group),
+        let names = Vec::from_iter(family.iter().map(|service| &*service.name)).join(", ");
+        // A group's name leads to all of its nodes, so it must not be one that leads elsewhere.
+        let is_shared = family.iter().all(|service| service.hosts.contains(&stem));
+        let name = match hosts.contains(&stem) && !is_shared {
+            true => plain_name(&format!("{stem}-nodes")),
+            false => plain_name(&stem),
+        };
+        match (family.len() > 1).then(|| joined(name, &family)) {
+            Some(Ok(group)) => {
+                for port in group
+                    .ports
+                    .iter()
+                    .filter(|port| !is_common(**port, &family))
+                {
+                    remarks.insert(format!(
+                        "only some of {names} name the port {port}; all are taken to listen on it"
+                    ));
+                }
+                groups.push(group);
+            }
             Some(Err(field)) => {
-                let names = Vec::from_iter(family.iter().map(|it| &*it.name)).join(", ");
                 remarks.insert(format!(
                     "{names} differ in `{field}`, so each is a group of its own; as one group they would have a leader and a majority"
                 ));
@@ -64,6 +82,9 @@ fn joined(name: String, family: &[Service]) -> Result<Service, String> {
     if group.nodes.len() < family.len() {
         return Err("deploy.replicas".to_owned());
     }
+    if have_own_ports(family, &group.ports) {
+        return Err("ports".to_owned());
+    }
     let keys = family.iter().flat_map(|it| &it.fields).map(|it| &it.0);
     for key in keys.collect::<BTreeSet<_>>() {
         let values = family
@@ -81,6 +102,23 @@ fn joined(name: String, family: &[Service]) -> Result<Service, String> {
         field.1 = common;
     }
     Ok(group)
+}
+
+fn is_common(port: u16, family: &[Service]) -> bool {
+    family.iter().all(|service| service.ports.contains(&port))
+}
+
+/// Whether the services listen on different ones of these ports, which the nodes of a group cannot.
+/// Often one service alone publishes a port that all listen on, and then their settings agree on it.
+fn have_own_ports(family: &[Service], ports: &[u16]) -> bool {
+    let is_set_apart = |port: &u16| {
+        let mentions = family.iter().map(|service| service.mentions(*port));
+        !is_common(*port, family) && BTreeSet::from_iter(mentions).len() > 1
+    };
+    family
+        .iter()
+        .all(|service| service.ports.len() < ports.len())
+        || ports.iter().any(is_set_apart)
 }
 
 /// Returns the one value whose placeholders give each node its own.

@@ -1,5 +1,7 @@
 //! Recognises well-known servers, and chooses the group that the client talks to.
 
+use std::collections::BTreeSet;
+
 use basics::{Error, Result};
 use toml::Value;
 
@@ -112,11 +114,21 @@ fn recognise(group: &Service) -> Option<usize> {
 
 /// Returns the name of the clients' group, and the client's table if its server is known. Puts each
 /// group's port for clients first, and adds what is known of its roles.
-pub fn choose(groups: &mut [Service], port: Option<u16>) -> Result<(String, Option<String>)> {
+pub fn choose(
+    groups: &mut [Service],
+    port: Option<u16>,
+    remarks: &mut BTreeSet<String>,
+) -> Result<(String, Option<String>)> {
     for group in groups.iter_mut() {
         let Some(known) = recognise(group).map(|at| &KNOWN[at]) else {
             continue;
         };
+        if group.ports.is_empty() {
+            remarks.insert(format!(
+                "{}: it names no port, so {} is assumed",
+                group.name, known.port
+            ));
+        }
         if group.ports.is_empty() || group.ports.contains(&known.port) {
             put_first(&mut group.ports, known.port);
         }

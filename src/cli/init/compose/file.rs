@@ -1,233 +1,209 @@
-//! Reads a Compose file as `docker compose` does: with merge keys, variables and `extends`.
+//! Finds and reads the files of a project, as `docker compose` does in its folder.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
+use std::fs;
 use std::path::{Path, PathBuf};
 
 use basics::{Context, Error, Result};
-use serde_json::{Map, Value as Json};
-use serde_yaml_ng::Value as Yaml;
+use regex::Regex;
+use serde::Deserialize;
+use serde_json::Value as Json;
+use serde_yaml_ng::{Deserializer, Value as Yaml};
 
-/// How deep variables may nest, and how long a chain of `extends` may be.
-const DEPTH_MAX: usize = 16;
+use super::layer::Layer;
+use super::variables::{Scope, Variables};
 
-/// A Compose file.
+/// The files that Compose reads without `-f`: the first of each list that exists.
+const DEFAULT_FILES: [&str; 2] = [
+    "compose.yaml compose.yml docker-compose.yml docker-compose.yaml",
+    "compose.override.yml compose.override.yaml docker-compose.override.yml docker-compose.override.yaml",
+];
+/// Variables that change how Compose reads a project, and have no effect here.
+const IGNORED_SETTINGS: [&str; 3] = [
+    "COMPOSE_COMPATIBILITY",
+    "COMPOSE_DISABLE_ENV_FILE",
+    "COMPOSE_ENV_FILES",
+];
+const PROJECT_NAME: &str = "COMPOSE_PROJECT_NAME";
+
+/// A Compose project.
 pub struct Compose {
     /// The folder that its paths start from.
     pub folder: PathBuf,
-    /// The project's name, which built images begin with.
+    /// The project's name, which those of built images and of containers begin with.
     pub project: String,
     pub top: Json,
     /// The environment, over the file `.env`.
-    pub variables: BTreeMap<String, String>,
+    pub variables: Variables,
     pub remarks: BTreeSet<String>,
 }
 
 impl Compose {
     pub fn read(file: &Path) -> Result<Self> {
-        let failed = format!("failed to read {}", file.display());
-        let text = std::fs::read_to_string(file).or_usage(&failed)?;
-        let folder = std::fs::canonicalize(file).or_usage(&failed)?;
-        let folder = folder.parent().unwrap_or(&folder);
-        let mut variables = read_variables(&folder.join(".env")).unwrap_or_default();
-        let of_process = std::env::vars_os();
-        variables.extend(
-            of_process
-                .filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok())),
-        );
-        Compose::parse(&text, folder, variables).map_err(|error| error.within(failed))
+        let environment = std::env::vars_os()
+            .filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));
+        Compose::read_in(file, environment.collect())
     }
 
-    pub fn parse(text: &str, folder: &Path, variables: BTreeMap<String, String>) -> Result<Self> {
-        let yaml: Yaml = serde_yaml_ng::from_str(text).map_err(Error::usage)?;
+    pub(super) fn read_in(file: &Path, environment: Variables) -> Result<Self> {
+        // The project of a symbolic link is where the link is.
+        let path = std::path::absolute(file).or_usage(failed(file))?;
         let mut compose = Compose {
-            folder: folder.to_owned(),
+            folder: path.parent().unwrap_or(&path).to_owned(),
             project: String::new(),
             top: Json::Null,
-            variables,
+            variables: environment,
             remarks: BTreeSet::new(),
         };
-        compose.top = compose.plain(&yaml)?;
-        if !compose.top["services"].is_object() {
-            return Err(Error::usage("it has no `services`"));
+        compose.read_dot_env()?;
+        let mut documents = Vec::new();
+        for file in compose.files(file) {
+            let text = fs::read_to_string(&file).or_usage(failed(&file))?;
+            compose.remark_on_numbers(&text);
+            for document in Deserializer::from_str(&text) {
+                let yaml = Yaml::deserialize(document).or_usage(failed(&file))?;
+                documents.push((file.clone(), yaml));
+            }
         }
-        if !compose.top["include"].is_null() {
-            compose.remarks.insert(
+        let name = (documents.iter().rev()).find_map(|(_, yaml)| yaml["name"].as_str());
+        compose.name_project(name.unwrap_or_default())?;
+        for (file, yaml) in &documents {
+            let layer = compose.in_scope(|scope| Layer::new(yaml, scope));
+            let layer = layer.map_err(|why| why.within(failed(file)))?;
+            layer.lay_over(&mut compose.top);
+        }
+        if !compose.top["services"].is_object() {
+            return Err(Error::usage("it has no `services`").within(failed(file)));
+        }
+        compose.remark_on_the_rest();
+        Ok(compose)
+    }
+
+    /// Whether `docker compose up` starts a service with these `profiles`.
+    pub fn is_active(&self, profiles: &Json) -> bool {
+        let profiles = entries(profiles);
+        let chosen = self.setting("COMPOSE_PROFILES").unwrap_or_default();
+        let mut chosen = chosen.split(',').map(str::trim);
+        profiles.is_empty() || chosen.any(|name| name == "*" || profiles.contains(&name.into()))
+    }
+
+    fn setting(&self, name: &str) -> Option<&str> {
+        Some(self.variables.get(name)?.as_str()).filter(|value| !value.is_empty())
+    }
+
+    fn in_scope<T>(&mut self, act: impl FnOnce(&mut Scope) -> T) -> T {
+        act(&mut Scope {
+            sources: &[&self.variables],
+            remarks: &mut self.remarks,
+        })
+    }
+
+    fn read_dot_env(&mut self) -> Result<()> {
+        let file = self.folder.join(".env");
+        if file.is_file() {
+            let bytes = fs::read(&file).or_usage(failed(&file))?;
+            let mut found = Variables::new();
+            self.in_scope(|scope| scope.read(&String::from_utf8_lossy(&bytes), &mut found))
+                .map_err(|why| why.within(failed(&file)))?;
+            found.append(&mut self.variables);
+            self.variables = found;
+        }
+        Ok(())
+    }
+
+    /// Returns the file, and its overrides if it is the one that Compose starts with by itself.
+    fn files(&mut self, file: &Path) -> Vec<PathBuf> {
+        let separator = self.setting("COMPOSE_PATH_SEPARATOR").unwrap_or(":");
+        let exists = |name: &&str| self.folder.join(name).is_file();
+        let defaults = (DEFAULT_FILES.iter()).map_while(|names| names.split(' ').find(exists));
+        let names = match self.setting("COMPOSE_FILE") {
+            Some(list) => Vec::from_iter(list.split(separator).map(str::to_owned)),
+            None => Vec::from_iter(defaults.map(str::to_owned)),
+        };
+        let mut files = vec![file.to_owned()];
+        if let Some((first, overrides)) = names.split_first()
+            && self.folder.join(first).canonicalize().ok() == file.canonicalize().ok()
+        {
+            for name in overrides {
+                files.push(self.folder.join(name));
+                self.remarks.insert(format!(
+                    "{name} is merged in, as by `docker compose` without -f"
+                ));
+            }
+        }
+        files
+    }
+
+    fn name_project(&mut self, in_file: &str) -> Result<()> {
+        let mut name = match self.setting(PROJECT_NAME) {
+            Some(name) => name.to_owned(),
+            None => self.in_scope(|scope| scope.interpolate(in_file))?,
+        };
+        if name.is_empty() {
+            // A path that ends in `..` has no name of its own.
+            let real = self.folder.canonicalize().unwrap_or_default();
+            let of_folder = self.folder.file_name().or(real.file_name());
+            name = of_folder.unwrap_or_default().to_string_lossy().into_owned();
+        }
+        name.retain(|letter| letter.is_ascii_alphanumeric() || "-_".contains(letter));
+        self.project = name.trim_start_matches(['-', '_']).to_lowercase();
+        (self.variables).insert(PROJECT_NAME.to_owned(), self.project.clone());
+        Ok(())
+    }
+
+    /// Compose has the numbers and dates of YAML 1.1. To our parser they are texts, which it does not
+    /// tell from quoted ones.
+    fn remark_on_numbers(&mut self, text: &str) {
+        let pattern = r"(?mRx) (?:^|[{,]) \s* ([\w.-]+) : \ +
+            ( -?0\d+ | -?\d+(?:_\d+)+ | \d{4}-\d\d-\d\d(?:[T\ ][\d:.Z+-]+)? ) \ * (?:$|[,}]|\ \#)";
+        let pattern = Regex::new(pattern).expect("the pattern is valid");
+        let fields = pattern.captures_iter(text).map(|field| field.extract().1);
+        for [key, value] in fields.filter(|[key, _]| *key != "mode") {
+            self.remarks.insert(format!(
+                "`{key}: {value}` is kept as written; without quotes, Compose rewrites it as a number or a date"
+            ));
+        }
+    }
+
+    fn remark_on_the_rest(&mut self) {
+        if !self.top["include"].is_null() {
+            self.remarks.insert(
                 "`include` is not followed; `docker compose config` writes one whole file"
                     .to_owned(),
             );
         }
-        let of_folder = folder.file_name().unwrap_or_default().to_string_lossy();
-        compose.project = compose.top["name"]
-            .as_str()
-            .unwrap_or(&of_folder)
-            .to_lowercase();
-        compose
-            .project
-            .retain(|it| it.is_ascii_alphanumeric() || "-_".contains(it));
-        Ok(compose)
-    }
-
-    /// Returns a service with what it extends in this file.
-    pub fn service(&self, name: &str) -> Map<String, Json> {
-        let (mut all, mut next) = (Map::new(), Some(name));
-        for _ in 0..DEPTH_MAX {
-            let Some(Json::Object(own)) = next.map(|it| &self.top["services"][it]) else {
-                break;
-            };
-            let base = own.get("extends").unwrap_or(&Json::Null);
-            next = base
-                .as_str()
-                .or(base["service"].as_str().filter(|_| base["file"].is_null()));
-            for (key, value) in own.iter().filter(|it| it.0 != "extends" || next.is_none()) {
-                match all.get_mut(key) {
-                    None => _ = all.insert(key.clone(), value.clone()),
-                    // Later entries win.
-                    Some(later)
-                        if ["environment", "volumes", "ports", "expose", "env_file"]
-                            .contains(&&**key) =>
-                    {
-                        *later = [entries(value), entries(later)].concat().into();
+        for name in IGNORED_SETTINGS {
+            if self.setting(name).is_some() {
+                self.remarks.insert(format!("{name} is ignored"));
+            }
+        }
+        for table in ["networks", "volumes"] {
+            for (name, settings) in fields(&self.top[table]) {
+                for (key, value) in fields(settings) {
+                    let is_usual = matches!(value.as_str(), Some("local" | "bridge" | "false"));
+                    if key != "name" && !is_usual {
+                        (self.remarks).insert(format!("not carried over: {table}.{name}.{key}"));
                     }
-                    Some(_) => {}
                 }
             }
         }
-        all
-    }
-
-    /// Returns a value whose scalars are all texts, with its merges and variables resolved.
-    fn plain(&mut self, yaml: &Yaml) -> Result<Json> {
-        Ok(match yaml {
-            Yaml::Null => Json::Null,
-            Yaml::Bool(it) => it.to_string().into(),
-            Yaml::Number(it) => it.to_string().into(),
-            Yaml::String(text) => self.interpolate(text, 0)?.into(),
-            Yaml::Tagged(tagged) => self.plain(&tagged.value)?,
-            Yaml::Sequence(items) => items
-                .iter()
-                .map(|it| self.plain(it))
-                .collect::<Result<_>>()?,
-            Yaml::Mapping(fields) => {
-                let mut own = Map::new();
-                for (key, value) in fields {
-                    own.insert(
-                        self.plain(key)?.as_str().unwrap_or_default().to_owned(),
-                        self.plain(value)?,
-                    );
-                }
-                let merged = match own.remove("<<") {
-                    Some(Json::Array(all)) => all,
-                    one => Vec::from_iter(one),
-                };
-                for (key, value) in merged.iter().filter_map(Json::as_object).flatten() {
-                    own.entry(key).or_insert_with(|| value.clone());
-                }
-                own.into()
-            }
-        })
-    }
-
-    /// Replaces `$NAME`, `${NAME}` and forms such as `${NAME:-default}`. `$$` is a dollar sign.
-    fn interpolate(&mut self, mut text: &str, depth: usize) -> Result<String> {
-        let mut filled = String::new();
-        while let Some((before, rest)) = text.split_once('$') {
-            filled.push_str(before);
-            let (inner, after) = match rest.strip_prefix('{') {
-                Some(braced) => {
-                    let end = closing(braced).filter(|_| depth < DEPTH_MAX);
-                    let end = end.ok_or_else(|| {
-                        Error::usage(format!("a `${{` is not closed in {text:?}"))
-                    })?;
-                    (&braced[..end], &braced[end + 1..])
-                }
-                None => split_name(rest),
-            };
-            if inner.is_empty() {
-                filled.push('$');
-                text = after.strip_prefix('$').unwrap_or(after);
-                continue;
-            }
-            let (name, rule) = split_name(inner);
-            let value = self.variables.get(name).cloned();
-            let value = value.filter(|it| !(it.is_empty() && rule.starts_with(':')));
-            filled.push_str(&match (
-                rule.strip_prefix(':').unwrap_or(rule).split_at_checked(1),
-                value,
-            ) {
-                (Some(("-", other)), None) | (Some(("+", other)), Some(_)) => {
-                    self.interpolate(other, depth + 1)?
-                }
-                (Some(("+", _)), None) => String::new(),
-                (Some(("?", why)), None) => {
-                    return Err(Error::usage(format!(
-                        "the variable {name} is not set: {why}"
-                    )));
-                }
-                (_, Some(value)) => value,
-                (_, None) => {
-                    self.remarks.insert(format!(
-                        "the variable {name} is not set, and counts as empty"
-                    ));
-                    String::new()
-                }
-            });
-            text = after;
-        }
-        Ok(filled + text)
     }
 }
 
-/// Splits a text after the name of a variable.
-fn split_name(text: &str) -> (&str, &str) {
-    let is_name = |it: char| it.is_ascii_alphanumeric() || it == '_';
-    let end = text.find(|it| !is_name(it)).unwrap_or(text.len());
-    text.split_at(if text.starts_with(|it: char| it.is_ascii_digit()) {
-        0
-    } else {
-        end
-    })
+fn failed(file: &Path) -> String {
+    format!("failed to read {}", file.display())
 }
 
-/// Returns where the brace closes that was opened before this text.
-fn closing(text: &str) -> Option<usize> {
-    let mut open = 1;
-    text.bytes().position(|byte| {
-        open += i32::from(byte == b'{') - i32::from(byte == b'}');
-        open == 0
-    })
-}
-
-/// Returns the items of a field that may be one item, a list, or a table as `NAME=VALUE` items.
-pub fn entries(field: &Json) -> Vec<Json> {
-    let item = |(name, value): (&String, &Json)| match value.as_str() {
-        Some(value) => format!("{name}={value}").into(),
-        None => name.as_str().into(),
-    };
+/// Returns the items of a field that may be one item or a list.
+pub fn entries(field: &Json) -> &[Json] {
     match field {
-        Json::Null => Vec::new(),
-        Json::Array(items) => items.clone(),
-        Json::Object(table) => table.iter().map(item).collect(),
-        one => vec![one.clone()],
+        Json::Null => &[],
+        Json::Array(items) => items,
+        one => std::slice::from_ref(one),
     }
 }
 
-/// Reads a file of `NAME=VALUE` lines.
-pub fn read_variables(file: &Path) -> std::io::Result<BTreeMap<String, String>> {
-    let variable = |line: &str| {
-        let line = line.trim();
-        let (name, value) = line
-            .strip_prefix("export ")
-            .unwrap_or(line)
-            .split_once('=')?;
-        let value = value.trim();
-        let quoted = ['"', '\'']
-            .into_iter()
-            .find_map(|quote| Some(value.strip_prefix(quote)?.rsplit_once(quote)?.0));
-        let value = quoted.or(value.split(" #").next())?;
-        (!name.starts_with('#')).then(|| (name.trim().to_owned(), value.to_owned()))
-    };
-    Ok(std::fs::read_to_string(file)?
-        .lines()
-        .filter_map(variable)
-        .collect())
+/// Returns the fields of a table, which may be missing.
+pub fn fields(table: &Json) -> impl Iterator<Item = (&String, &Json)> {
+    table.as_object().into_iter().flatten()
 }
