@@ -35,9 +35,11 @@ fn a_plain_test_runs_a_cluster() {
     assert_eq!(outcome.why_not_made(), None);
     assert_eq!(outcome.exit(), Exit::Valid, "{}", outcome.text().unwrap());
 
-    let verdict = std::fs::read_to_string(outcome.folder.verdict_path()).unwrap();
+    let mut verdict = crate::support::read_json(&outcome.folder.verdict_path());
+    // The released type is exhaustive, so it lacks the later fields.
+    verdict.as_object_mut().unwrap().remove("obligations");
     let document = whitewater::reports::json::Document::of_run(&outcome);
-    assert_eq!(whitewater::reports::json::to_text(&document), verdict);
+    assert_eq!(serde_json::to_value(&document).unwrap(), verdict);
     assert_eq!(outcome.folder.plan().unwrap(), plan);
     assert_nothing_left(store);
 }

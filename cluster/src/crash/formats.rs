@@ -35,7 +35,7 @@ pub(super) struct Format {
 
 /// How a runtime prints frames.
 struct Stack {
-    /// Each matches a frame, with any of the groups `function`, `file` and `line`.
+    /// Each matches a frame, with any of the groups `function`, `file`, `line` and `module`.
     frames: &'static [&'static Pattern],
     /// Matches the frames of the runtime, its standard library and its loggers.
     foreign: Pattern,
@@ -102,7 +102,8 @@ static NATIVE: Stack = stack!(
         r"\A.*?(?<file>[^\s:#]+\.[ch]\w*):(?<line>\d+)(?:: (?<function>\w+): Assertion)?",
         // An assertion of musl.
         r"\((?<file>\S+): (?<function>\S+): (?<line>\d+)\)$",
-        r"^ +#\d+ (?:0x\w+ in )?(?<function>[^(\n]+?)(?:\(.*)? (?:(?<file>[^\s:(]+):(?<line>\d+)|<null>|\(\S+\+0x).*"
+        // A sanitizer. Without symbols it gives an offset in a module, which outlasts the process.
+        r"^ +#\d+ (?:0x\w+ +(?:in )?)?(?:<null> |(?:\(anonymous namespace\)::)?(?<function>[^(\n]+?)(?:\(.*?)? )??(?:(?<file>[^\s:(]+):(?<line>\d+)|(?:<null> )?\((?:\S*/)?(?<module>\S+\+0x\w+)\)).*"
     ],
     r"sanitizer|lib[atml]san|__interceptor|__[atm]san|sysdeps/|/libc\.so|/include/c\+\+/|/rustc/|(?: in|#\d+) (?:__|std::|operator |(?:malloc|calloc|realloc|free|abort|raise|mem\w{3,4}|str\w{3,4}) )",
     false
@@ -276,7 +277,7 @@ fn describe(frame: &Captures<'_>) -> String {
     });
     match (group("function"), place) {
         (Some(function), Some(place)) => format!("{function} ({place})"),
-        (function, place) => place.or(function.map(String::from)).unwrap_or_default(),
+        (function, place) => place.or(function.or(group("module")).map(String::from)).unwrap_or_default(),
     }
 }
 
