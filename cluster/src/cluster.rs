@@ -178,7 +178,7 @@ impl Cluster {
         for node in spec.nodes {
             let host = entrance(network.as_ref(), &node.name);
             let disk = match disks {
-                Ok(()) => Some(open_disk(&node, &mut crashes)?),
+                Ok(()) => Some(open_disk(&node, spec.network.seed, &mut crashes)?),
                 Err(_) => None,
             };
             let (on_exit, heard) = supervisor::listen(spec.on_exit.clone());

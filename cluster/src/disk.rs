@@ -10,6 +10,8 @@
 //! * [`gate`]: holds requests back during a crash.
 //! * [`served`]: a node's disk across restarts and crashes.
 //! * [`adapter`]: the FUSE request handlers.
+//! * [`relay`]: brings it the calls that FUSE does not.
+//! * [`gaps`]: records the calls that it refuses.
 //! * [`mount`]: mounts the disk.
 //!
 //! The disk gives the guarantees of POSIX and no more:
@@ -19,6 +21,7 @@
 //! * fsync of a directory makes its entries durable: creations, removals and renames. ext4 does
 //!   this on any file's fsync, because it writes its journal in order, and so does our ordered
 //!   mode. A program that relies on that loses data on other file systems and on a strict disk.
+//! * sync and syncfs are an fsync of every file and directory.
 //! * After a failed fsync, a later one writes only the pages that changed again.
 //! * A rename is atomic.
 //! * Modes, owners and times are durable at once. So is the initial content of the folder.
@@ -35,16 +38,19 @@ mod content;
 mod conversions;
 mod damage;
 mod files;
+mod gaps;
 mod gate;
 mod journal;
 mod loss;
 pub(crate) mod mount;
 mod pattern;
+pub(crate) mod relay;
 mod rules;
 mod served;
 mod tree;
 mod unsynced;
 
+pub use gaps::DISK_GAPS_LOG;
 pub(crate) use rules::Rule;
 pub(crate) use served::{NodeDisk, try_in, use_in_trial};
 

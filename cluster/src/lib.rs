@@ -84,6 +84,7 @@ pub use {
         Cluster, ClusterOptions, ClusterSpec, ProgramNames, Teardown, replacements::Joining,
         versions::VersionSpec,
     },
+    disk::DISK_GAPS_LOG,
     error::{ClusterError, SystemCall},
     exit::RestartPolicy,
     files::write_file,

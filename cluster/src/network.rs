@@ -42,7 +42,7 @@ mod offload;
 pub struct NetworkSpec {
     /// The back end that forwards packets.
     pub backend: Backend,
-    /// The seed for random packet faults.
+    /// The seed for random packet faults. The disks take it too.
     pub seed: u64,
     /// Where to capture frames, if at all. Only the switch supports this.
     pub capture: Option<CaptureSpec>,

@@ -2,6 +2,7 @@
 
 mod node;
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::process::ExitCode;
 
@@ -36,6 +37,10 @@ tests![
     each_kind_in_the_census_can_be_crashed_at,
     files_are_cut_deleted_and_restored,
     a_torn_write_keeps_a_prefix,
+    a_torn_new_file_may_keep_its_name,
+    a_sync_of_the_disk_makes_everything_durable,
+    a_sync_of_the_disk_meets_the_faults_of_an_fsync,
+    refused_calls_are_recorded,
     matching_operations_fail_until_healed,
     a_later_fsync_repairs_only_pages_that_changed_again,
     a_failed_fsync_does_not_strand_direct_writes,
@@ -380,6 +385,88 @@ fn a_torn_write_keeps_a_prefix() {
         assert_eq!(shell.ask("read log").len(), kept);
         assert_eq!(number(&node.lift(fault), "hits"), 1);
         shell.all(&["remove log", "sync ."]);
+    }
+}
+
+fn a_torn_new_file_may_keep_its_name() {
+    let node = Node::new();
+    let torn = Crash::TornWrite {
+        keep_permille: 500,
+        boundary_bytes: 1,
+    };
+    let outcomes = (1..=12).map(|fault| {
+        node.shell.all(&[&format!("mkdir {fault}")]);
+        node.impose(fault, crash(DiskOperation::Write, "*", 1, true, torn));
+        node.crash_on(&format!("append {fault}/new 1234"));
+        node.restart();
+        let is_torn = node
+            .lift(fault)
+            .get("crash")
+            .unwrap()
+            .get("torn_bytes")
+            .is_some();
+        (node.shell.ask(&format!("read {fault}/new")), is_torn)
+    });
+    let expected = [("12".to_owned(), true), ("ENOENT".to_owned(), false)];
+    assert_eq!(BTreeSet::from_iter(outcomes), expected.into());
+}
+
+fn a_sync_of_the_disk_makes_everything_durable() {
+    for (sync, expected) in [
+        ("sync", "ONe"),
+        ("syncfs .", "ONe"),
+        ("syncfs d/b", "ONe"),
+        ("syncfs /proc", "ENOENT"),
+    ] {
+        let node = Node::new();
+        let shell = &node.shell;
+        shell.all(&[
+            "mkdir d",
+            "append d/b old",
+            "append d/a one",
+            "rename d/a d/b",
+        ]);
+        shell.all(&["map d/b ON keep", sync, "append d/b two"]);
+        node.lose_power();
+        assert_eq!(shell.ask("read d/b"), expected, "{sync}");
+    }
+}
+
+fn a_sync_of_the_disk_meets_the_faults_of_an_fsync() {
+    let node = Node::new();
+    let shell = &node.shell;
+    shell.all(&["append log one", "sync", "write log 0 two"]);
+    node.impose(1, fail(DiskOperation::Fsync, "log", true));
+    assert_eq!(shell.ask("syncfs ."), "EIO");
+    shell.all(&["syncfs ."]);
+    node.impose(
+        2,
+        crash(DiskOperation::Fsync, ".", 1, false, Crash::PowerLoss),
+    );
+    node.crash_on("sync");
+    node.restart();
+    assert_eq!(shell.ask("read log"), "one");
+}
+
+fn refused_calls_are_recorded() {
+    let node = Node::new();
+    let log = node
+        .started
+        .folder
+        .path()
+        .join("n1")
+        .join(cluster::DISK_GAPS_LOG);
+    node.shell
+        .all(&["fill a 9000", "mkdir d", "tmpfile /dev/shm", "sync"]);
+    assert!(!log.exists());
+    for (command, error, gap) in [
+        ("tmpfile d", "EOPNOTSUPP", "tmpfile"),
+        ("attribute a", "EOPNOTSUPP", "attributes"),
+        ("collapse a", "EOPNOTSUPP", "fallocate-mode"),
+        ("exchange a d", "EINVAL", "rename-flags"),
+    ] {
+        assert_eq!(node.shell.ask(command), error);
+        assert!(fs::read_to_string(&log).unwrap().contains(gap), "{gap}");
     }
 }
 

@@ -146,6 +146,19 @@ fn execute(words: &[&str], open: &mut Vec<(String, File)>) -> io::Result<String>
             fallocate(file, FallocateFlags::empty(), 0, size.parse().unwrap())?;
         }
         ["sync", path] => File::open(path)?.sync_all()?,
+        ["sync"] => nix::unistd::sync(),
+        ["syncfs", path] => nix::unistd::syncfs(File::open(path)?)?,
+        ["tmpfile", path] => {
+            let mut options = OpenOptions::new();
+            options
+                .write(true)
+                .custom_flags(libc::O_TMPFILE)
+                .open(path)?;
+        }
+        ["collapse", path] => {
+            let file = OpenOptions::new().write(true).open(path)?;
+            fallocate(file, FallocateFlags::FALLOC_FL_COLLAPSE_RANGE, 0, 4096)?;
+        }
         ["datasync", path] => File::open(path)?.sync_data()?,
         ["rename", from, to] => fs::rename(from, to)?,
         ["rename-new", from, to] => {

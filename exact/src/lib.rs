@@ -19,6 +19,8 @@
 mod engine;
 mod packet;
 pub mod record;
+#[doc(hidden)]
+pub mod relayed;
 mod request;
 
 use std::collections::BTreeMap;

@@ -3,11 +3,14 @@
 //! A history stores both as a [`Value`]. The types here name the parts that are read again. They
 //! ignore other fields, and accept what earlier releases recorded.
 
+mod gaps;
 mod losses;
 
 use histories::{FaultSpan, Value, from_value};
 use serde::{Deserialize, Serialize};
 
+#[doc(hidden)]
+pub use gaps::DiskGap;
 pub use losses::{Losses, NameChange};
 
 use crate::aim::Shape;

@@ -93,14 +93,17 @@ pub(super) fn check_disks(are_wanted: bool, can_mount: bool) -> Result<(), Unava
 /// Opens a node's disk and adds the receiver of its crash requests to `crashes`.
 pub(super) fn open_disk(
     node: &NodeSpec,
+    seed: u64,
     crashes: &mut Vec<Receiver<()>>,
 ) -> Result<NodeDisk, ClusterError> {
     let (crashed, requests) = channel();
     crashes.push(requests);
     let kept = node.data_dir.with_extension("unsynced");
-    NodeDisk::open(&node.data_dir, &kept, crashed).map_err(|error| ClusterError::File {
-        path: node.data_dir.display().to_string(),
-        error,
+    NodeDisk::open(&node.data_dir, &kept, &node.log_dir, seed, crashed).map_err(|error| {
+        ClusterError::File {
+            path: node.data_dir.display().to_string(),
+            error,
+        }
     })
 }
 

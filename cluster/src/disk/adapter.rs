@@ -2,23 +2,26 @@
 
 use std::collections::HashMap;
 use std::ffi::{OsStr, OsString};
+use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::SystemTime;
 
+use faults::evidence::DiskGap;
 use faults::target::FileOperation::{
     self, Create, Fsync, Mkdir, Read, Rename, Rmdir, Truncate, Unlink, Write,
 };
 use fuser::{
     BsdFileFlags, FileAttr, FileHandle, Filesystem, FopenFlags, INodeNo, LockOwner, OpenFlags,
     RenameFlags, ReplyAttr, ReplyCreate, ReplyData, ReplyDirectory, ReplyEmpty, ReplyEntry,
-    ReplyOpen, ReplyStatfs, ReplyWrite, Request, TimeOrNow, WriteFlags,
+    ReplyOpen, ReplyStatfs, ReplyWrite, ReplyXattr, Request, TimeOrNow, WriteFlags,
 };
 use nix::errno::Errno;
 use nix::sys::statvfs::statvfs;
 use parking_lot::{Mutex, MutexGuard};
 
+use super::content::Extent;
 use super::conversions::{
     GENERATION, TTL, attributes, file_type, fuse_errno, owner, reply_empty, reply_entry,
     system_time,
@@ -26,6 +29,7 @@ use super::conversions::{
 use super::files::Files;
 use super::gate::{Shared, State};
 use super::journal::Ino;
+use super::relay;
 use super::tree::{FileKind, ROOT};
 use super::unsynced::Route;
 
@@ -136,25 +140,40 @@ impl Adapter {
         })
     }
 
-    fn sync(&self, ino: Ino, reply: ReplyEmpty) {
+    fn note_gap(&self, gap: DiskGap) {
+        self.shared.state.lock().gaps.note(gap);
+    }
+
+    fn note_attribute(&self, name: &OsStr) {
+        // The kernel and tools such as cp(1) try these on every file, and do without them.
+        let is_routine = [&b"system."[..], b"security."]
+            .iter()
+            .any(|prefix| name.as_bytes().starts_with(prefix));
+        if !is_routine {
+            self.note_gap(DiskGap::Attributes);
+        }
+    }
+
+    fn sync(&self, extent: Extent, reply: ReplyEmpty) {
         let mut state = match self.enter() {
             Ok(state) => state,
             Err(error) => return reply.error(fuse_errno(error)),
         };
-        let path = state.files.visible_path(ino);
-        let effect = state.meet(Fsync, &[path]);
+        let covered = state.files.covered(extent);
+        let paths = Vec::from_iter(covered.iter().map(|ino| state.files.visible_path(*ino)));
+        let effect = state.meet(Fsync, &paths);
         let done = if effect.crash.is_some_and(|it| !it.after) {
             Err(Errno::EIO)
         } else if effect.fails {
-            state.files.fail_sync(ino);
+            covered.iter().for_each(|ino| state.files.fail_sync(*ino));
             Err(Errno::EIO)
         } else if let (Some(delay), None) = (effect.delay, effect.crash) {
-            return self.shared.hold(state, delay, (ino, effect.lies), reply);
+            return self.shared.hold(state, delay, (extent, effect.lies), reply);
         } else {
-            state.sync(ino, effect.lies)
+            state.sync(extent, effect.lies)
         };
         if let Some(sprung) = effect.crash {
-            let error = self.shared.crash(state, self.life, sprung, ino);
+            let error = self.shared.crash(state, self.life, sprung, covered[0]);
             return reply.error(fuse_errno(error));
         }
         drop(state);
@@ -252,7 +271,6 @@ impl Filesystem for Adapter {
     }
 
     fn readlink(&self, _: &Request, ino: INodeNo, reply: ReplyData) {
-        use std::os::unix::ffi::OsStrExt;
         match self.without_faults(|files| files.target_of(ino.0)) {
             Ok(target) => reply.data(target.as_os_str().as_bytes()),
             Err(error) => reply.error(fuse_errno(error)),
@@ -322,6 +340,7 @@ impl Filesystem for Adapter {
         reply: ReplyEmpty,
     ) {
         if !RenameFlags::RENAME_NOREPLACE.contains(flags) {
+            self.note_gap(DiskGap::RenameFlags);
             return reply.error(fuser::Errno::EINVAL);
         }
         let may_replace = flags.is_empty();
@@ -455,11 +474,44 @@ impl Filesystem for Adapter {
     }
 
     fn fsync(&self, _: &Request, ino: INodeNo, _: FileHandle, _: bool, reply: ReplyEmpty) {
-        self.sync(ino.0, reply);
+        self.sync(Extent::One(ino.0), reply);
     }
 
     fn fsyncdir(&self, _: &Request, ino: INodeNo, _: FileHandle, _: bool, reply: ReplyEmpty) {
-        self.sync(ino.0, reply);
+        self.sync(Extent::One(ino.0), reply);
+    }
+
+    fn getxattr(&self, _: &Request, _: INodeNo, name: &OsStr, _: u32, reply: ReplyXattr) {
+        self.note_attribute(name);
+        // After any other answer, the kernel would ask again before every write.
+        reply.error(fuser::Errno::ENOSYS);
+    }
+
+    fn setxattr(
+        &self,
+        _: &Request,
+        _: INodeNo,
+        name: &OsStr,
+        _: &[u8],
+        _: i32,
+        _: u32,
+        reply: ReplyEmpty,
+    ) {
+        self.note_attribute(name);
+        reply_empty(Err(Errno::EOPNOTSUPP), reply);
+    }
+
+    fn removexattr(&self, _: &Request, _: INodeNo, name: &OsStr, reply: ReplyEmpty) {
+        if name.as_bytes() == exact::relayed::SYNC.to_bytes() {
+            self.sync(Extent::Disk, reply);
+        } else if let Some(gap) = relay::gap_of(name) {
+            self.note_gap(gap);
+            reply.ok();
+        } else {
+            self.note_attribute(name);
+            // After ENOSYS, the kernel would keep the relayed calls from us too.
+            reply_empty(Err(Errno::EOPNOTSUPP), reply);
+        }
     }
 
     fn opendir(&self, _: &Request, dir: INodeNo, _: OpenFlags, reply: ReplyOpen) {

@@ -1,5 +1,6 @@
 //! Reading and writing files, and making them durable.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt;
@@ -9,13 +10,21 @@ use nix::fcntl::{FallocateFlags, fallocate};
 
 use super::files::Files;
 use super::journal::Ino;
-use super::tree::FileKind;
+use super::tree::{FileKind, ROOT};
 use super::unsynced::{Route, Unsynced};
 use crate::trace::OrWarn;
 
 /// The memory limit for the undo data of unsynced writes. Above it all writes become durable, like
 /// kernel writeback under memory pressure.
 const HELD_BYTES_MAX: u64 = 256 << 20;
+
+/// What a sync is to make durable.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Extent {
+    /// A file or a folder.
+    One(Ino),
+    Disk,
+}
 
 impl Files {
     pub fn read(&self, ino: Ino, offset: u64, length: usize) -> Result<Vec<u8>, Errno> {
@@ -127,6 +136,29 @@ impl Files {
             self.unsynced.insert(ino, unsynced);
         }
         Ok(())
+    }
+
+    /// Returns the files and folders that a sync covers. The one that stands for it comes last.
+    pub fn covered(&self, extent: Extent) -> Vec<Ino> {
+        match extent {
+            Extent::One(ino) => vec![ino],
+            Extent::Disk => {
+                let files = BTreeSet::from_iter(self.unsynced.keys().copied());
+                files.into_iter().chain([ROOT]).collect()
+            }
+        }
+    }
+
+    /// Makes a part of the disk durable, except for what a failed sync has stranded.
+    pub fn sync_extent(&mut self, extent: Extent) -> Result<(), Errno> {
+        let Extent::One(ino) = extent else {
+            self.sync_names();
+            let mut files = self.covered(extent);
+            // A removed file may be gone from the real folder before the kernel forgets it.
+            files.retain(|ino| self.tree.has_name(*ino));
+            return files.into_iter().try_for_each(|ino| self.sync(ino));
+        };
+        self.sync(ino)
     }
 
     /// Makes everything durable.

@@ -11,7 +11,9 @@ use parking_lot::{Condvar, Mutex, MutexGuard};
 use tracing::debug;
 
 use super::census::Activity;
+use super::content::Extent;
 use super::files::Files;
+use super::gaps::Gaps;
 use super::journal::Ino;
 use super::rules::{RuleEffect, Rules, Sprung};
 
@@ -32,6 +34,7 @@ pub(super) struct State {
     pub files: Files,
     pub rules: Rules,
     pub activity: Activity,
+    pub gaps: Gaps,
     /// Files that the kernel has not released yet. It releases one after its last writeback.
     pub open_files: u64,
     /// The number of the node's life; requests of an earlier one are refused.
@@ -59,7 +62,7 @@ pub(super) struct Crashing {
 pub(super) struct Held {
     pub until: Instant,
     pub fault: u64,
-    pub ino: Ino,
+    pub extent: Extent,
     pub lies: bool,
     pub reply: ReplyEmpty,
 }
@@ -138,7 +141,7 @@ impl Shared {
                 && let Some(at) = state.held.iter().position(|held| held.until <= now)
             {
                 let held = state.held.swap_remove(at);
-                match state.sync(held.ino, held.lies) {
+                match state.sync(held.extent, held.lies) {
                     Ok(()) => held.reply.ok(),
                     Err(error) => held.reply.error(fuser::Errno::from_i32(error as i32)),
                 }
@@ -158,13 +161,13 @@ impl Shared {
         &self,
         mut state: MutexGuard<'_, State>,
         (delay_ms, fault): (u64, u64),
-        (ino, lies): (Ino, bool),
+        (extent, lies): (Extent, bool),
         reply: ReplyEmpty,
     ) {
         state.held.push(Held {
             until: Instant::now() + Duration::from_millis(delay_ms),
             fault,
-            ino,
+            extent,
             lies,
             reply,
         });
@@ -179,9 +182,13 @@ impl State {
         self.rules.rule(operation, paths)
     }
 
-    /// Makes a file or folder durable. With `lies`, only reports success.
-    pub fn sync(&mut self, ino: Ino, lies: bool) -> Result<(), Errno> {
-        if lies { Ok(()) } else { self.files.sync(ino) }
+    /// Makes a part of the disk durable. With `lies`, only reports success.
+    pub fn sync(&mut self, extent: Extent, lies: bool) -> Result<(), Errno> {
+        if lies {
+            Ok(())
+        } else {
+            self.files.sync_extent(extent)
+        }
     }
 
     /// Triggers an armed power loss if there are unsynced changes. Returns whether it did.

@@ -102,6 +102,23 @@ impl Journal {
         durable.map(|pending| pending.change).collect()
     }
 
+    /// Makes a file's name durable, and all earlier changes with it. Returns those, in order.
+    pub fn commit_name(&mut self, file: Ino) -> Vec<Change> {
+        let names_it = |pending: &Pending| match pending.change {
+            Change::Added { ino, .. } | Change::Renamed { ino, .. } => ino == file,
+            Change::Removed { .. } => false,
+        };
+        let count = self
+            .changes
+            .iter()
+            .rposition(names_it)
+            .map_or(0, |last| last + 1);
+        self.changes
+            .drain(..count)
+            .map(|pending| pending.change)
+            .collect()
+    }
+
     /// Removes and returns all changes, in order, to be committed or undone.
     pub fn take(&mut self) -> Vec<Change> {
         let all = std::mem::take(&mut self.changes);

@@ -18,6 +18,12 @@ const LISTED_MAX: usize = 16;
 const ZEROS: [u8; 4096] = [0; 4096];
 
 impl Files {
+    /// Lets a file's name survive, as if the journal had been written just after it got that name.
+    pub fn keep_name(&mut self, ino: Ino) {
+        let durable = self.journal.commit_name(ino);
+        self.made_durable(durable);
+    }
+
     /// Reverts the folder to its state after a power failure. The file in `torn` keeps part of its
     /// unsynced writes.
     pub fn lose_unsynced(&mut self, torn: Option<(Ino, Torn)>) -> Result<Losses, Errno> {
@@ -53,6 +59,10 @@ impl Files {
         loss.names = listed.map(|change| self.describe(change)).collect();
         for change in changes.into_iter().rev() {
             self.undo(change)?;
+        }
+        if torn.is_some_and(|(ino, _)| !self.tree.has_name(ino)) {
+            // The node will never see a torn write in a file that is gone.
+            loss.lost_bytes += std::mem::take(&mut loss.torn_bytes);
         }
         self.reset_handles();
         Ok(loss)

@@ -112,7 +112,7 @@ fn configure(
         .call(format_args!("set up a FUSE file system ({what})"))
 }
 
-fn owned(result: libc::c_long) -> nix::Result<OwnedFd> {
+pub(super) fn owned(result: libc::c_long) -> nix::Result<OwnedFd> {
     let fd = Errno::result(result)?;
     let fd = RawFd::try_from(fd).map_err(|_| Errno::EBADF)?;
     // SAFETY: the kernel has just created this descriptor, so it has no other owner.

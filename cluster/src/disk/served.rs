@@ -21,12 +21,14 @@ use histories::Value;
 use nix::errno::Errno;
 use nix::sched::{CloneFlags, unshare};
 use parking_lot::{Condvar, Mutex};
+use seeds::{Purpose, Stream};
 use tracing::debug;
 
 use super::adapter::Adapter;
 use super::census::Activity;
 use super::damage;
 use super::files::Files;
+use super::gaps::Gaps;
 use super::gate::{CRASH_LIMIT, Crashing, Shared, State};
 use super::journal::Ino;
 use super::mount;
@@ -42,6 +44,8 @@ const WRITEBACK_LIMIT: Duration = Duration::from_secs(10);
 #[derive(Debug)]
 pub(crate) struct NodeDisk {
     shared: Arc<Shared>,
+    /// Decides what a real disk leaves to chance.
+    seed: u64,
     /// Keeps the file system alive after the node's last process. Up to Linux 6.15, an unmount
     /// discards mapped pages that are still being written back.
     mount: Mutex<Option<OwnedFd>>,
@@ -55,7 +59,7 @@ pub(crate) fn try_in(
 ) -> Result<(), SystemCall> {
     let (data, kept) = (folder.join("data"), folder.join("unsynced"));
     let (crashed, _) = channel();
-    let disk = NodeDisk::open(&data, &kept, crashed).call("keep files for a disk")?;
+    let disk = NodeDisk::open(&data, &kept, folder, 0, crashed).call("keep files for a disk")?;
     in_child(&disk.mount()?, &data)?;
     disk.cut_power(Duration::ZERO);
     disk.finish_crash().call("reset the disk")?;
@@ -83,11 +87,18 @@ pub(crate) fn use_in_trial(mount: OwnedFd, place: &Path) -> Result<(), SystemCal
 impl NodeDisk {
     /// Opens the disk for a data folder, whose current content is durable. `kept` is a sibling
     /// folder for removed files. `crashed` gets a message when a fault needs the node killed.
-    pub fn open(data: &Path, kept: &Path, crashed: Sender<()>) -> io::Result<Self> {
+    pub fn open(
+        data: &Path,
+        kept: &Path,
+        log_dir: &Path,
+        seed: u64,
+        crashed: Sender<()>,
+    ) -> io::Result<Self> {
         let state = State {
             files: Files::load(data, kept)?,
             rules: Rules::default(),
             activity: Activity::default(),
+            gaps: Gaps::new(log_dir),
             open_files: 0,
             life: 0,
             crash: None,
@@ -107,6 +118,7 @@ impl NodeDisk {
         named.spawn(move || timer.answer_held())?;
         Ok(Self {
             shared,
+            seed,
             mount: Mutex::default(),
         })
     }
@@ -224,6 +236,11 @@ impl NodeDisk {
             }) => Ok(Some(Losses::default())),
             Some(Crashing { what, by }) => {
                 let torn = by.and_then(|(_, ino)| torn(ino, what));
+                if let (Some((fault, ino)), Some(_)) = (by, torn)
+                    && self.keeps_torn_name(fault)
+                {
+                    state.files.keep_name(ino);
+                }
                 state.files.lose_unsynced(torn).map(Some)
             }
         };
@@ -241,6 +258,11 @@ impl NodeDisk {
         state.is_armed = false;
         self.shared.changed.notify_all();
         loss
+    }
+
+    /// Mostly so, since the loss of the whole file is what any other power loss tries.
+    fn keeps_torn_name(&self, fault: u64) -> bool {
+        Stream::new(self.seed, Purpose::Services, fault as u32).chance(3, 4)
     }
 
     /// Activates a fault's rule.

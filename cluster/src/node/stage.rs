@@ -16,6 +16,7 @@ use nix::unistd::{chdir, getcwd, geteuid, getpid, sethostname, setsid, write};
 use tracing::debug;
 
 use crate::disk::mount::attach;
+use crate::disk::relay;
 use crate::error::{CallContext, SystemCall};
 use crate::mode::Mode;
 use crate::node::spec::{NodeCommand, User, WORKING_DIR};
@@ -251,7 +252,8 @@ fn enter_disk(mount: OwnedFd) -> Result<(), SystemCall> {
     let folder = getcwd().call("find the data folder")?;
     debug!(folder = %folder.display(), "attaching the disk");
     attach(mount, &folder)?;
-    chdir(&folder).call("go to the node's disk")
+    chdir(&folder).call("go to the node's disk")?;
+    relay::start().call("relay calls to the node's disk")
 }
 
 /// Runs the programs without a PID namespace. This process must then kill its descendants itself:

@@ -57,6 +57,8 @@ pub struct HostOptions {
     pub disk_faults: bool,
     /// Whether a file's fsync on those disks also makes names durable, as on ext4.
     pub ordered_disks: bool,
+    /// Decides what those disks leave to chance.
+    pub seed: u64,
     /// Whether the parent of each node's data folder is a new folder outside the agent's.
     pub own_data_dir: bool,
     /// Whether that folder stays after the run.
@@ -120,6 +122,7 @@ pub(super) fn launch(
         teardown: on_wire(options.teardown.get(&spec.name).map_or(&[], Vec::as_slice))?,
         disk_faults: options.disk_faults,
         ordered_disk: options.ordered_disks,
+        seed: options.seed,
         data_home: spec
             .data_dir
             .parent()

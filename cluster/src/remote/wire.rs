@@ -134,6 +134,7 @@ pub(super) struct Launch {
     /// Whether it gets a FUSE disk, and whether that is ordered like ext4.
     pub disk_faults: bool,
     pub ordered_disk: bool,
+    pub seed: u64,
     /// A new folder for the data outside the agent's own, and whether it stays.
     pub data_home: Option<PathBuf>,
     pub keep_data: bool,

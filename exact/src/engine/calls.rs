@@ -2,6 +2,7 @@
 
 pub(super) mod aio;
 pub(super) mod descriptors;
+mod disks;
 pub(super) mod files;
 pub(super) mod futexes;
 mod machine;

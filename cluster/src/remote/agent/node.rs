@@ -76,7 +76,10 @@ impl Agent {
                 log_dir: launch.log_dir,
                 readiness: launch.port.map_or(Readiness::Started, Readiness::TcpPort),
             }],
-            network: NetworkSpec::default(),
+            network: NetworkSpec {
+                seed: launch.seed,
+                ..NetworkSpec::default()
+            },
             disk_faults: launch.disk_faults,
             one_by_one: false,
             ready_limit_ms: launch.ready_limit_ms,

@@ -7,7 +7,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use nix::errno::Errno;
 use syscalls::Sysno;
 
-use super::{Call, DONE, Handled, Outcome};
+use super::{Call, Handled, Outcome};
 use crate::engine::World;
 use crate::engine::clocks::EPOCH_S;
 
@@ -148,12 +148,6 @@ fn sorted(mut rest: &[u8]) -> Option<Vec<u8>> {
 }
 
 impl World {
-    /// Only a FUSE disk can lose what was not synced. Without one, the real sync is left out.
-    pub(super) fn sync(&mut self, call: &Call) -> Handled {
-        let matters = self.has_disks && call.process != self.first && !call.is(Sysno::sync);
-        self.take_disk_time(call, if matters { Ok(Outcome::Run) } else { DONE })
-    }
-
     pub(super) fn take_disk_time(&mut self, call: &Call, end: Handled) -> Handled {
         let random = &mut self.thread(call.thread).random;
         let ns = SYNC_NS.start + random.below(SYNC_NS.end - SYNC_NS.start);

@@ -93,6 +93,9 @@ impl World {
     pub(super) fn open(&mut self, call: &Call) -> Handled {
         let index = usize::from(call.is(Sysno::openat));
         let path = call.thread.read_path(call.args[index])?;
+        if call.int(index + 1) & libc::O_TMPFILE == libc::O_TMPFILE {
+            return self.open_tmpfile(call, &path);
+        }
         if call.int(index + 1) & libc::O_ACCMODE != libc::O_RDONLY {
             return Ok(Outcome::Run);
         }

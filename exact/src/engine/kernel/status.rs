@@ -81,6 +81,16 @@ impl Tracee {
         field(&text, name).parse().ok()
     }
 
+    /// Returns whether it has a shared, writable mapping of a file below this folder.
+    pub fn writes_by_mapping(self, folder: &str) -> bool {
+        let (maps, below) = (
+            self.proc_text("maps").unwrap_or_default(),
+            format!(" {folder}/"),
+        );
+        maps.lines()
+            .any(|line| line.contains("w-s ") && line.contains(&below))
+    }
+
     pub fn activity(self) -> Activity {
         let state = || {
             let stat = self.proc_text(&format!("task/{}/stat", self.0)).ok()?;
