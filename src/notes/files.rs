@@ -1,5 +1,8 @@
 //! What the nodes did to their files.
 
+use std::collections::BTreeMap;
+
+use faults::evidence::DiskGap;
 use faults::target::Census;
 use serde::{Deserialize, Serialize};
 
@@ -11,4 +14,28 @@ pub(crate) struct FileOperations(pub Census);
 
 impl Note for FileOperations {
     const NAME: &str = "file-operations";
+}
+
+/// The nodes that have met each gap of their disks. Recorded at the end, unless none has.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(crate) struct DiskGaps(pub BTreeMap<DiskGap, Vec<String>>);
+
+impl Note for DiskGaps {
+    const NAME: &str = "disk-gaps";
+}
+
+impl DiskGaps {
+    pub fn lines(&self) -> impl Iterator<Item = String> {
+        (self.0.iter())
+            .map(|(gap, nodes)| format!("Whitewater's disk on {} {gap}", nodes.join(", ")))
+    }
+
+    /// Names the calls that were refused, as a possible cause of a failure.
+    pub fn into_suspicion(mut self) -> Option<String> {
+        self.0.remove(&DiskGap::NoRelay);
+        let refusals = Vec::from_iter(self.lines()).join("; ");
+        (!refusals.is_empty()).then(|| {
+            format!("{refusals}, which may have caused this (see `whitewater docs disk-faults`)")
+        })
+    }
 }

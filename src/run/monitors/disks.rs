@@ -1,12 +1,18 @@
 //! Follows what the nodes do on their disks.
 
 use std::collections::BTreeSet;
+use std::fs;
 
 use faults::Target;
 use faults::injector::Injector;
 use faults::schedule::{Condition, Planned, Schedule, Sightings, Sign};
 use faults::target::{Census, FileAccess};
 use histories::Fault;
+
+use crate::notes::files::DiskGaps;
+use crate::notice::Failure;
+use crate::plan::format::Plan;
+use crate::store::RunFolder;
 
 /// Looks for the file operations and the firings that a schedule waits for.
 pub struct DiskWatch<'a> {
@@ -69,4 +75,25 @@ pub fn take_census(target: &dyn Target) -> Option<Census> {
         }
     }
     Some(all)
+}
+
+/// Returns where the disks have fallen short, if anywhere. The nodes must have stopped.
+pub fn gaps(plan: &Plan, folder: &RunFolder) -> Option<DiskGaps> {
+    let mut gaps = DiskGaps::default();
+    for node in plan.system.nodes.iter().filter(|_| plan.disk_faults) {
+        let log = folder.node_path(node).join(cluster::DISK_GAPS_LOG);
+        let log = fs::read_to_string(log).unwrap_or_default();
+        for gap in log.lines().flat_map(serde_json::from_str) {
+            gaps.0.entry(gap).or_default().push(node.to_string());
+        }
+    }
+    (!gaps.0.is_empty()).then_some(gaps)
+}
+
+/// Adds the calls that the disks have refused to the error of a run, which has no verdict to name them.
+pub fn name_gaps(mut failure: Failure, plan: &Plan, folder: &RunFolder) -> Failure {
+    if let Some(suspicion) = gaps(plan, folder).and_then(DiskGaps::into_suspicion) {
+        failure.text = format!("{}\n{suspicion}", failure.text);
+    }
+    failure
 }
