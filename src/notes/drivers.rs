@@ -13,6 +13,9 @@ use super::Note;
 pub(crate) struct Tests {
     /// The names of all that the template has.
     pub names: Vec<String>,
+    /// The `finally_` or `eventually_` test of this run. Releases up to 0.1.2 chose none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last: Option<String>,
 }
 
 impl Note for Tests {
@@ -55,6 +58,8 @@ pub(crate) enum TestEnd {
         logs: String,
         last_lines: Vec<String>,
     },
+    /// It could not be run, or could not prepare the others. That is an error of the run.
+    Broken,
     /// The run had no more time for it, and does not need its result.
     Stopped,
     /// The run needed its result, and waited for it this many milliseconds.
@@ -68,6 +73,17 @@ pub(crate) struct TestsOver {
     pub cut_faults: bool,
     /// What was left out, and why.
     pub remarks: Vec<String>,
+    /// What kept the last test from running to its end, unless the end of a test tells that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub obstacle: Option<Obstacle>,
+}
+
+/// What keeps tests from going on, through no fault of theirs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Obstacle {
+    NoRecovery,
+    AskedToStop,
 }
 
 impl Note for TestsOver {

@@ -82,6 +82,16 @@ const PREFIXES: [(&str, Part); 7] = [
 ];
 
 impl Part {
+    /// Returns the part of the program with this name.
+    pub fn of(name: &str) -> Option<Self> {
+        let mut prefixes = PREFIXES.into_iter();
+        prefixes.find_map(|(prefix, part)| name.starts_with(prefix).then_some(part))
+    }
+
+    pub fn is_last(self) -> bool {
+        matches!(self, Part::Eventually | Part::Finally)
+    }
+
     pub fn is_driver(self) -> bool {
         matches!(self, Part::Parallel | Part::Serial | Part::Singleton)
     }
@@ -111,9 +121,9 @@ impl Template {
         let mut template = Template::default();
         for (name, program) in entries(folder)? {
             let is_program = cluster::programs::is_program(&program);
-            match PREFIXES.iter().find(|it| name.starts_with(it.0)) {
+            match Part::of(&name) {
                 Some(_) if program.is_dir() => {}
-                Some(&(_, part)) if is_program => template.tests.push(Test {
+                Some(part) if is_program => template.tests.push(Test {
                     name,
                     part,
                     program,

@@ -16,7 +16,7 @@ use seeds::{Purpose, Stream};
 
 use super::clock::Clock;
 use super::monitors::logs::Keeper;
-use crate::notes::drivers::{TestEnd, TestEnded, Tests};
+use crate::notes::drivers::{Obstacle, TestEnd, TestEnded, Tests};
 use crate::plan::drivers::{Part, Test, TestPlan};
 use crate::store::{RunFolder, TESTS};
 use crate::units::ms;
@@ -27,8 +27,10 @@ const POLL: Duration = Duration::from_millis(20);
 const ANYTIME_GAP: Duration = Duration::from_millis(200);
 /// How long a serial driver waits for the others to end. Some never do.
 const SERIAL_WAIT: Duration = Duration::from_secs(5);
-/// How long tests get whose result the run does not need, or all of them once it is asked to stop.
+/// How long tests get whose result the run does not need.
 const GRACE: Duration = Duration::from_secs(10);
+/// How long the drivers get once the run is asked to stop, and then the last test.
+const STOP_GRACE: Duration = Duration::from_secs(5);
 /// The exit codes of a program that could not be run, as in shells.
 const CANNOT_RUN: [i32; 2] = [126, 127];
 const LAST_LINES: usize = 8;
@@ -50,14 +52,15 @@ pub struct Drivers<'a> {
     around: Surroundings<'a>,
     /// All of the template.
     tests: Vec<Test>,
+    /// The test that is to judge the run. It may destroy the state, so a run has only one. It is
+    /// dropped if what it counts on has not happened.
+    last: Option<Test>,
     stream: Stream,
     working_dir: PathBuf,
     running: Vec<Running>,
     /// The folders of logs that exist.
     homes: BTreeSet<String>,
-    /// When the run was first seen to be asked to stop.
-    asked: Option<Instant>,
-    has_failed: bool,
+    pub obstacle: Option<Obstacle>,
     /// Whether its only driver has ended.
     pub is_done: bool,
     /// What was chosen, and what was left out and why.
@@ -74,7 +77,7 @@ struct Running {
 }
 
 impl<'a> Drivers<'a> {
-    /// Chooses a template by the seed.
+    /// Chooses a template and its last test by the seed.
     pub fn new(plan: &'a TestPlan, seed: u64, mut around: Surroundings<'a>) -> Result<Self> {
         // No client has this number.
         let mut stream = Stream::new(seed, Purpose::Client, u32::MAX);
@@ -91,32 +94,39 @@ impl<'a> Drivers<'a> {
             .map(|it| format!("the seed chose the template {it}"));
         let unknown = template.unknown.iter();
         let unknown = unknown.map(|it| format!("{it} has no known prefix, and did not run"));
-        Ok(Drivers {
+        let mut drivers = Drivers {
             plan,
             around,
             remarks: chosen.into_iter().chain(unknown).collect(),
             tests: template.tests,
+            last: None,
             stream,
             working_dir: plan.command.as_ref().map_or(work, |_| plan.folder.clone()),
             running: Vec::new(),
             homes: BTreeSet::new(),
-            asked: None,
-            has_failed: false,
+            obstacle: None,
             is_done: false,
-        })
+        };
+        drivers.last = drivers.draw(Part::is_last);
+        Ok(drivers)
     }
 
     pub fn to_note(&self) -> Tests {
-        let names = self.tests.iter().map(|it| it.name.clone()).collect();
-        Tests { names }
+        Tests {
+            names: self.tests.iter().map(|test| test.name.clone()).collect(),
+            last: self.last.as_ref().map(|test| test.name.clone()),
+        }
     }
 
     /// Runs one `first_` test, if there is any. Returns whether the others can follow.
+    ///
+    /// # Errors
+    /// Fails if it does.
     pub fn run_first(&mut self) -> Result<bool> {
-        match self.draw(|part| part == Part::First) {
-            Some(first) => self.run_alone(first),
-            None => Ok(true),
-        }
+        let first = self.draw(|part| part == Part::First);
+        let is_prepared = first.map_or(Ok(true), |test| self.run_alone(test))?;
+        self.last.take_if(|_| !is_prepared);
+        Ok(is_prepared)
     }
 
     /// Keeps tests running while `goes_on`, or until the only driver has ended if `ends_early`.
@@ -149,33 +159,26 @@ impl<'a> Drivers<'a> {
         Ok(())
     }
 
-    /// Ends the drivers, and runs the last tests unless there is a reason not to.
-    pub fn finish(&mut self, why_not: Option<&str>) -> Result<()> {
-        // A driver that never ends counts on an `eventually_` test to judge its work.
-        let has_judge = self.tests.iter().any(|it| it.part == Part::Eventually);
-        let is_needed = self.count(|part| part == Part::Singleton) > 0 && !has_judge;
-        let have_ended = match why_not {
-            Some(_) => self.stop_all(&TestEnd::Stopped).map(|()| false),
-            None => self.wait(Part::is_driver, is_needed),
-        }?;
-        self.stop_all(&TestEnd::Stopped)?;
-        for part in [Part::Finally, Part::Eventually] {
-            for test in self.tests.clone().into_iter().filter(|it| it.part == part) {
-                let is_too_late = self.asked.is_some_and(|it| it.elapsed() > GRACE);
-                let why_not = why_not
-                    .or(self.has_failed.then_some("a test had failed"))
-                    .or(is_too_late.then_some("the run was asked to stop"))
-                    .or((part == Part::Finally && !have_ended)
-                        .then_some("a driver did not end by itself"));
-                match why_not {
-                    Some(why) => self
-                        .remarks
-                        .push(format!("{} did not run: {why}", test.name)),
-                    None => drop(self.run_alone(test)?),
-                }
-            }
+    /// Lets the drivers end, and stops all tests that are left.
+    pub fn end_drivers(&mut self, has_recovered: bool) -> Result<()> {
+        if has_recovered {
+            let are_needed = match &self.last {
+                // A driver that never ends counts on an `eventually_` test to judge its work.
+                Some(last) => last.part == Part::Finally,
+                None => self.count(|part| part == Part::Singleton) > 0,
+            };
+            let have_ended = self.wait(Part::is_driver, are_needed)?;
+            self.last.take_if(|_| are_needed && !have_ended);
+        } else {
+            (self.last, self.obstacle) = (None, Some(Obstacle::NoRecovery));
         }
-        Ok(())
+        self.stop_all(&TestEnd::Stopped)
+    }
+
+    /// Runs the last test, if there still is one.
+    pub fn run_last(&mut self) -> Result<()> {
+        let last = self.last.take();
+        last.map_or(Ok(()), |test| self.run_alone(test).map(drop))
     }
 
     fn draw(&mut self, is_wanted: impl Fn(Part) -> bool) -> Option<Test> {
@@ -199,33 +202,29 @@ impl<'a> Drivers<'a> {
         self.count(Part::is_driver) < at_once && self.count(|it| it == Part::Serial) == 0
     }
 
-    /// Runs a test to its end. Returns whether it passed.
+    /// Runs a test. Returns whether it has ended by itself.
     fn run_alone(&mut self, test: Test) -> Result<bool> {
         self.start(test)?;
-        Ok(self.wait(|_| true, true)? && !self.has_failed)
+        self.wait(|_| true, true)
     }
 
     /// Waits for such tests, and returns whether they have ended by themselves. If not, stops all.
     fn wait(&mut self, is_awaited: fn(Part) -> bool, is_needed: bool) -> Result<bool> {
         let (begun, limit) = (Instant::now(), Duration::from_millis(self.plan.limit_ms));
+        let mut asked = None;
         loop {
             self.reap()?;
             if (self.around.is_asked_to_stop)() {
-                self.asked.get_or_insert_with(Instant::now);
+                asked.get_or_insert_with(Instant::now);
             }
-            // Leave half of the time to the last tests.
-            let grace = if self.count(Part::is_driver) > 0 {
-                GRACE / 2
-            } else {
-                GRACE
-            };
             let end = if self.count(is_awaited) == 0 {
                 return Ok(true);
             } else if is_needed && begun.elapsed() >= limit {
                 TestEnd::TooLong(self.plan.limit_ms)
-            } else if !is_needed && begun.elapsed() >= limit.min(GRACE)
-                || self.asked.is_some_and(|it| it.elapsed() > grace)
-            {
+            } else if asked.is_some_and(|since| since.elapsed() > STOP_GRACE) {
+                self.obstacle = Some(Obstacle::AskedToStop);
+                TestEnd::Stopped
+            } else if !is_needed && begun.elapsed() >= limit.min(GRACE) {
                 TestEnd::Stopped
             } else {
                 thread::sleep(POLL);
@@ -272,7 +271,7 @@ impl<'a> Drivers<'a> {
     /// Records the tests that have ended.
     ///
     /// # Errors
-    /// Fails if one could not be run, which says nothing about the system.
+    /// Fails if one could not be run or could not prepare the others, which says nothing about the system.
     fn reap(&mut self) -> Result<()> {
         while let Some((at, status)) =
             (self.running.iter().enumerate()).find_map(|(at, it)| Some((at, it.program.exit()?)))
@@ -286,14 +285,27 @@ impl<'a> Drivers<'a> {
                 continue;
             }
             let last_lines = last_lines(&ended.logs);
-            if CANNOT_RUN.contains(&status) {
-                let (name, said) = (&ended.test.name, last_lines.join(" | "));
+            let broken = match ended.test.part {
+                _ if CANNOT_RUN.contains(&status) => {
+                    Some("that status means that a program could not be run")
+                }
+                Part::First => Some("it prepares the other tests, so nothing was tested"),
+                _ => None,
+            };
+            if let Some(why) = broken {
+                self.record(&ended, TestEnd::Broken);
+                let name = &ended.test.name;
+                let said = String::from_iter(last_lines.iter().map(|line| format!("\n  | {line}")));
                 let error = Error::failed(format!(
-                    "the test {name} ended with exit status {status}: {said}"
+                    "the test {name} ended with exit status {status}{said}"
                 ));
-                return Err(error.with_hint("that status means that a program could not be run"));
+                let hint = format!(
+                    "{why}; its output is in the run folder, under {}",
+                    ended.home
+                );
+                return Err(error.with_hint(hint));
             }
-            self.has_failed = true;
+            self.last = None;
             let logs = ended.home.clone();
             self.record(
                 &ended,

@@ -8,9 +8,10 @@ use histories::Event;
 
 use super::{Checker, Method, Scope};
 use crate::judge::record::Record;
-use crate::notes::drivers::{TestEnd, TestEnded, Tests, TestsOver};
+use crate::notes::drivers::{Obstacle, TestEnd, TestEnded, Tests, TestsOver};
 use crate::notes::inside::Assertions;
 use crate::notes::{Note, Noted};
+use crate::plan::drivers::Part;
 use crate::units::{listed, seconds, span};
 
 pub(crate) const NAME: &str = "tests";
@@ -88,10 +89,7 @@ fn tests(record: &Record<'_>) -> Option<Check> {
         .notes::<TestEnded>()
         .map(Noted::ok)
         .collect::<Option<Vec<_>>>();
-    let too_long = ended.iter().flatten().find_map(|it| match it.end {
-        TestEnd::TooLong(limit_ms) => Some((&it.name, span(limit_ms.saturating_mul(1_000_000)))),
-        _ => None,
-    });
+    let template = record.note::<Tests>();
     let check = if let Some(failure) = Failure::first(&record.nemesis) {
         details.extend(failure.last_lines.iter().map(|line| format!("| {line}")));
         let mut begins = record.faults.iter().filter_map(|it| it.begin);
@@ -104,26 +102,62 @@ fn tests(record: &Record<'_>) -> Option<Check> {
             failure.logs
         );
         Check::invalid(NAME, failure.reason).with_hint(hint)
-    } else if let Some((name, limit)) = too_long {
-        Check::unknown(NAME, format!("the test {name} did not end within {limit}"))
-            .with_hint("--test-limit gives it longer")
-    } else if over.is_none() || ended.is_none() {
-        Check::unknown(NAME, "the run ended before its tests did")
+    } else if let (Some(template), Some(ended)) = (&template, &ended) {
+        completeness(template, ended, over.as_ref())
     } else {
-        Check::valid(NAME)
+        Check::unknown(NAME, "the account of the tests is malformed")
     };
-    details.extend(counts(
-        &record
-            .note::<Tests>()
-            .map(|it| it.names)
-            .unwrap_or_default(),
-        &ended.unwrap_or_default(),
-    ));
+    let names = template.map(|tests| tests.names).unwrap_or_default();
+    details.extend(counts(&names, &ended.unwrap_or_default()));
     details.extend(over.unwrap_or_default().remarks);
     if !record.has::<Assertions>() {
         details.push("no program wrote an assertion".to_owned());
     }
     Some(check.with_details(details))
+}
+
+/// Judges whether each test whose result the run needs has run to its end.
+fn completeness(template: &Tests, ended: &[TestEnded], over: Option<&TestsOver>) -> Check {
+    let is_last = |name: &String| Part::of(name).is_some_and(Part::is_last);
+    let has_judged = |test: &TestEnded| is_last(&test.name) && test.end == TestEnd::Passed;
+    let mut names = template.last.iter().chain(&template.names);
+    let missed = names
+        .find(|name| is_last(name))
+        .filter(|_| !ended.iter().any(has_judged));
+    let too_long = ended.iter().find_map(|test| match test.end {
+        TestEnd::TooLong(limit_ms) => Some((&test.name, span(limit_ms.saturating_mul(1_000_000)))),
+        _ => None,
+    });
+    if let Some((name, limit)) = too_long {
+        let why = format!("the test {name} did not end within {limit}");
+        let Some(last) = missed.filter(|last| *last != name) else {
+            return Check::unknown(NAME, why).with_hint("--test-limit gives it longer");
+        };
+        return Check::unknown(NAME, format!("{why}, so {last} did not run")).with_hint(
+            "--test-limit gives it longer; only an eventually_ test can follow a driver that never ends",
+        );
+    }
+    let (why, hint) = match over.and_then(|over| over.obstacle) {
+        Some(Obstacle::NoRecovery) => (
+            "the cluster did not recover",
+            "--recovery-limit gives it longer",
+        ),
+        Some(Obstacle::AskedToStop) => ("the run was asked to stop", "let the run end by itself"),
+        None if ended.iter().any(|test| test.end == TestEnd::Broken) => (
+            "a broken test ended the run",
+            "its output is in the run folder, under tests",
+        ),
+        None => (
+            "the run ended before its tests did",
+            "run it again, to its end",
+        ),
+    };
+    let reason = match (missed, over) {
+        (Some(last), _) => format!("the test {last} did not run to its end: {why}"),
+        (None, None) => why.to_owned(),
+        (None, Some(_)) => return Check::valid(NAME),
+    };
+    Check::unknown(NAME, reason).with_hint(hint)
 }
 
 /// Returns a line for each test that was started, and one for the others.
@@ -132,7 +166,7 @@ fn counts(names: &[String], ended: &[TestEnded]) -> Vec<String> {
     for TestEnded { name, end, .. } in ended {
         let how = match end {
             TestEnd::Passed => "passed",
-            TestEnd::Failed { .. } => "failed",
+            TestEnd::Failed { .. } | TestEnd::Broken => "failed",
             TestEnd::Stopped | TestEnd::TooLong(_) => "stopped at the end",
         };
         *counts.entry(name).or_default().entry(how).or_default() += 1;
@@ -157,6 +191,26 @@ mod tests {
 
     use super::*;
     use crate::judge::tests::verdict;
+
+    #[test]
+    fn a_last_test_must_run_to_its_end() {
+        for (name, end, obstacle, expected) in [
+            ("finally_b", ":passed", "nil", Valid),
+            ("eventually_c", ":passed", "nil", Valid),
+            ("anytime_a", ":passed", "nil", Unknown),
+            ("anytime_a", ":passed", ":no-recovery", Unknown),
+            ("eventually_c", ":stopped", ":asked-to-stop", Unknown),
+            ("finally_b", "{:too-long 5}", "nil", Unknown),
+        ] {
+            let steps = format!(
+                "
+                tests {{:names [:anytime_a :finally_b :eventually_c]}}
+                test-ended {{:name :{name} :began_ms 0 :end {end}}}
+                tests-over {{:cut_faults false :remarks [] :obstacle {obstacle}}}"
+            );
+            assert_eq!(verdict(NAME, &steps), Some(expected), "{steps}");
+        }
+    }
 
     #[test]
     fn a_failure_is_a_violation_and_a_missing_result_a_doubt() {

@@ -103,14 +103,25 @@ impl Run<'_> {
         driven
     }
 
-    /// Ends the drivers, and runs the last tests on a cluster that has recovered.
-    pub(super) fn finish_tests(&self, mut drivers: Drivers<'_>, has_recovered: bool) -> Result<()> {
+    /// Ends the drivers, so that the nodes' states come to rest.
+    pub(super) fn end_drivers<'a>(
+        &self,
+        mut drivers: Drivers<'a>,
+        has_recovered: bool,
+    ) -> Result<Drivers<'a>> {
+        self.notifier.phase("waiting for the drivers to end");
+        let entrance = self.backend.clients_entrance();
+        entrance.run(|| drivers.end_drivers(has_recovered))??;
+        Ok(drivers)
+    }
+
+    /// Runs the last test. It may destroy the state, so clients and digests must be done with that.
+    pub(super) fn finish_tests(&self, mut drivers: Drivers<'_>) -> Result<()> {
         self.notifier.phase("ending the tests");
         let has_ended_early = drivers.is_done && self.plan.has_only_tests();
-        let why_not = (!has_recovered).then_some("the cluster did not recover");
         self.backend
             .clients_entrance()
-            .run(|| drivers.finish(why_not))??;
+            .run(|| drivers.run_last())??;
         let was_quiet = self.quiet.as_ref().is_some_and(|it| it.was_asked_for());
         let mut remarks = drivers.remarks;
         remarks.extend(was_quiet.then(|| "a test held the faults back for some time".to_owned()));
@@ -118,6 +129,7 @@ impl Run<'_> {
         self.note(TestsOver {
             cut_faults: was_quiet || has_ended_early,
             remarks,
+            obstacle: drivers.obstacle,
         });
         Ok(())
     }
