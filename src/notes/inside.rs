@@ -1,5 +1,7 @@
 //! Notes on what the system tells of itself: its assertions and its failpoints.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use super::Note;
@@ -28,6 +30,9 @@ pub(crate) struct Assertions {
     pub unread: Vec<String>,
     /// How many other lines were no JSON objects.
     pub ignored: u64,
+    /// The nodes and tests that declared no assertions, so that `stated` lacks those that never ran.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub uncataloged: BTreeSet<String>,
 }
 
 impl Note for Assertions {

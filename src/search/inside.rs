@@ -1,12 +1,13 @@
 //! What runs have reached inside the system: its assertions and its failpoints.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use faults::evidence::FailpointHit;
 use histories::History;
 use seeds::{Purpose, Stream};
 use serde::{Deserialize, Serialize};
 
+use crate::judge::checks::assertions;
 use crate::notes::inside::{Assertions, FailpointNames};
 use crate::notes::{Note, Noted};
 use crate::units::{amount, listed};
@@ -30,6 +31,9 @@ const TRIED_TURNS: u64 = 12;
 pub struct Inside {
     /// For each assertion that should be reached, by its message, how many runs reached it.
     pub assertions: BTreeMap<String, u64>,
+    /// The nodes and tests that wrote no catalog. `assertions` lacks those of theirs that never ran.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    uncataloged: BTreeSet<String>,
     /// How each failpoint fared.
     pub failpoints: BTreeMap<String, Tries>,
 }
@@ -57,6 +61,7 @@ impl Inside {
         let stated = Assertions::last(&nemesis)
             .and_then(Noted::ok)
             .unwrap_or_default();
+        inside.uncataloged = stated.uncataloged;
         for assertion in stated.stated.into_iter().filter(|it| it.is_wanted) {
             *inside.assertions.entry(assertion.message).or_default() |=
                 u64::from(assertion.is_reached);
@@ -82,10 +87,11 @@ impl Inside {
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.assertions.is_empty() && self.failpoints.is_empty()
+        *self == Inside::default()
     }
 
     pub(super) fn add(&mut self, other: &Inside) {
+        self.uncataloged.extend(other.uncataloged.iter().cloned());
         merge(&mut self.assertions, &other.assertions, |sum, runs| {
             *sum = sum.saturating_add(*runs)
         });
@@ -131,7 +137,12 @@ impl Inside {
                     .then(|| format!("{what} never {done}: {}", listed(&left, NAMED_MAX))),
             );
         }
+        lines.extend(self.catalog_caveat());
         lines
+    }
+
+    pub(super) fn catalog_caveat(&self) -> Option<String> {
+        assertions::catalog_caveat(&self.uncataloged)
     }
 }
 
@@ -160,6 +171,7 @@ mod tests {
             let point = all.due_failpoints(seed).remove(0);
             let missed = u64::from(point == "never");
             all.add(&Inside {
+                uncataloged: BTreeSet::from_iter((seed == 2).then(|| "n1".to_owned())),
                 assertions: [
                     ("rare".to_owned(), u64::from(seed == 1)),
                     ("no".to_owned(), 0),
@@ -180,6 +192,8 @@ mod tests {
             "assertions never reached: \"no\"",
             "failpoints fired: 2 of 3",
             "failpoints never fired: never (2 attempts)",
+            "n1 wrote no assertion catalog, so assertions that never ran are not counted \
+             (see `whitewater docs inside`)",
         ];
         assert_eq!(all.lines(), expected);
     }

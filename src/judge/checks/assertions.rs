@@ -1,6 +1,9 @@
 //! Checks the assertions that nodes and tests made through the Antithesis SDK.
 //!
-//! A failure is listed but is no violation if a fault would have excused the node's exit.
+//! An SDK reports a failure once for each process, so its silence afterwards shows nothing. A failure
+//! is therefore tolerated only as the way in which a node stops, under a fault that excuses its exit.
+
+mod sequel;
 
 use std::collections::BTreeSet;
 
@@ -11,9 +14,11 @@ use histories::{Event, FaultSpan};
 use super::node_exits::may_end;
 use super::{Checker, Method, Scope};
 use crate::judge::record::Record;
+use crate::notes::incidents::NodeExit;
 use crate::notes::inside::{Assertions, FailedAssertion};
 use crate::notes::{Note, Noted};
 use crate::units::{amount, listed, seconds};
+pub(crate) use sequel::{Lives, Sequel};
 
 pub(crate) const NAME: &str = "assertions";
 
@@ -32,28 +37,45 @@ const LISTED_MAX: usize = 10;
 pub(crate) struct Failure<'a> {
     pub at_ns: u64,
     pub assertion: FailedAssertion,
-    pub excuse: Option<&'a FaultSpan>,
+    /// The fault under which the node may stop, and what it did.
+    under: Option<(&'a FaultSpan, Sequel)>,
 }
 
 impl<'a> Failure<'a> {
-    /// Returns the failures among nemesis events, those without an excuse first.
+    /// Returns the failures among nemesis events, the violations first.
     pub fn all(nemesis: &[Event], faults: &'a [FaultSpan]) -> Vec<Self> {
-        let failures = FailedAssertion::all(nemesis).map(|noted| Failure::of(&noted, faults));
+        let lives = Lives {
+            faults,
+            exits: Vec::from_iter(NodeExit::all(nemesis)),
+            now_ns: nemesis.last().map_or(0, |event| event.time_ns),
+        };
+        let failures = FailedAssertion::all(nemesis).map(|noted| Failure::of(&noted, &lives));
         let mut failures = Vec::from_iter(failures);
-        failures.sort_by_key(|it| it.excuse.is_some());
+        failures.sort_by_key(|failure| failure.sequel().max(Some(Sequel::RunsOn)));
         failures
     }
 
-    pub fn of(noted: &Noted<FailedAssertion>, faults: &'a [FaultSpan]) -> Self {
+    pub fn of(noted: &Noted<FailedAssertion>, lives: &Lives<'a>) -> Self {
         let assertion = noted.note.clone().unwrap_or_else(|value| FailedAssertion {
             message: value.to_string(),
             ..FailedAssertion::default()
         });
+        let (node, at_ns) = (&assertion.who, noted.time_ns);
+        let faults = lives
+            .faults
+            .iter()
+            .filter(|fault| may_end(fault, node, noted));
+        let sequels = faults.map(|fault| (fault, lives.sequel(node, at_ns, fault)));
         Failure {
-            at_ns: noted.time_ns,
-            excuse: faults.iter().find(|it| may_end(it, &assertion.who, noted)),
+            at_ns,
+            under: sequels.max_by_key(|(_, sequel)| *sequel),
             assertion,
         }
+    }
+
+    /// Returns what the node did next, or `None` if no fault allows it to stop.
+    pub fn sequel(&self) -> Option<Sequel> {
+        self.under.map(|(_, sequel)| sequel)
     }
 
     /// Says what failed, where and when.
@@ -76,14 +98,38 @@ impl<'a> Failure<'a> {
     }
 
     pub fn reason(&self) -> String {
-        format!("the assertion {}", self.describe())
+        format!("the assertion {}", self.account())
+    }
+
+    /// Also says under which fault it failed, and what followed.
+    fn account(&self) -> String {
+        let Some((FaultSpan { id, kind, .. }, sequel)) = self.under else {
+            return self.describe();
+        };
+        let sequel = match sequel {
+            Sequel::RanOn | Sequel::RunsOn => "the process ran on",
+            Sequel::Unclear => "it is open whether the process would have run on",
+            Sequel::Exited => "the process exited",
+        };
+        format!(
+            "{} under fault {id} ({kind}), and {sequel}",
+            self.describe()
+        )
     }
 }
 
 fn assertions(record: &Record<'_>) -> Option<Check> {
     let failures = Failure::all(&record.nemesis, &record.faults);
     let (noted, mut details) = (record.note::<Assertions>(), Vec::new());
-    let check = match (failures.first().filter(|it| it.excuse.is_none()), &noted) {
+    let worst = (failures.first()).filter(|failure| failure.sequel() != Some(Sequel::Exited));
+    let check = match (worst, &noted) {
+        (Some(first), _) if first.sequel() == Some(Sequel::Unclear) => Check::unknown(
+            NAME,
+            first.reason(),
+        )
+        .with_hint(
+            "it was ended or restarted within a second; try that fault alone, earlier in the run",
+        ),
         (Some(first), _) => Check::invalid(NAME, first.reason())
             .with_hint("each program's lines are in the run folder, in its sdk.log"),
         (None, None) => Check::unknown(NAME, "the run ended before all assertions were read"),
@@ -96,19 +142,11 @@ fn assertions(record: &Record<'_>) -> Option<Check> {
         },
     };
     let mut seen = BTreeSet::new();
-    let different = (failures.iter()).filter(|it| {
-        seen.insert((
-            &it.assertion.message,
-            &it.assertion.who,
-            it.excuse.is_some(),
-        ))
-    });
+    let different = (failures.iter())
+        .filter(|it| seen.insert((&it.assertion.message, &it.assertion.who, it.sequel())));
     let different = Vec::from_iter(different);
     for failure in different.iter().take(LISTED_MAX) {
-        let under = failure
-            .excuse
-            .map(|it| format!("under fault {} ({}): ", it.id, it.kind));
-        let text = under.unwrap_or_default() + &failure.describe();
+        let text = failure.account();
         details.push(match &*failure.assertion.details {
             "" => text,
             more => format!("{text}: {more}"),
@@ -134,9 +172,21 @@ fn coverage(noted: &Assertions) -> Vec<String> {
     lines.extend(
         (!missed.is_empty()).then(|| format!("not reached: {}", listed(&missed, LISTED_MAX))),
     );
+    lines.extend(catalog_caveat(&noted.uncataloged));
     let ignored = amount(noted.ignored, "line");
     lines.extend((noted.ignored > 0).then(|| format!("ignored {ignored} without a JSON object")));
     lines
+}
+
+/// Says that the coverage is incomplete, if any program has declared no assertions.
+pub(crate) fn catalog_caveat(programs: &BTreeSet<String>) -> Option<String> {
+    let names = listed(&Vec::from_iter(programs.iter().cloned()), LISTED_MAX);
+    (!programs.is_empty()).then(|| {
+        format!(
+            "{names} wrote no assertion catalog, so assertions that never ran are not counted \
+             (see `whitewater docs inside`)"
+        )
+    })
 }
 
 #[cfg(test)]
@@ -167,7 +217,9 @@ mod tests {
             };
             let mut steps = ["begin", "inject", "heal"].map(phase).to_vec();
             steps.insert(if is_late { 3 } else { 2 }, failed.to_owned());
-            let steps = steps.concat() + "assertions {:stated [] :unread [] :ignored 0}";
+            let steps = steps.concat()
+                + "node-exit {:node :n1 :text :gone}\n"
+                + "assertions {:stated [] :unread [] :ignored 0}";
             assert_eq!(verdict(NAME, &steps), Some(expected), "{steps}");
         }
     }

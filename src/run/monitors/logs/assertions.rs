@@ -59,6 +59,8 @@ enum AssertType {
 #[derive(Default)]
 pub(super) struct Book {
     has_lines: bool,
+    /// For each program that uses the SDK, whether it has declared an assertion.
+    has_catalog: BTreeMap<String, bool>,
     /// By id.
     stated: BTreeMap<String, Assertion>,
     /// When each program's assertion was last recorded as failed.
@@ -121,15 +123,21 @@ impl Book {
                         Ok(line) => reached.extend(self.take(who, line)),
                         Err(why) => self.miss(who, &why),
                     },
-                    "antithesis_sdk" | "antithesis_guidance" => {}
+                    "antithesis_sdk" => self.note_user(who, false),
+                    "antithesis_guidance" => {}
                     _ => reached.push(name),
                 }
             }
         }
     }
 
+    fn note_user(&mut self, who: &str, declares: bool) {
+        *self.has_catalog.entry(who.to_owned()).or_default() |= declares;
+    }
+
     /// Returns the assertion's message if the line has reached it.
     fn take(&mut self, who: &str, line: Line) -> Option<String> {
+        self.note_user(who, !line.hit);
         let (is_reached, has_failed) = match line.assert_type {
             _ if !line.hit => (false, false),
             AssertType::Always => (true, !line.condition),
@@ -199,10 +207,12 @@ impl Book {
                 "only the first {FAILURES_MAX} failures were recorded"
             ));
         }
+        let uncataloged = self.has_catalog.iter().filter(|(_, has_one)| !**has_one);
         (self.has_lines || !unread.is_empty()).then(|| Assertions {
             stated: self.stated.values().cloned().collect(),
             unread,
             ignored: self.ignored,
+            uncataloged: uncataloged.map(|(who, _)| who.clone()).collect(),
         })
     }
 }

@@ -100,3 +100,15 @@ fn a_flood_of_failures_stays_within_its_limits_and_says_so() {
     let found = (book.early.len(), note.stated.len(), note.unread.len());
     assert_eq!(found, (FAILURES_MAX, ASSERTIONS_MAX, 1));
 }
+
+#[test]
+fn programs_that_declare_no_assertions_are_named() {
+    let mut book = Book::default();
+    book.read("n1", &line("sometimes", true, false, false));
+    book.read("n1", &line("sometimes", true, true, true));
+    book.read("n2", &line("sometimes", true, true, true));
+    book.read("n3", r#"{"antithesis_sdk":{}}"#);
+    book.read("n4", r#"{"began":{}}"#);
+    let note = book.to_note(Vec::new()).unwrap();
+    assert_eq!(Vec::from_iter(note.uncataloged), ["n2", "n3"]);
+}
