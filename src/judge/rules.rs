@@ -61,10 +61,7 @@ fn a_gap_of_the_emulation_may_explain_anything(
     record: &Record<'_>,
     check: &Check,
 ) -> Option<Check> {
-    let why = "a system call was not emulated, which may have caused this";
-    violated(check)
-        .filter(|_| emulation::has_gaps(record))
-        .map(|_| withdrawn(check, why))
+    emulation::excuse(record, violated(check)?).map(|why| withdrawn(check, &why))
 }
 
 fn a_stalled_machine_excuses_a_missed_deadline(

@@ -205,6 +205,7 @@ fn holds_data(folder: &Path) -> bool {
     let ours = [
         "stdout.log",
         "stderr.log",
+        cluster::DISK_GAPS_LOG,
         sdk::LOG,
         sdk::FOLDER,
         systems::tls::FOLDER,

@@ -41,6 +41,7 @@ pub fn start(setup: &Setup<'_>, mut remote: Remote, places: &[NodePlace]) -> Res
     options.supervision = groups::supervision(&groups, setup.exits);
     options.disk_faults = plan.disk_faults;
     options.ordered_disks = plan.disk == DiskKind::Ordered;
+    options.seed = plan.seed;
     options.own_data_dir = plan.system.data_dir.is_some();
     options.keep_data = plan.system.keep_data;
     options.capture_bytes = plan
@@ -80,6 +81,7 @@ fn nodes(system: &System, folder: &RunFolder) -> Result<Vec<RemoteNode>> {
         let streams = ["stdout.log", "stderr.log"].map(|name| here.join(name));
         let mut logs = system.own_logs(at)?;
         logs.push(spec.log_dir.join(cluster::sdk::LOG));
+        logs.push(spec.log_dir.join(cluster::DISK_GAPS_LOG));
         let kept = logs.iter().map(|log| system.kept(folder, at, log));
         Ok(RemoteNode {
             fetched: streams.into_iter().chain(kept).collect(),

@@ -31,6 +31,7 @@ use crate::run::backends::{self, Backend, Setup, Started};
 use crate::run::clients::{Clients, Milestones};
 use crate::run::clock::Clock;
 use crate::run::drivers::quiet::Quiet;
+use crate::run::monitors::disks;
 use crate::run::monitors::exits::Exits;
 use crate::run::monitors::leader::{Change, LeaderMonitor};
 use crate::run::monitors::logs::{Excuses, Keeper};
@@ -54,11 +55,12 @@ pub fn execute(plan: &Plan, folder: &RunFolder, mode: Mode, watch: &mut dyn FnMu
     let notifier = Notifier(sender);
     let failed = thread::scope(|scope| {
         let work = scope.spawn(move || {
+            let name_gaps = |failure| disks::name_gaps(failure, plan, folder);
             let plan = plan.revealed().map_err(Failure::from);
             let last = plan.and_then(|plan| start_run_and_stop(&plan, folder, mode, &notifier));
             // Only this process knows what the steps have captured.
             let last = folder.mask_secrets().map_err(Failure::from).and(last);
-            notifier.send(last.unwrap_or_else(Notice::Failed));
+            notifier.send(last.map_err(name_gaps).unwrap_or_else(Notice::Failed));
         });
         for notice in notices {
             watch(&notice);
@@ -150,6 +152,7 @@ fn start_run_and_stop(
     run.note_beginning()?;
     run.note_events(recorder.clone());
     logs.record_assertions(recorder.clone());
+    exits.precede_by(logs.assertion_flusher());
     let stopped = run.go_through_phases();
     run.note_end();
     run.note_emulation()?;
@@ -179,6 +182,9 @@ fn start_run_and_stop(
     }
     if let Some(assertions) = logs.assertions {
         assertions.record(&recorder);
+    }
+    if let Some(gaps) = disks::gaps(plan, folder) {
+        gaps.record(&recorder);
     }
     let recorded = recorder.finish();
     let stopped = stopped?;
@@ -312,6 +318,7 @@ impl Run<'_> {
                 true => Phase::Over,
                 false => Phase::Recover,
             });
+            let mut ended_drivers = None;
             if self.signal.phase() < Phase::Over
                 && let Some(has_recovered) = self.await_recovery(&recoveries)
             {
@@ -319,7 +326,8 @@ impl Run<'_> {
                     self.finish_healing(&mut injector)?;
                 }
                 self.await_nodes(has_recovered, &injector)?;
-                drivers.map_or(Ok(()), |it| self.finish_tests(it, has_recovered))?;
+                let end = |drivers| self.end_drivers(drivers, has_recovered);
+                ended_drivers = drivers.map(end).transpose()?;
                 match self.plan.has_only_tests() {
                     true => drop(self.compare_replicas(&probes, 0)?),
                     false => self.run_final_reads(&clients, &probes, has_recovered)?,
@@ -327,6 +335,7 @@ impl Run<'_> {
             }
             self.signal.advance(Phase::Over);
             clients.join().map_err(|_| bug("a client"))??;
+            ended_drivers.map_or(Ok(()), |drivers| self.finish_tests(drivers))?;
             // A broken client's results are no evidence about the system.
             match self.clients.load.complaints.first() {
                 Some(complaint) => Err(Error::failed(complaint)),

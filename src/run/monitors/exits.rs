@@ -21,6 +21,7 @@ use crate::units::ms;
 #[derive(Clone, Default)]
 pub struct Exits {
     target: Arc<OnceLock<ExitTarget>>,
+    prelude: Arc<OnceLock<Box<dyn Fn() + Send + Sync>>>,
     versions: Versions,
     pub excuses: Arc<Excuses>,
     /// The restart policies, by node.
@@ -60,6 +61,11 @@ impl Exits {
         });
     }
 
+    /// Lets `prelude` record what a node told before its exit, so that the history keeps their order.
+    pub fn precede_by(&self, prelude: impl Fn() + Send + Sync + 'static) {
+        self.prelude.get_or_init(|| Box::new(prelude));
+    }
+
     /// The versions that the nodes run.
     pub fn versions(&self) -> &Versions {
         &self.versions
@@ -73,6 +79,9 @@ impl Exits {
 
     /// Records and reports a node's exit.
     pub fn report(&self, exit: &NodeExit) {
+        if let Some(prelude) = self.prelude.get() {
+            prelude();
+        }
         let restart = self.policies.lock().get(&*exit.node).copied();
         let restart = restart.filter(|it| policy(*it).covers(exit.status));
         let mut early = self.early.lock();

@@ -149,9 +149,17 @@ impl Keeper {
 
     /// Reads the assertions that were written until now, so that they precede the next event.
     pub fn flush_assertions(&self) {
-        for log in self.logs.lock().iter_mut().filter(|it| it.search.is_sdk) {
-            log.hurry();
-            log.poll(&self.excuses);
+        self.assertion_flusher()();
+    }
+
+    /// Returns a function that does so, for threads that cannot borrow the keeper.
+    pub fn assertion_flusher(&self) -> impl Fn() + use<> {
+        let (logs, excuses) = (Arc::clone(&self.logs), Arc::clone(&self.excuses));
+        move || {
+            for log in logs.lock().iter_mut().filter(|log| log.search.is_sdk) {
+                log.hurry();
+                log.poll(&excuses);
+            }
         }
     }
 

@@ -122,6 +122,9 @@ fn topics(summary: &Summary, cell: &str, runs: &[&RunSummary]) -> Vec<Topic> {
                 needs.unwrap_or_else(|| amount(reach.aimed, "attempt")),
             )
         });
+    let caveat = inside
+        .catalog_caveat()
+        .map(|caveat| ("(unknown)".to_owned(), 0, caveat));
     let assertions = inside
         .assertions
         .into_iter()
@@ -134,7 +137,7 @@ fn topics(summary: &Summary, cell: &str, runs: &[&RunSummary]) -> Vec<Topic> {
         Topic::new("faults", faults),
         Topic::new("scenarios", scenarios),
         Topic::new("states", states),
-        Topic::new("assertions", assertions),
+        Topic::new("assertions", assertions.chain(caveat)),
         Topic::new("failpoints", failpoints),
     ]
 }
