@@ -7,6 +7,8 @@ use std::path::Path;
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 
+use crate::inside;
+use crate::support::ssh_hosts::Lab;
 use crate::support::{
     Running, User, assert_nothing_left, cluster_lock, command, exclusive_lock, has_namespaces,
     interfaces, mounts, only_run, run_in, skip, store, text,
@@ -156,6 +158,57 @@ fn a_node_that_refuses_its_damaged_log_is_not_awaited() {
         "n1 does not serve, and its data was damaged",
         "the digests of n2 and n3 are equal",
     ]);
+}
+
+/// Tries the calls that FUSE does not pass on, with the tutorial's server.
+fn relays_calls(lab: Option<&Lab>, options: &[&str]) {
+    let syncfs = "import ctypes; os.fsync = ctypes.CDLL(None).syncfs";
+    let sync = "os.fsync = lambda _: os.sync(); import tempfile; tempfile.TemporaryFile(dir='.')";
+    for (line, code, said) in [
+        (syncfs, 0, "power-loss"),
+        (sync, 0, "refused O_TMPFILE"),
+        ("os.sync(); os.fsync = id", 1, "never synced"),
+        (
+            "os.open(os.getcwd(), os.O_TMPFILE | os.O_RDWR)",
+            4,
+            "refused O_TMPFILE",
+        ),
+    ] {
+        let (_lock, here) = (cluster_lock(), store());
+        let file = here.path().join("schedule.toml");
+        let loss = "fault = 'power-loss'; after = '10 ok writes'; wait_ms = 5000";
+        fs::write(&file, schedule(&[(0, loss)])).unwrap();
+        let args = ["--keys", "20", "--rate", "1000", "--schedule", text(&file)];
+        let (output, _) = inside::run(lab, here.path(), line, "", &[&args, options].concat());
+        output.expect(code).says(&[said]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn syncfs_counts_and_a_refused_call_is_named() {
+    if has_disks() {
+        relays_calls(None, &["--time", "2s"]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+#[cfg(target_arch = "x86_64")]
+fn syncfs_counts_in_a_deterministic_run() {
+    if has_disks() {
+        relays_calls(None, &["--time", "900ms", "--deterministic"]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn syncfs_counts_on_a_host() {
+    if has_disks()
+        && let Some(lab) = Lab::new(1)
+    {
+        relays_calls(Some(&lab), &["--time", "2s"]);
+    }
 }
 
 /// Repeated power losses of all nodes drop unsynced data. A server that syncs before it

@@ -7,6 +7,7 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
+use crate::disks::has_disks;
 use crate::support::ssh_hosts::Lab;
 use crate::support::{
     Output, assert_nothing_left, cluster_lock, has_namespaces, only_run, read_json, run_in, skip,
@@ -14,9 +15,17 @@ use crate::support::{
 };
 use crate::systems::example;
 
+const PROGRAMS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/programs");
+
 /// Runs the server after this line of Python, with these further tables, and returns the verdict too.
 /// With a lab, it runs on the first host.
-fn run(lab: Option<&Lab>, here: &Path, line: &str, tables: &str, args: &[&str]) -> (Output, Value) {
+pub fn run(
+    lab: Option<&Lab>,
+    here: &Path,
+    line: &str,
+    tables: &str,
+    args: &[&str],
+) -> (Output, Value) {
     let server = fs::read_to_string(example("python-kv/server.py")).unwrap();
     let server = server.replace("def main():\n", &format!("def main():\n    {line}\n"));
     fs::write(here.join("server.py"), server).unwrap();
@@ -30,7 +39,10 @@ fn run(lab: Option<&Lab>, here: &Path, line: &str, tables: &str, args: &[&str]) 
         None => run_in(&runs, &args),
     };
     assert_nothing_left(here);
-    (output, read_json(&only_run(&runs).join("verdict.json")))
+    // A run that could not start has none.
+    let verdict = only_run(&runs).join("verdict.json");
+    let verdict = verdict.exists().then(|| read_json(&verdict));
+    (output, verdict.unwrap_or_default())
 }
 
 fn check(verdict: &Value, name: &str) -> String {
@@ -124,6 +136,50 @@ fn the_assertions_of_the_python_sdk_are_read() {
         let statement = "from antithesis.assertions import always; \
             always(not again, '<b>first start', {'term': 3})";
         fails_after_a_restart(None, statement, "server.py:");
+        let writer = format!("'python3', '{PROGRAMS}/sdk_writer.py'");
+        is_tolerated_only_with_an_exit(&writer, "n1 wrote no assertion catalog");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_assertions_of_the_rust_sdk_are_read() {
+    let target = concat!(env!("CARGO_TARGET_TMPDIR"), "/rust-sdk");
+    let built = Command::new(env!("CARGO"))
+        .args(["build", "--locked", "--examples", "--target-dir", target])
+        .current_dir(format!("{PROGRAMS}/rust-sdk"))
+        .output()
+        .unwrap();
+    assert!(built.status.success(), "{built:?}");
+    let writer = format!("'{target}/debug/examples/writer'");
+    is_tolerated_only_with_an_exit(&writer, "not reached: \"it has no argument\"");
+}
+
+/// `writer` is a command, as strings of Python, whose assertion fails under `io-error`. The node
+/// exits with it.
+fn is_tolerated_only_with_an_exit(writer: &str, coverage: &str) {
+    if !has_disks() {
+        return;
+    }
+    let fault = "fault = 'io-error'\noperation = 'write'\npath = 'probe'";
+    for (reaction, test, code, said) in [
+        ("exit", "await node-exit", 0, "the process exited"),
+        // The verdict needs a process that had a second to exit.
+        (
+            "stay",
+            "await failed-assertion; sleep 1",
+            1,
+            "the process ran on",
+        ),
+    ] {
+        let line = format!(
+            "import subprocess; threading.Thread(daemon=True, \
+             target=lambda: os._exit(subprocess.call([{writer}, '{reaction}']) + 1)).start()"
+        );
+        let (output, _) = run_fault(None, &line, "", fault, test);
+        output
+            .expect(code)
+            .says(&["\"writes succeed\" failed", said, coverage]);
     }
 }
 
@@ -173,6 +229,72 @@ fn a_template_runs_in_order_and_only_a_failure_is_a_violation() {
         let (output, verdict) = run(None, here.path(), "pass", tables, &args);
         output.expect(code).says(&[said]);
         assert!(check(&verdict, "assertions").contains("not reached"));
+    }
+}
+
+/// Runs a template for a second, without faults.
+fn run_template(tests: &[(&str, &str)], args: &[&str]) -> Output {
+    let (_lock, here) = (cluster_lock(), store());
+    let folder = template(here.path(), tests);
+    let args = [
+        &["--time", "1s", "--faults", "none", "--tests", &folder],
+        args,
+    ]
+    .concat();
+    run(None, here.path(), "pass", "", &args).0
+}
+
+#[test]
+fn a_last_test_that_cannot_follow_its_driver_is_no_pass() {
+    if has_namespaces() {
+        let tests = [
+            ("serial_driver_a", "sleep 600"),
+            ("anytime_b", "true"),
+            ("finally_c", "true"),
+        ];
+        run_template(&tests, &["--test-limit", "100ms"])
+            .expect(3)
+            .says(&["finally_c did not run", "--test-limit"]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_finally_test_waits_longer_for_drivers_than_an_eventually_test() {
+    if has_namespaces() {
+        let tests = [("serial_driver_a", "sleep 12"), ("finally_b", "false")];
+        run_template(&tests, &[])
+            .expect(1)
+            .says(&["the test finally_b ended"]);
+    }
+}
+
+#[test]
+fn one_last_test_runs_and_it_may_destroy_the_state() {
+    if has_namespaces() {
+        let spoil = r#"mkdir spoiled && python3 -c "
+import json, urllib.request as web
+for key in {json.loads(line)[0] for line in open('../../nodes/n1/data/log.jsonl')}:
+    web.urlopen(web.Request(f'http://$WHITEWATER_ADDRESSES/kv/{key}', b'{\"value\": -7}', method='PUT'))
+""#;
+        let tests = [
+            ("anytime_a", "true"),
+            ("finally_b", spoil),
+            ("eventually_c", spoil),
+        ];
+        run_template(&tests, &["--workload", "register"])
+            .expect(0)
+            .says(&["never started"]);
+    }
+}
+
+#[test]
+fn a_broken_first_test_is_an_error_of_the_run() {
+    if has_namespaces() {
+        let tests = [("first_a", "echo no schema; exit 1"), ("anytime_b", "true")];
+        run_template(&tests, &[])
+            .expect(4)
+            .says(&["first_a", "no schema"]);
     }
 }
 
