@@ -22,6 +22,7 @@ use crate::units::ms;
 #[derive(Clone, Default)]
 pub struct Exits {
     target: Arc<OnceLock<ExitTarget>>,
+    prelude: Arc<OnceLock<Box<dyn Fn() + Send + Sync>>>,
     versions: Versions,
     pub excuses: Arc<Excuses>,
     pub starts: Arc<Starts>,
@@ -62,6 +63,11 @@ impl Exits {
         });
     }
 
+    /// Lets `prelude` record what a node told before its exit, so that the history keeps their order.
+    pub fn precede_by(&self, prelude: impl Fn() + Send + Sync + 'static) {
+        self.prelude.get_or_init(|| Box::new(prelude));
+    }
+
     /// The versions that the nodes run.
     pub fn versions(&self) -> &Versions {
         &self.versions
@@ -84,6 +90,9 @@ impl Exits {
 
     /// Records and reports a node's exit.
     pub fn report(&self, exit: &NodeExit) {
+        if let Some(prelude) = self.prelude.get() {
+            prelude();
+        }
         let definition = self.definitions.lock().get(&*exit.node).cloned();
         let restart = definition
             .as_ref()
