@@ -101,3 +101,14 @@ fn a_disk_fault_justifies_a_panic_but_no_memory_error() {
         .expect(1)
         .says(&["INVALID: n1 crashed: SIGSEGV"]);
 }
+
+#[test]
+fn a_requested_shutdown_justifies_no_memory_error() {
+    if there_is("python3", "--version") {
+        let store = FlawedStore::new(DEFINITION, &KILL.replace("kill", "restart"));
+        store
+            .test("run --time 2s", "segfaults")
+            .expect(1)
+            .says(&["INVALID: n1 crashed: SIGSEGV"]);
+    }
+}

@@ -6,6 +6,7 @@ Arguments: the flaw, the node's name and address, and the shared directory.
 import ctypes
 import json
 import os
+import signal
 import sys
 import threading
 import time
@@ -95,5 +96,7 @@ class Handler(BaseHTTPRequestHandler):
 
 if life > 0 and name == "n1":
     load()
+if flaw == "segfaults":
+    signal.signal(signal.SIGTERM, lambda *_: ctypes.string_at(0))
 ThreadingHTTPServer.request_queue_size = 64
 ThreadingHTTPServer((address, 8080), Handler).serve_forever()

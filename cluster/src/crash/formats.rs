@@ -277,7 +277,9 @@ fn describe(frame: &Captures<'_>) -> String {
     });
     match (group("function"), place) {
         (Some(function), Some(place)) => format!("{function} ({place})"),
-        (function, place) => place.or(function.or(group("module")).map(String::from)).unwrap_or_default(),
+        (function, place) => place
+            .or(function.or(group("module")).map(String::from))
+            .unwrap_or_default(),
     }
 }
 

@@ -477,8 +477,10 @@ impl Node {
         let (node, on_exit) = (self.spec.name.clone(), Arc::clone(&self.on_exit));
         let (logs, is_expected) = (logs.clone(), Arc::clone(is_expected));
         let exit_count = Arc::clone(&self.exit_count);
-        move |status| {
-            if !is_expected.load(Ordering::SeqCst) {
+        move |status: ExitStatus| {
+            // Not even a node that was asked to stop may do so by a memory error.
+            let is_memory_error = status.code() == Some(128 + Signal::SIGSEGV as i32);
+            if is_memory_error || !is_expected.load(Ordering::SeqCst) {
                 debug!(%node, %status, "an unexpected exit");
                 exit_count.fetch_add(1, Ordering::SeqCst);
                 on_exit(NodeExit {

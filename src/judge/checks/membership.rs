@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use checkers::results::Check;
 use histories::Outcome;
+use rustc_hash::FxHashSet;
 
 use super::{Checker, Method, Obligation, Scope, groups};
 use crate::judge::obligations::waived;
@@ -95,27 +96,32 @@ fn of_group(record: &Record<'_>, group: &Group) -> Option<Check> {
 /// Returns the nodes that acknowledged an update or returned data. If those had separate states, the
 /// checks of the operations would object.
 fn servers<'a>(record: &Record<'_>, nodes: &'a [String]) -> BTreeSet<&'a str> {
-    let mut servers = BTreeSet::new();
-    for operation in record
-        .operations
-        .iter()
-        .filter(|operation| operation.outcome == Outcome::Ok)
+    let (operations, mut servers) = (&record.operations, FxHashSet::default());
+    for number in
+        (0..operations.len()).filter(|number| operations.outcome(*number).0 == Outcome::Ok)
     {
-        let output = &operation.output;
-        let is_empty = output.is_nil() || output.as_list().is_some_and(<[_]>::is_empty);
-        if !(is_empty && record.is_read(&operation)) {
-            servers.extend(
-                nodes
-                    .iter()
-                    .map(String::as_str)
-                    .find(|node| operation.node.as_deref() == Some(node)),
-            );
-        }
-        if servers.len() == nodes.len() {
-            break;
+        let node = operations
+            .positions(number)
+            .1
+            .and_then(|ended| operations.events().node(ended));
+        // A long history is slow to unpack, and one operation of each node is enough.
+        if let Some(node) = node.filter(|node| !servers.contains(node)) {
+            let operation = operations.get(number);
+            let output = &operation.output;
+            let is_empty = output.is_nil() || output.as_list().is_some_and(<[_]>::is_empty);
+            servers.extend((!is_empty || !record.is_read(&operation)).then_some(node));
         }
     }
-    servers
+    let has_served = |name: &&str| {
+        servers
+            .iter()
+            .any(|node| operations.symbol_name(*node) == *name)
+    };
+    nodes
+        .iter()
+        .map(String::as_str)
+        .filter(has_served)
+        .collect()
 }
 
 /// What the nodes of a group told their probes.

@@ -34,6 +34,13 @@ impl Starts {
         attempts.awaits_retry = false;
     }
 
+    /// Takes in that a fault is about to end the node. A crash in that shutdown is no failed start.
+    pub fn note_stop(&self, node: &str) {
+        self.0
+            .lock()
+            .retain(|name, attempts| **name != *node || attempts.started.is_none());
+    }
+
     /// Takes in an exit that nothing explains. Returns the number of failed starts if the node is
     /// given up.
     pub fn note_exit(&self, node: &str, now: Instant) -> Option<u64> {
@@ -79,6 +86,8 @@ mod tests {
             ("exit", 0, 0),
             ("start exit", 1, 0),
             ("start later exit", 0, 0),
+            ("start stop exit", 0, 0),
+            ("start exit stop start exit stop start exit", 0, 1),
             ("start exit start exit start exit", 0, 1),
             ("start exit start exit start start exit", 1, 0),
             ("start exit start later exit start exit start exit", 1, 0),
@@ -87,6 +96,7 @@ mod tests {
             for step in steps.split(' ') {
                 match step {
                     "start" => starts.note_start("n1", now),
+                    "stop" => starts.note_stop("n1"),
                     "exit" => drop(starts.note_exit("n1", now)),
                     _ => now += 2 * START_WINDOW,
                 }

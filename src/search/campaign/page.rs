@@ -77,10 +77,14 @@ pub(crate) fn outcome(summary: &Summary) -> String {
     };
     match (summary.verdict, &summary.reason) {
         (Verdict::Invalid, _) => format!(
-            "Failures: {} new, {} known, {} quiet.",
+            "Failures: {} new, {} known, {} quiet{}.",
             count("NEW"),
             count("KNOWN"),
-            count("QUIET")
+            count("QUIET"),
+            match count("NOTRUN") {
+                0 => String::new(),
+                count => format!(", {count} not run"),
+            }
         ),
         (_, Some(reason)) => shortened(reason, REASON_COLUMNS_MAX).into_owned(),
         (_, None) => "No run found a violation.".to_owned(),

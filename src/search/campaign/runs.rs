@@ -11,8 +11,10 @@ use super::budget::{Overheads, still_fits};
 use super::sequence::Sequence;
 use super::{CampaignError, Cell, Summary, Untried};
 use crate::interrupt::Interrupt;
-use crate::judge::checks::{assumptions, failover};
+use crate::judge::checks::{assumptions, drivers, failover};
 use crate::judge::outcome::Outcome;
+use crate::notes::drivers::{Obstacle, TestsOver};
+use crate::notes::{Note, Noted};
 use crate::notice::Notice;
 use crate::plan::format::Plan;
 use crate::search::run_summary::RunSummary;
@@ -395,9 +397,15 @@ impl Campaign {
 /// Returns whether an early stop explains all that is undecided. A node that exited, say, is no
 /// less suspicious in a run that was stopped.
 fn only_showed_too_little(outcome: &Outcome) -> bool {
-    let mut checks = (outcome.judged.iter()).flat_map(|(_, judged)| &judged.report.checks);
-    checks.all(|check| {
-        check.verdict == Verdict::Valid || [assumptions::NAME, failover::NAME].contains(&check.name)
+    outcome.judged.iter().all(|(history, judged)| {
+        let tests = TestsOver::last(history.events.nemesis()).and_then(Noted::ok);
+        let has_cut_tests =
+            tests.is_some_and(|tests| tests.obstacle == Some(Obstacle::AskedToStop));
+        judged.report.checks.iter().all(|check| match check.name {
+            assumptions::NAME | failover::NAME => true,
+            drivers::NAME if has_cut_tests => true,
+            _ => check.verdict == Verdict::Valid,
+        })
     })
 }
 

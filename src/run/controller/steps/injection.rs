@@ -108,6 +108,10 @@ impl Run<'_> {
         if !self.groups.is_empty() {
             if fault.phase == FaultPhase::Begin && fault.kind.parse().is_ok_and(Kind::ends_nodes) {
                 self.clients.preserve_a_write();
+                fault
+                    .targets
+                    .iter()
+                    .for_each(|node| self.starts.note_stop(node));
             }
             self.excuses.note(fault, Instant::now(), |node| {
                 let places = self
