@@ -110,6 +110,10 @@ func (c *client) request(method, path string, body, found any) error {
 	if response.StatusCode == http.StatusOK {
 		return json.Unmarshal(content, found)
 	}
+	// A missing key is an observation: it is how lost data looks.
+	if response.StatusCode == http.StatusNotFound && method == "GET" {
+		return nil
+	}
 	// Only the server knows whether an error is definite. This one reports it.
 	var refusal struct {
 		Error    string `json:"error"`

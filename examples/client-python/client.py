@@ -57,6 +57,9 @@ class Client:
                 answer = content[:200]
             if response.status == 200 and isinstance(answer, dict):
                 return answer
+            # A missing key is an observation: it is how lost data looks.
+            if response.status == 404 and method == "GET":
+                return {"value": None}
             # Only the server knows whether an error is definite. This one reports it.
             if isinstance(answer, dict) and answer.get("definite") is True:
                 raise Fail(str(answer.get("error")))

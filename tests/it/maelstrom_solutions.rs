@@ -73,13 +73,13 @@ fn mistakes_are_named() {
         (
             "quirks.py",
             &echo("--timeout 500ms --availability total crashes"),
-            4,
+            1,
             &["RuntimeError: out of luck", "availability     unknown"],
         ),
         (
             "quirks.py",
             "-w broadcast --node-count 2 --rate 100 --latency 2000 --timeout 500ms crashes",
-            4,
+            1,
             &["RuntimeError: out of luck"],
         ),
         (

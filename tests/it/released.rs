@@ -64,6 +64,7 @@ fn conclusions(verdict: &Value) -> Value {
 
 #[test]
 fn stored_runs_are_listed_and_keep_their_verdicts_and_their_reports() {
+    let section = regex::Regex::new(r#"<section[^>]* (id="[^"]+")"#).unwrap();
     for store in RELEASES.map(unpacked) {
         let listed = whitewater(&["runs", "--store", text(store.path())]).expect(0);
         let mut all = runs(&store.path().join("campaign"));
@@ -81,7 +82,6 @@ fn stored_runs_are_listed_and_keep_their_verdicts_and_their_reports() {
             // A report silently leaves out the section of a file that it cannot read.
             let [old, new] =
                 [run.join("report.html"), page].map(|page| fs::read_to_string(page).unwrap());
-            let section = regex::Regex::new(r#"<section[^>]* (id="[^"]+")"#).unwrap();
             assert!(section.is_match(&old));
             for found in section.captures_iter(&old) {
                 assert!(new.contains(&found[1]), "{run:?}: {}", &found[1]);

@@ -4,6 +4,7 @@ Arguments: the flaw, the node's name and address, and the shared directory.
 """
 
 import ctypes
+import itertools
 import json
 import os
 import signal
@@ -22,7 +23,7 @@ is_member = name == "n1" or flaw != "never-joins"
 data = Path(shared if is_member and flaw != "never-replicates" else "own").resolve()
 data.mkdir(exist_ok=True)
 lock = threading.Lock()
-has_told_term = False
+status_requests = itertools.count()
 
 
 def load():
@@ -48,9 +49,7 @@ def journal():
 
 
 def status():
-    global has_told_term
-    is_loading = flaw == "loads-slowly" and life > 0 and not has_told_term
-    has_told_term = True
+    is_loading = flaw == "loads-slowly" and life > 0 and next(status_requests) < 5
     if is_loading or not is_member:
         return {"role": "loading", "term": 0}
     return {"role": "leader" if name == "n1" else "follower", "term": 5}

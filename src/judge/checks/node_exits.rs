@@ -98,7 +98,7 @@ fn hint(incident: &Incident<'_>) -> String {
         (_, Some(FaultSpan { id, kind, .. })) => {
             format!("a correct node may stop too after fault {id} ({kind}); run without it to tell")
         }
-        _ => "if it is meant to stop so, add a pattern to `crashes.tolerate` in the definition"
+        _ => "a definition can tolerate a crash that is meant: see `whitewater docs crashes`"
             .to_owned(),
     }
 }
