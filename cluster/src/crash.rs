@@ -14,6 +14,9 @@ use formats::Reach;
 pub(crate) use reader::last_report;
 pub use reader::{Reader, Report};
 
+const ABORTED: i32 = 128 + 6;
+/// How many lines before an abort may give its reason.
+const LAST_WORDS_LINES: usize = 3;
 const MESSAGE_CHARS_MAX: usize = 240;
 /// How many lines are quoted from the beginning and from the end of a long report. Most runtimes
 /// print the message first, and Python prints it last.
@@ -64,7 +67,13 @@ impl Crash {
             1 | 2 | 9 | 15 => return None,
             _ => None,
         };
-        let by_signal = signal.map(|name| Crash::new(name, None, formats::class_of(name)));
+        // Many C programs have their own macro that prints a line and aborts.
+        let mut last_words = last_lines.iter().rev().take(LAST_WORDS_LINES);
+        let alarm = last_words.find(|line| code == ABORTED && formats::is_alarm(line));
+        let by_signal = signal.map(|name| {
+            let message = alarm.map_or(name.to_owned(), |line| format!("{name} after {line}"));
+            Crash::new(&message, None, formats::class_of(&message))
+        });
         let is_memory_error = |crash: &Crash| crash.class == Class::MemoryError;
         let reported = last_report(last_lines.iter().map(String::as_str))
             // A wrapper script or a main thread can turn a crash into status 0.

@@ -1,6 +1,6 @@
 //! How a FUSE disk learns of the calls that the kernel does not pass on to it.
 //!
-//! Whoever intercepts such a call removes an extended attribute with a reserved name from any file of
+//! The interceptor of such a call removes an extended attribute with a reserved name from any file of
 //! the disk. That is a single system call, needs no permission, and is harmless on other file
 //! systems. The supervisor does it in a deterministic run, and otherwise the node's init.
 

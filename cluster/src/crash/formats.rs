@@ -178,7 +178,7 @@ pub(super) static FORMATS: [Format; 25] = [
     format(r"http2?: panic serving ", r"serving \S+ (.+)", &GO, Reach::Thread).labelled("panic:"),
     format(r"^WARNING: DATA RACE", r"(DATA RACE)", &GO, Reach::Warning),
 
-    format(r"thread '.*' (?:\(\d+\) )?panicked at ", r"panicked at (?:'(.*?)(?:', \S+)?$|.*(?:\n(.*))?)", &RUST, Reach::Thread).labelled("panic:"),
+    format(r"thread '.*' (?:\(\d+\) )?panicked at |panicked at \S+\.rs:\d+:\d+:$", r"panicked at (?:'(.*?)(?:', \S+)?$|.*(?:\n(.*))?)", &RUST, Reach::Thread).labelled("panic:"),
     format(r"^fatal runtime error: |^memory allocation of \d+ bytes failed", FIRST_LINE, &RUST, Reach::Process),
 
     format(r":\d+: .*Assertion [`'].*' failed", r"(Assertion [`'].*' failed)", &NATIVE, Reach::Process),
@@ -306,6 +306,13 @@ pub(super) fn is_part_of_report(line: &str) -> bool {
         r"^(?:$|[\s#}]|=[=>]|goroutine |created by |\S+\(.*\)$|\w+ +0x\w+$|Caused by: |SUMMARY: |note: |stack backtrace:|Node\.js v)",
     );
     PARTS.is_in(line)
+}
+
+/// Returns whether a line reads like the message of a home-made assertion.
+pub(super) fn is_alarm(line: &str) -> bool {
+    static ALARMS: Pattern =
+        pattern(r"(?i)assert|panic|fatal|invariant|unreachable|\bbug\b|check failed|aborting");
+    ALARMS.is_in(line)
 }
 
 /// Returns whether a Rust panic only follows from that of another thread.

@@ -15,7 +15,10 @@ fn found(status: &str, output: &str) -> String {
         Ok(code) => {
             // A host sends only the report's lines, which must tell the same.
             let lines = last_report(output.lines()).map(|report| report.lines);
-            Vec::from_iter(Crash::of_exit(code, &lines.unwrap_or_default()))
+            Vec::from_iter(Crash::of_exit(
+                code,
+                &lines.unwrap_or_else(|| output.lines().map(String::from).collect()),
+            ))
         }
         Err(_) => {
             let mut reader = Reader::default();

@@ -38,7 +38,7 @@ impl Listener {
             // SAFETY: the program and its instructions outlive the call, which copies them.
             owned(unsafe { libc::syscall(libc::SYS_seccomp, mode, flags, &raw const program) })
         };
-        // The filter confines nobody, so it is no reason for mitigations that slow the node down.
+        // The filter confines no process, so it is no reason for mitigations that slow the node down.
         let flags = libc::SECCOMP_FILTER_FLAG_NEW_LISTENER | libc::SECCOMP_FILTER_FLAG_SPEC_ALLOW;
         // No signal interrupts a real sync. Linux has this flag since 5.19.
         let installed = install(flags | libc::SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV);

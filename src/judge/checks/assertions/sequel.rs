@@ -90,7 +90,7 @@ impl Kill {
     fn of(fault: &FaultSpan, failed_ns: u64) -> Option<Self> {
         let kind = fault.kind.parse::<Kind>().ok()?;
         let (injected_ns, healed_ns) = (time_ns(fault.inject), time_ns(fault.heal));
-        // A power loss that loses nothing is without effect, and kills all the same.
+        // A power loss that loses nothing is without effect, but still kills.
         let kills = kind.ends_nodes() && (kind.silences_nodes() || fault.effective != Some(false));
         (kills && healed_ns > failed_ns).then(|| Kill {
             earliest_ns: time_ns(fault.begin),
