@@ -1,15 +1,17 @@
 //! The linearizability check. It splits a history into parts, dispatches each to the engines,
 //! combines the results and explains a violation.
 
+mod parts;
+
 use std::time::Instant;
 
 use basics::Named;
 use histories::Operations;
 use rustc_hash::FxHashSet;
 
-use crate::engines::dispatch::{self, Conclusion, Violation};
+use crate::engines::dispatch::{Conclusion, Violation};
 use crate::engines::subject::Subject;
-use crate::engines::witness::{self, Log, LogOrder};
+use crate::engines::witness::LogOrder;
 use crate::engines::{columns, elements, normalise};
 use crate::explain;
 use crate::explain::weaker;
@@ -21,6 +23,7 @@ use crate::models::descriptor::FEWER_CLIENTS;
 use crate::models::{InitialError, ModelKind, ModelOptions};
 use crate::results::{Check, Counterexample};
 use crate::words::amount;
+use parts::{Decided, decide_all};
 
 /// How many undecided keys are named.
 const UNDECIDED_SHOWN_MAX: usize = 10;
@@ -34,13 +37,6 @@ const GUARANTEES_STEPS_MIN: u64 = 10_000;
 const REGISTER_GUARANTEES_STEPS_MIN: u64 = 50_000;
 /// The register engines get through this many operations or nodes in the time of one step.
 const REGISTER_WORK_PER_STEP: u64 = 16;
-/// The nodes that each of several parts gets before any part gets more. They suffice for all but
-/// hard parts.
-const FIRST_NODES_PER_MOMENT: u64 = 64;
-const FIRST_NODES_MIN: u64 = 100_000;
-/// Among this many parts, starting the engines takes most of the time.
-const MANY_PARTS: usize = 100;
-const TINY_CALLS_MAX: usize = 8;
 
 /// The result of a linearizability check.
 #[derive(Debug, Clone, PartialEq)]
@@ -206,7 +202,9 @@ fn judge<M: Model>(
             found.guarantees = weaker::guarantees(model, operations, part, &budget);
         }
         // The other violated keys get no counterexample.
-        let others = violated.map(|(part, _)| name_of(part.key()) + "not linearizable either");
+        let others = violated
+            .filter(|_| limits.all)
+            .map(|(part, _)| name_of(part.key()) + "not linearizable either");
         judgement.check.details.extend(others);
     } else if let Some(check) = undecided(model.name(), operations, &decided) {
         judgement.check = check;
@@ -225,88 +223,6 @@ fn steps_of_verdict<Op>(
     match part {
         Subject::Register(_) => (operations + violation.nodes) / REGISTER_WORK_PER_STEP,
         Subject::Part(_) => 2 * operations + violation.nodes,
-    }
-}
-
-/// The result for one part.
-struct Decided<'p, Op> {
-    part: &'p Subject<Op>,
-    conclusion: Conclusion,
-    /// The result of trying the order of the system's log.
-    witness: LogOrder,
-}
-
-/// Decides the parts in parallel, largest first. Stops at the first violation unless `limits.all`
-/// is set. The results are in the order of the parts.
-///
-/// Hard parts wait for a second round, so that they cannot hide a plain violation in another.
-fn decide_all<'p, M: Model>(
-    model: &M,
-    operations: &Operations<'_>,
-    parts: &'p [Subject<M::Op>],
-    limits: &Limits,
-    budget: &Budget,
-) -> Vec<Decided<'p, M::Op>> {
-    let log = Log::of(operations);
-    let has_positions = operations.events().log_positions().next().is_some();
-    let decide = |subject: &'p Subject<M::Op>, nodes: u64| {
-        let decided = |conclusion, witness| Decided {
-            part: subject,
-            conclusion,
-            witness,
-        };
-        if let Err(limit) = budget.check() {
-            return decided(Conclusion::Undecided { limit, event: 0 }, LogOrder::Absent);
-        }
-        // The order of the system's log spares the engines their search.
-        let part = has_positions.then(|| subject.part(model, operations));
-        let witness = part.map(|part| witness::of(model, operations, &log, &part, budget));
-        let conclusion = match witness {
-            Some(LogOrder::Explains) => Conclusion::Linearizable,
-            _ if parts.len() >= MANY_PARTS && fits_as_invoked(model, subject) => {
-                Conclusion::Linearizable
-            }
-            _ => dispatch::decide(model, operations, subject, &budget.with_nodes(nodes)),
-        };
-        if let Conclusion::Violated(_) = conclusion {
-            budget.cancel.note_violation();
-            if !limits.all {
-                budget.stop();
-            }
-        }
-        decided(conclusion, witness.unwrap_or(LogOrder::Absent))
-    };
-    let first_nodes = |subject: &Subject<M::Op>| match parts.len() {
-        1 => u64::MAX,
-        _ => (subject.moments().len() as u64 * FIRST_NODES_PER_MOMENT).max(FIRST_NODES_MIN),
-    };
-    let first = |subject| decide(subject, first_nodes(subject));
-    let mut decided = limits.in_parallel(parts, Subject::operations, first);
-    let is_hard = |it: &&mut Decided<'_, M::Op>| match it.conclusion {
-        Conclusion::Undecided {
-            limit: Exhausted::Nodes | Exhausted::Memory,
-            ..
-        } => parts.len() > 1,
-        _ => false,
-    };
-    let hard: Vec<_> = decided.iter_mut().filter(is_hard).collect();
-    let waiting: Vec<_> = hard.iter().map(|it| it.part).collect();
-    let again = limits.in_parallel(&waiting, |it| it.operations(), |it| decide(it, u64::MAX));
-    for (first, again) in hard.into_iter().zip(again) {
-        *first = again;
-    }
-    decided
-}
-
-/// Returns whether a tiny part is legal in the order of its invocations, which respects real time.
-fn fits_as_invoked<M: Model>(model: &M, subject: &Subject<M::Op>) -> bool {
-    match subject {
-        Subject::Part(part) if part.members.len() <= TINY_CALLS_MAX => {
-            let mut ops = part.members.iter().map(|member| &member.op);
-            let initial = model.initial(part.key.as_ref());
-            (ops.try_fold(initial, |state, op| model.step(&state, op))).is_some()
-        }
-        _ => false,
     }
 }
 

@@ -140,8 +140,9 @@ pub(crate) struct Budget {
     pub(crate) nodes: u64,
     held_bytes: Arc<AtomicU64>,
     pub(crate) cancel: Cancel,
-    /// Set when another key was found in violation.
-    stop: Cancel,
+    /// The place of this search in an order of all, and the last place that is still of interest.
+    rank: u64,
+    last_rank: Arc<AtomicU64>,
     allowance: Option<Arc<Allowance>>,
     /// The steps taken so far, if this is the budget of a refinement.
     steps: Option<Arc<AtomicU64>>,
@@ -177,7 +178,8 @@ impl Budget {
             nodes: u64::MAX,
             held_bytes: Arc::default(),
             cancel: Cancel::new(),
-            stop: Cancel::new(),
+            rank: 0,
+            last_rank: Arc::new(AtomicU64::new(u64::MAX)),
             allowance: None,
             steps: None,
         }
@@ -250,9 +252,19 @@ impl Budget {
         }
     }
 
-    /// Stops every search that shares this budget.
-    pub(crate) fn stop(&self) {
-        self.stop.cancel();
+    /// Returns a copy for the search that has this place among those that share the budget.
+    pub(crate) fn with_rank(self, rank: u64) -> Self {
+        Budget { rank, ..self }
+    }
+
+    /// Stops every search that shares this budget and has a later place.
+    pub(crate) fn stop_after(&self, rank: u64) {
+        self.last_rank.fetch_min(rank, Ordering::Relaxed);
+    }
+
+    /// Returns whether the searches at this place were stopped.
+    pub(crate) fn has_stopped(&self, rank: u64) -> bool {
+        rank > self.last_rank.load(Ordering::Relaxed)
     }
 
     /// Checks cancellation, memory use and the deadline. Call this every few hundred nodes.
@@ -262,7 +274,7 @@ impl Budget {
 
     /// Like [`Budget::check`], for a caller that needs some time to stop.
     pub(crate) fn check_ahead(&self, stopping: Duration) -> Result<(), Exhausted> {
-        if self.cancel.is_cancelled() || self.stop.is_cancelled() {
+        if self.cancel.is_cancelled() || self.has_stopped(self.rank) {
             return Err(Exhausted::Cancelled);
         }
         if self.held_bytes.load(Ordering::Relaxed) > self.memory_bytes {

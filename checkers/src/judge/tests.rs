@@ -449,11 +449,9 @@ fn the_worst_of_many_keys_counts() {
     assert_eq!(bad.counterexample.unwrap().key, Some(value("bad")));
 }
 
-/// Goal: a violation on one key cancels the other searches. Method: check that a search that would
-/// otherwise hit a limit reports cancellation.
 #[test]
-fn a_violation_ends_the_other_searches() {
-    let history = History::from_operations(&operations(&(hard("hard") + "1 r@bad 7 500 501")));
+fn a_violation_ends_the_searches_of_later_keys() {
+    let history = History::from_operations(&operations(&(hard("hard") + "1 r@bad 7 1 2")));
     let model = Kv::new(None, NilReads::Observe).unwrap();
     let limits = Limits {
         threads: 2,
@@ -464,18 +462,7 @@ fn a_violation_ends_the_other_searches() {
     let parts = normalise::parts(&model, &operations).unwrap();
     let parts: Vec<_> = parts.into_iter().map(Subject::Part).collect();
     let decided = decide_all(&model, &operations, &parts, &limits, &budget);
-    let of = |key: &str| {
-        let decided = decided.iter().find(|it| it.part.key() == Some(&value(key)));
-        &decided.unwrap().conclusion
-    };
-    assert!(matches!(of("bad"), Conclusion::Violated(_)));
-    assert!(matches!(
-        of("hard"),
-        Conclusion::Undecided {
-            limit: Exhausted::Cancelled,
-            ..
-        }
-    ));
+    assert!(decided.len() == 1 && matches!(decided[0].conclusion, Conclusion::Violated(_)));
 }
 
 /// Goal: local refutation finds a violation that the full search cannot. Method: forty concurrent
@@ -550,6 +537,55 @@ fn updates_accept_only_plain_acknowledgements() {
                 matches!(judged, Err(JudgeError::Model(_))),
                 "{kind:?} {ack}"
             );
+        }
+    }
+}
+
+#[test]
+fn the_earliest_violation_is_reported_whatever_the_sizes_and_the_threads() {
+    use std::fmt::Write;
+    for (larger, first, second) in [
+        ("a", "a", "b"),
+        ("a", "b", "a"),
+        ("b", "a", "b"),
+        ("b", "b", "a"),
+    ] {
+        let mut text = String::new();
+        let mut add = |key: &str, f: &str, value: u64| {
+            let input = if f == "read" {
+                "null".to_owned()
+            } else {
+                value.to_string()
+            };
+            for (kind, value) in [("invoke", input), ("ok", value.to_string())] {
+                writeln!(
+                    text,
+                    r#"{{"process":0,"type":"{kind}","f":"{f}","key":"{key}","value":{value}}}"#
+                )
+                .unwrap();
+            }
+        };
+        for value in 1..100 {
+            add("a", "write", value);
+            add("b", "write", value);
+            add(larger, "read", value);
+        }
+        add(first, "read", 98);
+        add(second, "read", 98);
+        add(first, "write", 100);
+        let history = histories::read("test", text.as_bytes(), None).unwrap();
+        let judged = [(1, false), (2, false), (4, false), (2, true)].map(|(threads, all)| {
+            let limits = Limits {
+                threads,
+                all,
+                ..Limits::default()
+            };
+            let model = ModelOptions::new(ModelKind::CasRegister);
+            linearizability(&history.operations(), &model, &limits, &Cancel::new()).unwrap()
+        });
+        assert!(judged[0] == judged[1] && judged[0] == judged[2]);
+        for judgement in judged {
+            assert_eq!(judgement.counterexample.unwrap().key, Some(first.into()));
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::explain::words::CUT_SHORT;
-use crate::judge::MANY_PARTS;
+use crate::judge::parts::MANY_PARTS;
 use crate::limits::Account;
 use crate::results::{Pattern, Standing};
 
@@ -74,7 +74,7 @@ fn a_cross_check_stops_before_the_memory_is_used_up() {
 }
 
 /// Goal: a hard key does not hide a plain violation in a smaller one. Method: use one thread, and
-/// see that the hard key is cancelled before it reaches any limit.
+/// see that the hard key gets only the nodes of the first round.
 #[test]
 fn a_hard_key_waits_for_the_others() {
     let history = History::from_operations(&operations(&(hard("hard") + "1 r@bad 7 500 501")));
@@ -90,12 +90,12 @@ fn a_hard_key_waits_for_the_others() {
     };
     let budget = Budget::new(&limits, &Cancel::new());
     let decided = decide_all(&model, &operations, &parts, &limits, &budget);
-    let [hard, bad] = [0, 1].map(|part| &decided[part].conclusion);
+    let [bad, hard] = [0, 1].map(|part| &decided[part].conclusion);
     assert!(matches!(bad, Conclusion::Violated(_)), "{bad:?}");
     let Conclusion::Undecided { limit, .. } = hard else {
         panic!("{hard:?}");
     };
-    assert_eq!(*limit, Exhausted::Cancelled);
+    assert_eq!(*limit, Exhausted::Nodes);
 }
 
 /// Goal: a search that would outlast the verdict says that it was cut short, and `all` finishes it.
