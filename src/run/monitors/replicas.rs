@@ -8,6 +8,7 @@ mod tests;
 use std::borrow::Cow;
 use std::collections::hash_map::DefaultHasher;
 use std::hash::{Hash, Hasher};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use basics::{Error, Result};
@@ -28,6 +29,8 @@ const RETRY_MS: u64 = 50;
 const DIGEST_BYTES_MAX: usize = 100;
 /// How much longer than the settle time nodes that still advance are awaited.
 const CATCH_UP_LIMIT_MS: u64 = 60_000;
+/// Nodes that are known to have diverged, and are all at one position, have nothing to wait for.
+const DIVERGED_SETTLE_MS: u64 = 300;
 /// If no digest shows the first updates within this time, they cannot show replication either.
 const FIRST_CHANGE_LIMIT_MS: u64 = 1_000;
 
@@ -42,6 +45,8 @@ pub struct Probes<'a> {
     /// They tell the commit index, which stands in for a position that the digest lacks.
     roles: &'a [RoleProbe],
     entrance: Entrance,
+    /// Whether sampling has found two digests for one position.
+    has_conflict: AtomicBool,
 }
 
 /// What one node told in a round of probes.
@@ -100,6 +105,7 @@ impl<'a> Probes<'a> {
             names: places.map(|at| system.place(at).name.clone()).collect(),
             roles,
             entrance,
+            has_conflict: AtomicBool::new(false),
         }))
     }
 
@@ -177,7 +183,17 @@ impl<'a> Probes<'a> {
         let mut digests = Digests::new(settle_ms);
         (digests.gone).extend(self.names.iter().filter(|it| is_gone(it)).cloned());
         self.poll(|round, at_ms| {
-            (digests.observe(round, at_ms, grace_ms()) || is_over()).then_some(())
+            let is_caught_up =
+                |state: &State| state.position.is_some() && state.position == round[0].position;
+            let has_diverged =
+                self.has_conflict.load(Ordering::Relaxed) && round.iter().all(is_caught_up);
+            let grace_ms = if has_diverged { 0 } else { grace_ms() };
+            digests.settle_ms = if has_diverged {
+                settle_ms.min(DIVERGED_SETTLE_MS)
+            } else {
+                settle_ms
+            };
+            (digests.observe(round, at_ms, grace_ms) || is_over()).then_some(())
         })?;
         Ok(digests)
     }

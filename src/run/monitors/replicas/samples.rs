@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use basics::{Error, Result};
@@ -84,6 +85,8 @@ impl Probes<'_> {
                 samples.read(replicas, name, &answer, ms(clock.elapsed()));
             }
         }
+        self.has_conflict
+            .store(samples.found.conflict.is_some(), Ordering::Relaxed);
         samples.found.group = self.system.group().map(String::from);
         Ok(samples.found)
     }
