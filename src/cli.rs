@@ -12,6 +12,7 @@ mod debugger;
 pub(crate) mod demo;
 #[cfg(target_os = "linux")]
 mod doctor;
+mod explain;
 #[cfg(target_os = "linux")]
 mod heal;
 mod help;
@@ -20,6 +21,7 @@ mod inputs;
 pub(crate) mod known;
 pub(crate) mod manual;
 pub(crate) mod merge;
+mod regress;
 pub(crate) mod replay;
 mod rewind;
 pub(crate) mod run;
@@ -120,6 +122,8 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
         Command::Replay(args) => replay::replay(&args),
         Command::Merge(args) => merge::merge(&args),
         Command::Rewind(args) => rewind::rewind(&args),
+        Command::Explain(args) => explain::explain(&args),
+        Command::Regress(args) => regress::regress(&args),
         Command::Shrink(args) => shrink::shrink(&args),
         Command::Bisect(args) => bisect::bisect(&args),
         Command::Runs(args) => runs::runs(&args),
@@ -199,6 +203,8 @@ fn starts_nodes(command: &Command) -> bool {
         Command::Run(_)
         | Command::Replay(_)
         | Command::Rewind(_)
+        | Command::Explain(_)
+        | Command::Regress(_)
         | Command::Shrink(_)
         | Command::Bisect(_)
         | Command::Maelstrom(_)

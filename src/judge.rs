@@ -4,6 +4,7 @@
 //! then amend results that would blame the system unfairly. Any of the run's `obligations` that no
 //! check has discharged makes the verdict `unknown`.
 
+pub(crate) mod accepted;
 pub(crate) mod certificates;
 pub(crate) mod checks;
 pub(crate) mod coverage;
@@ -25,6 +26,7 @@ mod rules;
 pub(crate) mod story;
 #[cfg(test)]
 mod tests;
+mod values;
 pub(crate) mod violations;
 pub(crate) mod words;
 

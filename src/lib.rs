@@ -33,6 +33,7 @@ mod exit;
 pub mod interrupt;
 mod notice;
 mod options;
+mod symptom;
 mod terminal;
 mod units;
 

@@ -5,6 +5,7 @@
 //!
 //! The engine's plan is `format::Plan`. The path `plan::Plan` is released, and names its twin.
 
+pub(crate) mod accepted;
 pub(crate) mod criteria;
 mod deterministic;
 pub(crate) mod drivers;

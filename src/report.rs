@@ -3,6 +3,7 @@
 
 pub(crate) mod colour;
 pub(crate) mod context;
+pub(crate) mod diagnosis;
 pub(crate) mod html;
 pub(crate) mod json;
 pub(crate) mod lamport;

@@ -1,11 +1,13 @@
 //! Searches that repeat runs. All of them make their runs with a [`runner::Runner`].
 //!
 //! A [`campaign`] draws its plans. [`nightly`] keeps one in a store, and [`merge`] joins its shards.
-//! The [`zoo`] and [`known`] behaviours follow a [`recipe`]. [`replay`], [`shrink`] and [`bisect`]
-//! start from a run that failed.
+//! The [`zoo`] and [`known`] behaviours follow a [`recipe`]. [`replay`], [`shrink`], [`explain`] and
+//! [`bisect`] start from a run that failed, and a [`retest`] from its minimal plan.
 
 pub(crate) mod bisect;
 pub(crate) mod campaign;
+pub(crate) mod explain;
+pub(crate) mod goal;
 pub(crate) mod inside;
 pub(crate) mod junit;
 pub(crate) mod known;
@@ -15,9 +17,11 @@ pub(crate) mod nightly;
 pub(crate) mod rate;
 pub(crate) mod recipe;
 pub(crate) mod replay;
+pub(crate) mod retest;
 pub(crate) mod rewind;
 pub(crate) mod run_summary;
 pub(crate) mod runner;
 pub(crate) mod shrink;
 pub(crate) mod signature;
+pub(crate) mod trials;
 pub(crate) mod zoo;

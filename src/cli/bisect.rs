@@ -13,9 +13,11 @@ use crate::report::json;
 use crate::report::progress::{inform, say};
 use crate::search::bisect::{Bench, Commits, Event, Found, Source};
 use crate::search::campaign::options::JobsArgs;
+use crate::search::goal::Goal;
 use crate::search::load;
 use crate::search::replay::stored_plan;
 use crate::search::runner::Runner;
+use crate::search::shrink::Original;
 use crate::store;
 
 /// The options of `bisect`.
@@ -48,6 +50,9 @@ pub struct BisectArgs {
     /// Number of runs that measure a failure rate
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..))]
     pub times: u64,
+    /// Count every invalid run as the failure, whatever its symptom
+    #[arg(long)]
+    pub any: bool,
     /// How many runs go side by side.
     #[command(flatten)]
     pub jobs: JobsArgs,
@@ -73,12 +78,18 @@ pub fn bisect(args: &BisectArgs) -> Result<Exit> {
         args.binary.as_deref(),
         &tell_moved,
     )?;
+    if !args.any {
+        // A folder may also be that of a valid run, or lack its history.
+        let of_run = || Original::read(&args.plan, |_| Ok(())).ok()?.goal(false).0;
+        bench.goal = Goal(of_run().or(bench.plan.reproduces.clone().map(|plan| plan.failure)));
+    }
     let jobs = load::jobs(args.jobs.jobs, [&bench.plan])?;
     let folder = store::create_unique(&args.store.store, "bisect")?;
     let mut runner = Runner::new(&folder, jobs, &interrupt()?);
     inform(format_args!(
-        "bisecting {} versions; evidence: {}",
+        "bisecting {} versions for {}; evidence: {}",
         bench.names.len(),
+        bench.goal,
         folder.display()
     ));
     match bench.bisect(&mut runner, &folder, args.times, &tell)? {

@@ -49,6 +49,7 @@ fn tell(event: Event<'_>, args: &CampaignArgs, display: &mut Option<Display>) {
             amount(earlier.runs.len() as u64, "run")
         )),
         Event::Began(summary, jobs) => announce(summary, jobs, args),
+        Event::Studying(what) => inform(what),
         Event::Pruned(line) => say(line),
         Event::Notice(plan, notice) => show(plan, notice, display),
         Event::Ran(summary) => {

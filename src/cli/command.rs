@@ -3,8 +3,8 @@
 use clap::{Args, Parser, Subcommand};
 
 use super::{
-    bisect, check, convert, demo, init, known, manual, merge, replay, rewind, runs, serve, shrink,
-    systems, zoo,
+    bisect, check, convert, demo, explain, init, known, manual, merge, regress, replay, rewind,
+    runs, serve, shrink, systems, zoo,
 };
 use crate::options::GlobalArgs;
 use crate::plan::for_maelstrom::options::MaelstromCommand;
@@ -40,10 +40,14 @@ pub enum Command {
     Runs(runs::RunsArgs),
     /// Search for bugs for a time, varying faults and settings
     Campaign(CampaignArgs),
-    /// Join a campaign's shards, and tell new failures from known ones
+    /// Join a campaign's shards, and tell new problems from known ones
     Merge(merge::MergeArgs),
     /// Find when the failure of a deterministic run became certain
     Rewind(rewind::RewindArgs),
+    /// Find by experiment which faults and settings a failure needs
+    Explain(explain::ExplainArgs),
+    /// Run the minimal plans of known problems as regression tests
+    Regress(regress::RegressArgs),
     /// Find a smaller plan that fails as an invalid run did
     Shrink(shrink::ShrinkArgs),
     /// Find the first commit or binary at which a plan fails

@@ -16,7 +16,7 @@ use crate::notice::Notice;
 use crate::plan::format::Plan;
 use crate::report::progress::Display;
 use crate::run::controller;
-use crate::search::shrink;
+use crate::search::shrink::Original;
 use crate::store::RunFolder;
 use crate::terminal::one_line;
 use crate::units::time_ms;
@@ -69,7 +69,7 @@ impl DebuggerArgs {
         }
         let at_ms = match self.until {
             Some(Moment::At(at_ms)) => at_ms,
-            _ => shrink::read(original, true, |_| Ok(()))?.0.violated_ms,
+            _ => Original::read(original, |_| Ok(()))?.violated_ms,
         };
         plan.deterministic
             .iter_mut()

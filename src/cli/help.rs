@@ -12,7 +12,10 @@ const COMMANDS: &[Group] = &[
     ("Test a system", "run init systems maelstrom"),
     ("Test every night", "campaign merge"),
     ("Judge a history", "check convert"),
-    ("Study a failure", "runs serve replay rewind shrink bisect"),
+    (
+        "Study a failure",
+        "runs serve explain replay rewind shrink bisect regress",
+    ),
     ("See what Whitewater finds", "zoo known demo raft-kv"),
     ("Set up and look up", "doctor heal docs man completions"),
 ];

@@ -139,7 +139,7 @@ fn print_result(replays: &Replays, args: &ReplayArgs) {
     for run in runs.iter().filter(|run| !run.is_valid()) {
         groups
             .entry(
-                run.signature
+                run.fingerprint()
                     .as_ref()
                     .map_or_else(|| format!("undecided: {}", run.why()), ToString::to_string),
             )

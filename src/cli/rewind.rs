@@ -13,10 +13,11 @@ use crate::options::{OutputArgs, StoreArgs};
 use crate::report::progress::inform;
 use crate::report::{self, json};
 use crate::search::campaign::options::JobsArgs;
+use crate::search::load;
 use crate::search::replay::{expect_steps, no_steps};
 use crate::search::rewind::{Effort, search};
 use crate::search::runner::Runner;
-use crate::search::{load, shrink};
+use crate::search::shrink::Original;
 use crate::store::{RunFolder, rewind};
 
 /// The options of `rewind`.
@@ -31,7 +32,7 @@ pub struct RewindArgs {
     /// Number of other seeds to try from each moment
     #[arg(long, value_name = "N", default_value_t = 8, value_parser = value_parser!(u64).range(1..=1_000))]
     pub seeds: u64,
-    /// Count every invalid run as the failure, whatever its pattern and cause
+    /// Count every invalid run as the failure, whatever its symptom
     #[arg(long)]
     pub any: bool,
     /// Where the programs are on this machine.
@@ -50,7 +51,7 @@ pub struct RewindArgs {
 
 /// Makes the runs, adds their curve to the run's report, and prints when it turns.
 pub fn rewind(args: &RewindArgs) -> Result<Exit> {
-    let (original, mut goal) = shrink::read(&args.run, args.any, |plan| {
+    let original = Original::read(&args.run, |plan| {
         args.programs.apply(plan, &args.run)?;
         let has_steps = expect_steps(plan, &args.run)?;
         has_steps
@@ -59,14 +60,15 @@ pub fn rewind(args: &RewindArgs) -> Result<Exit> {
     })?;
     let jobs = load::jobs(args.jobs.jobs, [&original.plan])?;
     let mut runner = Runner::new(&args.store.store, jobs, &interrupt()?);
-    inform(format_args!("rewinding {}", goal.signature));
+    let goal = original.goal(args.any);
+    inform(format_args!("rewinding {goal}"));
     let effort = Effort {
         moments: args.moments,
         seeds: args.seeds,
     };
     let (found, mut outcome) = search(
         &mut runner,
-        (&original, &mut goal),
+        (&original, &goal),
         &effort,
         &mut |at_ms, it| {
             let at_s = at_ms as f64 / 1e3;

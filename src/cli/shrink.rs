@@ -1,9 +1,9 @@
 //! `whitewater shrink`: a smaller plan for the same failure.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use basics::Result;
+use basics::{Context, Result};
 use clap::Args;
 
 use super::replay::ProgramArgs;
@@ -14,9 +14,11 @@ use crate::plan::format::Plan;
 use crate::report::json;
 use crate::report::progress::inform;
 use crate::search::campaign::options::JobsArgs;
-use crate::search::load;
+use crate::search::goal::Goal;
+use crate::search::rate::Rate;
 use crate::search::runner::Runner;
-use crate::search::shrink::{self, Bench};
+use crate::search::shrink::{Original, Search, plan_file};
+use crate::search::trials::{Bench, Trials};
 use crate::units::time_ms;
 use crate::units::{amount, ms};
 
@@ -33,7 +35,7 @@ pub struct ShrinkArgs {
     /// Number of runs that measure the result, as far as the time allows
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..))]
     pub times: u64,
-    /// Count every invalid run as the failure, whatever its pattern and cause
+    /// Count every invalid run as the failure, whatever its symptom
     #[arg(long)]
     pub any: bool,
     /// Where to write the smaller plan [default: shrunk.toml in the run folder]
@@ -57,57 +59,94 @@ pub struct ShrinkArgs {
 pub fn shrink(args: &ShrinkArgs) -> Result<Exit> {
     let start = Instant::now();
     let relocate = |plan: &mut _| args.programs.apply(plan, &args.run);
-    let (original, goal) = shrink::read(&args.run, args.any, relocate)?;
+    let original = Original::read(&args.run, relocate)?;
+    let goal = original.goal(args.any);
     let out = (args.out.clone()).unwrap_or_else(|| args.run.join("shrunk.toml"));
-    let jobs = load::jobs(args.jobs.jobs, [&original.plan])?;
-    let runner = Runner::new(&args.store.store, jobs, &interrupt()?);
-    inform(format_args!("shrinking {}", goal.signature));
-    let mut bench = Bench::new(runner, goal, start, &out);
-    let shrunk = bench.shrink(
-        &original,
-        args.time,
-        args.times,
-        &mut |plan, rate, saved| {
-            inform(format_args!(
-                "{}: fails {rate}",
-                changes(&original.plan, plan)
-            ));
-            saved.unwrap_or_else(|error| remark(error.to_string()));
-        },
+    let runner = Runner::of_plan(
+        &original.plan,
+        &args.store.store,
+        args.jobs.jobs,
+        &interrupt()?,
     )?;
-    let Some(shrunk) = shrunk else {
-        return Ok(undecided(bench.goal.why_not_reached()));
+    inform(format_args!("shrinking {goal}"));
+    let mut bench = Bench::new(runner, goal.clone(), args.time);
+    bench.repeats_seeds = true;
+    let on_step = &mut |plan: &Plan, rate| save_step(&original, &goal, plan, rate, &out);
+    let Some(mut search) = Search::reproduce(&original, &mut bench, on_step) else {
+        return not_reproduced(bench);
     };
-    if !shrunk.is_complete {
+    search.shrink();
+    let rate = search.measure(args.times);
+    let (plan, is_complete) = (search.trials.failing(&search.plan), search.is_complete);
+    // One seed's runs say nothing about another build.
+    let measured = if plan.deterministic.is_some() {
+        Rate::default()
+    } else {
+        rate
+    };
+    save(
+        &out,
+        &plan_file(
+            &plan,
+            goal.0.as_ref(),
+            measured,
+            &format!("Fails {}.", rate.with_interval()),
+        ),
+    )?;
+    if !is_complete {
         inform("not every step was tried (hint: a longer --time)");
     }
-    let rate = shrunk.rate;
     print(&match args.output.json {
         true => {
             json::to_text(&serde_json::json!({
                 "plan": out.to_string_lossy(),
-                "signature": bench.goal.signature,
+                "signature": original.signature,
                 "before": sizes(&original.plan),
-                "after": sizes(&shrunk.plan),
+                "after": sizes(&plan),
                 "rate": rate,
-                "complete": shrunk.is_complete,
-                "runs": bench.goal.all.runs,
+                "complete": is_complete,
+                "runs": bench.all.runs,
                 "elapsed_ms": ms(start.elapsed()),
             })) + "\n"
         }
         false => format!(
             "{}; fails {rate}: {}\n",
-            changes(&original.plan, &shrunk.plan),
+            changes(&original.plan, &plan),
             out.display()
         ),
     });
-    match (bench.error, rate.failed) {
+    match (bench.error.take(), rate.failed) {
         (Some(error), _) => Err(error),
         (None, 0) => Ok(undecided(
             "the smaller plan failed during the search, but in no run after it",
         )),
         (None, _) => Ok(Exit::Valid),
     }
+}
+
+/// Reports a better plan and saves it at once, so that a kill loses one step.
+pub(super) fn save_step(original: &Original, goal: &Goal, plan: &Plan, rate: Rate, out: &Path) {
+    inform(format_args!(
+        "{}: fails {rate}",
+        changes(&original.plan, plan)
+    ));
+    let note = format!("The search did not end. This step failed {rate} runs.");
+    let saved = save(
+        out,
+        &plan_file(plan, goal.0.as_ref(), Rate::default(), &note),
+    );
+    saved.unwrap_or_else(|error| remark(error.to_string()));
+}
+
+pub(super) fn save(out: &Path, text: &str) -> Result<()> {
+    std::fs::write(out, text).or_failed(format!("failed to write {}", out.display()))
+}
+
+pub(super) fn not_reproduced(mut bench: Bench) -> Result<Exit> {
+    bench
+        .error
+        .take()
+        .map_or_else(|| Ok(undecided(bench.why_not_reached())), Err)
 }
 
 #[derive(serde::Serialize)]
@@ -143,6 +182,11 @@ fn changes(before: &Plan, after: &Plan) -> String {
         ("node", old.nodes, new.nodes),
         ("client", old.clients, new.clients),
         ("key", old.keys, new.keys),
+        (
+            "option",
+            before.system.options.len() as u64,
+            after.system.options.len() as u64,
+        ),
     ];
     parts.extend(
         counts

@@ -265,6 +265,7 @@ released! {
         retention: RetentionArgs, results: SummaryArgs, plan: PlanArgs as _, store: StoreArgs,
         output: OutputArgs,
     }
+    and { explain: 0.0 }
 }
 
 released! {

@@ -90,6 +90,7 @@ pub mod at_root {
         pub struct Judged => new::Judged {
             report: Report as _, coverage: Vec<KindCoverage>, messages: Option<Value>, elapsed_ms: u64,
         }
+        and { accepted: Default::default() }
     }
 
     pub fn judge(

@@ -150,7 +150,7 @@ pub mod campaign {
                     on_run(&run);
                 }
             }
-            Progress::Replayed(_) => {}
+            Progress::Replayed(_) | Progress::Studying(_) => {}
         };
         let cell = Cell::new(campaign.plan.successor(), None);
         let begun = engine::Campaign::of_cell(cell, campaign.runs_max, rules);
@@ -160,11 +160,15 @@ pub mod campaign {
     }
 
     pub fn render(summary: &Summary) -> String {
-        report::render(&summary.clone().into())
+        report::render(&engine::Summary::from(summary.clone()).regrouped())
     }
 
     pub fn write(summary: &Summary, folder: &Path, junit: &Path) -> Vec<String> {
-        let errors = report::write(&summary.clone().into(), folder, junit);
+        let errors = report::write(
+            &engine::Summary::from(summary.clone()).regrouped(),
+            folder,
+            junit,
+        );
         errors.into_iter().map(String::from).collect()
     }
 }

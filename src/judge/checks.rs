@@ -145,7 +145,7 @@ pub(super) fn is_of_whole_run(name: &str) -> bool {
 pub(super) struct Search<'a> {
     start: Instant,
     limits: &'a Limits,
-    cancel: &'a Cancel,
+    pub cancel: &'a Cancel,
     /// What a model program has found, before the checks began.
     pub by_program: Option<Judgement>,
     /// The model, and its verdict.
@@ -169,7 +169,7 @@ impl<'a> Search<'a> {
     }
 
     /// Returns the limits without the time that has passed.
-    fn left(&self) -> Limits {
+    pub fn left(&self) -> Limits {
         Limits {
             time_ms: self.limits.time_ms.saturating_sub(ms(self.start.elapsed())),
             ..*self.limits

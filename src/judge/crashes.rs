@@ -11,9 +11,12 @@ use faults::kinds::Kind;
 use histories::{Event, FaultSpan, History};
 use serde::{Deserialize, Serialize};
 
+use super::accepted;
 use super::checks::node_exits::{NOTICED_LIMIT_NS, has_crashed, may_end};
 use crate::notes::incidents::{LoggedCrash, NodeExit};
 use crate::notes::{Note, Noted};
+use crate::plan::accepted::Accepted;
+use crate::symptom::SymptomKind;
 use crate::units::amount;
 
 /// What a crash or another exit means for the verdict, the gravest first.
@@ -29,6 +32,8 @@ pub(crate) enum Standing {
     Unexplained,
     #[strum(to_string = "reported without an unexpected exit")]
     Logged,
+    #[strum(to_string = "accepted crash")]
+    Accepted,
     #[strum(to_string = "tolerated by the definition")]
     Pattern,
     #[strum(to_string = "tolerated by the restart policy")]
@@ -79,7 +84,28 @@ impl<'a> Incident<'a> {
             .map(|report| Incident::of_report(report, faults));
         let mut all = Vec::from_iter(exits.chain(logged));
         all.sort_by_key(|incident| incident.at_ns);
+        let entries = accepted::listed(nemesis);
+        for incident in all
+            .iter_mut()
+            .filter(|incident| incident.standing <= Standing::Unexplained)
+        {
+            if entries
+                .iter()
+                .any(|entry| incident.is_named_by(entry, faults))
+            {
+                incident.standing = Standing::Accepted;
+            }
+        }
         all
+    }
+
+    pub fn is_named_by(&self, entry: &Accepted, faults: &[FaultSpan]) -> bool {
+        accepted::names(
+            entry,
+            &SymptomKind::Crash.with_site(self.identity()),
+            self.at_ns,
+            faults,
+        )
     }
 
     fn of_exit(noted: Noted<NodeExit>, faults: &'a [FaultSpan]) -> Self {

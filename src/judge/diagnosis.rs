@@ -1,85 +1,162 @@
-//! Names what happened inside the cluster when a history went wrong.
+//! Says what is known about a violation: its symptom, the earliest broken invariant, and its story.
 //!
-//! A diagnosis is a pure function of the history and its report, and never changes a verdict. Each
-//! cause states only what its evidence shows. None claims to know the bug in the code.
+//! A diagnosis is a pure function of the history and its report. It calls no fault a cause, since
+//! only experiments can show that (`search::explain`).
 
-mod causes;
-mod fsync;
-pub(crate) mod inside;
-mod onset;
-mod protocol;
-mod repeats;
+mod cause;
+mod cluster;
+mod data;
+mod fate;
+mod finding;
+mod invariant;
 mod scene;
+mod story;
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;
+
+use std::collections::BTreeSet;
 
 use checkers::Verdict;
 use checkers::results::Report;
 use histories::History;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
+use systems::definition::Documented;
 
-pub(super) use repeats::elements;
+use crate::notes::Note;
+use crate::notes::setup::Documentation;
+use crate::symptom::{Fingerprint, Symptom, SymptomKind};
+use crate::units::{amount, seconds};
+pub(crate) use cause::UNKNOWN;
+pub use cause::{Cause, diagnose};
+pub(crate) use finding::Finding;
+use invariant::Broken;
 pub(crate) use scene::{Scene, witnesses};
+use story::Line;
 
-/// The name of the cause if none fits.
-pub(crate) const UNKNOWN: &str = "unknown";
-
-/// An explanation that the evidence supports.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
-pub struct Cause {
-    /// A stable name, such as `two-leaders`. It is `unknown` if no cause fits.
-    pub name: &'static str,
-    /// The cause in a few words.
+/// What the history of an invalid run shows.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Diagnosis {
+    pub symptom: Symptom,
+    /// The symptom as a sentence.
     pub title: String,
-    /// The facts that support it, a sentence each.
-    pub evidence: Vec<String>,
-    /// The invocation indexes of the operations that contradict each other.
-    pub operations: Vec<u64>,
+    /// The earliest broken invariant that precedes the symptom and involves its nodes.
+    pub invariant: Option<Broken>,
+    pub story: Vec<Line>,
+    /// Sentences on what the story leaves open.
+    pub remarks: Vec<String>,
+    /// What the system's own documentation says about the symptom.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub documented: Option<String>,
 }
 
-impl std::fmt::Display for Cause {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}.", self.title)?;
-        self.evidence
-            .iter()
-            .try_for_each(|fact| write!(f, " {fact}"))
+impl Diagnosis {
+    /// Returns `None` unless the history is that of an invalid run. Other tools' histories say
+    /// nothing about the cluster.
+    pub fn of(history: &History, report: &Report) -> Option<Self> {
+        Diagnosis::of_scene(&scene_of(history, report)?)
     }
-}
 
-/// Returns the causes that fit an invalid run, the most specific first. Other verdicts have none,
-/// and neither have foreign histories, which say nothing about the cluster.
-pub fn diagnose(history: &History, report: &Report) -> Vec<Cause> {
-    if report.verdict != Verdict::Invalid || history.header.run.is_none() {
-        return Vec::new();
-    }
-    let scene = Scene::new(history, report);
-    fitting(&scene)
-        .or_else(|| Scene::of_positions(history, report).find_map(|it| fitting(&it)))
-        .unwrap_or_else(|| {
-            let finding = ("No known cause fits".to_owned(), Vec::new());
-            vec![cause(&scene, UNKNOWN, finding)]
+    fn of_scene(scene: &Scene<'_>) -> Option<Self> {
+        let finding = scene.findings.first()?;
+        let (story, omitted) = story::tell(scene, finding);
+        let mut remarks = finding.remarks.clone();
+        remarks.extend((omitted > 0).then(|| {
+            format!(
+                "The story leaves out {} of these nodes.",
+                amount(omitted, "more distant event")
+            )
+        }));
+        Some(Diagnosis {
+            symptom: finding.symptom.clone(),
+            title: finding.title(),
+            invariant: invariant::earliest(scene, finding),
+            story,
+            remarks,
+            documented: documented(scene, finding),
         })
+    }
+
+    pub fn fingerprint(&self) -> Fingerprint {
+        Fingerprint {
+            symptom: self.symptom.clone(),
+            invariant: self.invariant.as_ref().map(|broken| broken.name.clone()),
+        }
+    }
+
+    /// Returns the sentences that follow the story.
+    pub fn notes(&self) -> Vec<String> {
+        let is_the_symptom =
+            |broken: &&Broken| self.story.iter().any(|line| line.text == broken.text);
+        let invariant = self
+            .invariant
+            .iter()
+            .filter(|broken| !is_the_symptom(broken))
+            .map(|broken| {
+                format!(
+                    "Earliest broken invariant: {} ({}). {}.",
+                    broken.name,
+                    seconds(broken.at_ns),
+                    broken.text
+                )
+            });
+        let documented = self
+            .documented
+            .iter()
+            .map(|text| format!("Documented behaviour: {text}"));
+        invariant
+            .chain(self.remarks.clone())
+            .chain(documented)
+            .collect()
+    }
 }
 
-/// Returns the causes that fit a scene, if there are any.
-fn fitting(scene: &Scene<'_>) -> Option<Vec<Cause>> {
-    let all = causes::ALL.iter();
-    let found: Vec<Cause> = all
-        .filter_map(|(name, test)| Some(cause(scene, name, test(scene)?)))
-        .collect();
-    (!found.is_empty()).then_some(found)
+/// Returns the violations of an invalid run besides the one of its diagnosis.
+pub(crate) fn other_violations(history: &History, report: &Report) -> BTreeSet<Fingerprint> {
+    let findings = scene_of(history, report).map_or_else(Vec::new, |scene| scene.findings);
+    let others = findings
+        .iter()
+        .skip(1)
+        .filter(|other| !other.symptom.kind.is_vague());
+    BTreeSet::from_iter(others.map(|other| Fingerprint {
+        symptom: other.symptom.clone(),
+        invariant: other.invariant.clone(),
+    }))
 }
 
-fn cause(scene: &Scene<'_>, name: &'static str, (title, mut facts): causes::Finding) -> Cause {
-    if facts.is_empty() {
-        facts.extend(scene.nearest_fault());
-    }
-    let evidence = scene.contradiction().into_iter().chain(facts);
-    Cause {
-        name,
-        title,
-        evidence: evidence.map(|fact| fact + ".").collect(),
-        operations: scene.operations.iter().map(|it| it.invoked.index).collect(),
-    }
+fn scene_of<'a>(history: &'a History, report: &'a Report) -> Option<Scene<'a>> {
+    (report.verdict == Verdict::Invalid && history.header.run.is_some())
+        .then(|| Scene::new(history, report))
+}
+
+fn documented(scene: &Scene<'_>, finding: &Finding) -> Option<String> {
+    let Documentation(all) = Documentation::last(&scene.nemesis)?.ok()?;
+    let mut failures_ns = scene
+        .faults
+        .iter()
+        .map(scene::begin_ns)
+        .chain(scene.roles.changes_ns());
+    let is_after_failure = failures_ns.any(|at_ns| at_ns <= finding.at_ns);
+    let kind = finding.symptom.kind;
+    all.into_iter()
+        .filter(|entry| is_after_failure || !entry.after_failure)
+        .find_map(|entry| {
+            let Documented {
+                symptoms,
+                behaviour,
+                source,
+                remedy,
+                ..
+            } = entry;
+            let kinds =
+                Vec::from_iter(symptoms.iter().flat_map(|name| name.parse::<SymptomKind>()));
+            let doubt = match kinds.contains(&kind) {
+                true => "",
+                false => kinds
+                    .iter()
+                    .any(|named| kind.may_be(*named))
+                    .then_some(" The history does not show whether that is what happened here.")?,
+            };
+            let remedy = String::from_iter(remedy.map(|remedy| format!(" {remedy}")));
+            Some(format!("{behaviour} Source: {source}.{remedy}{doubt}"))
+        })
 }

@@ -6,7 +6,7 @@ use checkers::Pattern;
 use checkers::results::{CoreOperation, Counterexample};
 use histories::{Operation, Operations, Outcome, Value};
 
-use super::diagnosis::elements;
+use super::values::{is_refused, seen, written};
 
 /// Adds the failed update that explains the culprit's answer to a counterexample.
 pub(super) fn list(counterexample: &mut Counterexample, operations: &Operations<'_>) {
@@ -37,11 +37,7 @@ pub(super) fn list(counterexample: &mut Counterexample, operations: &Operations<
 /// Returns a failed update that wrote something which `reader` saw and no other update wrote.
 pub(super) fn source(reader: &Operation, operations: &Operations<'_>) -> Option<Operation> {
     let ended = reader.ended.filter(|_| reader.outcome == Outcome::Ok)?;
-    let seen = match (&*reader.f, &reader.input, &reader.output) {
-        ("read" | "get", _, output) => elements(output),
-        ("cas", Value::List(pair), Value::Bool(true)) => elements(pair.first()?),
-        _ => return None,
-    };
+    let seen = seen(reader)?;
     let before = operations
         .iter()
         .take_while(|it| it.invoked.index < ended.index);
@@ -55,21 +51,4 @@ pub(super) fn source(reader: &Operation, operations: &Operations<'_>) -> Option<
         .collect();
     let explains = |update: &Operation| written(update).iter().any(|it| strange.contains(it));
     failed.into_iter().rfind(explains)
-}
-
-/// A compare-and-set that found another value is recorded as `ok`, and must not write either.
-fn is_refused(update: &Operation) -> bool {
-    let is_mismatch = &*update.f == "cas" && update.output == Value::Bool(false);
-    update.outcome == Outcome::Fail || update.outcome == Outcome::Ok && is_mismatch
-}
-
-/// Returns the elements that an update writes if it takes effect.
-pub(super) fn written(update: &Operation) -> Vec<Value> {
-    let mut all = match (&*update.f, &update.input) {
-        ("cas", Value::List(pair)) => pair.last().map_or_else(Vec::new, elements),
-        ("write" | "put" | "append" | "add", input) => elements(input),
-        _ => Vec::new(),
-    };
-    all.retain(|it| !it.is_nil());
-    all
 }

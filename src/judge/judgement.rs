@@ -1,5 +1,6 @@
 //! Judges a history by all checks, and combines their results.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Instant;
 
@@ -9,11 +10,12 @@ use checkers::results::{Check, Report};
 use checkers::{Cancel, JudgeError, Limits, Verdict};
 use histories::{Encoding, History, Value};
 
-use super::checks::{self, Search, assumptions};
+use super::checks::{self, Method, Search, assumptions};
 use super::coverage::{self, KindCoverage};
 use super::record::Record;
-use super::{failed_writes, losses, obligations, parts, program, rules};
+use super::{accepted, failed_writes, losses, obligations, parts, program, rules};
 use crate::notes::messages::Messages;
+use crate::plan::accepted::Accepted;
 use crate::plan::criteria::Criteria;
 use crate::plan::format::Plan;
 use crate::units::ms;
@@ -30,6 +32,8 @@ pub struct Judged {
     pub messages: Option<Value>,
     /// How long the checks took, in milliseconds.
     pub elapsed_ms: u64,
+    /// The accepted problems that showed.
+    pub(crate) accepted: BTreeSet<Accepted>,
 }
 
 impl Judged {
@@ -54,6 +58,7 @@ impl Judged {
             coverage: Vec::new(),
             messages: None,
             elapsed_ms: 0,
+            accepted: BTreeSet::new(),
         }
     }
 }
@@ -108,10 +113,16 @@ pub(crate) fn run_checks(
     }
     let operations = record.operations.len() as u64;
     let mut report = Report::new(operations, keys, results, counterexample);
+    let accepted = accepted::apply(history, &record, &mut report, &|changed| {
+        let mut record = Record::new(history, criteria);
+        record.operations = changed.operations();
+        check_operations(changed, &record, Search::new(start, limits, cancel))
+    });
     rules::conclude(&record, &mut report);
     losses::add(history, &record, &mut report);
     Ok(Judged {
         report,
+        accepted,
         elapsed_ms: ms(start.elapsed()),
         coverage: coverage::among(
             &record.operations,
@@ -121,6 +132,31 @@ pub(crate) fn run_checks(
         ),
         messages: record.note().map(|Messages(counts)| counts),
     })
+}
+
+/// Runs only the checks that search the operations. Returns `None` if one of them cannot run.
+fn check_operations(
+    history: &History,
+    record: &Record<'_>,
+    mut search: Search<'_>,
+) -> Option<Report> {
+    if let Some(model) = &record.criteria.program {
+        search.by_program =
+            Some(program::linearizability(model, history, &search.left(), search.cancel).ok()?);
+    }
+    let mut results = Vec::new();
+    for check in checks::ALL
+        .iter()
+        .filter(|check| matches!(check.method, Method::Search(_)) && (check.applies)(record))
+    {
+        let found = check.run(record, &mut search).ok()?;
+        results.extend(
+            found
+                .into_iter()
+                .map(|result| check.rank(rules::amend(record, result))),
+        );
+    }
+    Some(Report::new(0, 0, results, search.counterexample))
 }
 
 /// Judges a run's history by the limits and the criteria of its plan.

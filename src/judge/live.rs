@@ -186,6 +186,7 @@ pub fn confirm(judged: Judged, findings: &Findings) -> Judged {
     let found = format!("the live check found a violation ({violation})");
     let check = match whole {
         Verdict::Invalid => return judged,
+        Verdict::Valid if !judged.accepted.is_empty() => return judged,
         Verdict::Valid => Check::unknown(
             UNCONFIRMED,
             format!("{found}, but the check of the whole history found none"),

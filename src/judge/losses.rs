@@ -23,10 +23,10 @@ pub(super) fn add(history: &History, record: &Record<'_>, report: &mut Report) {
         return;
     }
     let scene = Scene::new(history, report);
-    let faults = Vec::from_iter(record.faults.iter().filter(|it| scene.concerns(it)));
+    let lost = losses(record, &scene.faults_of_story());
     let leading = report.leading().map(|check| check.name);
     if let Some(check) = (report.checks.iter_mut()).find(|it| Some(it.name) == leading) {
-        check.details.extend(losses(record, &faults));
+        check.details.extend(lost);
     }
 }
 
@@ -98,10 +98,9 @@ fn described(loss: &Losses) -> Option<String> {
     (!parts.is_empty()).then(|| parts.join("; "))
 }
 
-/// Returns each node that lost writes which a failed fsync had stranded, and describes them.
-pub(crate) fn stranded(fault: &FaultSpan) -> Vec<(&str, String)> {
-    let nodes = Losses::of(fault).filter_map(|(node, loss)| Some((node, bytes(&loss.stranded)?)));
-    nodes.collect()
+/// Returns whether a node lost writes that a failed fsync had stranded.
+pub(crate) fn took_stranded_data(fault: &FaultSpan) -> bool {
+    Losses::of(fault).any(|(_, loss)| !loss.stranded.is_empty())
 }
 
 /// Describes lost creates and renames, listing only the topmost paths.

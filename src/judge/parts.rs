@@ -6,7 +6,7 @@ mod early;
 #[cfg(test)]
 mod tests;
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::time::Instant;
 
 use basics::{Error, Result};
@@ -14,9 +14,11 @@ use checkers::results::{Check, Report};
 use checkers::{Cancel, Limits, Verdict};
 use histories::{History, Parts};
 
+use super::accepted;
 use super::checks::{assumptions, availability, membership, positions, replicas};
 use super::judgement::{Judged, judge};
 use crate::judge::coverage::KindCoverage;
+use crate::plan::accepted::Accepted;
 use crate::plan::criteria::Criteria;
 use crate::units::{amount, ms};
 pub use early::{Decided, Early};
@@ -76,6 +78,7 @@ pub fn judge_parts(
     ));
     let split = describe_split(number, &parts, &total, last.report.operations);
     total.checks.push(split);
+    total.checks.splice(0..0, accepted::result(&total.accepted));
     let mut coverage = last.coverage;
     for kind in &mut coverage {
         kind.overlapped = total.overlapped[&kind.kind];
@@ -88,6 +91,7 @@ pub fn judge_parts(
             last.report.counterexample,
         ),
         coverage,
+        accepted: total.accepted,
         messages: last.messages,
         elapsed_ms: ms(start.elapsed()),
     };
@@ -160,6 +164,7 @@ struct Counts {
 struct Total {
     /// The worst result of each check, and the latest of equal ones.
     checks: Vec<Check>,
+    accepted: BTreeSet<Accepted>,
     keys: u64,
     /// The number of operations that overlapped an effective fault, by its kind.
     overlapped: HashMap<String, u64>,
@@ -171,12 +176,14 @@ struct Total {
 impl Total {
     fn add(&mut self, judged: &Judged, is_last: bool) {
         self.count(judged.report.keys, &judged.coverage);
+        self.accepted.extend(judged.accepted.clone());
         // The latest part gives the order, so that it does not depend on which parts were skipped.
         let mut earlier = std::mem::take(&mut self.checks);
         for mut check in judged.report.checks.iter().cloned() {
             match check.name {
                 // Availability applies to the whole history. A single part may fall short.
                 availability::NAME => continue,
+                accepted::NAME => continue,
                 // The final reads are those of the newest keys.
                 replicas::NAME if !is_last && lacks_final_reads(&check) => continue,
                 membership::NAME if !is_last => continue,

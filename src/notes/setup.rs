@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 
 use serde::ser::Error;
 use serde::{Deserialize, Serialize, Serializer};
+use systems::definition::Documented;
 use workloads::clients::sql::Script;
 
 use super::Note;
 use crate::plan::DiskKind;
+use crate::plan::accepted::Accepted;
 use crate::plan::obligations::Obligation;
 
 /// What the plan obliges the run to demonstrate. Recorded first, so a run that is cut short owes it.
@@ -16,6 +18,22 @@ pub(crate) struct Obligations(pub BTreeSet<Obligation>);
 
 impl Note for Obligations {
     const NAME: &str = "obligations";
+}
+
+/// The problems that do not fail the run.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct AcceptedProblems(pub Vec<Accepted>);
+
+impl Note for AcceptedProblems {
+    const NAME: &str = "accepted";
+}
+
+/// The violations that the system documents for the run's options.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Documentation(pub Vec<Documented>);
+
+impl Note for Documentation {
+    const NAME: &str = "documented";
 }
 
 /// The durability mode of the fault-injecting disks, if the run has them.

@@ -54,7 +54,10 @@ impl Plan {
         let may_stop = |it: &DeterministicPlan| {
             it.is_searched && (it.replay.original.is_none() || it.replay.fork.is_some())
         };
-        !self.check.keep_going && self.deterministic.as_ref().is_none_or(may_stop)
+        // Only the whole history shows whether a violation is an accepted one.
+        !self.check.keep_going
+            && self.check.accepted.is_empty()
+            && self.deterministic.as_ref().is_none_or(may_stop)
     }
 
     pub(super) fn validate_deterministic(&self) -> Result<(), PlanError> {

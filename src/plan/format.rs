@@ -15,6 +15,7 @@ use systems::parse;
 use workloads::clients::options::ClientOptions;
 use workloads::{Mix, TransactionOptions};
 
+use super::accepted::Accepted;
 use super::deterministic::DeterministicPlan;
 use super::drivers::TestPlan;
 use super::make::{self, parse_options};
@@ -22,6 +23,7 @@ use super::model_program::{MODEL_NAME, ModelProgram};
 use super::scenarios::ScenarioPlan;
 use super::secrets::Secrets;
 use super::versions::{self, VersionPlan};
+use crate::symptom::Fingerprint;
 
 /// The version of the plan's format, raised when its meaning changes.
 pub const PLAN_VERSION: u32 = 1;
@@ -65,8 +67,20 @@ pub struct Plan {
     /// The options of a Maelstrom run, or `None` for other runs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub maelstrom: Option<MaelstromOptions>,
+    /// The failure that the plan was made to reproduce, if any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) reproduces: Option<Reproduces>,
     /// The time, kind, targets and duration of each fault.
     pub schedule: Schedule,
+}
+
+/// A failure, and in how many runs of its plan it was measured.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Reproduces {
+    #[serde(flatten)]
+    pub failure: Fingerprint,
+    pub failed: u64,
+    pub runs: u64,
 }
 
 /// Where the nodes run.
@@ -378,6 +392,9 @@ pub struct CheckPlan {
     /// The program that stands in for the workload's model, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub program: Option<ModelProgram>,
+    /// The problems that are counted, and do not fail the run.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) accepted: Vec<Accepted>,
 }
 
 impl Default for Plan {
@@ -398,6 +415,7 @@ impl Default for Plan {
             faults: FaultPlan::default(),
             check: CheckPlan::default(),
             maelstrom: None,
+            reproduces: None,
             schedule: Schedule::default(),
         }
     }
@@ -474,6 +492,7 @@ impl Default for CheckPlan {
             memory_limit_mib: 2_048,
             keep_going: false,
             program: None,
+            accepted: Vec::new(),
         }
     }
 }

@@ -10,6 +10,7 @@ use serde::Deserialize;
 use systems::parse;
 use workloads::{Workload, kinds};
 
+use super::accepted::Accepted;
 use super::format::Plan;
 use super::options::{PlanArgs, RunArgs, overlay, set};
 use super::origin::Origin;
@@ -124,6 +125,9 @@ pub(super) fn follow_system(plan: &mut Plan, text: &str, file: &Path) -> Result<
         let name = plan.system.name.clone();
         let base = file.parent().unwrap_or(Path::new(""));
         plan.system.choose(&name, base)?;
+        if plan.system.here.is_some() && plan.check.accepted.is_empty() {
+            plan.check.accepted = Accepted::beside(&base.join(name))?;
+        }
     }
     let Ok(definition) = plan.system.definition() else {
         // `validate` reports the unknown system.

@@ -10,6 +10,7 @@ use clap::Args;
 use faults::Profile;
 use faults::kinds::Kind;
 
+use super::accepted::Accepted;
 use super::drivers::{self, TestArgs};
 use super::format::{FaultPlan, Plan};
 use super::model_program::ModelProgram;
@@ -181,6 +182,10 @@ pub struct PlanArgs {
     /// history and stop]
     #[arg(long)]
     pub keep_going: bool,
+    /// Count the problems in this file, and do not fail for them [default: NAME.accepted.toml beside
+    /// the definition]
+    #[arg(long, value_name = "FILE")]
+    pub accepted: Option<PathBuf>,
     /// Judge by the model that this program implements, instead of the workload's (see `whitewater
     /// docs models`)
     #[arg(long, value_name = "COMMAND")]
@@ -271,6 +276,11 @@ pub(super) fn overlay(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError>
     set(&mut plan.check.memory_limit_mib, args.limits.check_memory);
     plan.check.availability = args.availability.or(plan.check.availability);
     plan.check.keep_going |= args.keep_going;
+    if let Some(file) = &args.accepted {
+        plan.check.accepted = Accepted::read(file)?;
+    } else if let Some(definition) = args.system.as_ref().filter(|_| plan.system.here.is_some()) {
+        plan.check.accepted = Accepted::beside(Path::new(definition))?;
+    }
     if let Some(command) = &args.model_program {
         plan.check.set_program(ModelProgram::find(command)?);
     }

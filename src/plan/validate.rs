@@ -117,6 +117,7 @@ impl Plan {
         }
         self.network.validate(self.sandbox)?;
         self.validate_deterministic()?;
+        self.validate_symptoms()?;
         self.validate_hosts(origin)?;
         names::validate_names(self, origin)
     }

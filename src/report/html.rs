@@ -23,16 +23,17 @@ use histories::{History, Operation, Outcome};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
+use super::diagnosis;
 use super::lamport::Diagram;
 use super::proof::still_holds;
 use crate::judge::coverage::coverage;
 use crate::judge::diagnosis::Scene;
-use crate::judge::parts;
 use crate::judge::violations::Violations;
+use crate::judge::{accepted, parts};
 use crate::notes::versions::versions;
 use crate::notice::UnavailableFault;
 use crate::plan::format::Plan;
-use crate::report::transactions::{Violation, headings};
+use crate::report::transactions::Violation;
 use crate::store;
 pub(crate) use explorer::POLICY;
 use facts::{Facts, plain};
@@ -108,7 +109,7 @@ impl Page<'_> {
             footer { "Whitewater " (env!("CARGO_PKG_VERSION")) ", " (self.title) }
             (explorer::script(self, &facts))
         };
-        let title = format!("{} – {}", self.verdict(), self.title);
+        let title = format!("{} – {}", self.status(), self.title);
         document(&title, &html! {}, &body)
     }
 
@@ -149,18 +150,25 @@ impl Page<'_> {
             .max(self.failure.map_or(Verdict::Valid, |_| Verdict::Unknown))
     }
 
-    /// The verdict, its cause, and how to repeat it.
+    fn status(&self) -> &'static str {
+        match self.verdict() {
+            Verdict::Valid if accepted::qualifies(self.report) => accepted::NAME,
+            verdict => verdict.as_str(),
+        }
+    }
+
+    /// The verdict, its diagnosis, and how to repeat it.
     fn heading(&self) -> Markup {
-        let (verdict, causes) = (self.verdict(), headings(self.history, self.report));
+        let (verdict, heading) = (
+            self.verdict(),
+            diagnosis::heading(self.history, self.report),
+        );
         html! {
-            h1 { (self.title) " " (badge(verdict.as_str())) }
-            @if let [first, others @ ..] = &causes[..] {
-                p #cause .warning.reason { strong { (first.title) "." } " " (first.evidence.join(" ")) }
-                @if !others.is_empty() { p.muted { "Also fits:" @for cause in others { " " (cause.title) "." } } }
-            }
+            h1 { (self.title) " " (badge(self.status())) }
+            @if let Some(heading) = &heading { div #cause .warning.reason { (diagnosis::markup(heading)) } }
             @if let Some(failure) = self.failure { p.warning.lines { "The run stopped early: " (failure) } }
             @for line in super::text::reservations(self.report, self.history) { p.warning { (line) } }
-            @if let Some(reason) = &self.report.reason { p.reason.muted[!causes.is_empty()] { (reason) } }
+            @if let Some(reason) = &self.report.reason { p.reason.muted[heading.is_some()] { (reason) } }
             @else if verdict == Verdict::Valid {
                 p.reason { "A correct system could have produced this history." }
             }
@@ -176,7 +184,7 @@ impl Page<'_> {
                     button #copy { "Copy as issue" } output #copied {}
                     details #issue {
                         summary { "Markdown" }
-                        textarea readonly rows="14" aria-label="the issue" { (issue::markdown(self, causes.first())) }
+                        textarea readonly rows="14" aria-label="the issue" { (issue::markdown(self, heading.as_ref())) }
                     }
                 }
             }

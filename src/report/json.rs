@@ -1,5 +1,7 @@
 //! The verdict for programs: one JSON document, described in `docs/json.md`.
 
+use std::collections::BTreeSet;
+
 use checkers::Verdict;
 use checkers::results::{Check, Counterexample, Report};
 use histories::History;
@@ -7,12 +9,13 @@ use serde::Serialize;
 
 use crate::judge::coverage::KindCoverage;
 use crate::judge::crashes::CrashCount;
-use crate::judge::diagnosis::{Cause, diagnose};
+use crate::judge::diagnosis::{Cause, Diagnosis, diagnose};
 use crate::judge::judgement::Judged;
 use crate::judge::obligations::Account;
 use crate::judge::outcome::Outcome;
 use crate::notes::versions::{VersionSpan, versions};
 use crate::notice::UnavailableFault;
+use crate::plan::accepted::Accepted;
 use crate::report::operations::{OperationType, by_type};
 use crate::report::transactions::{Transaction, Violation};
 use crate::terminal::harmless_json;
@@ -24,7 +27,13 @@ pub struct Document<'a> {
     pub verdict: Verdict,
     /// The reason for the verdict, unless it is valid.
     pub reason: Option<&'a str>,
-    /// The diagnosed causes in the cluster, most specific first.
+    /// The symptom, the earliest broken invariant and the story of an invalid run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    diagnosis: Option<Diagnosis>,
+    /// The accepted problems that showed.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    accepted: BTreeSet<Accepted>,
+    /// The diagnosis in its earlier form.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub causes: Vec<Cause>,
     /// How many operations there were, failed ones included.
@@ -98,6 +107,8 @@ impl<'a> Document<'a> {
         Document {
             verdict: report.verdict,
             reason: report.reason.as_deref(),
+            diagnosis: None,
+            accepted: judged.accepted.clone(),
             causes: Vec::new(),
             operations: report.operations,
             keys: report.keys,
@@ -125,6 +136,7 @@ impl<'a> Document<'a> {
             self.counterexample.cloned(),
         );
         Document {
+            diagnosis: Diagnosis::of(history, &report),
             causes: diagnose(history, &report),
             obligations: history
                 .header
@@ -155,6 +167,8 @@ impl<'a> Document<'a> {
             None => Document {
                 verdict: Verdict::Unknown,
                 reason: None,
+                diagnosis: None,
+                accepted: BTreeSet::new(),
                 causes: Vec::new(),
                 operations: 0,
                 keys: 0,

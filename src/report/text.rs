@@ -7,7 +7,8 @@ use checkers::Verdict;
 use checkers::results::{Check, Report};
 use histories::History;
 
-use super::{messages, operations, proof};
+use super::{diagnosis, messages, operations, proof};
+use crate::judge::accepted;
 use crate::judge::coverage::KindCoverage;
 use crate::judge::crashes::{CrashCount, Standing};
 use crate::judge::judgement::Judged;
@@ -73,9 +74,8 @@ pub(crate) fn render_with_keys(
             .map(|line| hanging("", &one_line(line))),
     );
     text.extend(
-        super::transactions::headings(history, report)
-            .first()
-            .map(|cause| format!("\n{}", hanging("", &one_line(&cause.to_string())))),
+        diagnosis::heading(history, report)
+            .map(|heading| format!("\n{}", diagnosis::text(&heading))),
     );
     text.push_str(&proof::render(report, history));
     text.extend(violated.map(|keys| format!("\n{}", hanging("", &one_line(keys)))));
@@ -198,11 +198,13 @@ pub fn headline(report: &Report, failure: Option<&str>) -> String {
         return format!("UNKNOWN: the run stopped early: {}\n", one_message(failure));
     }
     let word = match report.verdict {
+        _ if accepted::qualifies(report) => "ACCEPTED: no violation",
         Verdict::Valid => "VALID: nothing contradicts a correct system",
         Verdict::Unknown => "UNKNOWN",
         Verdict::Invalid => "INVALID",
     };
     match &report.reason {
+        Some(reason) if accepted::qualifies(report) => format!("{word}, {}\n", one_line(reason)),
         Some(reason) => format!("{word}: {}\n", one_line(reason)),
         None => format!("{word}\n"),
     }

@@ -2,33 +2,14 @@
 //! steps.
 
 use checkers::analyses::Analysis;
-use checkers::results::{Anomaly, Check, Isolation, Report};
+use checkers::results::{Anomaly, Check, Isolation};
 use histories::{History, Operation, Outcome, Value};
 use serde::Serialize;
 use workloads::clients::sql::{Script, Statement};
 
 use crate::judge::checks::durability;
-use crate::judge::diagnosis::{Cause, UNKNOWN, diagnose};
 use crate::notes::Note;
 use crate::notes::setup::Sql;
-
-/// Returns what heads a report: the causes that fit. A cluster rarely shows why its transactions
-/// went wrong, so their anomaly takes the place of an unknown cause.
-pub(crate) fn headings(history: &History, report: &Report) -> Vec<Cause> {
-    let mut causes = diagnose(history, report);
-    if causes.iter().all(|it| it.name == UNKNOWN)
-        && let Some(violation) = Violation::first(&report.checks, history)
-    {
-        let facts = causes.pop().into_iter().flat_map(|it| it.evidence);
-        causes.push(Cause {
-            name: UNKNOWN,
-            title: format!("The transactions show {}", violation.title()),
-            evidence: violation.models().into_iter().chain(facts).collect(),
-            operations: violation.transactions.iter().map(|it| it.index).collect(),
-        });
-    }
-    causes
-}
 
 /// The first violation that a check of transactions found.
 #[derive(Debug)]

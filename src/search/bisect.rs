@@ -1,6 +1,6 @@
 //! Finds the first version at which a plan fails.
 //!
-//! One invalid run proves a version bad. A version counts as good after so many passing runs that
+//! One run with the failure proves a version bad. A version counts as good after so many passing runs that
 //! a bad one would have failed, going by the rate measured at a bad one.
 
 mod bench;

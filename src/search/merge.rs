@@ -107,6 +107,8 @@ pub(crate) fn join(mut parts: Vec<Summary>) -> Summary {
         all.runs.extend(part.runs);
         all.remarks.extend(part.remarks);
         all.note(part.failures);
+        all.inherit(part.inherited);
+        all.explain_percent = all.explain_percent.max(part.explain_percent);
         for (cell, inside) in &part.inside {
             all.count_inside(cell, inside);
         }

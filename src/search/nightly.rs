@@ -30,6 +30,8 @@ pub(crate) enum Event<'a> {
     Pruned(&'a str),
     /// A notice of the only run under way.
     Notice(&'a Plan, &'a Notice),
+    /// Experiments on a problem begin.
+    Studying(&'a str),
     /// The last run of the summary has ended.
     Ran(&'a Summary),
 }
@@ -107,6 +109,11 @@ impl Nightly {
         let is_paced = self.args().jobs.jobs.is_none() && load::can_pace(plans);
         let jobs = (!is_paced).then_some(summary.jobs);
         summary.jobs = jobs.unwrap_or(1);
+        summary.explain_percent = if self.args().fail_fast {
+            0
+        } else {
+            self.args().explain.ceil() as u64
+        };
         tell(Event::Began(&summary, jobs));
         let (cells, args) = (std::mem::take(&mut self.cells), self.args());
         let junit = (args.junit.clone()).unwrap_or_else(|| folder.path.join("junit.xml"));
@@ -139,6 +146,7 @@ impl Nightly {
         let on_progress = &mut |progress: Progress<'_>| match progress {
             Progress::Notice(plan, notice) if is_alone => tell(Event::Notice(plan, notice)),
             Progress::Notice(..) => {}
+            Progress::Studying(what) => tell(Event::Studying(what)),
             Progress::Replayed(summary) => checkpoint(summary),
             Progress::Ran(summary) => {
                 if summary.runs.last().is_some_and(|run| run.folder.is_some()) {

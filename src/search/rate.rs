@@ -55,6 +55,28 @@ impl Rate {
         (0.01_f64.ln() / (1.0 - self.interval().0.max(1e-4)).ln()).ceil() as u64
     }
 
+    /// Returns the chance that so many runs would show a failure at the low end of the interval.
+    pub(crate) fn confidence_after(self, passes: u64) -> f64 {
+        1.0 - (1.0 - self.interval().0).powf(passes as f64)
+    }
+
+    /// Returns the chance that a plan which fails as often would have `other`'s failures or fewer.
+    /// This is Fisher's exact test, one-sided.
+    pub(crate) fn chance_of(self, other: Rate) -> f64 {
+        let ln_ways = |all: u64, chosen: u64| -> f64 {
+            (0..chosen)
+                .map(|taken| (all.saturating_sub(taken) as f64 / (taken + 1) as f64).ln())
+                .sum()
+        };
+        let failed = self.failed + other.failed;
+        let chance = |own| {
+            (ln_ways(other.runs, own) + ln_ways(self.runs, failed - own)
+                - ln_ways(self.runs + other.runs, failed))
+            .exp()
+        };
+        (0..=other.failed).map(chance).sum()
+    }
+
     /// Formats as `13 of 20 (65 %, 95 % interval 43 to 82 %)`.
     pub fn with_interval(self) -> String {
         let (low, high) = self.interval();
@@ -89,6 +111,22 @@ mod tests {
         ] {
             let text = Rate { failed, runs }.with_interval();
             assert!(text.ends_with(end), "{text}");
+        }
+    }
+
+    #[test]
+    fn the_exact_test_counts_the_ways_to_deal_out_the_failures() {
+        for (one, other, ways, of) in [
+            ((3, 3), (0, 3), 1, 20),
+            ((3, 4), (1, 4), 17, 70),
+            ((0, 2), (2, 2), 1, 1),
+            ((5, 5), (0, 0), 1, 1),
+        ] {
+            let [one, other] = [one, other].map(|(failed, runs)| Rate { failed, runs });
+            assert!(
+                (one.chance_of(other) - f64::from(ways) / f64::from(of)).abs() < 1e-9,
+                "{one}, {other}"
+            );
         }
     }
 

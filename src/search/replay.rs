@@ -8,7 +8,7 @@ use exact::Record;
 
 use super::rate::Rate;
 use super::run_summary::RunSummary;
-use super::runner::{Keep, Runner};
+use super::runner::Runner;
 use crate::exit::Exit;
 use crate::plan::format::Plan;
 use crate::store::RunFolder;
@@ -62,7 +62,7 @@ impl Replays {
             if runner.is_stopped() {
                 return Err(Error::failed("stopped before all runs were made"));
             }
-            for run in runner.repeat(plan, left, Keep::NotValid)? {
+            for run in runner.repeat(plan, left)? {
                 on_run(self.runs.len() + 1, &run);
                 self.runs.push(run);
             }

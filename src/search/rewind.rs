@@ -3,8 +3,9 @@
 
 use basics::{Error, Result};
 
+use super::goal::{Goal, Shown};
 use super::runner::{Finished, Runner};
-use super::shrink::{Goal, Original};
+use super::shrink::Original;
 use crate::judge::outcome::Outcome;
 use crate::judge::repetition;
 use crate::plan::format::Plan;
@@ -22,7 +23,7 @@ pub(crate) struct Effort {
 /// must expect its steps.
 pub(crate) fn search(
     runner: &mut Runner,
-    (original, goal): (&Original, &mut Goal),
+    (original, goal): (&Original, &Goal),
     effort: &Effort,
     on_moment: &mut dyn FnMut(u64, Forks),
 ) -> Result<(Rewind, Outcome)> {
@@ -49,7 +50,10 @@ pub(crate) fn search(
         if runner.is_stopped() {
             return Err(stopped());
         }
-        let failed = runs.iter().filter(|it| goal.count(&it.summary)).count() as u64;
+        let failed = runs
+            .iter()
+            .filter(|run| matches!(goal.shown_by(&run.summary), Shown::Failure(_)))
+            .count() as u64;
         let forks = Forks {
             failed,
             runs: runs.len() as u64,

@@ -13,16 +13,21 @@ use serde::{Deserialize, Deserializer, Serialize};
 use crate::exit::Exit;
 use crate::judge::coverage::aims::Aims;
 use crate::judge::crashes::CrashCount;
+use crate::judge::diagnosis::{Diagnosis, other_violations};
 use crate::judge::judgement::lacking_kinds;
 use crate::judge::obligations::{Account, Status};
 use crate::judge::outcome::Outcome;
 use crate::notes::Note;
 use crate::notes::files::FileOperations;
 use crate::notice::UnavailableFault;
+use crate::plan::accepted::Accepted;
 use crate::plan::format::Plan;
 use crate::report::text::not_tried;
+use crate::search::explain::{Explanation, Need};
 use crate::search::inside::Inside;
-use crate::search::signature::{Signature, misses_update};
+use crate::search::rate::Rate;
+use crate::search::signature::Signature;
+use crate::symptom::Fingerprint;
 
 /// The result of one run.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -108,12 +113,40 @@ pub struct RunSummary {
     /// Whether the run was refused because this machine lacks a requested capability.
     #[serde(skip)]
     pub is_refused: bool,
-    /// Whether the violation shows a log that lacks an update.
-    #[serde(skip)]
-    pub(crate) misses_update: bool,
+    /// What the history of an invalid run shows, unless an earlier release made the run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) diagnosis: Option<Diagnosis>,
+    /// Its other violations.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) also: BTreeSet<Fingerprint>,
+    /// The classes of faults that such a run had.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) had: BTreeSet<Need>,
+    /// The campaign's experiments on its failure.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) study: Option<Study>,
+    /// The id of the problem that it reproduced, if it ran that problem's plan.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) reproduces: Option<String>,
+    /// The accepted problems that it showed.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) accepted: BTreeSet<Accepted>,
     /// Its assertions and failpoints, until a campaign has added them to its own.
     #[serde(skip)]
     pub(crate) inside: Inside,
+}
+
+/// One attempt of a campaign to explain a run.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Study {
+    pub explanation: Option<Explanation>,
+    /// How many of all its runs showed the failure.
+    pub rate: Rate,
+    /// The other violations that they showed.
+    pub others: Vec<Fingerprint>,
+    pub error: Option<String>,
+    pub elapsed_ms: u64,
 }
 
 pub(super) fn verdict<'de, D: Deserializer<'de>>(from: D) -> Result<Verdict, D::Error> {
@@ -157,7 +190,12 @@ impl Default for RunSummary {
             text: None,
             counterexample_operations: None,
             is_refused: false,
-            misses_update: false,
+            diagnosis: None,
+            also: BTreeSet::new(),
+            had: BTreeSet::new(),
+            study: None,
+            reproduces: None,
+            accepted: BTreeSet::new(),
             inside: Inside::default(),
         }
     }
@@ -186,7 +224,7 @@ impl RunSummary {
         if is_excused {
             let kinds = self.lacking.join(", ");
             self.verdict = Verdict::Valid;
-            self.reason = Some(format!("no effect of {kinds} here, but in other runs"));
+            self.pass_with(format!("no effect of {kinds} here, but in other runs"));
             self.text = None;
             self.obligations
                 .retain(|account| account.status != Status::Open);
@@ -205,8 +243,13 @@ impl RunSummary {
         let is_excused =
             !self.exercised.is_empty() && self.excuse(&optional.map(ToString::to_string).collect());
         if is_excused {
-            self.reason = Some(format!("no effect of {} here", self.lacking.join(", ")));
+            self.pass_with(format!("no effect of {} here", self.lacking.join(", ")));
         }
+    }
+
+    fn pass_with(&mut self, remark: String) {
+        let accepted = Accepted::caveat(&self.accepted).into_iter();
+        self.reason = Some(Vec::from_iter(accepted.chain([remark])).join("; "));
     }
 
     /// Returns why the run stopped early, or else the reason for its verdict.
@@ -221,6 +264,20 @@ impl RunSummary {
     /// releases have none.
     pub(crate) fn scenes(&self) -> impl Iterator<Item = (Scenario, bool)> {
         (self.scenarios.iter().copied()).zip(self.reached.iter().copied())
+    }
+
+    /// Returns the identity of its failure, if it is invalid.
+    pub(crate) fn fingerprint(&self) -> Option<Fingerprint> {
+        let signature = self.signature.as_ref()?;
+        Some(
+            self.diagnosis
+                .as_ref()
+                .map_or_else(|| signature.fingerprint(), Diagnosis::fingerprint),
+        )
+    }
+
+    pub(crate) fn explanation(&self) -> Option<&Explanation> {
+        self.study.as_ref()?.explanation.as_ref()
     }
 
     pub(crate) fn is_valid(&self) -> bool {
@@ -263,7 +320,12 @@ impl RunSummary {
             obligations,
             crashes: judged.map_or_else(Vec::new, |(history, _)| CrashCount::of(history)),
             signature: Signature::of(outcome),
-            misses_update: judged.is_some_and(|(_, judged)| misses_update(&judged.report)),
+            diagnosis: judged.and_then(|(history, judged)| Diagnosis::of(history, &judged.report)),
+            also: judged.map_or_else(BTreeSet::new, |(history, judged)| {
+                other_violations(history, &judged.report)
+            }),
+            had: had(outcome),
+            accepted: judged.map_or_else(BTreeSet::new, |(_, judged)| judged.accepted.clone()),
             interrupted: outcome.stopped
                 && !outcome.live.stopped
                 && outcome.verdict() != Verdict::Invalid,
@@ -334,6 +396,25 @@ pub(super) fn as_options(plan: &Plan) -> String {
     let options = plan.system.options.iter();
     words.extend(options.map(|(name, value)| format!("--system-option {name}={value}")));
     words.join(" ")
+}
+
+fn had(outcome: &Outcome) -> BTreeSet<Need> {
+    let invalid = outcome
+        .judged
+        .iter()
+        .filter(|_| outcome.verdict() == Verdict::Invalid);
+    let injected = BTreeSet::from_iter(
+        invalid
+            .flat_map(|(history, _)| history.faults())
+            .map(|fault| fault.id),
+    );
+    let faults = outcome
+        .plan
+        .schedule
+        .faults
+        .iter()
+        .filter(|fault| injected.contains(&fault.id));
+    faults.flat_map(|fault| Need::of(&fault.action)).collect()
 }
 
 /// Returns the points that a run waited for in vain, and those at which its nodes really crashed.

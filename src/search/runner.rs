@@ -8,7 +8,7 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread::{self, ThreadId};
 use std::time::{Duration, Instant};
 
-use super::load::{Demand, Pace, Ticks};
+use super::load::{self, Demand, Pace, Ticks};
 use super::run_summary::RunSummary;
 use crate::interrupt::{Interrupt, STOP_FILE};
 use crate::judge::outcome::Outcome;
@@ -91,9 +91,27 @@ impl<T> Runner<T> {
         runner
     }
 
+    /// Prepares `jobs` runs of a plan at a time, or else as many as the machine has room for.
+    pub fn of_plan(
+        plan: &Plan,
+        store: &Path,
+        jobs: Option<u64>,
+        interrupt: &Interrupt,
+    ) -> basics::Result<Self> {
+        Ok(match jobs.is_none() && load::can_pace([plan]) {
+            true => Runner::paced(store, interrupt),
+            false => Runner::new(store, load::jobs(jobs, [plan])?, interrupt),
+        })
+    }
+
     /// Returns how many runs are under way.
     pub fn under_way(&self) -> u64 {
         self.active.len() as u64
+    }
+
+    /// Returns the tags of the runs under way.
+    pub fn tags(&self) -> impl Iterator<Item = &T> {
+        self.active.values().map(|run| &run.tag)
     }
 
     /// Returns whether the user has asked to stop.
@@ -130,10 +148,10 @@ impl<T> Runner<T> {
             .insert(self.started, Active { tag, plan, thread });
     }
 
-    /// Asks the runs of some plans to heal their faults and end, as Ctrl-C does. A run that has no
+    /// Asks the runs with some tags to heal their faults and end, as Ctrl-C does. A run that has no
     /// folder yet is missed.
-    pub fn stop(&self, is_due: impl Fn(&Plan) -> bool) {
-        let due = self.active.values().filter(|run| is_due(&run.plan));
+    pub fn stop(&self, is_due: impl Fn(&T) -> bool) {
+        let due = self.active.values().filter(|run| is_due(&run.tag));
         for folder in due.filter_map(|run| self.interrupt.run_of(run.thread)) {
             if let Err(error) = std::fs::write(folder.join(STOP_FILE), "") {
                 tracing::debug!(?folder, %error, "failed to stop a run");
@@ -187,29 +205,17 @@ impl<T> Drop for Runner<T> {
     }
 }
 
-/// Which folders of repeated runs stay.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Keep {
-    Nothing,
-    NotValid,
-}
-
 impl Runner {
-    /// Makes up to `wanted` runs of one plan, all at once. Runs that were cut short are left out.
-    pub fn repeat(
-        &mut self,
-        plan: &Plan,
-        wanted: u64,
-        keep: Keep,
-    ) -> Result<Vec<RunSummary>, StoreError> {
-        self.make(&mut (0..wanted).map(|_| plan.clone()), keep)
+    /// Makes up to `wanted` runs of one plan, all at once. Runs that were cut short are left out, and
+    /// valid runs lose their folders.
+    pub fn repeat(&mut self, plan: &Plan, wanted: u64) -> Result<Vec<RunSummary>, StoreError> {
+        self.make(&mut (0..wanted).map(|_| plan.clone()))
     }
 
     /// Like `repeat`, for as many of the next plans as there is room for.
     pub fn make(
         &mut self,
         plans: &mut dyn Iterator<Item = Plan>,
-        keep: Keep,
     ) -> Result<Vec<RunSummary>, StoreError> {
         while self.has_room()
             && let Some(plan) = plans.next()
@@ -218,7 +224,7 @@ impl Runner {
         }
         let close = |run: Finished| {
             let shown = PathBuf::from(run.outcome.shown_path());
-            let is_evidence = keep == Keep::NotValid && !run.summary.is_valid();
+            let is_evidence = !run.summary.is_valid();
             let mut summary = run.close(is_evidence)?;
             summary.folder = is_evidence.then_some(shown);
             Ok(summary)

@@ -3,224 +3,234 @@
 //! A plan fails with a probability, so each step is decided by a sequential test over repeated
 //! runs. The search starts from guesses that the failing run suggests, and then takes single steps.
 
-mod bench;
-mod goal;
-mod lucky;
-mod original;
-mod steps;
+mod guesses;
+pub(crate) mod original;
+pub(crate) mod steps;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
-use std::path::Path;
-
-use basics::{Error, Result};
-use checkers::Verdict;
-
-use crate::judge::parts::Early;
-use crate::plan::format::Plan;
-use crate::search::rate::Rate;
-use crate::search::signature::{Signature, misses_update};
-use crate::store::{self, RunFolder};
-pub(crate) use bench::Bench;
-pub(crate) use goal::Goal;
+use super::rate::Rate;
+use super::trials::{Tally, Trials, length_ms};
+use crate::plan::format::{Plan, Reproduces};
+use crate::symptom::Fingerprint;
+use crate::terminal::one_line;
+use guesses::Guess;
 pub(crate) use original::Original;
 
 /// The failure rates to aim for. The first guess to reach one sets it for all steps.
 const TARGETS: [f64; 3] = [0.7, 0.3, 0.1];
+/// A deterministic plan needs only one failing seed. So many are tried before it counts as passing.
+const SEEDS_MAX: u64 = 8;
+/// The share of the time after which only the result is measured.
+const SEARCH_PERCENT: u64 = 75;
 
 /// About what a run takes besides its workload.
 const OVERHEAD_MS: u64 = 3_000;
 /// A guess with this many faults counts as twice as expensive.
 const DOUBLING_FAULTS: u64 = 10;
-/// About how many election timeouts each fault of a scenario takes.
-const ELECTIONS_PER_FAULT: u64 = 3;
 
-/// Reads the folder of an invalid run. With `accepts_any`, every violation counts as its failure.
-/// `relocate` finds the plan's programs, one of which may be its model.
-pub(crate) fn read(
-    run: &Path,
-    accepts_any: bool,
-    relocate: impl FnOnce(&mut Plan) -> Result<()>,
-) -> Result<(Original, Goal)> {
-    let mut plan = RunFolder::open(run)
-        .and_then(|it| it.read_plan())
-        .map_err(Error::usage)?;
-    relocate(&mut plan)?;
-    let (history, judged) =
-        crate::judge::judgement::judge_file(&store::history_in(run), &plan, Early::default())?;
-    let report = &judged.report;
-    if report.verdict != Verdict::Invalid {
-        return Err(Error::usage(format!(
-            "{} is {}: this needs an invalid run",
-            run.display(),
-            report.verdict
-        )));
-    }
-    let signature = Signature::new(&plan, &history, report);
-    let goal = Goal::new(signature, misses_update(report), accepts_any);
-    Ok((Original::new(plan, &history, report), goal))
-}
-
-/// Estimates how long the workload runs. Scenarios are played to their end, whatever the duration.
-fn length_ms(plan: &Plan) -> u64 {
-    let election_ms = plan
-        .faults
-        .scenarios
-        .as_ref()
-        .map_or(0, |it| it.timing.election_ms);
-    plan.duration_ms
-        .max(plan.schedule.faults.len() as u64 * ELECTIONS_PER_FAULT * election_ms)
-}
-
-/// Runs a plan once or more and says which runs failed. `None` ends the search.
-type Trial<'a> = dyn FnMut(&Plan) -> Option<Vec<bool>> + 'a;
-
-/// The smallest failing plan that was found.
-#[derive(Debug)]
-struct Shrunk {
+/// The smallest failing plan so far, and all that was tried on the way.
+pub(crate) struct Search<'a, T> {
+    pub trials: &'a mut T,
+    pub original: &'a Original,
     pub plan: Plan,
-    /// Whether every further step was tried.
+    /// Whether every step so far was decided before its time was over.
     pub is_complete: bool,
+    /// Is told each better plan.
+    on_step: &'a mut dyn FnMut(&Plan, Rate),
+    /// Runs are expensive, so each counts whenever its plan comes up again.
+    tried: Vec<(Plan, Tally)>,
     /// The plans accepted before it, and the rate that all were to reach.
     earlier: Vec<Plan>,
     target: f64,
 }
 
-impl Shrunk {
+impl<'a, T: Trials> Search<'a, T> {
+    /// Races the guesses: the next run goes to the one that promises the most failures per second.
+    /// Returns `None` if none reaches a target.
+    pub fn reproduce(
+        original: &'a Original,
+        trials: &'a mut T,
+        on_step: &'a mut dyn FnMut(&Plan, Rate),
+    ) -> Option<Self> {
+        let plan = original.plan.clone();
+        let mut search = Search {
+            trials,
+            original,
+            plan,
+            is_complete: true,
+            on_step,
+            tried: Vec::new(),
+            earlier: Vec::new(),
+            target: TARGETS[0],
+        };
+        let mut guesses = guesses::all(original);
+        loop {
+            // Each guess is held to the highest target that it has not missed.
+            let target = |plan: &Plan| {
+                TARGETS
+                    .into_iter()
+                    .find(|target| search.reaches(plan, *target) != Some(false))
+            };
+            let mut held = guesses
+                .iter()
+                .filter_map(|guess| Some((&guess.plan, target(&guess.plan)?)));
+            if let Some((plan, target)) =
+                held.find(|(plan, target)| search.reaches(plan, *target) == Some(true))
+            {
+                search.target = target;
+                search.accept(plan.clone());
+                search.earlier.clear();
+                return Some(search);
+            }
+            guesses.retain(|guess| target(&guess.plan).is_some());
+            guesses.sort_by_cached_key(|Guess { plan, doubt }| {
+                let Rate { failed, runs } = search.tally(plan).rate;
+                // Every fault takes further runs to remove.
+                let cost = (length_ms(plan) + OVERHEAD_MS)
+                    * (plan.schedule.faults.len() as u64 + DOUBLING_FAULTS);
+                if failed == 0 {
+                    cost * doubt(runs)
+                } else {
+                    cost * (runs + 1) / (4 * failed + 1)
+                }
+            });
+            let plans = guesses.iter().map(|guess| &guess.plan);
+            search.run(&Vec::from_iter(plans.clone().chain(plans)), SEARCH_PERCENT)?;
+        }
+    }
+
+    /// Takes all steps of `whitewater shrink`.
+    pub fn shrink(&mut self) {
+        self.remove_faults(SEARCH_PERCENT);
+        for step in steps::ALL {
+            self.repeat(step, SEARCH_PERCENT);
+        }
+    }
+
+    pub fn remove_faults(&mut self, percent: u64) {
+        self.repeat(steps::fewer_faults, percent);
+        // A long schedule may fail more often only because it repeats itself.
+        let (left, target) = (self.plan.schedule.faults.len(), self.target);
+        if left > steps::WINDOW && target > TARGETS[1] {
+            self.target = TARGETS[1];
+            self.repeat(steps::fewer_faults, percent);
+            if self.plan.schedule.faults.len() == left {
+                self.target = target;
+            }
+        }
+    }
+
+    /// Takes a step as often as it leads to a plan that fails at the target rate.
+    pub fn repeat(&mut self, step: steps::Step, percent: u64) {
+        while let Some(smaller) = self.first(step(&self.plan, self.original), percent) {
+            self.accept(smaller);
+        }
+    }
+
+    fn first(&mut self, mut plans: Vec<Plan>, percent: u64) -> Option<Plan> {
+        plans.retain(|plan| plan.validate().is_ok());
+        loop {
+            plans.retain(|plan| self.reaches(plan, self.target) != Some(false));
+            let found = plans
+                .iter()
+                .find(|plan| self.reaches(plan, self.target).is_some());
+            if found.is_some() || plans.is_empty() {
+                return found.cloned();
+            }
+            // Most plans pass, so each gets one run before any gets a second, unless it has failed.
+            let mut wanted = Vec::from_iter(&plans);
+            wanted.sort_by_cached_key(|plan| {
+                let rate = self.tally(plan).rate;
+                (rate.failed == 0, rate.runs - rate.failed)
+            });
+            self.run(&wanted.repeat(2), percent)?;
+        }
+    }
+
+    fn accept(&mut self, plan: Plan) {
+        let rate = self.tally(&plan).rate;
+        (self.on_step)(&self.trials.failing(&plan), rate);
+        self.earlier.push(std::mem::replace(&mut self.plan, plan));
+    }
+
     /// Measures the plan with new runs, since those that chose it overstate its rate. Undoes steps
     /// that prove to have been accepted by luck.
-    pub fn confirm(
-        &mut self,
-        times: u64,
-        trial: &mut dyn FnMut(&Plan, u64) -> Option<Vec<bool>>,
-    ) -> Rate {
-        let mut rate = Rate::default();
-        while rate.runs < times
-            && let Some(runs) = trial(&self.plan, times - rate.runs)
-        {
-            runs.into_iter().for_each(|has_failed| rate.add(has_failed));
-            let never_failed = rate.failed == 0 && rate.runs >= times;
-            if (never_failed || rate.reaches(self.target / 2.0) == Some(false))
-                && let Some(plan) = self.earlier.pop()
-            {
-                (self.plan, rate) = (plan, Rate::default());
-            }
-        }
-        rate
-    }
-}
-
-/// Returns `None` if the failure did not reproduce. `accepted` is told each better plan.
-fn shrink(
-    original: &Original,
-    trial: &mut Trial<'_>,
-    accepted: &mut dyn FnMut(&Plan, Rate),
-) -> Option<Shrunk> {
-    let mut search = Search {
-        trial,
-        tried: Vec::new(),
-        is_over: false,
-    };
-    let (mut plan, rate, mut target) = search.start(steps::guesses(original))?;
-    accepted(&plan, rate);
-    let mut earlier = Vec::new();
-    // Returns the number of faults that are left.
-    let mut repeat = |step: steps::Step, target| {
-        while let Some((smaller, rate)) = search.first(step(&plan, original), target) {
-            earlier.push(std::mem::replace(&mut plan, smaller));
-            accepted(&plan, rate);
-        }
-        plan.schedule.faults.len()
-    };
-    // A long schedule may fail more often only because it repeats itself.
-    let left = repeat(steps::fewer_faults, target);
-    if left > steps::WINDOW && target > TARGETS[1] && repeat(steps::fewer_faults, TARGETS[1]) < left
-    {
-        target = TARGETS[1];
-    }
-    for step in steps::ALL {
-        repeat(step, target);
-    }
-    Some(Shrunk {
-        plan,
-        earlier,
-        target,
-        is_complete: !search.is_over,
-    })
-}
-
-struct Search<'a, 'b> {
-    trial: &'a mut Trial<'b>,
-    /// Runs are expensive, so each counts whenever its plan comes up again.
-    tried: Vec<(Plan, Rate)>,
-    is_over: bool,
-}
-
-impl Search<'_, '_> {
-    /// Races the guesses: the next run goes to the one that promises the most failures per second.
-    /// Returns the first to reach a target, with that target.
-    fn start(&mut self, mut guesses: Vec<Plan>) -> Option<(Plan, Rate, f64)> {
-        guesses.retain(|plan| plan.validate().is_ok());
-        // Each guess is held to the highest target that it has not missed.
-        let target = |rate: Rate| {
-            TARGETS
-                .into_iter()
-                .find(|it| rate.reaches(*it) != Some(false))
-        };
+    pub fn measure(&mut self, times: u64) -> Rate {
         loop {
-            let cost = |plan: &&Plan| {
-                let rate = self.rate(plan);
-                // Every fault takes further runs to remove.
-                let faults = plan.schedule.faults.len() as u64;
-                (length_ms(plan) + OVERHEAD_MS) * (faults + DOUBLING_FAULTS) * (rate.runs + 1)
-                    / (4 * rate.failed + 1)
-            };
-            let plan = guesses
-                .iter()
-                .filter(|plan| target(self.rate(plan)).is_some())
-                .min_by_key(cost)?;
-            let rate = self.run(plan)?;
-            if let Some(target) = target(rate).filter(|it| rate.reaches(*it) == Some(true)) {
-                return Some((plan.clone(), rate, target));
+            let plan = self.plan.clone();
+            self.tried.retain(|(tried, _)| *tried != plan);
+            loop {
+                let rate = self.tally(&plan).rate;
+                let was_luck = rate.failed == 0 && rate.runs >= times
+                    || rate.reaches(self.target / 2.0) == Some(false);
+                if let Some(earlier) = self.earlier.pop_if(|_| was_luck) {
+                    self.plan = earlier;
+                    break;
+                }
+                let wanted = vec![&plan; times.saturating_sub(rate.runs).min(256) as usize];
+                match self.trials.next(&wanted, 100) {
+                    Some((plan, shown)) => self.tally_mut(plan).add(shown),
+                    None => return rate,
+                }
             }
         }
     }
 
-    /// Returns the first plan that fails at the target rate.
-    fn first(&mut self, plans: Vec<Plan>, target: f64) -> Option<(Plan, Rate)> {
-        plans
-            .into_iter()
-            .filter(|plan| plan.validate().is_ok())
-            .find_map(|plan| {
-                let mut rate = self.rate(&plan);
-                while rate.reaches(target).is_none() {
-                    rate = self.run(&plan)?;
-                }
-                rate.reaches(target)?.then_some((plan, rate))
-            })
+    pub fn tally(&self, plan: &Plan) -> Tally {
+        let known = self.tried.iter().find(|(tried, _)| tried == plan);
+        known.map(|(_, tally)| tally.clone()).unwrap_or_default()
     }
 
-    fn rate(&self, plan: &Plan) -> Rate {
-        self.tried
+    fn tally_mut(&mut self, plan: Plan) -> &mut Tally {
+        let place = self
+            .tried
             .iter()
-            .find(|(it, _)| it == plan)
-            .map_or_else(Rate::default, |(_, rate)| *rate)
+            .position(|(tried, _)| *tried == plan)
+            .unwrap_or_else(|| {
+                self.tried.push((plan, Tally::default()));
+                self.tried.len() - 1
+            });
+        &mut self.tried[place].1
     }
 
-    /// Runs a plan and returns its rate so far, or `None` once the search is over.
-    fn run(&mut self, plan: &Plan) -> Option<Rate> {
-        let runs = if self.is_over {
-            None
-        } else {
-            (self.trial)(plan)
-        };
-        self.is_over = runs.is_none();
-        let mut rate = self.rate(plan);
-        runs?
-            .into_iter()
-            .for_each(|has_failed| rate.add(has_failed));
-        self.tried.retain(|(it, _)| it != plan);
-        self.tried.push((plan.clone(), rate));
-        Some(rate)
+    fn reaches(&self, plan: &Plan, target: f64) -> Option<bool> {
+        let rate = self.tally(plan).rate;
+        match plan.deterministic {
+            Some(_) => (rate.failed > 0 || rate.runs >= SEEDS_MAX).then_some(rate.failed > 0),
+            None => rate.reaches(target),
+        }
     }
+
+    /// Counts one more run, or returns `None` if the time is over.
+    pub fn run(&mut self, wanted: &[&Plan], percent: u64) -> Option<()> {
+        let next = self.trials.next(wanted, percent);
+        self.is_complete &= next.is_some();
+        next.map(|(plan, shown)| self.tally_mut(plan).add(shown))
+    }
+}
+
+/// Returns the file of a plan that reproduces a failure at a measured rate, or any violation.
+pub(crate) fn plan_file(
+    plan: &Plan,
+    failure: Option<&Fingerprint>,
+    Rate { failed, runs }: Rate,
+    note: &str,
+) -> String {
+    let title = failure.map_or("any violation".to_owned(), ToString::to_string);
+    let reproduces = failure.cloned().map(|failure| Reproduces {
+        failure,
+        failed,
+        runs,
+    });
+    let plan = Plan {
+        reproduces,
+        ..plan.clone()
+    };
+    format!(
+        "# {}\n# {}\n{}",
+        one_line(&title),
+        one_line(note),
+        plan.to_short_toml()
+    )
 }

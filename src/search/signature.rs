@@ -1,16 +1,16 @@
-//! The identity of a failure, which is the same for every seed and every night.
+//! The released name of a failure, for `failures` in JSON and for JUnit. One bug has many.
 
 use std::fmt;
 
-use checkers::analyses::Analysis;
+use checkers::Verdict;
 use checkers::results::Report;
-use checkers::{Pattern, Verdict};
 use histories::History;
 use serde::{Deserialize, Serialize};
 
-use crate::judge::diagnosis::{Scene, UNKNOWN, diagnose};
+use crate::judge::diagnosis::{Cause, Finding, Scene, UNKNOWN};
 use crate::judge::outcome::Outcome;
 use crate::plan::format::Plan;
+use crate::symptom::{Fingerprint, Invariant, SymptomKind};
 
 /// What violations must share to count as one failure.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -39,14 +39,57 @@ impl Signature {
 
     pub(crate) fn new(plan: &Plan, history: &History, report: &Report) -> Self {
         let bare = Signature::unexplained(&plan.system.name, &plan.workload.name);
-        let reported = Scene::new(history, report).reported().map(|it| it.name);
+        let scene = Scene::new(history, report);
+        let site = |kind, findings: &[Finding]| {
+            findings
+                .iter()
+                .find(|finding| finding.symptom.kind == kind)?
+                .symptom
+                .site
+                .clone()
+        };
+        let reported = site(SymptomKind::FailedAssertion, &scene.findings)
+            .or_else(|| site(SymptomKind::Crash, scene.findings.get(..1)?))
+            .or_else(|| site(SymptomKind::FailedTest, &scene.findings));
         Signature {
             pattern: reported.or_else(|| pattern(report)).unwrap_or(bare.pattern),
-            cause: diagnose(history, report)
-                .first()
-                .map_or(bare.cause, |it| it.name.to_owned()),
+            cause: Cause::of(&scene).map_or(bare.cause, |cause| cause.name.to_owned()),
             ..bare
         }
+    }
+
+    /// Returns what this says about a run that has no diagnosis, since an earlier release stored it.
+    pub(crate) fn fingerprint(&self) -> Fingerprint {
+        use SymptomKind::*;
+        let invariant = match &*self.cause {
+            "forgotten-term" => Some(Invariant::MonotonicTerms),
+            "second-vote" => Some(Invariant::OneVotePerTerm),
+            "two-leaders" => Some(Invariant::OneLeaderPerTerm),
+            "failed-assertion" => Some(Invariant::Asserted(self.pattern.clone())),
+            _ => None,
+        };
+        let (name, anomaly) = self.pattern.split_once(": ").unwrap_or((&self.pattern, ""));
+        let symptom = match (name, &*self.cause) {
+            (_, "crash") => Crash.with_site(&self.pattern),
+            (_, "failed-assertion") => FailedAssertion.with_site(&self.pattern),
+            (_, "failed-test") => FailedTest.with_site(&self.pattern),
+            (_, "failed-write") => RefusedWrite.into(),
+            ("applied twice", _) | (_, "applied-twice") => AppliedTwice.into(),
+            ("stale read" | "positions", "deposed-leader" | "follower-read") => StaleRead.into(),
+            ("stale read" | "order reversed", _) => MissedWrite.into(),
+            ("lost write" | "lost update" | "durability", _) => LostWrite.into(),
+            _ if anomaly == "lost" => LostWrite.into(),
+            ("value out of nowhere", _) => UnwrittenValue.into(),
+            ("not linearizable" | "violation" | "positions", _) => Inconsistent.into(),
+            ("list-append" | "rw-register", _) => Isolation.with_site(anomaly),
+            ("terms", _) => BrokenInvariant.into(),
+            (_, "stuck-replica" | "unfinished-snapshot") => StuckReplica.into(),
+            ("replicas" | "digests", _) => ReplicasDiffer.into(),
+            ("nodes", _) => NodeDown.into(),
+            ("recovery" | "liveness" | "availability", _) => NoProgress.into(),
+            _ => Anomaly.with_site(&self.pattern),
+        };
+        Fingerprint { symptom, invariant }
     }
 
     pub(crate) fn unexplained(system: &str, workload: &str) -> Self {
@@ -82,21 +125,6 @@ fn pattern(report: &Report) -> Option<String> {
             None => check.name.to_owned(),
         },
     )
-}
-
-/// Returns whether the violation shows a log that lacks an update. Which of its signs stops a run
-/// is chance.
-pub(crate) fn misses_update(report: &Report) -> bool {
-    match &report.counterexample {
-        Some(found) => matches!(
-            found.pattern,
-            Some(Pattern::StaleRead | Pattern::LostWrite | Pattern::LostUpdate)
-        ),
-        None => report.leading().is_some_and(|check| {
-            let mut anomalies = check.findings.iter().flat_map(|it| &it.anomalies);
-            check.name == Analysis::Positions.as_str() && anomalies.any(|it| it.is_violation)
-        }),
-    }
 }
 
 impl fmt::Display for Signature {

@@ -1,4 +1,4 @@
-//! The nights of a store, and each failure's history over them.
+//! The nights of a store, and each problem's history over them.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -9,9 +9,8 @@ use maud::{Markup, html};
 use super::listing::url;
 use crate::report::html::badge;
 use crate::search::campaign::page::{self, minute, outcome};
-use crate::search::campaign::{Failure, Summary, night};
+use crate::search::campaign::{Problem, Summary, night};
 use crate::search::merge::join;
-use crate::search::signature::Signature;
 use crate::store::catalog::Entry;
 
 /// How many of the latest nights are shown. The list of campaigns has all.
@@ -78,13 +77,13 @@ impl<'a> Nights<'a> {
         url(self.store, if report.is_file() { &report } else { run })
     }
 
-    /// Renders the nights, and the failures that pass the filters.
+    /// Renders the nights, and the problems that pass the filters.
     pub fn overview(&self, filters: &[(&str, &str)]) -> Markup {
         let mut seen = BTreeSet::new();
-        let mut failures = Vec::from_iter(self.nights.iter().flat_map(|it| &it.failures));
-        // The newest night that knows a failure gives its status.
-        failures.retain(|it| seen.insert(&it.signature) && passes(&it.signature, filters));
-        failures.sort_by_key(|it| (&it.signature.system, !it.is_seen(), it.known));
+        let mut problems = Vec::from_iter(self.nights.iter().flat_map(|night| &night.groups));
+        // The newest night that knows a problem gives its status.
+        problems.retain(|problem| seen.insert(&problem.id) && passes(problem, filters));
+        problems.sort_by_key(|problem| (&problem.system, problem.status));
         html! {
             @if !self.nights.is_empty() {
                 section #nights .wide {
@@ -93,7 +92,7 @@ impl<'a> Nights<'a> {
                         thead { tr { @for name in ["verdict", "began (UTC)", "under test", "runs", "result"] { th { (name) } } } }
                         @for night in &self.nights {
                             tr {
-                                td { (badge(night.verdict.as_str())) }
+                                td { (badge(night.status())) }
                                 td.nowrap { a href=(query(night)) { (minute(&night.began)) } }
                                 td { (night.versions()) }
                                 td { (night.runs.len()) }
@@ -103,10 +102,10 @@ impl<'a> Nights<'a> {
                     }
                 }
             }
-            @if !failures.is_empty() {
+            @if !problems.is_empty() {
                 section #history .wide {
-                    h2 { "Failures over the nights" }
-                    @for of_system in failures.chunk_by(|one, other| one.signature.system == other.signature.system) {
+                    h2 { "Problems over the nights" }
+                    @for of_system in problems.chunk_by(|one, other| one.system == other.system) {
                         (self.histories(of_system))
                     }
                     p.muted { "The runs that showed it, with a link to an example. 0: none did. –: its workload was not run." }
@@ -115,9 +114,9 @@ impl<'a> Nights<'a> {
         }
     }
 
-    /// Renders the failures of one system, with a column for each night that ran it.
-    fn histories(&self, failures: &[&Failure]) -> Markup {
-        let system = &failures[0].signature.system;
+    /// Renders the problems of one system, with a column for each night that ran it.
+    fn histories(&self, problems: &[&Problem]) -> Markup {
+        let system = &problems[0].system;
         let nights = self
             .nights
             .iter()
@@ -127,56 +126,70 @@ impl<'a> Nights<'a> {
             h3 { (system) }
             table.history.narrow {
                 thead { tr {
-                    @for name in ["status", "failure", "first night"] { th { (name) } }
+                    @for name in ["status", "problem", "first night"] { th { (name) } }
                     @for night in &nights {
                         th.number title=(night.versions()) {
                             a href=(query(night)) { (minute(&night.began).get(5..).unwrap_or("?")) }
                         }
                     }
                 } }
-                @for failure in failures { (self.history(failure, &nights)) }
+                @for problem in problems { (self.history(problem, &nights)) }
             }
         }
     }
 
-    fn history(&self, failure: &Failure, nights: &[&Summary]) -> Markup {
-        let signature = &failure.signature;
+    fn history(&self, problem: &Problem, nights: &[&Summary]) -> Markup {
         let sighting = |night: &Summary| {
             let seen = night
-                .failures
+                .groups
                 .iter()
-                .find(|it| it.signature == *signature && it.is_seen());
+                .find(|other| other.id == problem.id && other.is_seen());
             html! {
                 @match seen.map(|it| (it.rate, &it.folder)) {
                     Some((rate, Some(run))) => { td.number.seen { a href=(self.link(run)) { (rate) } } }
                     Some((rate, None)) => { td.number.seen { (rate) } }
-                    None if tests(night, signature) => { td.number { "0" } }
+                    None if tests(night, problem) => { td.number { "0" } }
                     None => { td.number.muted { "–" } }
                 }
             }
         };
         html! {
             tr {
-                td { (badge(failure.status())) }
-                td.failure { strong { (signature) } " " span.muted { (signature.workload) } }
-                td.nowrap { (failure.since) }
+                td { (badge(problem.status.into())) }
+                td.failure { strong { (problem.title) } }
+                td.nowrap { (problem.since) }
                 @for night in nights { (sighting(night)) }
             }
         }
     }
 }
 
-/// Returns whether a night ran the system and the workload of a failure.
-fn tests(night: &Summary, signature: &Signature) -> bool {
-    let mut runs = night.runs.iter();
-    runs.any(|run| run.system == signature.system && run.workload == signature.workload)
+/// Returns whether a night ran the system and a workload of a problem.
+fn tests(night: &Summary, problem: &Problem) -> bool {
+    let has_shown = |workload| {
+        problem.signatures.is_empty()
+            || problem
+                .signatures
+                .iter()
+                .any(|signature| signature.workload == workload)
+    };
+    night
+        .runs
+        .iter()
+        .any(|run| run.system == problem.system && has_shown(run.workload.as_str()))
 }
 
-fn passes(signature: &Signature, filters: &[(&str, &str)]) -> bool {
+fn passes(problem: &Problem, filters: &[(&str, &str)]) -> bool {
     filters.iter().all(|(name, wanted)| match *name {
-        "cause" => signature.cause == *wanted,
-        "system" => signature.system == *wanted,
-        "workload" => signature.workload == *wanted,
+        "cause" => problem
+            .signatures
+            .iter()
+            .any(|signature| signature.cause == *wanted),
+        "system" => problem.system == *wanted,
+        "workload" => problem
+            .signatures
+            .iter()
+            .any(|signature| signature.workload == *wanted),
         _ => true,
     })
 }

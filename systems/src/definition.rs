@@ -128,6 +128,9 @@ of_each_group {
     /// The crashes that are no violation.
     #[serde(default, skip_serializing_if = "is_default")]
     pub crashes: Crashes,
+    /// The violations that the system's own documentation describes. A verdict cites them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub documented: Vec<Documented>,
     /// The log lines that tell of roles, votes and snapshots.
     #[serde(default, skip_serializing_if = "is_default")]
     pub events: Events,
@@ -391,6 +394,29 @@ impl Logs {
         };
         any(&self.failures) && !any(&self.except)
     }
+}
+
+/// A violation that the system's documentation describes. The run stays invalid.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Documented {
+    /// The symptoms that it has, such as `stale-read`.
+    pub symptoms: Vec<String>,
+    /// What the documentation says, as a sentence.
+    pub behaviour: String,
+    /// Where it says so.
+    pub source: String,
+    /// The setting that changes it, as a sentence.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub remedy: Option<String>,
+    /// It does not apply if the run sets one of these system or client options to another value.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub defaults: BTreeMap<String, String>,
+    /// Whether it applies only after a fault or a change of leader.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub after_failure: bool,
 }
 
 /// The crashes of nodes.

@@ -47,6 +47,7 @@ mod nights;
 mod obligations;
 mod online;
 mod pages;
+mod problems;
 mod processes;
 mod records;
 mod released;

@@ -24,10 +24,11 @@ data = Path(shared if is_member and flaw != "never-replicates" else "own").resol
 data.mkdir(exist_ok=True)
 lock = threading.Lock()
 status_requests = itertools.count()
+reads = itertools.count()
 
 
 def load():
-    if flaw == "loses-all":
+    if flaw.endswith("loses-all"):
         for file in data.iterdir():
             file.unlink()
     if flaw == "cannot-start" or (flaw == "crashes-once" and life == 1):
@@ -70,6 +71,8 @@ def answer(path, value):
             (data / "new").write_bytes(value)
             (data / "new").rename(file)
         return 200, ""
+    if flaw.startswith("stale-reads") and life == 0 and file.exists() and next(reads) % 5 == 4:
+        return 404, "no such key"
     if flaw == "answers-no-reads" and life > 0:
         return 500, "cannot read"
     return (200, file.read_text()) if file.exists() else (404, "no such key")

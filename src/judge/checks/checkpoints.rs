@@ -11,7 +11,7 @@ use crate::judge::record::Record;
 use crate::notes::watch::Checkpoint;
 use crate::units::{amount, seconds};
 
-const NAME: &str = "checkpoints";
+pub(crate) const NAME: &str = "checkpoints";
 
 pub(super) const CHECK: Checker = Checker {
     name: NAME,

@@ -17,6 +17,7 @@ use crate::judge::record::Record;
 use crate::notes::events::{LogEvents, Logged, Step, leaderships};
 use crate::notes::groups::{Group, Groups};
 use crate::notes::roles::{Role, RoleChange, Roles};
+use crate::symptom::Invariant;
 use crate::units::{amount, seconds};
 
 pub(crate) const NAME: &str = "terms";
@@ -160,8 +161,8 @@ pub(crate) fn explains(fault: &FaultSpan, breach: &Breach) -> bool {
 }
 
 /// A report of a node that contradicts an earlier one.
-#[derive(PartialEq)]
 pub(crate) struct Breach {
+    pub invariant: Invariant,
     /// The time of the earlier report.
     pub since_ns: u64,
     pub at_ns: u64,
@@ -201,7 +202,7 @@ fn loading(record: &Record<'_>, roles: &Roles) -> Option<String> {
 }
 
 /// Finds nodes whose term decreased.
-pub(crate) fn forgotten(said: &[Role]) -> Vec<Breach> {
+fn forgotten(said: &[Role]) -> Vec<Breach> {
     // Per node: the persisted term, the last reported term, and when that was first reported.
     let mut known: BTreeMap<&str, (u64, u64, u64)> = BTreeMap::new();
     let mut findings = Vec::new();
@@ -220,6 +221,7 @@ pub(crate) fn forgotten(said: &[Role]) -> Vec<Breach> {
                 seconds(role.at_ns)
             );
             findings.push(Breach {
+                invariant: Invariant::MonotonicTerms,
                 since_ns: *since_ns,
                 at_ns: role.at_ns,
                 term,
@@ -236,7 +238,7 @@ pub(crate) fn forgotten(said: &[Role]) -> Vec<Breach> {
 }
 
 /// Finds terms with more than one leader.
-pub(crate) fn shared(said: &[Role]) -> Vec<Breach> {
+fn shared(said: &[Role]) -> Vec<Breach> {
     let mut led: BTreeMap<u64, Vec<&Role>> = BTreeMap::new();
     for role in said.iter().filter(|role| role.leads) {
         let Some(term) = role.term else { continue };
@@ -250,6 +252,7 @@ pub(crate) fn shared(said: &[Role]) -> Vec<Breach> {
         let count = amount(nodes.len() as u64, "leader");
         let names: Vec<&str> = nodes.iter().map(|role| &*role.node).collect();
         Breach {
+            invariant: Invariant::OneLeaderPerTerm,
             since_ns: nodes[0].at_ns,
             at_ns: nodes[1].at_ns,
             term,
@@ -276,6 +279,7 @@ fn went_back(said: &[Role]) -> Option<Breach> {
     let earlier = said.iter().filter(|role| role.leads);
     let latest = earlier.max_by_key(|role| role.term)?;
     (latest.term > Some(term)).then(|| Breach {
+        invariant: Invariant::MonotonicTerms,
         since_ns: latest.at_ns,
         at_ns: leader.at_ns,
         term,

@@ -1,88 +1,47 @@
-//! The facts around a violation: its operations, the roles of their nodes, and the faults.
+//! The facts around a violation: the roles of the nodes, their logged events, and the faults.
 
-use checkers::results::{Anomaly, Check, Report};
-use checkers::{Pattern, Verdict};
-use histories::{Event, FaultSpan, History, Operation, Outcome};
+use checkers::Verdict;
+use checkers::results::{Anomaly, Check, Concern, Report};
+use faults::kinds::Kind;
+use histories::{Event, FaultSpan, History, Operation};
 
-use super::onset::{AFTERMATH_NS, Onset};
-use super::repeats::elements;
-use crate::judge::failed_writes::written;
-use crate::judge::words::describe_operation;
+use super::finding::{self, Finding};
+use super::story;
+use crate::judge::checks::{digests, replicas};
+use crate::notes::Note;
 use crate::notes::events::Step;
-use crate::notes::groups::Group;
 use crate::notes::roles::{Role, Roles};
-use crate::terminal::shortened;
-use crate::units::{listed, seconds, span};
+use crate::notes::watch::Checkpoint;
+use crate::symptom::Responder;
 
 /// Roles are polled, so a change is recorded up to this long after it happened.
 pub(super) const ROLE_LAG_NS: u64 = 250_000_000;
-/// The anomaly of an answer from an older log position.
-const WENT_BACK: &str = "went back";
-const FAULTS_NAMED_MAX: usize = 4;
-const OPERATION_COLUMNS_MAX: usize = 48;
+/// How much a picture shows of the time before a violation began.
+const PRELUDE_NS: u64 = 1_000_000_000;
 
-/// A violation and its surroundings.
+/// The violations of a history, and their surroundings.
 pub(crate) struct Scene<'a> {
     pub history: &'a History,
     pub report: &'a Report,
     /// The events of faults and notes.
     pub(super) nemesis: Vec<Event>,
-    pub(super) onset: Option<Onset>,
     pub roles: Roles,
     /// What the nodes logged.
-    pub steps: Vec<Step>,
+    pub(super) steps: Vec<Step>,
     /// The faults that were injected and not shown to be without effect.
     pub faults: Vec<FaultSpan>,
-    pub pattern: Option<Pattern>,
-    /// The operations that contradict each other. Some violations have none.
-    pub operations: Vec<Operation>,
-    /// The acknowledged operation that cannot be placed.
-    pub culprit: Option<Operation>,
-    /// The acknowledged operation that the culprit should have seen.
-    pub missed: Option<Operation>,
-    /// The anomaly that the operations are from, unless they are from the counterexample.
-    anomaly: Option<&'a Anomaly>,
+    /// What the violated checks found. The first heads the diagnosis.
+    pub findings: Vec<Finding>,
 }
 
 impl<'a> Scene<'a> {
-    /// Returns the scene of the counterexample, or else of the first anomaly.
     pub fn new(history: &'a History, report: &'a Report) -> Self {
-        let anomaly = anomalies(report)
-            .next()
-            .filter(|_| report.counterexample.is_none());
-        Scene::of(history, report, anomaly)
-    }
-
-    /// Returns the scenes of answers from an older log position. Unlike a counterexample, each shows
-    /// which answer was the wrong one.
-    pub fn of_positions(history: &'a History, report: &'a Report) -> impl Iterator<Item = Self> {
-        anomalies(report)
-            .filter(|it| it.kind == WENT_BACK)
-            .map(|it| Scene::of(history, report, Some(it)))
-    }
-
-    fn of(history: &'a History, report: &'a Report, anomaly: Option<&'a Anomaly>) -> Self {
-        let counterexample = report.counterexample.as_ref().filter(|_| anomaly.is_none());
-        let operations = match counterexample {
-            Some(found) => found.core.iter().map(|it| it.operation.clone()).collect(),
-            None => anomaly.map_or_else(Vec::new, |it| witnesses(history, it)),
-        };
-        let culprit = counterexample.map_or(operations.len().saturating_sub(1), |it| it.culprit);
-        let culprit = operations
-            .get(culprit)
-            .filter(|it| it.outcome == Outcome::Ok)
-            .cloned();
-        let pattern = counterexample.and_then(|it| it.pattern);
-        let missed = culprit.as_ref().and_then(|culprit| {
-            let rival = operations
-                .iter()
-                .rfind(|it| it.f == culprit.f && it.outcome == Outcome::Ok && *it != culprit);
-            rival
-                .filter(|_| pattern == Some(Pattern::LostUpdate))
-                .or_else(|| predecessor(&operations, culprit))
-        });
         let mut faults = history.faults();
-        faults.retain(|fault| fault.inject.is_some() && fault.effective != Some(false));
+        // A power loss that took no data has still killed its nodes.
+        faults.retain(|fault| {
+            fault.inject.is_some()
+                && (fault.effective != Some(false) || is(fault, |kind| kind == Kind::PowerLoss))
+        });
         let nemesis: Vec<Event> = history.events.nemesis().collect();
         let mut scene = Scene {
             history,
@@ -90,211 +49,154 @@ impl<'a> Scene<'a> {
             roles: Roles::among(&nemesis),
             steps: Step::all(&nemesis),
             nemesis,
-            onset: None,
             faults,
-            pattern,
-            missed: missed.cloned(),
-            culprit,
-            operations,
-            anomaly,
+            findings: Vec::new(),
         };
-        scene.onset = Onset::of(&scene);
+        scene.findings = finding::all(&scene);
         scene
     }
 
     /// Returns the check of this name if it found a violation.
-    pub fn violated(&self, name: &str) -> Option<&Check> {
-        self.report
-            .checks
-            .iter()
-            .find(|check| check.name == name && check.verdict == Verdict::Invalid)
+    pub(super) fn violated(&self, name: &str) -> Option<&Check> {
+        let mut checks = self.report.checks.iter();
+        checks.find(|check| check.name == name && check.verdict == Verdict::Invalid)
     }
 
-    /// Returns the missed operation and the culprit of a history that is not linearizable.
-    pub fn pair(&self) -> Option<(&Operation, &Operation)> {
-        self.outdated().filter(|_| self.anomaly.is_none())
-    }
-
-    /// Like `pair`, but also for an answer from an older log position, whatever its value.
-    pub fn outdated(&self) -> Option<(&Operation, &Operation)> {
-        let pair = self.missed.as_ref().zip(self.culprit.as_ref());
-        pair.filter(|_| self.anomaly.is_none_or(|it| it.kind == WENT_BACK))
+    /// Returns whether the values or the replicas are wrong, whatever positions were reported.
+    pub(super) fn is_data_wrong(&self) -> bool {
+        let differ = |name| {
+            self.violated(name)
+                .is_some_and(|check| check.concern() != Concern::Liveness)
+        };
+        self.report.counterexample.is_some() || differ(replicas::NAME) || differ(digests::NAME)
     }
 
     /// Returns when the violation showed, or the end of the history.
     pub fn time_ns(&self) -> u64 {
-        let shown = (self.culprit.as_ref().map(end_ns)).or(self.onset.as_ref().map(|it| it.to_ns));
-        shown.unwrap_or(self.end_ns())
+        self.findings
+            .first()
+            .map_or(self.end_ns(), |finding| finding.at_ns)
     }
 
-    /// Returns the time from the last sign that all was well until the violation showed. If the
-    /// evidence does not tell, that is the whole history.
+    /// Returns the time from just before the violation began until it showed.
     pub fn span_ns(&self) -> [u64; 2] {
-        (self.onset.as_ref()).map_or([0, self.end_ns()], |it| [it.from_ns, it.to_ns])
+        let began_ns = self.findings.first().map_or(0, |finding| finding.focus_ns);
+        [began_ns.saturating_sub(PRELUDE_NS), self.time_ns()]
+    }
+
+    /// Returns the faults that touched the nodes of the violation while it came about.
+    pub fn faults_of_story(&self) -> Vec<&FaultSpan> {
+        self.findings
+            .first()
+            .map_or_else(Vec::new, |finding| story::faults(self, finding))
     }
 
     pub(super) fn end_ns(&self) -> u64 {
         self.history.events.times_ns().last().copied().unwrap_or(0)
     }
 
-    /// Returns the role in which a node answered an operation.
-    ///
-    /// A node that is seen to lead just afterwards is taken to have led already.
-    pub fn role(&self, operation: &Operation) -> Option<&Role> {
-        let (node, time_ns) = (operation.node.as_deref()?, end_ns(operation));
-        let mut said = self
-            .roles
-            .said
-            .iter()
-            .filter(|role| role.node == node && role.answers);
-        let elected = said.clone().find(|role| {
-            role.leads && (time_ns..time_ns.saturating_add(ROLE_LAG_NS)).contains(&role.at_ns)
+    /// Returns when a checkpoint last found the cluster healthy before this time, or 0.
+    pub(super) fn healthy_ns(&self, before_ns: u64) -> u64 {
+        let passed = Checkpoint::all(&self.nemesis).filter(|noted| {
+            noted.time_ns < before_ns
+                && noted
+                    .note
+                    .as_ref()
+                    .is_ok_and(|checkpoint| checkpoint.problem.is_none())
         });
-        let when_invoked = said
-            .clone()
-            .rfind(|role| role.at_ns <= operation.invoked.time_ns)
-            .filter(|role| role.leads);
-        let last = said.rfind(|role| role.at_ns <= time_ns);
-        elected
-            .or(last.filter(|role| role.leads))
-            .or(when_invoked)
+        passed.last().map_or(0, |noted| noted.time_ns)
+    }
+
+    /// Returns the role in which a node answered an operation, as far as the polls tell.
+    pub(super) fn role(&self, operation: &Operation) -> Option<&Role> {
+        let (node, time_ns) = (operation.node.as_deref()?, end_ns(operation));
+        let said = || {
+            self.roles
+                .said
+                .iter()
+                .filter(|role| role.node == node && role.answers)
+        };
+        let as_of = |at_ns: u64| {
+            let role = said().rfind(|role| role.at_ns <= at_ns)?;
+            (!role.leads || !self.was_restarted(node, role.at_ns, operation.invoked.time_ns))
+                .then_some(role)
+        };
+        let soon = time_ns..time_ns.saturating_add(ROLE_LAG_NS);
+        let next = said().find(|role| role.leads && soon.contains(&role.at_ns));
+        // The log tells more exactly than a poll whether the node had won by then.
+        let next = next.filter(|role| {
+            !self.steps.iter().any(|step| {
+                (&*step.logged.node, step.logged.term) == (node, role.term)
+                    && step.logged.event == faults::schedule::Event::Leader
+                    && (time_ns..=role.at_ns).contains(&step.earliest_ns())
+            })
+        });
+        let last = as_of(time_ns);
+        let candidates = [last, as_of(operation.invoked.time_ns), next];
+        candidates
+            .into_iter()
+            .flatten()
+            .find(|role| role.leads)
             .or(last)
     }
 
-    /// Returns the faults of these kinds that were in force at some time in this range, the latest first.
-    pub fn faults_within(
+    /// Like `role`, and tells a leader that had a successor from one that had none.
+    pub fn responder(&self, operation: &Operation) -> Option<Responder> {
+        let own = self.role(operation)?;
+        let succeeds = |node: &String, term: Option<u64>, at_ns: u64| {
+            *node != own.node
+                && at_ns <= end_ns(operation)
+                && term
+                    .zip(own.term)
+                    .map_or(at_ns > own.at_ns, |(new, old)| new > old)
+        };
+        let has_successor = || {
+            (self.roles.said.iter())
+                .any(|role| role.leads && succeeds(&role.node, role.term, role.at_ns))
+                || (self.roles.leaders.iter()).any(|leader| {
+                    leader
+                        .node
+                        .iter()
+                        .any(|node| succeeds(node, leader.term, leader.at_ns))
+                })
+        };
+        Some(match own.leads {
+            false => Responder::Follower,
+            true if has_successor() => Responder::DeposedLeader,
+            true => Responder::Leader,
+        })
+    }
+
+    /// Returns whether a fault that ends the node was in force in this time.
+    pub(super) fn may_have_ended(&self, node: &str, from_ns: u64, to_ns: u64) -> bool {
+        self.faults_within(from_ns, to_ns)
+            .any(|fault| hits(fault, node) && is(fault, Kind::ends_nodes))
+    }
+
+    /// Returns whether such a fault was also healed in this time.
+    pub(super) fn was_restarted(&self, node: &str, from_ns: u64, to_ns: u64) -> bool {
+        self.faults_within(from_ns, to_ns).any(|fault| {
+            hits(fault, node)
+                && is(fault, Kind::ends_nodes)
+                && fault.heal.is_some_and(|heal| heal.time_ns <= to_ns)
+        })
+    }
+
+    /// Returns the faults that were in force at some time in this range.
+    pub(super) fn faults_within(
         &self,
-        is_wanted: fn(faults::kinds::Kind) -> bool,
         from_ns: u64,
         to_ns: u64,
-    ) -> Vec<&FaultSpan> {
-        let overlaps = |fault: &&FaultSpan| {
+    ) -> impl DoubleEndedIterator<Item = &FaultSpan> {
+        self.faults.iter().filter(move |fault| {
             begin_ns(fault) <= to_ns && fault.heal.is_none_or(|heal| heal.time_ns >= from_ns)
-        };
-        self.faults
-            .iter()
-            .rev()
-            .filter(overlaps)
-            .filter(|fault| fault.kind.parse().is_ok_and(is_wanted))
-            .collect()
-    }
-
-    /// Describes the two answers that do not fit together.
-    pub fn contradiction(&self) -> Option<String> {
-        // A cycle of transactions does not fit into a sentence.
-        let culprit = self.culprit.as_ref().filter(|it| &*it.f != "txn")?;
-        let answer = |operation: &Operation| {
-            let node = operation.node.as_deref().unwrap_or("a node");
-            let role = self.role(operation).map_or_else(String::new, |role| {
-                let part = if role.leads { "leader" } else { "follower" };
-                role.term.map_or_else(
-                    || format!(" ({part})"),
-                    |term| format!(" ({part}, term {term})"),
-                )
-            });
-            format!(
-                "{node}{role} answered {}",
-                shortened(&describe_operation(operation), OPERATION_COLUMNS_MAX)
-            )
-        };
-        Some(match &self.missed {
-            Some(missed) => match end_ns(culprit).checked_sub(end_ns(missed)) {
-                Some(later_ns) => format!(
-                    "{}; {} later, {}",
-                    answer(missed),
-                    span(later_ns),
-                    answer(culprit)
-                ),
-                None => format!("{}, and {}", answer(missed), answer(culprit)),
-            },
-            None => answer(culprit),
         })
     }
 
-    /// Relates the violation to the faults in force, or else to the last one that ended, of those that
-    /// can have had a part in it.
-    pub fn nearest_fault(&self) -> Option<String> {
-        self.fault_near(self.time_ns(), self.onset.as_ref()?)
-    }
-
-    /// Like `nearest_fault`, for something that showed at this time and has this onset.
-    pub(super) fn fault_near(&self, time_ns: u64, onset: &Onset) -> Option<String> {
-        let ended_ns =
-            |fault: &FaultSpan| fault.heal.map_or(time_ns, |heal| heal.time_ns.min(time_ns));
-        let faults = self
-            .faults
-            .iter()
-            .filter(|fault| begin_ns(fault) <= time_ns && onset.concerns(fault));
-        let fault = faults.clone().max_by_key(|fault| ended_ns(fault))?;
-        // A single operation has no beginning that would rule out any fault.
-        if self.operations.len() == 1 && time_ns - ended_ns(fault) > AFTERMATH_NS {
-            return None;
-        }
-        Some(match time_ns - ended_ns(fault) {
-            0 => {
-                let in_force = faults.filter(|fault| ended_ns(fault) == time_ns);
-                let names = Vec::from_iter(in_force.map(|fault| self.name(fault)));
-                format!("It showed during {}", listed(&names, FAULTS_NAMED_MAX))
-            }
-            after_ns => format!(
-                "It showed {} after the end of {}",
-                span(after_ns),
-                self.name(fault)
-            ),
-        })
-    }
-
-    /// Returns `fault 3 (kill of n1, n2 at 4.20 s)`.
-    pub fn name(&self, fault: &FaultSpan) -> String {
-        let targets = match fault.targets.len() {
-            count if count > 1 && count == self.nodes().len() => "all nodes".to_owned(),
-            _ => fault.targets.join(", "),
-        };
-        format!(
-            "fault {} ({} of {targets} at {})",
-            fault.id,
-            fault.kind,
-            seconds(begin_ns(fault))
-        )
-    }
-
-    fn nodes(&self) -> &[String] {
+    pub(super) fn nodes(&self) -> &[String] {
         let run = self.history.header.run.as_ref();
         run.map_or(&[], |run| &run.nodes)
     }
-
-    /// Returns whether these distinct nodes are a majority of some group.
-    pub fn is_majority<'n>(&self, nodes: impl Iterator<Item = &'n str> + Clone) -> bool {
-        Group::all(&self.nemesis).iter().any(|group| {
-            let hit = nodes.clone().filter(|it| group.has(it));
-            hit.count() > group.among(self.nodes()).len() / 2
-        })
-    }
-}
-
-/// Returns the anomalies that are violations.
-fn anomalies(report: &Report) -> impl Iterator<Item = &Anomaly> {
-    let findings = report.checks.iter().filter_map(|it| it.findings.as_ref());
-    findings
-        .flat_map(|it| &it.anomalies)
-        .filter(|it| it.is_violation)
-}
-
-/// Returns the last acknowledged operation before the culprit, or else one that overlaps it. The
-/// update that wrote the culprit's result comes last, since those two do not contradict each other.
-fn predecessor<'a>(operations: &'a [Operation], culprit: &Operation) -> Option<&'a Operation> {
-    let others = operations
-        .iter()
-        .filter(|it| it.outcome == Outcome::Ok && it.invoked != culprit.invoked);
-    let seen = elements(&culprit.output);
-    others.max_by_key(|it| {
-        let is_before = end_ns(it) <= culprit.invoked.time_ns;
-        (
-            is_before,
-            seen.is_empty() || written(it) != seen,
-            end_ns(it),
-        )
-    })
 }
 
 /// Returns the operations of an anomaly, in order of completion.
@@ -320,5 +222,17 @@ pub(super) fn end_ns(operation: &Operation) -> u64 {
 }
 
 pub(super) fn begin_ns(fault: &FaultSpan) -> u64 {
-    fault.begin.or(fault.inject).map_or(0, |it| it.time_ns)
+    fault
+        .begin
+        .or(fault.inject)
+        .map_or(0, |point| point.time_ns)
+}
+
+pub(super) fn hits(fault: &FaultSpan, node: &str) -> bool {
+    fault.targets.iter().any(|target| **target == *node)
+}
+
+/// Returns whether the fault's kind has a property.
+pub(super) fn is(fault: &FaultSpan, property: fn(Kind) -> bool) -> bool {
+    fault.kind.parse().is_ok_and(property)
 }

@@ -1,434 +1,383 @@
-//! Each cause needs its evidence, and is not named without it.
-
 use checkers::models::{ModelKind, ModelOptions};
 use checkers::results::Report;
 use checkers::{Cancel, Limits};
-use histories::{Event, EventType, History, Outcome, Process, RunInfo, Value, edn};
+use histories::{Event, History, Outcome};
+use seeds::{Purpose, Stream};
 
-use super::{Cause, diagnose};
+use super::{Diagnosis, diagnose};
 use crate::judge::judgement::judge;
 use crate::judge::story::Story;
 use crate::plan::criteria::Criteria;
 
-/// Diagnoses a story with one step a second, such as `n1 leads 1; n1 put a; n1 kill; n2 get b`.
-fn causes(story: &str) -> Vec<Cause> {
-    let mut history = History::default();
-    history.header.run = Some(RunInfo {
-        nodes: ["n1", "n2", "n3"].map(String::from).into(),
-        ..RunInfo::default()
-    });
-    for (second, step) in (0..).zip(story.split("; ")) {
+/// Builds a run from steps such as `n1 leads 2; n1 write 1; n1 kill; n2 read 1`. A step that is none
+/// of these short forms is one of a [`Story`]. Each takes a second.
+pub fn history(workload: &str, steps: &str) -> History {
+    let mut told = String::new();
+    for (id, step) in steps.split("; ").enumerate() {
         let mut words = step.splitn(3, ' ');
-        let [node, verb, argument] = [(); 3].map(|()| words.next().unwrap_or("nil"));
-        let mut push = |process, kind, f: &str, value| {
-            let index = history.events.len() as u64;
-            let (time_ns, key, node) = (
-                second * 1_000_000_000 + index,
-                Some("k".into()),
-                Some(node.into()),
-            );
-            history.events.push(Event {
-                index,
-                time_ns,
-                process,
-                kind,
-                f: f.into(),
-                key,
-                value,
-                node,
-                error: None,
-                path: Vec::new(),
-            });
+        let [node, verb, rest] = [(); 3].map(|()| words.next().unwrap_or_default());
+        let logged =
+            |event: &str| format!("logged {{:node :{node} :event :{event} :term 5 :age_ms 1}}");
+        let lines = match verb {
+            "leads" | "follows" => format!(
+                "role {{:node :{node} :leads {} :term {rest} :term_is_kept true}}",
+                verb == "leads"
+            ),
+            "read" | "get" => format!("{node} {verb} nil -> {rest}"),
+            "logs" => logged(rest),
+            "votes" => logged(&format!("vote :candidate :{rest}")),
+            "is-silent" => format!("role {{:node :{node} :silent :refused}}"),
+            "is-down" => format!("nodes {{:problems {{:{node} :refused}}}}"),
+            "differs" => {
+                let [first, second] = [node, rest]
+                    .map(|node| format!("{{:node :{node} :digest :{node} :at_ms {id}100}}"));
+                format!(
+                    "digests {{:samples 2 :compared 1 :conflict {{:position 7 :first {first} :second {second}}}}}"
+                )
+            }
+            "rest" => "replicas {:keys 1 :nodes [:n1 :n2 :n3]}".to_owned(),
+            _ if verb.parse::<faults::kinds::Kind>().is_ok() => ["begin", "inject", "heal"]
+                .map(|phase| {
+                    format!("{verb} {{:id {id} :phase :{phase} :targets [:{node}] {rest}}}")
+                })
+                .join("\n"),
+            _ => step.to_owned(),
         };
-        match verb {
-            "leads" | "follows" => {
-                let role = format!(
-                    r#"{{"node" "{node}" "leads" {} "term" {argument} "term_is_kept" true}}"#,
-                    verb == "leads"
-                );
-                push(
-                    Process::Nemesis,
-                    EventType::Info,
-                    "role",
-                    edn::parse_value(&role).unwrap(),
-                );
-            }
-            "is-down" => {
-                let problems = format!(r#"{{"problems" {{"{node}" "it exited"}}}}"#);
-                push(
-                    Process::Nemesis,
-                    EventType::Info,
-                    "nodes",
-                    edn::parse_value(&problems).unwrap(),
-                );
-            }
-            "put" | "append" | "get" => {
-                let text = Value::from(format!("{argument} "));
-                let (input, output) = if verb == "get" {
-                    (Value::Nil, text)
-                } else {
-                    (text, Value::Nil)
-                };
-                push(Process::Client(0), EventType::Invoke, verb, input);
-                push(Process::Client(0), EventType::Ok, verb, output);
-            }
-            kind => {
-                for (phase, evidence) in [("inject", argument), ("heal", "nil")] {
-                    let fault = format!(
-                        r#"{{"id" {second} "phase" "{phase}" "targets" ["{node}"] "parameters" {{"operation" "fsync"}} "evidence" {{"{node}" {evidence}}}}}"#
-                    );
-                    push(
-                        Process::Nemesis,
-                        EventType::Info,
-                        kind,
-                        edn::parse_value(&fault).unwrap(),
-                    );
-                }
-            }
-        }
+        told += &format!("{lines}\nwait {}\n", 900 - 100 * lines.lines().count());
     }
-    let criteria = Criteria::of_model(ModelOptions::new(ModelKind::Kv));
-    diagnose(
-        &history,
-        &judge(&history, &criteria, &Limits::default(), &Cancel::new())
-            .unwrap()
-            .report,
-    )
+    Story::run("raft-kv", workload, "", &[]).tell(&told)
 }
 
-#[test]
-fn the_first_cause_follows_from_the_evidence() {
-    let rows = [
-        ("n1 get b", None),
-        ("n1 get a", Some("unknown")),
-        ("n2 leads 2; n2 get a", Some("two-leaders")),
-        ("n1 kill; n1 follows 1", Some("forgotten-term")),
-        ("n1 append c; n1 get b c c", Some("applied-twice")),
-        ("n2 leads 3; n2 put c; n1 get b", Some("deposed-leader")),
-        (
-            "n2 leads 3; n2 put c; n1 clock-jump; n1 get b",
-            Some("clock-fault"),
-        ),
-        (
-            "n2 leads 3; n2 put c; n3 clock-jump; n1 get b",
-            Some("deposed-leader"),
-        ),
-        (
-            "n3 member-change; n2 leads 3; n2 get a",
-            Some("member-change"),
-        ),
-        ("n2 follows 2; n2 get a", Some("follower-read")),
-        ("n3 leads 3; n2 follows 3; n2 get a", Some("leader-change")),
-        ("n1 kill; n2 leads 3; n2 get a", Some("leader-change")),
-        (
-            "n1 kill; n3 kill; n2 leads 3; n2 get a",
-            Some("leader-change"),
-        ),
-        ("n1 kill; n1 leads 3; n1 get a", Some("restart")),
-        ("n1 power-loss; n1 leads 3; n1 get a", Some("restart")),
-        (
-            r#"n1 power-loss {"files" {"log" 9}}; n1 leads 3; n1 get a"#,
-            Some("power-loss"),
-        ),
-        ("n1 bit-flip; n1 get z", Some("damaged-data")),
-        ("n2 bit-flip; n1 get z", Some("unknown")),
-    ];
-    for (ending, expected) in rows {
-        let found = causes(&format!("n1 leads 2; n1 put a; n1 put b; {ending}"));
-        assert_eq!(
-            found.first().map(|cause| cause.name),
-            expected,
-            "{ending}: {found:?}"
-        );
-    }
-}
-
-/// Like `causes`. The step `n1 HOLE` is a failed fsync, then a power loss that takes its data.
-fn causes_with_holes(story: &str) -> Vec<Cause> {
-    let steps = story.split("; ").map(|step| match step.strip_suffix(" HOLE") {
-        Some(node) => format!(
-            r#"{node} io-error; {node} power-loss {{"files" {{"log" 9}} "stranded" {{"log" 9}}}}"#
-        ),
-        None => step.to_owned(),
-    });
-    causes(&steps.collect::<Vec<_>>().join("; "))
-}
-
-#[test]
-fn a_failed_fsync_comes_first_if_the_violation_leads_to_it_and_is_absent_otherwise() {
-    let rows = [
-        ("n1 HOLE; n1 leads 3; n1 get a", "failed-fsync"),
-        ("n2 HOLE; n3 leads 3; n3 get a", "failed-fsync"),
-        ("n1 HOLE; n1 follows 1", "failed-fsync"),
-        ("n2 HOLE; n3 leads 2", "failed-fsync"),
-        ("n2 HOLE; n2 is-down", "failed-fsync"),
-        // The power loss took nothing that the failed fsync had stranded.
-        (
-            r#"n1 io-error; n1 power-loss {"files" {"log" 9}}; n1 leads 3; n1 get a"#,
-            "power-loss",
-        ),
-        ("n1 io-error; n1 kill; n1 follows 1", "forgotten-term"),
-        // It hit another node.
-        ("n3 HOLE; n2 follows 2; n2 get a", "follower-read"),
-        ("n3 HOLE; n1 kill; n1 follows 1", "forgotten-term"),
-        ("n3 HOLE; n2 is-down", "node-failure"),
-        ("n2 leads 3; n2 put c; n3 HOLE; n1 get b", "deposed-leader"),
-        // It came too early or too late.
-        ("n2 HOLE; n1 put c; n2 follows 2; n2 get b", "follower-read"),
-        ("n2 follows 2; n2 get a; n2 HOLE", "follower-read"),
-        (
-            "n1 HOLE; n1 leads 3; n1 kill; n1 follows 1",
-            "forgotten-term",
-        ),
-        ("n2 HOLE; n2 get b; n2 is-down", "node-failure"),
-        ("n2 HOLE; n2 leads 3; n3 leads 3", "two-leaders"),
-    ];
-    for (ending, expected) in rows {
-        let found = causes_with_holes(&format!("n1 leads 2; n1 put a; n1 put b; {ending}"));
-        let names: Vec<&str> = found.iter().map(|cause| cause.name).collect();
-        assert_eq!(names[0], expected, "{ending}: {found:?}");
-        assert!(!names[1..].contains(&"failed-fsync"), "{ending}");
-    }
-}
-
-#[test]
-fn a_failed_fsync_is_told_from_the_error_to_its_sequel() {
-    assert_eq!(
-        causes_with_holes("n1 leads 2; n1 put a; n2 HOLE; n2 is-down")[0].to_string(),
-        "Data was lost after a failed fsync. An fsync failed on n2, last in fault 2 (io-error of n2 at \
-         2.00 s). The file stayed in use, but later fsyncs skip the pages that failed. Then fault 3 \
-         (power-loss of n2 at 3.00 s) took 9 bytes of `log` on n2. Afterwards n2 did not serve again."
-    );
-}
-
-/// Judges and diagnoses a register run with the steps of a [`Story`].
-fn told(steps: &str) -> (Report, Vec<Cause>) {
-    let history = Story::run("raft-kv", "register", "", &[]).tell(steps);
-    let criteria = Criteria::of_model(ModelOptions::new(ModelKind::CasRegister));
-    let judged = judge(&history, &criteria, &Limits::default(), &Cancel::new());
-    let report = judged.unwrap().report;
-    let causes = diagnose(&history, &report);
-    (report, causes)
-}
-
-/// The steps of a fault that is healed at once.
-fn fault(id: u64, kind: &str, node: &str, more: &str) -> String {
-    let step = |phase| format!("{kind} {{:id {id} :phase :{phase} :targets [:{node}] {more}}}\n");
-    ["begin", "inject", "heal"].map(step).concat()
-}
-
-fn logged(node: &str, event: &str) -> String {
-    format!("logged {{:node :{node} :event :{event} :term 5 :age_ms 1}}\n")
-}
-
-#[test]
-fn what_the_nodes_report_names_a_cause() {
-    let vote = |candidate| logged("n3", &format!("vote :candidate :{candidate}"));
-    let (first, second) = (
-        vote("a") + &logged("n1", "leader"),
-        vote("b") + &logged("n2", "leader"),
-    );
-    let (begun, installed) = (logged("n1", "snapshot_begun"), |node| {
-        logged(node, "snapshot_installed")
-    });
-    let stuck = "recovery {:limit_ms 9 :took_ms 1}\n\
-                 replicas {:digests {} :positions {:n1 9 :n2 3 :n3 9} :behind [:n2]}"
-        .to_owned();
-    let point = r#":parameters {:moment :before} :evidence {:n2 {:hits 1 :at "rename snap/*"}}"#;
-    let (up, silent) = (
-        "role {:node :n2 :leads false}\n",
-        "role {:node :n2 :silent :refused}\n",
-    );
-    let down = "nodes {:problems {:n2 :refused}}";
-    let rows: [(&[&str], &str); 10] = [
-        (&[&vote("a"), &vote("b")], "A node voted twice in one term"),
-        (
-            &[&first, &fault(1, "kill", "n3", ""), &second],
-            "A node forgot its vote in a restart",
-        ),
-        (&[&first, &logged("n2", "leader")], "Two leaders in term 5"),
-        (&[&begun, &stuck], "A snapshot was begun and never finished"),
-        (
-            &[&begun, &begun, &installed("n3"), &stuck],
-            "A snapshot was begun and never finished",
-        ),
-        (
-            &[&begun, &installed("n3"), &stuck],
-            "A replica stopped catching up",
-        ),
-        (
-            &[&begun, &begun, &installed("n2"), &stuck],
-            "A replica stopped catching up",
-        ),
-        (
-            &[
-                up,
-                &fault(1, "crash-point", "n2", point),
-                silent,
-                &fault(2, "kill", "n2", ""),
-                down,
-            ],
-            "A node did not start again after a crash before `rename snap/*`",
-        ),
-        (
-            &[
-                silent,
-                &fault(1, "kill", "n2", ""),
-                up,
-                "wait 900\n",
-                silent,
-                down,
-            ],
-            "A node failed",
-        ),
-        (
-            &[
-                "digests {:samples 2 :compared 1 :conflict {:position 7 :first {:node :n1 :digest :a \
-               :at_ms 1} :second {:node :n2 :digest :b :at_ms 2}}}",
-            ],
-            "The replicas diverged",
-        ),
-    ];
-    for (steps, title) in rows {
-        let (_, causes) = told(&format!("n1 write 1\n{}", steps.concat()));
-        assert_eq!(causes[0].title, title, "{steps:?}");
-    }
-}
-
-#[test]
-fn a_node_that_does_not_start_again_is_named_with_what_it_lost() {
-    let lost = r#":evidence {:n2 {:lost_names 4
-        :names ["create .probe" "remove .probe" "create member" "create member/wal"]}}"#;
-    let (_, causes) = told(&format!(
-        "n1 write 1\nrole {{:node :n2 :leads false}}\n{}role {{:node :n2 :silent :refused}}\n\
-         nodes {{:problems {{:n2 :refused}}}}",
-        fault(1, "power-loss", "n2", &lost.replace('\n', ""))
-    ));
-    let said = causes[0].to_string();
-    let loss = "It lost `member`, made or renamed, but the parent folder was not synced.";
-    assert!(said.contains(loss), "{said}");
-}
-
-#[test]
-fn a_failed_write_that_was_read_is_a_cause_and_is_listed() {
-    for update in ["write 2", "cas [1 2]"] {
-        let (report, causes) = told(&format!("n1 write 1\nn1 {update} ! busy\nn2 read nil -> 2"));
-        assert_eq!(causes[0].name, "failed-write", "{update}");
-        let found = report.counterexample.unwrap();
-        let outcomes = Vec::from_iter(found.core.iter().map(|it| it.operation.outcome));
-        assert_eq!(
-            (outcomes, found.culprit),
-            (vec![Outcome::Fail, Outcome::Ok], 1)
-        );
-    }
-    // Another write explains the value, which is stale.
-    let (_, causes) = told("n1 write 2\nn1 write 2 ! busy\nn1 write 1\nn1 read nil -> 2");
-    assert_ne!(causes[0].name, "failed-write");
-}
-
-#[test]
-fn only_faults_around_the_violation_are_offered() {
-    let loss = |id| fault(id, "power-loss", "n3", ":evidence {:n3 {:files {:log 9}}}");
-    let offered = |between: &str| {
-        let stale = format!("n1 write 1\nn1 write 2\n{between}n1 read nil -> 1\n");
-        let (report, causes) = told(&format!("{}wait 5000\n{stale}{}", loss(1), loss(3)));
-        let text = format!("{:?} {causes:?}", report.leading().unwrap().details);
-        Vec::from_iter((1..=3).filter(|id| text.contains(&format!("fault {id}"))))
+pub fn report(history: &History) -> Report {
+    let criteria = match &*history.header.run.as_ref().unwrap().workload {
+        "register" => Criteria::of_model(ModelOptions::new(ModelKind::CasRegister)),
+        "kv" => Criteria::of_model(ModelOptions::new(ModelKind::Kv)),
+        other => Criteria::of_run("raft-kv", other, "").unwrap(),
     };
-    assert!(offered("").is_empty());
-    assert_eq!(offered(&loss(2)), [2]);
+    judge(history, &criteria, &Limits::default(), &Cancel::new())
+        .unwrap()
+        .report
+}
+
+fn diagnosis(workload: &str, steps: &str) -> Diagnosis {
+    let history = history(workload, steps);
+    Diagnosis::of(&history, &report(&history)).expect(steps)
+}
+
+fn story(steps: &str) -> Vec<String> {
+    diagnosis("register", steps)
+        .story
+        .into_iter()
+        .map(|line| line.text)
+        .collect()
+}
+
+const START: &str = "n1 leads 2; n2 follows 2; n1 write 1; n1 write 2";
+const STUCK: &str = "recovery {:limit_ms 9 :took_ms 1}; replicas {:digests {} :positions {:n1 9 :n2 3 :n3 9} :behind [:n2]}";
+
+/// What follows `START`, its fingerprint, and its released name.
+const CASES: &[(&str, &str, &str)] = &[
+    (
+        "n2 read 1; n2 read 2",
+        "stale read at a follower",
+        "follower-read",
+    ),
+    ("n2 read 1", "stale read at a follower", "follower-read"),
+    (
+        "n1 read 1; n1 read 2",
+        "stale read at the leader",
+        "unknown",
+    ),
+    (
+        "n2 leads 3; n2 write 3; n1 read 2",
+        "stale read at a deposed leader",
+        "deposed-leader",
+    ),
+    (
+        "n1 kill; n2 leads 3; n2 read 1; n2 read 2",
+        "stale read at the leader",
+        "leader-change",
+    ),
+    (
+        "n1 kill; n2 leads 3; n2 read 1; n2 write 3",
+        "stale read or lost write",
+        "leader-change",
+    ),
+    (
+        "n1 kill; n2 leads 3; n2 read 1; n2 cas [1 3] -> true",
+        "lost write",
+        "leader-change",
+    ),
+    // The new leader has not been seen to lead yet.
+    (
+        "n1 kill; n2 read 1; all rest; n2 read 1",
+        "lost write",
+        "leader-change",
+    ),
+    (
+        "n1 kill; n1 leads 3; all rest; n1 read 1",
+        "lost write",
+        "restart",
+    ),
+    (
+        "n1 power-loss :evidence {:n1 {:files {:log 9}}}; n1 leads 3; all rest; n1 read 1",
+        "lost write",
+        "power-loss",
+    ),
+    (
+        "n1 power-loss :evidence {:n1 {:files {:log 9} :stranded {:log 9}}}; n1 leads 3; all rest; n1 read 1",
+        "lost write",
+        "failed-fsync",
+    ),
+    (
+        "n1 member-change; n2 leads 3; all rest; n2 read 1",
+        "lost write",
+        "member-change",
+    ),
+    (
+        "n1 cas [2 3] -> true; n1 cas [2 4] -> true",
+        "lost write",
+        "race",
+    ),
+    (
+        "n1 differs n2; n2 read 1",
+        "replicas differ",
+        "diverged-replicas",
+    ),
+    (
+        "n2 bit-flip; n1 differs n2",
+        "replicas differ",
+        "damaged-data",
+    ),
+    (
+        "n2 bit-flip; checkpoint {:took_ms 1}; n1 differs n2",
+        "replicas differ",
+        "diverged-replicas",
+    ),
+    (
+        "n1 write 3 ! busy; n2 read 3",
+        "refused write took effect",
+        "failed-write",
+    ),
+    (
+        "n1 cas [7 3] -> false; n2 read 3",
+        "refused write took effect",
+        "failed-write",
+    ),
+    (
+        "n1 write 1 ! busy; n2 read 1",
+        "stale read at a follower",
+        "follower-read",
+    ),
+    ("n1 read 9", "unwritten value", "unknown"),
+    (
+        "n1 kill; n1 follows 1",
+        "broken invariant: terms never decrease",
+        "forgotten-term",
+    ),
+    (
+        "n2 leads 2; n2 cas [1 3] -> true",
+        "lost write (broken: one leader per term)",
+        "two-leaders",
+    ),
+    (
+        "n2 votes a; n2 votes b",
+        "broken invariant: one vote per term",
+        "second-vote",
+    ),
+    ("n2 kill; n2 is-down", "node down", "failed-restart"),
+    (
+        "n2 kill; n2 follows 2; n2 is-silent; n2 is-down",
+        "node down",
+        "node-failure",
+    ),
+    (STUCK, "stuck replica", "stuck-replica"),
+];
+
+#[test]
+fn the_symptom_says_what_became_of_the_data() {
+    let wrong = CASES.iter().filter_map(|(ending, symptom, name)| {
+        let history = history("register", &format!("{START}; {ending}"));
+        let report = report(&history);
+        let found = Diagnosis::of(&history, &report)
+            .expect(ending)
+            .fingerprint()
+            .to_string();
+        let cause = diagnose(&history, &report)[0].name;
+        ((&*found, cause) != (symptom, name)).then(|| format!("{ending}: {found}, {cause}"))
+    });
+    assert_eq!(Vec::from_iter(wrong), [""; 0]);
 }
 
 #[test]
-fn a_transaction_that_reads_a_key_twice_was_not_applied_twice() {
-    let history = Story::run("raft-kv", "list-append", "", &[]).tell(
-        "n1 txn [[:r :x nil]] -> [[:r :x nil]]
-n1 txn [[:append :x 1]]
-n2 txn [[:r :x nil] [:r :x nil]]",
-    );
-    let criteria = Criteria::of_run("raft-kv", "list-append", "").unwrap();
-    let judged = judge(&history, &criteria, &Limits::default(), &Cancel::new());
+fn irrelevant_events_change_nothing() {
+    const IDLE: &str = "wait 0";
+    let of_bystander = [
+        "n3 pause",
+        "n3 clock-jump",
+        "n3 kill",
+        "n3 bit-flip",
+        "n3 logs snapshot_installed",
+    ];
+    let afterwards = [
+        "n1 kill",
+        "n2 clock-jump",
+        "n2 power-loss",
+        "n1 partition",
+        "n2 logs snapshot_installed",
+    ];
+    let mut stream = Stream::new(1, Purpose::Campaign, 0);
+    for (ending, symptom, _) in CASES.iter().cycle().take(10 * CASES.len()) {
+        let (mut plain, mut noisy) = (Vec::new(), Vec::new());
+        for step in START.split("; ").chain(ending.split("; ")) {
+            // Any node may have held the last copy of a lost write.
+            let noise = Some(*stream.pick(&of_bystander).unwrap())
+                .filter(|noise| !(symptom.contains("lost") && noise.contains("bit-flip")));
+            plain.extend([step, IDLE]);
+            noisy.extend([step, noise.unwrap_or(IDLE)]);
+        }
+        noisy.extend((0..3).map(|_| *stream.pick(&afterwards).unwrap()));
+        // A later violation that is graver heads the report in its place.
+        if !["node down", "stuck replica", "replicas differ"].contains(symptom) {
+            noisy.extend(["n2 follows 9", "n2 kill", "n2 follows 8"]);
+        }
+        let [plain, noisy] = [plain, noisy].map(|steps| steps.join("; "));
+        assert_eq!(
+            diagnosis("register", &plain),
+            diagnosis("register", &noisy),
+            "{noisy}"
+        );
+    }
+}
+
+#[test]
+fn every_workload_gives_a_lost_write_the_same_name() {
+    for (workload, write, read) in [
+        ("register", "write 1", "read nil"),
+        ("kv", r#"append "a ""#, "get nil"),
+        ("set", "add 1", "read []"),
+    ] {
+        let steps =
+            format!("n1 leads 2; n1 {write}; n1 kill; n2 leads 3; n2 {read}; all rest; n2 {read}");
+        assert_eq!(
+            diagnosis(workload, &steps).symptom.to_string(),
+            "lost write",
+            "{workload}"
+        );
+    }
+}
+
+#[test]
+fn an_invariant_counts_only_before_the_symptom_and_on_its_nodes() {
+    for (ending, expected) in [
+        ("n2 kill; n2 follows 1; n2 read 1", true),
+        ("n3 follows 2; n3 kill; n3 follows 1; n2 read 1", false),
+        ("n2 read 1; n2 kill; n2 follows 1", false),
+    ] {
+        assert_eq!(
+            diagnosis("register", &format!("{START}; {ending}"))
+                .invariant
+                .is_some(),
+            expected,
+            "{ending}"
+        );
+    }
+    let forgotten = "n1 write 1; n3 votes a; n1 logs leader; n3 kill; n2 logs leader; n3 votes b";
     assert_eq!(
-        diagnose(&history, &judged.unwrap().report)[0].name,
-        "unknown"
+        diagnosis("register", forgotten).title,
+        "An invariant was broken: one vote per term"
     );
 }
 
-/// The note that n1 and n2 told different digests at this time.
-fn conflict(at_ms: u64) -> String {
-    let sample = |node| format!("{{:node :{node} :digest :{node} :at_ms {at_ms}}}");
-    let (first, second) = (sample("n1"), sample("n2"));
-    format!(
-        "digests {{:samples 2 :compared 1 :conflict {{:position 7 :first {first} :second {second}}}}}\n"
-    )
+#[test]
+fn the_story_follows_the_write() {
+    let loss = "n1 power-loss :evidence {:n1 {:files {:log 9}}}";
+    assert_eq!(
+        story(&format!(
+            "n1 pause; {START}; {loss}; n3 pause; n2 leads 3; n2 read 1; n2 kill; all rest; n2 read 1"
+        )),
+        [
+            r#"n1 (leader, term 2) acknowledges write 2 on key "k""#,
+            "fault 5: power-loss of n1, restarted by 5.30 s; n1 loses 9 bytes of `log`, written and never synced",
+            "n2 is seen to lead term 3",
+            r#"n2 (leader, term 3) answers read → 1 on key "k""#,
+            r#"n2 answers read → 1 on key "k": a final read, without the write"#,
+        ]
+    );
 }
 
 #[test]
-fn damage_explains_a_difference_of_its_node_since_the_last_checkpoint() {
-    for (kind, node, between, expected) in [
-        ("bit-flip", "n2", "", "damaged-data"),
-        ("torn-write", "n1", "", "damaged-data"),
-        ("bit-flip", "n3", "", "diverged-replicas"),
-        ("kill", "n2", "", "diverged-replicas"),
+fn a_long_story_keeps_its_evidence_and_counts_what_it_leaves_out() {
+    let found = diagnosis(
+        "register",
+        &format!("{START}; {}n2 read 1", "n2 pause; ".repeat(20)),
+    );
+    assert!(found.story.len() == 10 && found.story.is_sorted_by_key(|line| line.at_ns));
+    assert!(found.story[0].text.contains("write 2") && found.story[9].text.contains("read"));
+    assert!(found.remarks.concat().contains("leaves out 12 "));
+}
+
+#[test]
+fn a_node_that_does_not_start_again_is_told_with_its_crash_and_its_loss() {
+    for (fault, expected) in [
         (
-            "torn-write",
-            "n1",
-            "checkpoint {:took_ms 1}\n",
-            "diverged-replicas",
+            r#"power-loss :evidence {:n2 {:lost_names 3 :names ["create .probe" "remove .probe" "create member"]}}"#,
+            "n2 loses `member`",
+        ),
+        (
+            r#"crash-point :parameters {:moment :before} :evidence {:n2 {:hits 1 :at "rename snap/*"}}"#,
+            "before `rename snap/*`",
         ),
     ] {
-        let (damage, conflict) = (fault(1, kind, node, ""), conflict(5_000));
-        let (_, causes) = told(&format!(
-            "n1 write 1\n{damage}{between}wait 5000\n{conflict}"
-        ));
-        assert_eq!(causes[0].name, expected, "{kind} of {node} {between}");
+        let told = story(&format!("{START}; n2 {fault}; n2 is-down")).join("\n");
+        assert!(told.contains(expected), "{told}");
     }
 }
 
 #[test]
-fn a_difference_is_told_with_the_fault_of_its_own_time() {
-    let [early, late] = [1, 2].map(|id| fault(id, "pause", "n2", ""));
-    let conflict = conflict(1_000);
-    let steps =
-        format!("n1 write 1\nn1 write 2\n{early}wait 5000\n{late}n2 read nil -> 1\n{conflict}");
-    let said = told(&steps).1[0].to_string();
-    assert!(
-        said.contains("fault 1") && !said.contains("fault 2"),
-        "{said}"
-    );
+fn a_refused_write_that_was_read_is_in_the_proof() {
+    for (update, outcome) in [
+        ("write 2 ! busy", Outcome::Fail),
+        ("cas [1 2] ! busy", Outcome::Fail),
+        ("cas [3 2] -> false", Outcome::Ok),
+    ] {
+        let found = report(&history(
+            "register",
+            &format!("n1 write 1; n1 {update}; n2 read 2"),
+        ))
+        .counterexample
+        .unwrap();
+        let outcomes = Vec::from_iter(found.core.iter().map(|core| core.operation.outcome));
+        assert_eq!((outcomes, found.culprit), (vec![outcome, Outcome::Ok], 1));
+    }
 }
 
 #[test]
-fn an_append_to_two_diverged_replicas_was_not_applied_twice() {
-    let steps = r#"n1 append "a "
-n3 put "p " ? lost
-n1 append "b "
-n1 get nil -> "a b "
-n2 get nil -> "p b "
-"#;
-    for (ending, expected) in [("", "applied-twice"), (&*conflict(1), "diverged-replicas")] {
-        let history = Story::run("raft-kv", "kv", "", &[]).tell(&format!("{steps}{ending}"));
-        let criteria = Criteria::of_model(ModelOptions::new(ModelKind::Kv));
-        let judged = judge(&history, &criteria, &Limits::default(), &Cancel::new());
+fn only_an_update_that_one_replica_has_twice_was_applied_twice() {
+    let diverged = r#"n1 append "a "; n3 put "p " ? lost; n1 append "b "; n1 get "a b "; n2 get "p b "; n1 differs n2"#;
+    for (workload, steps, expected) in [
+        ("kv", r#"n1 append "a "; n1 get "a a ""#, true),
+        ("kv", diverged, false),
+        (
+            "list-append",
+            "n1 txn [[:append :x 1]]; n2 txn [[:r :x nil] [:r :x nil]]",
+            false,
+        ),
+    ] {
         assert_eq!(
-            diagnose(&history, &judged.unwrap().report)[0].name,
-            expected
+            diagnosis(workload, steps).symptom.to_string() == "applied twice",
+            expected,
+            "{steps}"
         );
     }
-}
-
-#[test]
-fn a_mismatched_cas_whose_value_was_read_is_a_failed_write() {
-    let (report, causes) = told("n1 write 1\nn1 cas [3 2] -> false\nn2 read nil -> 2");
-    assert_eq!(causes[0].name, "failed-write");
-    let core = report.counterexample.unwrap().core;
-    assert!(core.iter().map(|it| &*it.operation.f).eq(["cas", "read"]));
 }
 
 #[test]
 fn a_stale_read_is_set_against_the_write_that_it_missed() {
-    let steps = "n1 write 1\nn1 cas [1 2] -> true\nn2 write 3\nn1 read nil -> 2";
-    let mut history = Story::run("raft-kv", "register", "", &[]).tell(steps);
+    let mut history = history(
+        "register",
+        "n1 write 1; n1 cas [1 2] -> true; n2 write 3; n1 read 2",
+    );
     // The cas ends last, and yet must have come before the write of 3.
     let events = Vec::from_iter(std::mem::take(&mut history.events).iter());
     for (place, moved) in events.iter().zip([0, 1, 2, 4, 5, 3, 6, 7]) {
@@ -439,8 +388,27 @@ fn a_stale_read_is_set_against_the_write_that_it_missed() {
             ..events[moved].clone()
         });
     }
-    let criteria = Criteria::of_model(ModelOptions::new(ModelKind::CasRegister));
-    let judged = judge(&history, &criteria, &Limits::default(), &Cancel::new());
-    let said = diagnose(&history, &judged.unwrap().report)[0].to_string();
-    assert!(said.contains("n2 answered write 3;"), "{said}");
+    let said = diagnose(&history, &report(&history))[0].to_string();
+    assert!(said.contains("n2 acknowledges write 3"), "{said}");
+}
+
+#[test]
+fn documentation_is_cited_only_for_the_symptom_that_it_describes() {
+    let note = r#"documented [{:symptoms [:lost-write] :behaviour "It may." :source "the manual" :remedy "Set x." :after_failure true}]"#;
+    for (ending, expected) in [
+        (
+            "n1 kill; n2 leads 3; all rest; n2 read 1",
+            Some("It may. Source: the manual. Set x."),
+        ),
+        ("all rest; n1 read 1", None),
+        ("n1 kill; n2 read 1; n2 read 2", None),
+    ] {
+        assert_eq!(
+            diagnosis("register", &format!("{note}; {START}; {ending}"))
+                .documented
+                .as_deref(),
+            expected,
+            "{ending}"
+        );
+    }
 }

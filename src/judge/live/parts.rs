@@ -26,25 +26,30 @@ impl PartsCheck {
         let path = folder.history_path(plan.history_format.into());
         let (limits, cancel) = (judge::judgement::limits(plan), Cancel::new());
         let criteria = Criteria::of_plan(plan).ok().filter(Criteria::is_by_key);
-        let thread = criteria.and_then(|criteria| {
-            let cancel = cancel.clone();
-            let follow = move || {
-                let mut early = Early::default();
-                while !cancel.is_cancelled() {
-                    let begun = Instant::now();
-                    let has_advanced = (early.advance(&path, &criteria, &limits, &cancel))
-                        .inspect_err(|error| tracing::debug!(%error, "no parts are judged early"))
-                        .ok()?;
-                    thread::park_timeout(match has_advanced {
-                        true => begun.elapsed() * PAUSE_PER_CHECK,
-                        false => POLL_INTERVAL,
-                    });
-                }
-                Some(early)
-            };
-            let thread = thread::Builder::new().name("parts".to_owned());
-            thread.spawn(follow).ok()
-        });
+        // A part that is decided early leaves only its counts, and no accepted problems.
+        let thread = criteria
+            .filter(|_| plan.check.accepted.is_empty())
+            .and_then(|criteria| {
+                let cancel = cancel.clone();
+                let follow = move || {
+                    let mut early = Early::default();
+                    while !cancel.is_cancelled() {
+                        let begun = Instant::now();
+                        let has_advanced = (early.advance(&path, &criteria, &limits, &cancel))
+                            .inspect_err(
+                                |error| tracing::debug!(%error, "no parts are judged early"),
+                            )
+                            .ok()?;
+                        thread::park_timeout(match has_advanced {
+                            true => begun.elapsed() * PAUSE_PER_CHECK,
+                            false => POLL_INTERVAL,
+                        });
+                    }
+                    Some(early)
+                };
+                let thread = thread::Builder::new().name("parts".to_owned());
+                thread.spawn(follow).ok()
+            });
         PartsCheck { cancel, thread }
     }
 

@@ -126,6 +126,7 @@ fn a_violation_by_transactions_ends_the_run() {
 #[test]
 fn an_unconfirmed_violation_gives_unknown() {
     let judged = |check: Check| Judged {
+        accepted: Default::default(),
         messages: None,
         report: checkers::results::Report::new(
             4,

@@ -1,22 +1,17 @@
 //! A violation as Markdown, to paste into an issue tracker.
 
 use super::Page;
-use crate::judge::diagnosis::Cause;
-use crate::report::markdown::{escaped, fenced};
-use crate::report::{proof, text};
+use crate::judge::diagnosis::Diagnosis;
+use crate::report::markdown::fenced;
+use crate::report::{diagnosis, proof, text};
 
 /// Trackers limit the length of an issue.
 const PLAN_BYTES_MAX: usize = 40_000;
 
 /// Returns the diagnosis, the operations, the replay command and the plan.
-pub(super) fn markdown(page: &Page<'_>, cause: Option<&Cause>) -> String {
-    let mut parts = Vec::from_iter(cause.map(|cause| {
-        format!(
-            "**{}.** {}",
-            cause.title,
-            escaped(&cause.evidence.join(" "))
-        )
-    }));
+pub(super) fn markdown(page: &Page<'_>, heading: Option<&Diagnosis>) -> String {
+    let mut parts =
+        Vec::from_iter(heading.map(|heading| fenced("text", &diagnosis::text(heading))));
     parts.push(fenced(
         "text",
         &(text::headline(page.report, None) + &proof::render(page.report, page.history)),

@@ -3,14 +3,14 @@
 use std::path::{Path, PathBuf};
 
 use basics::{Error, Result};
-use checkers::Verdict;
 
 use super::commits::Commits;
 use super::{Found, Tried, bisect};
 use crate::plan::format::Plan;
 use crate::plan::relocate::{self, Moved, Places};
+use crate::search::goal::{Goal, Shown};
 use crate::search::run_summary::RunSummary;
-use crate::search::runner::{Keep, Runner};
+use crate::search::runner::Runner;
 use crate::store::StoreError;
 
 /// A version is skipped after this many undecided runs in a row.
@@ -40,6 +40,7 @@ enum Halt {
 /// A plan, and the versions that it runs on.
 pub(crate) struct Bench<'a> {
     pub plan: Plan,
+    pub goal: Goal,
     /// The name of each version, oldest first.
     pub names: Vec<String>,
     source: Source<'a>,
@@ -84,6 +85,7 @@ impl<'a> Bench<'a> {
         }
         Ok(Bench {
             plan,
+            goal: Goal::default(),
             names,
             source,
             current: None,
@@ -116,9 +118,7 @@ impl<'a> Bench<'a> {
                 seed: self.plan.seed.wrapping_add(added),
                 ..self.plan.clone()
             });
-            let runs = runner
-                .make(&mut plans, Keep::NotValid)
-                .map_err(Halt::Store)?;
+            let runs = runner.make(&mut plans).map_err(Halt::Store)?;
             Ok(self.count(&runs, tell))
         });
         match found {
@@ -150,15 +150,18 @@ impl<'a> Bench<'a> {
         let mut decided = Vec::new();
         for run in runs {
             tell(Event::Ran(run));
-            if run.verdict == Verdict::Unknown {
+            let shown = self.goal.shown_by(run);
+            if !matches!(shown, Shown::Pass | Shown::Failure(_)) {
                 self.undecided += 1;
             } else {
                 self.undecided = 0;
-                decided.push(run.verdict == Verdict::Invalid);
+                decided.push(shown != Shown::Pass);
             }
         }
         if decided.is_empty() && self.undecided >= UNDECIDED_MAX {
-            tell(Event::Skipped(Error::failed("its runs stay undecided")));
+            tell(Event::Skipped(Error::failed(
+                "its runs stay undecided, or fail in another way",
+            )));
             return Tried::Untestable;
         }
         Tried::Runs(decided)

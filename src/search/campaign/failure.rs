@@ -64,8 +64,7 @@ impl Failure {
 
     /// Returns what a later campaign keeps of it.
     pub(super) fn remembered(&self) -> Option<Self> {
-        let is_recent = self.is_seen() || self.last_seen >= day(SystemTime::now() - MEMORY);
-        is_recent.then(|| Failure {
+        (self.is_seen() || is_recent(&self.last_seen)).then(|| Failure {
             known: true,
             replays: Rate::default(),
             folder: None,
@@ -175,6 +174,11 @@ impl Failure {
         parts.extend((self.replays.runs > 0).then(|| format!("{} replays", self.replays)));
         parts.join("; ")
     }
+}
+
+/// Returns whether something that was last seen on this day is still remembered.
+pub(super) fn is_recent(last_seen: &str) -> bool {
+    *last_seen >= *day(SystemTime::now() - MEMORY)
 }
 
 fn day(time: SystemTime) -> String {

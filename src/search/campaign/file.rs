@@ -18,7 +18,9 @@ const CELL_OPTIONS: [&str; 3] = ["run-time", "fixed", "label"];
 /// The options that every cell's name shows.
 const NAME_OPTIONS: [&str; 3] = ["system", "workload", "profile"];
 /// The options whose values may differ from machine to machine.
-const LOCAL_OPTIONS: [&str; 6] = ["system", "binary", "plan", "schedule", "hosts", "data-dir"];
+const LOCAL_OPTIONS: [&str; 7] = [
+    "accepted", "system", "binary", "plan", "schedule", "hosts", "data-dir",
+];
 
 /// The values of each option in one cell.
 type Choice = BTreeMap<String, Vec<String>>;
@@ -259,7 +261,7 @@ impl File<'_> {
             ("binary", Some(at)) => value.split_at(at + 1),
             _ => ("", value),
         };
-        let is_path = matches!(key, "plan" | "schedule")
+        let is_path = matches!(key, "plan" | "schedule" | "accepted")
             || matches!(key, "system" | "binary")
                 && (path.contains('/') || path.ends_with(".toml"));
         format!(

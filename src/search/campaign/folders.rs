@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::night::{Attempt, NIGHT, nights};
-use super::{SUMMARY_FILE, Summary};
+use super::{PLANS_FOLDER, SUMMARY_FILE, Summary};
 use crate::store::{self, StoreError};
 
 /// NFS shares the lock of a file between hosts, but not that of a folder.
@@ -95,6 +95,8 @@ impl Folder {
                 false => fs::remove_file(own)?,
             }
         }
+        // It stays if the user has put anything into it.
+        let _ = fs::remove_dir(path.join(PLANS_FOLDER));
         self.release();
         match fs::remove_dir(path) {
             Err(error) if error.kind() == io::ErrorKind::DirectoryNotEmpty => Ok(()),
@@ -117,7 +119,16 @@ fn own_entries(folder: &Path) -> Vec<PathBuf> {
     };
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     let own = entries.filter(is_own).map(|it| it.path());
-    own.chain([folder.join(SUMMARY_FILE)]).collect()
+    let problems = Summary::read(folder)
+        .map(|summary| summary.groups)
+        .unwrap_or_default();
+    let plans = problems
+        .iter()
+        .map(|problem| folder.join(PLANS_FOLDER).join(problem.plan_name()));
+    let plans = plans.filter(|plan| plan.is_file() && !folder.join(PLANS_FOLDER).is_symlink());
+    own.chain(plans)
+        .chain([folder.join(SUMMARY_FILE)])
+        .collect()
 }
 
 fn is_number(text: &str) -> bool {
@@ -181,6 +192,7 @@ impl Retention {
             .failures
             .iter()
             .filter_map(|it| it.folder.as_ref())
+            .chain(current.groups.iter().flat_map(|problem| &problem.folder))
             .collect();
         let mut runs = Vec::from_iter(&mut current.runs);
         runs.sort_by_key(|run| run.verdict);

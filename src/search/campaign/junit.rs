@@ -23,9 +23,9 @@ pub(crate) fn render(summary: &Summary) -> Result<String, SerializeError> {
             None if runs.is_empty() => TestCaseStatus::skipped(),
             None => TestCaseStatus::success(),
         };
-        let listed = runs
-            .iter()
-            .filter(|run| run.verdict != Verdict::Valid || !run.unavailable.is_empty());
+        let listed = runs.iter().filter(|run| {
+            run.verdict != Verdict::Valid || !run.unavailable.is_empty() || !run.accepted.is_empty()
+        });
         let lines: String = listed
             .map(|run| format!("seed {}: {}\n", run.seed, run.message()))
             .chain(

@@ -43,8 +43,11 @@ pub struct CampaignArgs {
     /// Write JUnit XML here [default: in the campaign's folder]
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
-    /// How often to replay a new failure, within a quarter of the time
-    #[arg(long, value_name = "N", default_value_t = 10, value_parser = value_parser!(u64).range(..=1_000))]
+    /// Largest share of the time for explaining new problems by experiment; 0% with --replays 0
+    #[arg(long, value_name = "SHARE", value_parser = percent, default_value = "50%", default_value_if("replays", "0", "0%"))]
+    pub explain: f64,
+    /// How often to replay the first run of each signature unchanged, within a quarter of the time
+    #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true, value_parser = value_parser!(u64).range(..=1_000))]
     pub replays: u64,
     /// The system's version in summaries, e.g. its commit [default: its version and a checksum]
     #[arg(long, value_name = "TEXT")]
@@ -79,8 +82,8 @@ pub struct CampaignArgs {
 #[derive(Debug, Clone, Default, Args)]
 #[non_exhaustive]
 pub struct JobsArgs {
-    /// Number of runs side by side [default: in a campaign by the machine's load, else one per
-    /// four processors]
+    /// Number of runs side by side [default: by the machine's load; for replay, rewind and bisect,
+    /// one per four processors]
     #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..=256))]
     pub jobs: Option<u64>,
 }
@@ -138,7 +141,7 @@ pub struct RetentionArgs {
 #[derive(Debug, Clone, Default, Args)]
 #[non_exhaustive]
 pub struct SummaryArgs {
-    /// An earlier night, whose failures count as known
+    /// An earlier night, whose problems count as known; a campaign runs their plans first
     ///
     /// The folder, archive or URL of a campaign or a merge.
     #[arg(long, value_name = "SOURCE")]

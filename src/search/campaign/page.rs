@@ -7,12 +7,11 @@ use std::path::Path;
 use checkers::Verdict;
 use maud::{Markup, html};
 
-use super::report::counts;
+use super::report::{accepted_runs, counts, example_report, experiments};
 use super::reservations::Reservation;
-use super::{Failure, SUMMARY_FILE, Summary};
-use crate::judge::diagnosis::UNKNOWN;
+use super::{PLANS_FOLDER, Problem, SUMMARY_FILE, Summary};
+use crate::report::diagnosis;
 use crate::report::html::{badge, document, fact, href};
-use crate::search::run_summary::RunSummary;
 use crate::terminal::shortened;
 
 /// The most rows of a table.
@@ -43,13 +42,13 @@ pub(crate) fn render(summary: &Summary, link: Link<'_>) -> String {
     }
     let body = html! {
         header {
-            h1 { (tested) " " (badge(summary.verdict.as_str())) }
+            h1 { (tested) " " (badge(summary.status())) }
             p #outcome .reason { (outcome(summary)) }
             @for caveat in summary.problems.iter().chain(&summary.caveats()) { p.warning.caveat { (caveat) } }
             (facts(summary))
         }
         main {
-            (failures(summary, link))
+            (problems(summary, link))
             (reservations(summary))
             (coverage::section(summary))
             (shards(summary))
@@ -57,7 +56,11 @@ pub(crate) fn render(summary: &Summary, link: Link<'_>) -> String {
         }
         footer { "Whitewater " (summary.whitewater) ". " (SUMMARY_FILE) " has every run." }
     };
-    let title = format!("{} – {tested}, {}", summary.verdict, minute(&summary.began));
+    let title = format!(
+        "{} – {tested}, {}",
+        summary.status(),
+        minute(&summary.began)
+    );
     document(&title, &html! {}, &body)
 }
 
@@ -66,36 +69,28 @@ pub(crate) fn minute(time: &str) -> String {
     time.get(..16).unwrap_or(time).replace('T', " ")
 }
 
-/// Counts the failures of each status, or else gives the reason for the verdict.
+/// Counts the problems of each status, and gives the reason for a verdict other than invalid.
 pub(crate) fn outcome(summary: &Summary) -> String {
-    let count = |status| {
-        summary
-            .failures
-            .iter()
-            .filter(|it| it.status() == status)
-            .count()
+    let alike = summary
+        .groups
+        .chunk_by(|one, other| one.status == other.status);
+    let counts = Vec::from_iter(alike.map(|alike| format!("{} {}", alike.len(), alike[0].status)));
+    let counts = (!counts.is_empty()).then(|| format!("Problems: {}.", counts.join(", ")));
+    let reason = match (summary.verdict, &summary.reason) {
+        (Verdict::Invalid, _) => None,
+        (Verdict::Valid, Some(caveat)) => Some(format!("No run found a violation, {caveat}.")),
+        (_, Some(reason)) => Some(shortened(reason, REASON_COLUMNS_MAX).into_owned()),
+        (_, None) => Some("No run found a violation.".to_owned()),
     };
-    match (summary.verdict, &summary.reason) {
-        (Verdict::Invalid, _) => format!(
-            "Failures: {} new, {} known, {} quiet{}.",
-            count("NEW"),
-            count("KNOWN"),
-            count("QUIET"),
-            match count("NOTRUN") {
-                0 => String::new(),
-                count => format!(", {count} not run"),
-            }
-        ),
-        (_, Some(reason)) => shortened(reason, REASON_COLUMNS_MAX).into_owned(),
-        (_, None) => "No run found a violation.".to_owned(),
-    }
+    Vec::from_iter(counts.into_iter().chain(reason)).join(" ")
 }
 
 fn facts(summary: &Summary) -> Markup {
     let [valid, unknown, invalid] = counts(summary.runs.iter());
     let runs = format!(
-        "{}: {valid} valid, {unknown} unknown, {invalid} invalid",
-        summary.runs.len()
+        "{}: {valid} valid, {unknown} unknown, {invalid} invalid{}",
+        summary.runs.len(),
+        accepted_runs(summary)
     );
     html! {
         dl.facts {
@@ -115,21 +110,22 @@ fn took(time_ms: u64) -> String {
     humantime::format_duration(std::time::Duration::from_secs(time_ms / 1_000)).to_string()
 }
 
-fn failures(summary: &Summary, link: Link<'_>) -> Markup {
+fn problems(summary: &Summary, link: Link<'_>) -> Markup {
     html! {
-        @if !summary.failures.is_empty() {
+        @if !summary.groups.is_empty() {
             section #failures .wide {
-                h2 { "Failures" }
+                h2 { "Problems" }
                 table {
-                    thead { tr {
-                        @for name in ["status", "what was seen", "cause", "rate", "first night", "example"] { th { (name) } }
-                    } }
-                    @for failure in summary.failures.iter().take(ROWS_MAX) { (failure_rows(summary, failure, link)) }
+                    thead { tr { @for name in ["status", "problem", "rate", "first night", "example"] { th { (name) } } } }
+                    @for problem in summary.groups.iter().take(ROWS_MAX) { (problem_rows(summary, problem, link)) }
                 }
-                (left_out(summary.failures.len()))
+                (left_out(summary.groups.len()))
+                @for line in experiments(summary) { p.muted { (line) } }
                 p.muted {
-                    @if summary.against.is_some() { "KNOWN: an earlier night had it too. QUIET: an earlier night had it, and this one did not. NOTRUN: this night did not try its faults." }
-                    @else { "No earlier night was compared (--against), so every failure is NEW." }
+                    @if summary.against.is_some() {
+                        "KNOWN: an earlier night had it too. FIXED: its minimal plan passes now. REGRESSED: it fails again. "
+                        "QUIET: it did not show, and is not shown to be fixed. NOTRUN: this night did not try its faults."
+                    } @else { "No earlier night was compared (--against), so no problem is KNOWN." }
                 }
             }
         }
@@ -151,43 +147,42 @@ fn reservations(summary: &Summary) -> Markup {
     }
 }
 
-fn failure_rows(summary: &Summary, failure: &Failure, link: Link<'_>) -> Markup {
-    let signature = &failure.signature;
-    let own = summary
-        .runs
-        .iter()
-        .filter(|run| run.signature.as_ref() == Some(signature));
-    let example = own.max_by_key(|run| run.folder == failure.folder);
+fn problem_rows(summary: &Summary, problem: &Problem, link: Link<'_>) -> Markup {
+    let plan = problem.explanation.as_ref().map(|explanation| {
+        (
+            format!("minimal plan: {PLANS_FOLDER}/{}", problem.plan_name()),
+            &*explanation.plan,
+        )
+    });
+    let report =
+        example_report(summary, problem).map(|text| ("the example's verdict".to_owned(), text));
     html! {
         tbody {
             tr {
-                td { (badge(failure.status())) }
+                td { (badge(problem.status.into())) }
                 td {
-                    strong { (signature.pattern) }
-                    @for cell in &failure.cells { div.muted { (cell) } }
-                    @if !failure.is_seen() { div.muted { (signature.system) "/" (signature.workload) } }
+                    strong { (problem.title) }
+                    @for cell in &problem.cells { div.muted { (cell) } }
+                    @if !problem.is_seen() { div.muted { (problem.system) } }
                 }
-                td.nowrap { @if signature.cause == UNKNOWN { span.muted { "none fits" } } @else { (signature.cause) } }
+                td.nowrap { @if problem.is_seen() { (problem.rate) " runs" } @else { "last seen " (problem.last_seen) } }
+                td.nowrap { (problem.since) }
                 td.nowrap {
-                    @if failure.is_seen() { (failure.rate) " runs" } @else { "last seen " (failure.last_seen) }
-                    @if failure.replays.runs > 0 { div.muted { (failure.replays) " replays" } }
-                }
-                td.nowrap { (failure.since) }
-                td.nowrap {
-                    @match example {
-                        Some(run) => { (seed(run, failure.folder.as_deref().and_then(link))) }
+                    @match problem.seed {
+                        Some(number) => { (seed(number, problem.folder.as_deref().and_then(link))) }
                         None => { "–" }
                     }
                 }
             }
-            @if let Some(text) = &failure.text {
-                tr.continued {
-                    td {}
-                    td colspan="5" {
-                        details {
-                            summary { (shortened(example.map_or("", RunSummary::why), REASON_COLUMNS_MAX)) }
-                            pre.text { (String::from_iter(text.chars().take(REPORT_CHARS_MAX))) }
-                        }
+            tr.continued {
+                td {}
+                td colspan="4" {
+                    @for detail in problem.details() { div { (detail) } }
+                    @if let Some(story) = problem.diagnosis.as_ref().filter(|_| problem.is_seen()) {
+                        div.warning.caveat { (diagnosis::markup(story)) }
+                    }
+                    @for (title, text) in plan.into_iter().chain(report) {
+                        details { summary { (title) } pre.text { (String::from_iter(text.chars().take(REPORT_CHARS_MAX))) } }
                     }
                 }
             }
@@ -196,11 +191,11 @@ fn failure_rows(summary: &Summary, failure: &Failure, link: Link<'_>) -> Markup 
 }
 
 /// Names a run by its seed, as a link if its folder is at hand.
-fn seed(run: &RunSummary, target: Option<String>) -> Markup {
+fn seed(number: u64, target: Option<String>) -> Markup {
     html! {
         @match target {
-            Some(target) => { a href=(target) { "seed " (run.seed) } }
-            None => { "seed " (run.seed) }
+            Some(target) => { a href=(target) { "seed " (number) } }
+            None => { "seed " (number) }
         }
     }
 }
@@ -242,7 +237,7 @@ fn runs(summary: &Summary, link: Link<'_>) -> Markup {
                     @for run in listed.iter().take(ROWS_MAX) {
                         tr {
                             td { (badge(run.verdict.as_str())) }
-                            td.nowrap { (seed(run, run.folder.as_deref().and_then(link))) }
+                            td.nowrap { (seed(run.seed, run.folder.as_deref().and_then(link))) }
                             td { (run.cell) }
                             td.lines { (shortened(run.why(), REASON_COLUMNS_MAX)) }
                         }

@@ -9,18 +9,21 @@ use checkers::Verdict;
 use super::crash_points::CrashPoints;
 use super::reservations::Reservation;
 use crate::report::markdown::{escaped, fenced};
-use crate::report::replay_command;
 use crate::report::text::not_tried;
-use crate::search::campaign::{RUNS_UNLIMITED, Reach, SUMMARY_FILE, Summary};
-use crate::search::run_summary::RunSummary;
+use crate::report::{diagnosis, replay_command};
+use crate::search::campaign::{
+    PLANS_FOLDER, Problem, RUNS_UNLIMITED, Reach, SUMMARY_FILE, Status, Summary,
+};
+use crate::search::run_summary::{RunSummary, Study};
 use crate::store;
-use crate::terminal::{harmless, one_line, shortened, width};
+use crate::terminal::{hanging, harmless, one_line, shortened, width};
 use crate::units::amount;
 
 /// The most runs that are listed. `campaign.json` has all.
 const LISTED_MAX: usize = 40;
 /// With this, the listed reports fit GitHub's limit of 1 MiB for a job summary.
 const REPORT_CHARS_MAX: usize = 8_000;
+const INDENT: &str = "       ";
 
 /// Renders the summary as text.
 pub(crate) fn render(summary: &Summary) -> String {
@@ -43,26 +46,32 @@ pub(crate) fn render(summary: &Summary) -> String {
         lines.push(String::new());
     }
     lines.extend(headlines(summary));
-    let columns = summary
-        .failures
-        .iter()
-        .map(|it| width(&it.signature.to_string()))
-        .max()
-        .unwrap_or(0)
-        .min(80);
-    for failure in &summary.failures {
+    let titles = summary.groups.iter().map(|problem| width(&problem.title));
+    let columns = titles.max().unwrap_or(0).min(80);
+    for problem in &summary.groups {
         lines.push(format!(
             "{:<6} {:<columns$}  {}",
-            failure.status(),
-            failure.signature.to_string(),
-            failure.describe()
+            problem.status,
+            problem.title,
+            problem.describe()
         ));
         lines.extend(
-            failure
+            problem
                 .folder
                 .iter()
-                .map(|it| format!("       {}", it.display())),
+                .map(|folder| format!("{INDENT}{}", folder.display())),
         );
+        let plan = problem
+            .explanation
+            .as_ref()
+            .map(|_| format!("minimal plan: {PLANS_FOLDER}/{}", problem.plan_name()));
+        for detail in problem.details().into_iter().chain(plan) {
+            lines.extend(
+                hanging(INDENT, &one_line(&detail))
+                    .lines()
+                    .map(String::from),
+            );
+        }
     }
     lines.extend(notes(summary));
     lines.iter().map(|line| one_line(line) + "\n").collect()
@@ -116,6 +125,19 @@ pub(super) fn counts<'a>(runs: impl Iterator<Item = &'a RunSummary> + Clone) -> 
         .map(|verdict| runs.clone().filter(|run| run.verdict == verdict).count())
 }
 
+/// Qualifies a count of valid runs.
+pub(super) fn accepted_runs(summary: &Summary) -> String {
+    match summary
+        .runs
+        .iter()
+        .filter(|run| run.is_valid() && !run.accepted.is_empty())
+        .count()
+    {
+        0 => String::new(),
+        count => format!("; {count} valid only because their problems are accepted"),
+    }
+}
+
 fn headlines(summary: &Summary) -> [String; 2] {
     let [valid, unknown, invalid] = counts(summary.runs.iter());
     let made = match (summary.runs.len(), summary.shard, summary.runs_asked) {
@@ -136,8 +158,9 @@ fn headlines(summary: &Summary) -> [String; 2] {
         .unwrap_or_default();
     [
         format!(
-            "{made} runs made in {seconds:.0} s: {valid} valid, {unknown} unknown, {invalid} invalid; {} operations",
-            summary.operations
+            "{made} runs made in {seconds:.0} s: {valid} valid, {unknown} unknown, {invalid} invalid; {} operations{}",
+            summary.operations,
+            accepted_runs(summary)
         ),
         tested.join(", ") + &before,
     ]
@@ -165,6 +188,7 @@ fn notes(summary: &Summary) -> Vec<String> {
                 .into_iter()
                 .map(|reservation| reservation.text),
         )
+        .chain(experiments(summary))
         .chain(summary.remarks.clone())
         .chain(states)
         .chain(untried)
@@ -197,27 +221,23 @@ fn notes(summary: &Summary) -> Vec<String> {
 
 /// Renders the summary as Markdown.
 pub(crate) fn markdown(summary: &Summary) -> String {
-    let mut lines = vec![format!("## Whitewater: {}\n", summary.verdict)];
+    let mut lines = vec![format!("## Whitewater: {}\n", summary.status())];
     lines.extend(
         (summary.caveats().iter())
             .chain(&headlines(summary))
             .chain(&notes(summary))
             .map(|it| format!("- {}", escaped(it))),
     );
-    if !summary.failures.is_empty() {
-        lines.push("\n| status | failure | runs | example |\n|---|---|---|---|".to_owned());
+    if !summary.groups.is_empty() {
+        lines.push("\n| status | problem | runs | example |\n|---|---|---|---|".to_owned());
     }
-    for failure in &summary.failures {
-        let folder = failure
-            .folder
-            .as_ref()
-            .map(|it| it.display().to_string())
-            .unwrap_or_default();
-        let cells =
-            [failure.signature.to_string(), failure.describe(), folder].map(|it| escaped(&it));
+    for problem in &summary.groups {
+        let folder =
+            String::from_iter(problem.folder.iter().map(|folder| folder.to_string_lossy()));
+        let cells = [problem.title.clone(), problem.describe(), folder].map(|cell| escaped(&cell));
         lines.push(format!(
             "| **{}** | {} |",
-            failure.status(),
+            problem.status,
             cells.join(" | ")
         ));
     }
@@ -229,22 +249,29 @@ pub(crate) fn markdown(summary: &Summary) -> String {
             escaped(cell)
         ));
     }
-    for (failure, text) in summary
-        .failures
-        .iter()
-        .filter_map(|it| Some((it, it.text.as_ref()?)))
-        .take(LISTED_MAX)
-    {
-        let text: String = harmless(text).chars().take(REPORT_CHARS_MAX).collect();
-        let title = format!(
-            "{}/{}: {}",
-            failure.signature.system, failure.signature.workload, failure.signature
-        );
+    for problem in summary.groups.iter().take(LISTED_MAX) {
         lines.push(format!(
-            "\n### {}\n\n<details><summary>Example</summary>\n\n{}\n\n</details>",
-            escaped(&title),
-            fenced("text", &text)
+            "\n### {}\n",
+            escaped(&format!("{}: {}", problem.system, problem.title))
         ));
+        lines.extend(
+            problem
+                .details()
+                .iter()
+                .map(|detail| format!("- {}", escaped(detail))),
+        );
+        let story = problem
+            .diagnosis
+            .as_ref()
+            .filter(|_| problem.is_seen())
+            .map(diagnosis::text);
+        if let Some(text) = example_report(summary, problem).or(story.as_deref()) {
+            let text: String = harmless(text).chars().take(REPORT_CHARS_MAX).collect();
+            lines.push(format!(
+                "\n<details><summary>Example</summary>\n\n{}\n\n</details>",
+                fenced("text", &text)
+            ));
+        }
     }
     let undecided: Vec<_> = summary
         .runs
@@ -268,7 +295,56 @@ pub(crate) fn markdown(summary: &Summary) -> String {
     lines.join("\n") + "\n"
 }
 
-/// Returns the workflow commands that show the failures on a GitHub job's page.
+/// Returns the text report of a problem's example, if the summary has it.
+pub(super) fn example_report<'a>(summary: &'a Summary, problem: &Problem) -> Option<&'a str> {
+    let mut failures = summary
+        .failures
+        .iter()
+        .filter(|failure| problem.is_seen() && problem.signatures.contains(&failure.signature));
+    failures
+        .find(|failure| failure.folder == problem.folder)?
+        .text
+        .as_deref()
+}
+
+/// Says where the time for experiments went, and what else they met.
+pub(super) fn experiments(summary: &Summary) -> Vec<String> {
+    let studies = Vec::from_iter(summary.runs.iter().flat_map(|run| &run.study));
+    let sum = |part: fn(&&Study) -> u64| studies.iter().map(part).fold(0, u64::saturating_add);
+    let mut lines = Vec::from_iter((!studies.is_empty()).then(|| {
+        format!(
+            "explaining took {} s and {}; --explain allows {} % of the time",
+            sum(|study| study.elapsed_ms) / 1_000,
+            amount(sum(|study| study.rate.runs), "further run"),
+            summary.explain_percent
+        )
+    }));
+    let listed = summary
+        .groups
+        .iter()
+        .filter(|problem| problem.is_seen())
+        .flat_map(|problem| &problem.fingerprints);
+    let others = studies
+        .iter()
+        .flat_map(|study| &study.others)
+        .filter(|other| !listed.clone().any(|own| own.covers(other)));
+    lines.extend(BTreeSet::from_iter(others.map(|other| {
+        format!("an experiment failed in another way: {other}")
+    })));
+    let replayed = summary
+        .failures
+        .iter()
+        .filter(|failure| failure.replays.runs > 0);
+    lines.extend(replayed.map(|failure| {
+        format!(
+            "{}: invalid in {} replays",
+            failure.signature, failure.replays
+        )
+    }));
+    lines
+}
+
+/// Returns the workflow commands that show the problems on a GitHub job's page.
 pub(crate) fn annotations(summary: &Summary) -> Vec<String> {
     let data = |text: &str| one_line(text).replace('%', "%25");
     let command = |level, title: &str, text: &str| {
@@ -278,13 +354,21 @@ pub(crate) fn annotations(summary: &Summary) -> Vec<String> {
             data(text)
         )
     };
-    let seen = summary.failures.iter().filter(|it| it.is_seen());
-    let failures = seen.map(|it| {
-        command(
-            if it.known { "warning" } else { "error" },
-            &format!("{} {}", it.status(), it.signature),
-            &it.describe(),
-        )
+    let problems = summary.groups.iter().filter_map(|problem| {
+        let level = match problem.status {
+            Status::New | Status::Regressed => "error",
+            Status::Known => "warning",
+            Status::Accepted | Status::Fixed => "notice",
+            Status::Quiet | Status::NotRun => return None,
+        };
+        let text = [vec![problem.describe()], problem.details()]
+            .concat()
+            .join("; ");
+        Some(command(
+            level,
+            &format!("{} {}", problem.status, problem.title),
+            &text,
+        ))
     });
     let reason = summary
         .reason
@@ -293,15 +377,25 @@ pub(crate) fn annotations(summary: &Summary) -> Vec<String> {
     let warnings = Reservation::all(summary)
         .into_iter()
         .filter(|reservation| reservation.is_warning);
-    failures
+    problems
         .chain(warnings.map(|warning| command("warning", "Whitewater", &warning.text)))
         .chain(reason.map(|why| command("error", "Undecided", why)))
         .collect()
 }
 
-/// Writes `campaign.json`, `summary.txt`, `report.html` and the JUnit XML. Returns what went wrong.
+/// Writes `campaign.json`, `summary.txt`, `report.html`, the minimal plans and the JUnit XML.
+/// Returns what went wrong.
 pub(crate) fn write(summary: &Summary, folder: &Path, junit: &Path) -> Vec<Error> {
     let mut complaints = save(summary, folder);
+    for problem in &summary.groups {
+        if let Some(explanation) = &problem.explanation {
+            let plans = folder.join(PLANS_FOLDER);
+            let written = store::create_dir_all(&plans).and_then(|()| {
+                store::replace(&plans, &problem.plan_name(), explanation.plan.as_bytes())
+            });
+            complaints.extend(written.err().map(Error::from));
+        }
+    }
     let xml = super::junit::render(summary).map_err(std::io::Error::other);
     let written = xml.and_then(|xml| std::fs::write(junit, xml));
     complaints.extend(
@@ -312,7 +406,7 @@ pub(crate) fn write(summary: &Summary, folder: &Path, junit: &Path) -> Vec<Error
     complaints
 }
 
-/// Like `write`, without the JUnit XML.
+/// Like `write`, without the plans and the JUnit XML.
 pub(crate) fn save(summary: &Summary, folder: &Path) -> Vec<Error> {
     let files = [
         (SUMMARY_FILE, crate::report::json::to_text(summary)),

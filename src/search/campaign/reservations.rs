@@ -77,13 +77,17 @@ impl RunSummary {
             .any(|own| (&own.identity, own.standing) == (&crash.identity, crash.standing))
     }
 
-    /// Returns whether its logs have a report, such as of a data race, that no earlier run had. Its
-    /// folder is then kept even if it is valid.
+    /// Returns whether it is the first with an accepted problem, or with a report such as of a data
+    /// race. Its folder is then kept even if it is valid.
     pub(super) fn has_new_report(&self, earlier: &[RunSummary]) -> bool {
         let mut reports = self
             .crashes
             .iter()
             .filter(|crash| crash.standing == Standing::Logged);
         reports.any(|report| !earlier.iter().any(|run| run.has_crash(report)))
+            || self
+                .accepted
+                .iter()
+                .any(|entry| !earlier.iter().any(|run| run.accepted.contains(entry)))
     }
 }

@@ -1,5 +1,7 @@
 //! A campaign under way: which run comes next, and what its result adds to the summary.
 
+mod studies;
+
 use std::collections::{BTreeSet, VecDeque};
 use std::path::Path;
 use std::sync::Arc;
@@ -45,7 +47,9 @@ pub(crate) enum Progress<'a> {
     Notice(&'a Plan, &'a Notice),
     /// A run was added to the summary.
     Ran(&'a mut Summary),
-    /// A replay was counted in the summary.
+    /// Experiments on a problem begin.
+    Studying(&'a str),
+    /// A replay or an experiment was counted in the summary.
     Replayed(&'a Summary),
 }
 
@@ -132,13 +136,18 @@ impl Campaign {
         interrupt: &Interrupt,
         on_progress: &mut dyn FnMut(Progress<'_>),
     ) -> (Summary, Option<CampaignError>) {
-        let mut runner = match self.rules.is_paced {
-            true => Runner::paced(folder, interrupt),
-            false => Runner::new(folder, self.summary.jobs, interrupt),
-        };
-        let mut waiting = None;
+        self.retest(folder, interrupt, on_progress);
+        let (mut runner, mut waiting) = (self.runner(folder, interrupt), None);
         loop {
-            waiting = self.fill(&mut runner, waiting);
+            match self.due_study().filter(|_| !interrupt.asked()) {
+                // Experiments get the machine to themselves, so that plan and controls meet one load.
+                Some(due) if runner.under_way() == 0 => {
+                    self.study(due, folder, interrupt, on_progress);
+                    continue;
+                }
+                Some(_) => {}
+                None => waiting = self.fill(&mut runner, waiting),
+            }
             if runner.under_way() == 0 {
                 return self.finish(interrupt.asked());
             }
@@ -148,7 +157,7 @@ impl Campaign {
                 self.is_late |= !self.has_failed_fast() && self.sequence.has_more();
                 // Only the whole of such a scenario keeps the damage within what Raft survives.
                 let damages = |plan: &Plan| plan.scenes().iter().any(|it| it.scenario.is_last());
-                runner.stop(|plan| {
+                runner.stop(|Job { plan, .. }| {
                     !damages(plan) && (self.has_failed_fast() || !plan.scenes().is_empty())
                 });
             }
@@ -162,6 +171,13 @@ impl Campaign {
                 self.summary.elapsed_ms = self.elapsed_ms();
                 self.abort(job.cell, job.plan.seed, error.into());
             }
+        }
+    }
+
+    fn runner<T>(&self, folder: &Path, interrupt: &Interrupt) -> Runner<T> {
+        match self.rules.is_paced {
+            true => Runner::paced(folder, interrupt),
+            false => Runner::new(folder, self.summary.jobs, interrupt),
         }
     }
 

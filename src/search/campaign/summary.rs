@@ -10,8 +10,10 @@ use checkers::Verdict;
 use faults::scenario::State;
 use serde::{Deserialize, Serialize};
 
-use super::{Failure, Reach, Shard, Untried};
+use super::problem::{Inherited, Problem};
+use super::{Failure, Reach, Shard, Untried, grouping};
 use crate::exit::Exit;
+use crate::plan::accepted::Accepted;
 use crate::search::inside::Inside;
 use crate::search::run_summary::RunSummary;
 use crate::search::signature::Signature;
@@ -72,6 +74,15 @@ pub struct Summary {
     pub cells: Vec<CellSummary>,
     /// The systems and versions of the campaign that this one was compared with.
     pub against: Option<String>,
+    /// The problems, the most urgent first. They are derived from `runs` and `inherited`.
+    #[serde(default)]
+    pub(crate) groups: Vec<Problem>,
+    /// The problems of the campaign that this one was compared with.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) inherited: Vec<Inherited>,
+    /// The share of the time that may go into explaining problems.
+    #[serde(default)]
+    pub(crate) explain_percent: u64,
     /// The invalid runs by signature: new ones first, then the most frequent.
     #[serde(default)]
     pub failures: Vec<Failure>,
@@ -170,6 +181,9 @@ impl Summary {
             elapsed_ms: 0,
             cells,
             against: None,
+            groups: Vec::new(),
+            inherited: Vec::new(),
+            explain_percent: 0,
             failures: Vec::new(),
             problems: Vec::new(),
             remarks: Vec::new(),
@@ -205,7 +219,16 @@ impl Summary {
                 .and_then(|it| Some(folder.join(it.file_name()?)))
                 .filter(|it| it.is_dir() && !it.is_symlink());
         }
-        Ok(summary)
+        Ok(summary.regrouped())
+    }
+
+    /// Derives the problems again. A summary of an earlier release has only failures.
+    pub(crate) fn regrouped(mut self) -> Self {
+        if self.groups.is_empty() {
+            self.inherited = grouping::migrated(&self.failures);
+        }
+        self.groups = grouping::problems(&self);
+        self
     }
 
     /// Adds the cells and signatures that release 0.1.0 did not record.
@@ -255,7 +278,54 @@ impl Summary {
     pub(crate) fn compare(&mut self, earlier: &Summary) {
         self.against = Some(earlier.versions()).filter(|it| !it.is_empty());
         self.note(earlier.failures.iter().filter_map(Failure::remembered));
+        // Several nights may have been joined. The later ones know more of a problem than its first.
+        self.inherit(earlier.groups.iter().rev().filter_map(Problem::bequeathed));
         self.conclude();
+    }
+
+    /// Adds problems of an earlier night, or the runs of their plans to those that it has.
+    pub(crate) fn inherit(&mut self, problems: impl IntoIterator<Item = Inherited>) {
+        for other in problems {
+            match self
+                .inherited
+                .iter_mut()
+                .find(|own| own.problem.id == other.problem.id)
+            {
+                Some(own) => {
+                    own.retest = own.retest.plus(other.retest);
+                    own.obstacle.take_if(|_| own.retest.has_runs());
+                }
+                None => self.inherited.push(other),
+            }
+        }
+    }
+
+    /// Earlier releases may have named another cause for the same history, so their failures are
+    /// known again by the rest of the signature.
+    fn recognise_renamed_failures(&mut self) {
+        let old = self
+            .inherited
+            .iter()
+            .filter(|old| old.problem.diagnosis.is_none());
+        let old = Vec::from_iter(old.flat_map(|old| &old.problem.signatures));
+        for failure in self.failures.iter_mut().filter(|failure| !failure.known) {
+            let new = &failure.signature;
+            failure.known = old.iter().any(|old| {
+                (&old.system, &old.workload, &old.pattern)
+                    == (&new.system, &new.workload, &new.pattern)
+            }) && self
+                .runs
+                .iter()
+                .any(|run| run.signature.as_ref() == Some(new) && run.diagnosis.is_some());
+        }
+    }
+
+    /// Returns the verdict for people. One that rests on accepted problems is not plainly valid.
+    pub(crate) fn status(&self) -> &'static str {
+        match self.verdict {
+            Verdict::Valid if self.runs.iter().any(|run| !run.accepted.is_empty()) => "accepted",
+            verdict => verdict.as_str(),
+        }
     }
 
     /// Sets the share of each cell's kinds of faults that may never take effect, if one is given.
@@ -385,6 +455,8 @@ impl Summary {
         self.failures
             .iter_mut()
             .for_each(|it| it.count(&self.runs, &self.untried));
+        self.recognise_renamed_failures();
+        self.groups = grouping::problems(self);
         self.failures
             .sort_by_key(|it| (it.known, Reverse(it.rate.failed), it.signature.clone()));
 
@@ -408,7 +480,16 @@ impl Summary {
         self.reason = reasons
             .into_iter()
             .find(|(exit, _)| *exit == self.exit)
-            .map(|(_, why)| why);
+            .map(|(_, why)| why)
+            .or_else(|| {
+                Accepted::caveat(
+                    &self
+                        .runs
+                        .iter()
+                        .flat_map(|run| run.accepted.clone())
+                        .collect(),
+                )
+            });
         self.verdict = match self.exit {
             Exit::Valid => Verdict::Valid,
             Exit::Violation => Verdict::Invalid,

@@ -12,13 +12,24 @@ use crate::report::replay_command;
 use crate::search::campaign::Summary;
 use crate::terminal::one_line;
 
-/// Copies each failure's example to `F1`, `F2` and so on, and the first undecided runs to `U1` and
+/// Copies each example to `F1`, `F2` and so on, and the first undecided runs to `U1` and
 /// on. Other runs stay where they are. A copy that fails becomes a problem.
 pub(crate) fn collect_evidence(summary: &mut Summary, sources: &Sources, out: &Path) {
     const UNDECIDED_MAX: usize = 10;
+    let mut folders = Vec::from_iter(
+        summary
+            .failures
+            .iter()
+            .map(|failure| failure.folder.clone()),
+    );
+    for problem in &summary.groups {
+        if !folders.contains(&problem.folder) {
+            folders.push(problem.folder.clone());
+        }
+    }
     let examples = (1..)
-        .zip(&summary.failures)
-        .filter_map(|(n, it)| Some((it.folder.clone()?, format!("F{n}"))));
+        .zip(folders)
+        .filter_map(|(number, folder)| Some((folder?, format!("F{number}"))));
     let undecided = summary
         .runs
         .iter()

@@ -123,7 +123,10 @@ fn hostile_text_forges_no_line_or_markup() {
     let summary = shard("", "a<img>|\n::stop::%");
     assert_eq!(
         report::annotations(&summary),
-        ["::error title=NEW <img>|\\n%3A%3Astop%3A%3A%25::1 of 1 in a"]
+        [
+            "::error title=NEW <img>|\\n%3A%3Astop%3A%3A%25::1 of 1 in a; not explained: the campaign made no \
+ experiments (hint: whitewater explain RUN-FOLDER)"
+        ]
     );
     assert!(report::markdown(&summary).contains("| \\<img>\\|\\\\n"));
     assert!(!report::render(&summary).contains("\n::"));
@@ -321,7 +324,12 @@ fn a_merge_names_only_its_own_copies() {
 #[test]
 fn the_released_summary_has_the_same_json() {
     let summary = shard("1/2", "ax a? b! b.");
-    let text = serde_json::to_string(&summary).unwrap();
+    // That type has no groups. They follow from the runs.
+    let text = serde_json::to_string(&Summary {
+        groups: Vec::new(),
+        ..summary.clone()
+    })
+    .unwrap();
     let released: crate::campaign::Summary = serde_json::from_str(&text).unwrap();
     assert_eq!(serde_json::to_string(&released).unwrap(), text);
     assert_eq!(crate::campaign::render(&released), report::render(&summary));

@@ -92,6 +92,10 @@ pub(super) fn emit(
     if args.plan.seed.is_none() {
         campaign += " --seed \"$seed\"";
     }
+    // Only a shard has the system, and so can run the plans of last night's problems.
+    if !is_shared && args.results.against.is_none() {
+        campaign += " --against last-night";
+    }
     // Without a sandbox, the shards would pass every night without a network fault.
     let needs_sandbox =
         |cell: &Cell| cell.plan.system.is_here() && cell.plan.sandbox != SandboxMode::Plain;

@@ -1,17 +1,28 @@
 //! What the failing run says about its faults.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
+use basics::{Error, Result};
+use checkers::Verdict;
 use checkers::results::Report;
+use faults::kinds::Kind;
 use histories::History;
 
-use crate::judge::diagnosis::Scene;
+use crate::judge::diagnosis::{Diagnosis, Scene};
+use crate::judge::judgement::judge_file;
+use crate::judge::parts::Early;
 use crate::plan::format::Plan;
+use crate::search::goal::Goal;
+use crate::search::signature::Signature;
+use crate::store::{self, RunFolder};
 
 /// The failing run.
 #[derive(Debug)]
 pub(crate) struct Original {
     pub plan: Plan,
+    pub signature: Signature,
+    pub diagnosis: Option<Diagnosis>,
     /// The faults that began before the violation, by id.
     pub(super) played: BTreeMap<u64, Played>,
     /// When the violation showed. All times count from the first operation.
@@ -27,22 +38,52 @@ pub(super) struct Played {
     pub length_ms: u64,
     /// The leader when it began.
     pub leader: Option<String>,
+    pub is_in_story: bool,
 }
 
 impl Original {
-    pub fn new(plan: Plan, history: &History, report: &Report) -> Self {
+    /// Reads the folder of an invalid run. `relocate` finds the plan's programs, one of which may be
+    /// its model.
+    pub fn read(run: &Path, relocate: impl FnOnce(&mut Plan) -> Result<()>) -> Result<Self> {
+        let mut plan = RunFolder::open(run)
+            .and_then(|folder| folder.read_plan())
+            .map_err(Error::usage)?;
+        relocate(&mut plan)?;
+        let (history, judged) = judge_file(&store::history_in(run), &plan, Early::default())?;
+        match judged.report.verdict {
+            Verdict::Invalid => Ok(Original::new(plan, &history, &judged.report)),
+            verdict => Err(Error::usage(format!(
+                "{} is {verdict}: this needs an invalid run",
+                run.display()
+            ))),
+        }
+    }
+
+    /// Returns its failure as the goal of a search, unless any violation will do.
+    pub fn goal(&self, accepts_any: bool) -> Goal {
+        Goal(
+            self.diagnosis
+                .as_ref()
+                .filter(|_| !accepts_any)
+                .map(Diagnosis::fingerprint),
+        )
+    }
+
+    fn new(plan: Plan, history: &History, report: &Report) -> Self {
         let scene = Scene::new(history, report);
         let first = history
             .events
             .iter()
             .find(|it| matches!(it.process, histories::Process::Client(_)));
         let (start_ns, shown_ns) = (first.map_or(0, |it| it.time_ns), scene.time_ns());
+        let story = scene.faults_of_story();
         let played = history.faults().into_iter().filter_map(|fault| {
             let begin_ns = fault
                 .begin
                 .map(|it| it.time_ns)
                 .filter(|it| *it <= shown_ns)?;
             let played = Played {
+                is_in_story: story.iter().any(|told| told.id == fault.id),
                 begin_ms: begin_ns.saturating_sub(start_ns) / 1_000_000,
                 length_ms: fault
                     .heal
@@ -58,10 +99,29 @@ impl Original {
             Some((fault.id, played))
         });
         Original {
+            signature: Signature::new(&plan, history, report),
+            diagnosis: Diagnosis::of(history, report),
             plan,
             played: played.collect(),
             violated_ms: shown_ns / 1_000_000 + 1,
             shown_ms: shown_ns.saturating_sub(start_ns) / 1_000_000,
         }
     }
+}
+
+/// Returns whether a kind of fault is one of the plan's, or a milder one that the system takes.
+pub(crate) fn allows(plan: &Plan, kind: Kind) -> bool {
+    let has = |property: fn(Kind) -> bool| plan.faults.kinds.keys().any(|own| property(*own));
+    let is_milder = match kind {
+        Kind::Kill | Kind::Pause => has(Kind::ends_nodes),
+        Kind::PowerLoss => has(Kind::cuts_power),
+        _ => false,
+    };
+    let is_excluded = plan.system.definition().is_ok_and(|definition| {
+        let of_groups = definition.groups.values().map(|group| &group.faults);
+        of_groups
+            .chain([&definition.faults])
+            .any(|faults| faults.exclude.contains_key(&kind))
+    });
+    plan.faults.kinds.contains_key(&kind) || is_milder && !is_excluded
 }

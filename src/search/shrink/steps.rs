@@ -1,20 +1,19 @@
 //! The smaller plans that are worth trying. Each of the steps is strictly smaller, so the search ends.
 
 use faults::Name;
-use faults::schedule::Planned;
+use faults::schedule::{Condition, Planned};
 
 use super::Original;
 use crate::plan::format::{FaultPlan, Plan};
 
 /// The time for clients to write before the first fault, and to notice the effects of the last.
-const MARGIN_MS: u64 = 1_500;
+pub(super) const MARGIN_MS: u64 = 1_500;
 /// Shorter times are not worth the runs that it takes to halve them.
 const GRAIN_MS: u64 = 500;
 /// A guess keeps at most this many timed faults in a row.
-pub(super) const WINDOW: usize = 3;
-const WINDOWS_MAX: usize = 8;
+pub(crate) const WINDOW: usize = 3;
 
-pub(super) type Step = fn(&Plan, &Original) -> Vec<Plan>;
+pub(crate) type Step = fn(&Plan, &Original) -> Vec<Plan>;
 
 /// The steps after `fewer_faults`, in order. Time comes early, since it makes all later runs cheaper.
 pub(super) const ALL: [Step; 6] = [
@@ -26,112 +25,9 @@ pub(super) const ALL: [Step; 6] = [
     less_time,
 ];
 
-/// Returns plans with a few consecutive faults, going back from the violation, and then with all.
-pub(super) fn guesses(original: &Original) -> Vec<Plan> {
-    let mut ids: Vec<u64> = original.played.keys().copied().collect();
-    ids.sort_by_key(|id| original.played[id].begin_ms);
-    let mut guesses = match original.plan.scenes() {
-        [] => timed_guesses(original, &ids),
-        _ => scene_guesses(original, &ids),
-    };
-    // A race shows at a random time, so only the whole run may be long enough.
-    guesses.push(keep(&original.plan, original, |_| true));
-    // This one is certain to fail.
-    guesses.extend(
-        original
-            .plan
-            .deterministic
-            .is_some()
-            .then(|| original.plan.clone()),
-    );
-    guesses
-}
-
-/// Returns each scenario alone, since damage may show long after its cause. Then the last two, and all.
-fn scene_guesses(original: &Original, ids: &[u64]) -> Vec<Plan> {
-    let scenes = original.plan.scenes().iter();
-    let mut bounds: Vec<usize> = scenes
-        .filter_map(|scene| ids.iter().position(|id| *id == scene.first_fault))
-        .collect();
-    bounds.push(ids.len());
-    bounds.sort_unstable();
-    let alone = bounds
-        .windows(2)
-        .rev()
-        .take(WINDOWS_MAX)
-        .map(|it| it[0]..it[1]);
-    let last_two = bounds[bounds.len().saturating_sub(3)]..ids.len();
-    let time_ms = |at: usize| {
-        ids.get(at)
-            .map_or(original.shown_ms, |id| original.played[id].begin_ms)
-    };
-    alone
-        .chain([last_two, 0..ids.len()])
-        .map(|range| Plan {
-            duration_ms: MARGIN_MS + time_ms(range.end) - time_ms(range.start),
-            ..excerpt(original, &ids[range])
-        })
-        .collect()
-}
-
-/// Returns the last few timed faults, earlier windows of them, and all.
-fn timed_guesses(original: &Original, ids: &[u64]) -> Vec<Plan> {
-    let with = |kept: &[u64]| {
-        let mut plan = excerpt(original, kept);
-        let last_ms = plan.schedule.faults.iter().map(end_ms).max().unwrap_or(0);
-        let shown_ms = if kept.last() == ids.last() {
-            original.shown_ms
-        } else {
-            last_ms
-        };
-        plan.duration_ms = last_ms
-            .max(shown_ms + MARGIN_MS)
-            .min(original.plan.duration_ms);
-        let begin_ms = kept.first().map_or(0, |id| original.played[id].begin_ms);
-        cut_time(plan, 0, begin_ms.saturating_sub(MARGIN_MS))
-    };
-    let last = (1..=WINDOW).map(|count| &ids[ids.len().saturating_sub(count)..]);
-    let earlier = ids
-        .windows(WINDOW)
-        .rev()
-        .skip(1)
-        .step_by(2)
-        .take(WINDOWS_MAX);
-    let windows: Vec<Plan> = last.chain(earlier).map(with).collect();
-    // Most bugs need an election, which the original faults may have caused only by luck.
-    let harsher = windows.iter().map(at_leaders).collect();
-    [windows, harsher, vec![with(ids)]].concat()
-}
-
-/// Returns the failing plan with only these faults, aimed at the roles that their targets had.
-fn excerpt(original: &Original, kept: &[u64]) -> Plan {
-    let mut plan = keep(&original.plan, original, |id| kept.contains(&id));
-    let leader = kept
-        .first()
-        .and_then(|id| original.played[id].leader.as_deref());
-    pin_roles(&mut plan, leader);
-    plan
-}
-
-/// Aims each fault at the leader of its moment.
-fn at_leaders(plan: &Plan) -> Plan {
-    changed(plan, |it| {
-        for fault in &mut it.schedule.faults {
-            fault.order = std::iter::once(format!("leader@{}", fault.id).into())
-                .chain(nodes_of(plan, fault))
-                .collect();
-        }
-    })
-}
-
-/// Returns the nodes of a fault's group.
-fn nodes_of(plan: &Plan, fault: &Planned) -> Vec<Name> {
-    let nodes = plan.system.nodes.iter().cloned();
-    nodes.filter(|it| fault.order.contains(it)).collect()
-}
-
 /// Returns the plan with an explicit schedule of some of its faults.
-fn keep(plan: &Plan, original: &Original, is_kept: impl Fn(u64) -> bool) -> Plan {
+pub(crate) fn keep(plan: &Plan, original: &Original, is_kept: impl Fn(u64) -> bool) -> Plan {
+    let (election_ms, duration_ms) = (plan.election_ms(), plan.duration_ms);
     let mut plan = plan.clone();
     let faults = &mut plan.schedule.faults;
     while let Some(at) = faults.iter().position(|it| !is_kept(it.id)) {
@@ -164,7 +60,11 @@ fn keep(plan: &Plan, original: &Original, is_kept: impl Fn(u64) -> bool) -> Plan
         scenarios: scenarios.filter(|it| !it.scenes.is_empty()),
         ..FaultPlan::default()
     };
-    plan.check.keep_going = false;
+    // The deadlines of a slow system follow its election timeout, which may have been measured.
+    if let Some(election_ms) = election_ms.filter(|_| plan.election_ms() != election_ms) {
+        plan.follow_election(election_ms);
+    }
+    (plan.duration_ms, plan.check.keep_going, plan.reproduces) = (duration_ms, false, None);
     plan
 }
 
@@ -196,43 +96,12 @@ fn stop_waiting(fault: &mut Planned, gone: &Planned, original: &Original) {
     }
 }
 
-/// Names the targets by their roles in the failing run, since a replay elects another leader.
-fn pin_roles(plan: &mut Plan, leader: Option<&str>) {
-    let is_led = |it: &&mut Planned| it.order.iter().any(|node| Some(&**node) == leader);
-    let faults = Vec::from_iter(plan.schedule.faults.iter_mut().filter(is_led));
-    let has_aliases =
-        (faults.iter().flat_map(|it| &it.order)).any(|it| !plan.system.nodes.contains(it));
-    let (Some(leader), Some(first), false) = (leader, faults.first(), has_aliases) else {
-        return;
-    };
-    let nodes = Vec::from_iter(
-        plan.system
-            .nodes
-            .iter()
-            .filter(|it| first.order.contains(it))
-            .cloned(),
-    );
-    let followers: Vec<Name> = first
-        .order
-        .iter()
-        .filter(|it| ***it != *leader)
-        .cloned()
-        .collect();
-    let alias = |node: &Name| match followers.iter().position(|it| it == node) {
-        Some(place) => format!("follower{}@a", place + 1).into(),
-        None => "leader@a".into(),
-    };
-    for fault in faults {
-        fault.order = fault.order.iter().map(alias).chain(nodes.clone()).collect();
-    }
-}
-
-fn end_ms(fault: &Planned) -> u64 {
+pub(crate) fn end_ms(fault: &Planned) -> u64 {
     fault.at_ms + fault.delay_ms + fault.for_ms
 }
 
 /// Removes `length_ms` from the run. Faults that begin after that stretch move forward.
-fn cut_time(mut plan: Plan, from_ms: u64, length_ms: u64) -> Plan {
+pub(crate) fn cut_time(mut plan: Plan, from_ms: u64, length_ms: u64) -> Plan {
     for fault in plan
         .schedule
         .faults
@@ -245,20 +114,120 @@ fn cut_time(mut plan: Plan, from_ms: u64, length_ms: u64) -> Plan {
     plan
 }
 
-/// Leaves out all faults, then halves, quarters and so on, as delta debugging does.
-pub(super) fn fewer_faults(plan: &Plan, original: &Original) -> Vec<Plan> {
+/// Leaves out all faults, then halves, quarters and so on, as delta debugging does. Of parts of one
+/// size, those that the story does not tell of come first.
+pub(crate) fn fewer_faults(plan: &Plan, original: &Original) -> Vec<Plan> {
     let ids: Vec<u64> = plan.schedule.faults.iter().map(|it| it.id).collect();
     let sizes = std::iter::successors(Some(ids.len().max(1)), |size| {
         (*size > 1).then(|| size.div_ceil(2))
     });
-    sizes
-        .flat_map(|size| ids.chunks(size))
-        .map(|gone| keep(plan, original, |id| !gone.contains(&id)))
+    let is_told = |id: &u64| {
+        original
+            .played
+            .get(id)
+            .is_some_and(|played| played.is_in_story)
+    };
+    let untold = Vec::from_iter(ids.iter().copied().filter(|id| !is_told(id)));
+    let mut parts = Vec::new();
+    for size in sizes {
+        let start = parts.len();
+        parts.extend(ids.chunks(size));
+        parts[start..].sort_by_key(|part| part.iter().any(is_told));
+    }
+    if !untold.is_empty() && !parts.contains(&&untold[..]) {
+        parts.insert(1, &untold);
+    }
+    parts
+        .into_iter()
+        .map(|gone| match gone {
+            [only] => without(plan, original, *only),
+            _ => keep(plan, original, |id| !gone.contains(&id)),
+        })
         .collect()
 }
 
+/// Removes one fault and keeps its waits, so that the others come as they did. Otherwise a failure
+/// that only needs the time would seem to need the fault.
+pub(crate) fn without(plan: &Plan, original: &Original, id: u64) -> Plan {
+    let mut plan = plan.clone();
+    if let Some(gone) = plan
+        .schedule
+        .faults
+        .iter()
+        .find(|fault| fault.id == id)
+        .cloned()
+    {
+        let length_ms = original
+            .played
+            .get(&id)
+            .map_or(MARGIN_MS, |played| played.length_ms)
+            .min(gone.for_ms);
+        let wait = |condition: &Condition| match condition {
+            // Its aliases may stay unbound, and what it caused never comes.
+            Condition::Within(_, limit_ms)
+                if condition.node().is_some() || condition.fired().is_some() =>
+            {
+                Some(Condition::Time(*limit_ms / 2))
+            }
+            Condition::Within(..) | Condition::Time(_) | Condition::Writes(_) => {
+                Some(condition.clone())
+            }
+            _ => condition
+                .fault()
+                .filter(|other| *other != id)
+                .map(|_| condition.clone()),
+        };
+        let begin = Vec::from_iter(gone.after.iter().filter_map(wait));
+        let mut end = Vec::from_iter(gone.until.iter().filter_map(wait));
+        if end.is_empty() {
+            end.push(Condition::Time(length_ms));
+        }
+        if end.iter().all(|condition| condition.fault().is_none()) {
+            end.splice(0..0, begin.clone());
+        }
+        // Without scenarios, a wait has no limit and may begin at a fixed time.
+        let has_scenes = !plan.scenes().is_empty();
+        for fault in plan
+            .schedule
+            .faults
+            .iter_mut()
+            .filter(|fault| has_scenes && fault.id != id)
+        {
+            let own = Condition::Began(fault.id);
+            for conditions in [&mut fault.after, &mut fault.until] {
+                let was_empty = conditions.is_empty();
+                let replaced = conditions.drain(..).flat_map(|condition| match condition {
+                    _ if condition.fault() != Some(id) => vec![condition],
+                    Condition::Began(_) => begin.clone(),
+                    Condition::Ended(_) => end.clone(),
+                    Condition::Within(inner, limit_ms) => {
+                        vec![Condition::Time(if inner.fired().is_some() {
+                            limit_ms / 4
+                        } else {
+                            length_ms
+                        })]
+                    }
+                    other => vec![other],
+                });
+                *conditions = replaced.filter(|condition| *condition != own).collect();
+                if conditions.is_empty() && !was_empty {
+                    conditions.push(Condition::Time(1));
+                }
+            }
+            if fault
+                .after
+                .iter()
+                .all(|condition| condition.fault().is_none())
+            {
+                fault.at_ms = fault.at_ms.max(gone.at_ms);
+            }
+        }
+    }
+    keep(&plan, original, |other| other != id)
+}
+
 /// Shortens the stretches without faults, the longest first.
-fn less_time(plan: &Plan, _: &Original) -> Vec<Plan> {
+pub(crate) fn less_time(plan: &Plan, _: &Original) -> Vec<Plan> {
     // Scenarios take the time that they need.
     if !plan.scenes().is_empty() {
         return Vec::new();
@@ -348,7 +317,7 @@ fn fewer(count: u64) -> impl Iterator<Item = u64> {
         .filter(move |it| *it < count)
 }
 
-fn changed(plan: &Plan, change: impl FnOnce(&mut Plan)) -> Plan {
+pub(crate) fn changed(plan: &Plan, change: impl FnOnce(&mut Plan)) -> Plan {
     let mut plan = plan.clone();
     change(&mut plan);
     plan

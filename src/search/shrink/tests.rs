@@ -4,7 +4,7 @@ use super::original::Played;
 use super::*;
 
 /// A run in which every fault was played on time, and the violation showed at the end.
-fn original(options: &[&str], seed: u64) -> Original {
+pub fn original(options: &[&str], seed: u64) -> Original {
     let plan = crate::plan::of_options(options, "", None, seed).unwrap();
     let played = plan.schedule.faults.iter().map(|it| {
         (
@@ -13,6 +13,7 @@ fn original(options: &[&str], seed: u64) -> Original {
                 begin_ms: it.at_ms + it.id,
                 length_ms: 700,
                 leader: Some("n2".to_owned()),
+                is_in_story: false,
             },
         )
     });
@@ -20,11 +21,24 @@ fn original(options: &[&str], seed: u64) -> Original {
         played: played.collect(),
         shown_ms: plan.duration_ms,
         violated_ms: 0,
+        signature: crate::search::signature::Signature::unexplained("raft-kv", "register"),
+        diagnosis: None,
         plan,
     }
 }
 
-fn ids(plan: &Plan) -> Vec<u64> {
+/// Returns the result, and whether the search was complete.
+fn shrink(
+    original: &Original,
+    mut fails: impl FnMut(&Plan) -> Option<bool>,
+) -> Option<(Plan, bool)> {
+    let on_step = &mut |_: &Plan, _| {};
+    let mut search = Search::reproduce(original, &mut fails, on_step)?;
+    search.shrink();
+    Some((search.plan, search.is_complete))
+}
+
+pub fn ids(plan: &Plan) -> Vec<u64> {
     plan.schedule.faults.iter().map(|it| it.id).collect()
 }
 
@@ -39,14 +53,7 @@ fn only_what_the_failure_needs_is_left() {
         let fails = |plan: &Plan| {
             needed.iter().all(|id| ids(plan).contains(id)) && plan.workload.clients >= 3
         };
-        let Shrunk {
-            plan, is_complete, ..
-        } = shrink(
-            &original,
-            &mut |plan| Some(vec![fails(plan)]),
-            &mut |_, _| {},
-        )
-        .unwrap();
+        let (plan, is_complete) = shrink(&original, |plan| Some(fails(plan))).unwrap();
         assert_eq!(
             (
                 &ids(&plan)[..],
@@ -69,10 +76,10 @@ fn only_what_the_failure_needs_is_left() {
 fn a_failure_that_shows_by_chance_is_kept_and_usually_shrunk() {
     let sizes = (0..20).map(|seed| {
         let mut stream = Stream::new(seed, Purpose::Campaign, 0);
-        let trial = &mut |plan: &Plan| Some(vec![ids(plan).contains(&3) && stream.chance(1, 2)]);
-        let plan = shrink(&original(&[], seed), trial, &mut |_, _| {})
-            .unwrap()
-            .plan;
+        let (plan, _) = shrink(&original(&[], seed), |plan| {
+            Some(ids(plan).contains(&3) && stream.chance(1, 2))
+        })
+        .unwrap();
         assert!(ids(&plan).contains(&3));
         ids(&plan).len()
     });
@@ -82,34 +89,54 @@ fn a_failure_that_shows_by_chance_is_kept_and_usually_shrunk() {
 #[test]
 fn nothing_is_claimed_without_failing_runs() {
     let original = original(&[], 1);
-    assert!(shrink(&original, &mut |_| Some(vec![false]), &mut |_, _| {}).is_none());
-    let mut runs = (0..2).map(|_| vec![true]);
-    let cut_short = shrink(&original, &mut |_| runs.next(), &mut |_, _| {}).unwrap();
-    assert!(!cut_short.is_complete && (1..=3).contains(&ids(&cut_short.plan).len()));
+    assert!(shrink(&original, |_| Some(false)).is_none());
+    let mut runs = [true; 2].into_iter();
+    let (_, is_complete) = shrink(&original, |_| runs.next()).unwrap();
+    assert!(!is_complete);
 }
 
 #[test]
 fn a_lucky_step_is_undone() {
-    let mut shrunk = shrink(&original(&[], 1), &mut |_| Some(vec![true]), &mut |_, _| {}).unwrap();
-    assert_eq!(shrunk.plan.workload.clients, 2);
-    let rate = shrunk.confirm(20, &mut |plan, _| Some(vec![plan.workload.clients > 2]));
-    assert_eq!(
-        (shrunk.plan.workload.clients, rate.to_string()),
-        (3, "20 of 20".to_owned())
-    );
+    let (original, is_lucky) = (original(&[], 1), std::cell::Cell::new(true));
+    let mut fails = |plan: &Plan| Some(is_lucky.get() || plan.workload.clients > 2);
+    let on_step = &mut |_: &Plan, _| {};
+    let mut search = Search::reproduce(&original, &mut fails, on_step).unwrap();
+    search.shrink();
+    assert_eq!(search.plan.workload.clients, 2);
+    is_lucky.set(false);
+    assert_eq!(search.measure(20).to_string(), "20 of 20");
+    assert_eq!(search.plan.workload.clients, 3);
 }
 
 #[test]
 fn an_early_scenario_is_tried_alone() {
     let original = original(&["--scenarios", "all", "--time", "6s"], 1);
-    let (scenes, mut first) = (original.plan.scenes(), None);
+    let scenes = original.plan.scenes();
     assert!(scenes.len() > 2);
-    shrink(
-        &original,
-        &mut |plan| Some(vec![ids(plan).contains(&1)]),
-        &mut |plan, _| {
-            first.get_or_insert(ids(plan));
-        },
+    let mut fails = |plan: &Plan| Some(ids(plan).contains(&1));
+    let on_step = &mut |_: &Plan, _| {};
+    let search = Search::reproduce(&original, &mut fails, on_step).unwrap();
+    assert_eq!(ids(&search.plan), Vec::from_iter(1..scenes[1].first_fault));
+}
+
+#[test]
+fn one_kill_of_all_nodes_is_tried_before_a_long_schedule_is_shrunk() {
+    use faults::kinds::{Action, Kill};
+    let original = original(&["--faults", "kill", "--time", "60s"], 1);
+    let (of_all, mut runs) = (
+        Action::Kill(Kill {
+            target: faults::aim::Role::All,
+        }),
+        0,
     );
-    assert_eq!(first, Some((1..scenes[1].first_fault).collect()));
+    let mut fails = |plan: &Plan| {
+        runs += 1;
+        let faults = &plan.schedule.faults;
+        Some(faults.len() > 10 || faults.iter().any(|fault| fault.action == of_all))
+    };
+    let on_step = &mut |_: &Plan, _| {};
+    let plan = Search::reproduce(&original, &mut fails, on_step)
+        .unwrap()
+        .plan;
+    assert!(ids(&plan).len() == 1 && runs <= 6, "{runs} runs");
 }

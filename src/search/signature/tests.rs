@@ -1,6 +1,5 @@
 use std::path::Path;
 
-use checkers::results::{Anomaly, Check, Findings};
 use checkers::{Cancel, Limits};
 
 use super::*;
@@ -15,27 +14,6 @@ fn judged(name: &str) -> (History, Report) {
     let judged =
         crate::judge::judgement::judge(&history, &criteria, &Limits::default(), &Cancel::new());
     (history, judged.unwrap().report)
-}
-
-#[test]
-fn stale_reads_and_positions_show_a_missed_update() {
-    for (name, shown, expected) in [
-        ("stale-read", "stale read", true),
-        ("replay-after-snapshot", "applied twice", false),
-        ("follower-read-by-positions", "not linearizable", false),
-    ] {
-        let (_, report) = judged(name);
-        assert_eq!(pattern(&report).as_deref(), Some(shown), "{name}");
-        assert_eq!(misses_update(&report), expected, "{name}");
-    }
-    let (_, mut report) = judged("stale-read");
-    report.counterexample = None;
-    for (name, expected) in [("positions", true), ("watch", false)] {
-        let mut findings = Findings::default();
-        findings.anomalies.push(Anomaly::violation("went back", ""));
-        report.checks = vec![Check::invalid(name, "").with_findings(findings)];
-        assert_eq!(misses_update(&report), expected, "{name}");
-    }
 }
 
 /// Replaces every sentence of a report.

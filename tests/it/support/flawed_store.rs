@@ -1,6 +1,7 @@
 //! Runs `tests/programs/flawed_store.py`, with a definition that a test can change.
 
 use std::fs;
+use std::path::PathBuf;
 
 use tempfile::TempDir;
 
@@ -82,18 +83,23 @@ impl FlawedStore {
         ))
     }
 
+    /// Returns the directory of the campaign in a store.
+    pub fn campaign_in(&self, store: &str) -> PathBuf {
+        let mut campaigns = fs::read_dir(self.0.path().join(store))
+            .unwrap()
+            .map(|entry| entry.unwrap().path());
+        campaigns
+            .find(|path| path.join("campaign.json").exists())
+            .unwrap()
+    }
+
     /// Runs a campaign of one run into the directory `flaw`. Asserts that each of its files has `text`.
     pub fn campaign_says(&self, options: &str, flaw: &str, text: &str) -> Output {
         let line = format!(
             "campaign --runs 1 --run-time 2s --replays 0 --store {flaw} --summary summary.md{options}"
         );
         let output = self.test(&line, flaw);
-        let mut campaigns = fs::read_dir(self.0.path().join(flaw))
-            .unwrap()
-            .map(|entry| entry.unwrap().path());
-        let campaign = campaigns
-            .find(|path| path.join("campaign.json").exists())
-            .unwrap();
+        let campaign = self.campaign_in(flaw);
         for name in [
             "campaign.json",
             "summary.txt",

@@ -13,6 +13,7 @@ use super::Breach;
 use crate::notes::Note;
 use crate::notes::events::Step;
 use crate::notes::incidents::NodeExit;
+use crate::symptom::Invariant;
 use crate::units::seconds;
 
 /// How many lines of one node and term are compared. A repeated line says little that is new.
@@ -80,6 +81,7 @@ pub(crate) fn second_votes(
         let (is_certain, first, second) = judged.min_by_key(|(is_certain, ..)| !is_certain)?;
         let (one, other) = (describe(first), describe(second));
         let breach = Breach {
+            invariant: Invariant::OneVotePerTerm,
             since_ns: first.earliest_ns(),
             at_ns: second.at_ns,
             term: *term,

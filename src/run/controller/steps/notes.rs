@@ -15,7 +15,9 @@ use crate::notes::groups::{self, Groups};
 use crate::notes::incidents::{CutShort, Disturbance, Emulation};
 use crate::notes::inside::FailpointNames;
 use crate::notes::roles::{LeaderChange, RoleChange, storable};
-use crate::notes::setup::{Availability, Capture, Disk, Failover, Obligations, Sql};
+use crate::notes::setup::{
+    AcceptedProblems, Availability, Capture, Disk, Documentation, Failover, Obligations, Sql,
+};
 use crate::notes::watch::Liveness;
 use crate::plan::criteria::Criteria;
 use crate::run::monitors::leader::{Answer, Leader};
@@ -30,6 +32,12 @@ impl Run<'_> {
     /// Records the notes that precede the first operation.
     pub(super) fn note_beginning(&self) -> Result<()> {
         self.note(Obligations(self.plan.obligations()));
+        if !self.plan.check.accepted.is_empty() {
+            self.note(AcceptedProblems(self.plan.check.accepted.clone()));
+        }
+        if !self.plan.documented().is_empty() {
+            self.note(Documentation(self.plan.documented()));
+        }
         if self.plan.disk_faults && self.backend.target().disks().is_ok() {
             self.note(Disk(self.plan.disk));
         }

@@ -33,12 +33,16 @@ jobs:
       - run: sudo install tool/whitewater /usr/local/bin/
       # Ubuntu 24.04 refuses user namespaces, and with them network and disk faults.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      - uses: actions/cache/restore@v4
+        with: { path: last-night, key: "whitewater-${{ github.run_id }}-0", restore-keys: whitewater- }
       # Build or install the system under test here.
       - name: Campaign
         # The merge decides.
         continue-on-error: true
         run: |
           export seed=$GITHUB_RUN_ID
+          mkdir -p last-night
+          find last-night -name 'run-*' ! -name "run-$GITHUB_RUN_ID" -exec mv {} last-night/campaign.json ';'
           @DOCTOR@@CAMPAIGN@ --store shard
       - run: tar czf shard.tar.gz shard
         if: always()

@@ -27,7 +27,13 @@ whitewater-shard:
     # Build or install the system under test here.
     - |
       seed=$CI_PIPELINE_ID
+      mkdir -p last-night
+      find last-night -name 'run-*' ! -name "run-$CI_PIPELINE_ID" -exec mv {} last-night/campaign.json ';'
       @DOCTOR@@CAMPAIGN@ --shards @SHARDS@ --store "shards/$CI_NODE_INDEX"
+  cache:
+    key: whitewater
+    policy: pull
+    paths: [last-night]
   artifacts:
     when: always
     expire_in: 7 days

@@ -1,0 +1,130 @@
+//! `whitewater explain`: what a failure needs, by experiment.
+
+use std::path::PathBuf;
+
+use basics::{Error, Result};
+use clap::Args;
+use serde_json::json;
+
+use super::replay::ProgramArgs;
+use super::shrink::{not_reproduced, save, save_step};
+use super::{interrupt, print, print_json};
+use crate::exit::Exit;
+use crate::options::{OutputArgs, StoreArgs};
+use crate::plan::format::Plan;
+use crate::report::diagnosis;
+use crate::report::progress::inform;
+use crate::search::campaign::options::JobsArgs;
+use crate::search::explain::{self, Explanation, TIMES};
+use crate::search::runner::Runner;
+use crate::search::shrink::Original;
+use crate::search::trials::Bench;
+use crate::terminal::{hanging, one_line};
+use crate::units::{amount, time_ms};
+
+/// The options of `explain`.
+#[derive(Debug, Clone, Args)]
+pub struct ExplainArgs {
+    /// The folder of an invalid run
+    #[arg(value_name = "RUN-FOLDER")]
+    run: PathBuf,
+    /// Time budget
+    #[arg(long, value_name = "TIME", value_parser = time_ms, default_value = "5m")]
+    time: u64,
+    /// Number of runs of the minimal plan and of each control, as far as the time allows
+    #[arg(long, value_name = "N", default_value_t = TIMES, value_parser = clap::value_parser!(u64).range(1..=1_000))]
+    times: u64,
+    /// Count every invalid run as the failure, whatever its symptom
+    #[arg(long)]
+    any: bool,
+    /// Experiment with deterministic runs, which pays for a rare failure or long timeouts [default:
+    /// if the run was one]
+    #[arg(long)]
+    deterministic: bool,
+    /// Where to write the minimal plan [default: minimal.toml in the run folder]
+    #[arg(long, value_name = "FILE")]
+    out: Option<PathBuf>,
+    #[command(flatten)]
+    programs: ProgramArgs,
+    #[command(flatten)]
+    jobs: JobsArgs,
+    #[command(flatten)]
+    store: StoreArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+/// Makes the experiments, writes the minimal plan and prints what they showed.
+pub fn explain(args: &ExplainArgs) -> Result<Exit> {
+    let mut original = Original::read(&args.run, |plan| args.programs.apply(plan, &args.run))?;
+    if args.deterministic {
+        original.plan.make_deterministic();
+        original.plan.validate().map_err(Error::usage)?;
+    }
+    let goal = original.goal(args.any);
+    let out = (args.out.clone()).unwrap_or_else(|| args.run.join("minimal.toml"));
+    let runner = Runner::of_plan(
+        &original.plan,
+        &args.store.store,
+        args.jobs.jobs,
+        &interrupt()?,
+    )?;
+    if let Some(diagnosis) = original.diagnosis.as_ref().filter(|_| !args.output.json) {
+        print(&(diagnosis::text(diagnosis) + "\n"));
+    }
+    inform(format_args!("explaining {goal}"));
+    let mut bench = Bench::new(runner, goal.clone(), args.time);
+    let on_step = &mut |plan: &Plan, rate| save_step(&original, &goal, plan, rate, &out);
+    let Some(explanation) = explain::explain(&original, &goal, &mut bench, args.times, on_step)
+    else {
+        return not_reproduced(bench);
+    };
+    let saved = save(&out, &explanation.plan);
+    if args.output.json {
+        print_json(&json!({
+            "diagnosis": original.diagnosis,
+            "explanation": explanation,
+            "others": Vec::from_iter(bench.others.keys()),
+            "plan": out.to_string_lossy(),
+            "runs": bench.all.runs,
+            "elapsed_ms": bench.elapsed_ms(),
+        }));
+    } else {
+        let mut text = table(&explanation);
+        text.extend(bench.others.iter().map(|(other, count)| {
+            hanging(
+                "",
+                &one_line(&format!(
+                    "{} failed in another way: {other}",
+                    amount(*count, "run")
+                )),
+            )
+        }));
+        text += &format!(
+            "\n{}plan: {}\n",
+            hanging("", &one_line(&format!("{goal}: {}.", explanation.sentence))),
+            one_line(&out.to_string_lossy())
+        );
+        print(&text);
+    }
+    saved.and(bench.error.take().map_or(Ok(Exit::Valid), Err))
+}
+
+fn table(explanation: &Explanation) -> String {
+    let row = |failed: String, what: &str| hanging(&format!("{failed:>10}  "), &one_line(what));
+    let mut text = row("failed".to_owned(), "experiment")
+        + &row(explanation.rate.to_string(), "the minimal plan");
+    for tried in explanation
+        .experiments
+        .iter()
+        .filter(|tried| tried.rate.runs + tried.inconclusive > 0)
+    {
+        let mut what = explanation.how(&tried.change);
+        what.extend(
+            (tried.inconclusive > 0)
+                .then(|| format!(" ({} more inconclusive)", tried.inconclusive)),
+        );
+        text += &row(tried.rate.to_string(), &what);
+    }
+    text
+}

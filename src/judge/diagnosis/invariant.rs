@@ -1,0 +1,115 @@
+//! The invariants that the nodes' own reports show to be broken.
+
+use serde::{Deserialize, Serialize};
+
+use super::finding::Finding;
+use super::scene::{ROLE_LAG_NS, Scene};
+use crate::judge::checks::terms::{self, votes};
+use crate::notes::Note;
+use crate::notes::events::{Step, leaderships};
+use crate::notes::groups::Group;
+use crate::notes::roles::Roles;
+use crate::notes::watch::{Conflict, Sampled};
+use crate::symptom::{Invariant, SymptomKind};
+
+/// An invariant, and how it was broken.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Broken {
+    pub name: Invariant,
+    pub at_ns: u64,
+    pub text: String,
+}
+
+/// Returns the earliest broken invariant that precedes the symptom and involves its nodes.
+pub(super) fn earliest(scene: &Scene<'_>, symptom: &Finding) -> Option<Broken> {
+    let bears = |breach: &&Finding| {
+        // What a poll finds was so a little earlier.
+        let lag_ns = if breach.check == terms::NAME {
+            ROLE_LAG_NS
+        } else {
+            0
+        };
+        breach.invariant.is_some()
+            && breach.at_ns.saturating_sub(lag_ns) <= symptom.at_ns
+            && (breach.nodes.is_empty() || breach.nodes.iter().any(|node| symptom.concerns(node)))
+    };
+    let first = scene
+        .findings
+        .iter()
+        .filter(bears)
+        .min_by_key(|breach| breach.at_ns)?;
+    Some(Broken {
+        name: first.invariant.clone()?,
+        at_ns: first.at_ns,
+        text: first.describe().to_owned(),
+    })
+}
+
+/// Returns the violations of the check `terms`, in order of time.
+pub(super) fn of_terms(scene: &Scene<'_>) -> Vec<Finding> {
+    let (faults, mut found) = (scene.history.faults(), Vec::new());
+    for group in Group::all(&scene.nemesis) {
+        let (roles, steps) = (
+            Roles::of_group(&scene.nemesis, &group),
+            Step::of_group(&scene.nemesis, &group),
+        );
+        let mut breaches = terms::breaches(&roles, &steps, true);
+        for mut vote in votes::second_votes(&steps, &faults, &scene.nemesis) {
+            // A crash may undo a vote before it is sent, but two leaders needed some second vote.
+            let two_leaders_ns = breaches.iter().find_map(|breach| {
+                (breach.invariant == Invariant::OneLeaderPerTerm && breach.term == vote.breach.term)
+                    .then_some(breach.at_ns)
+            });
+            // Its log line may have been read later than the leader's.
+            vote.breach.at_ns = vote.breach.at_ns.min(two_leaders_ns.unwrap_or(u64::MAX));
+            breaches.extend((vote.is_certain || two_leaders_ns.is_some()).then_some(vote.breach));
+        }
+        breaches.retain(|breach| !faults.iter().any(|fault| terms::explains(fault, breach)));
+        let leaders = leaderships(&roles, &steps);
+        found.extend(breaches.into_iter().map(|breach| {
+            let is_election = breach.invariant != Invariant::MonotonicTerms;
+            let winners = leaders
+                .iter()
+                .filter(|leader| is_election && leader.term == Some(breach.term));
+            let nodes = winners.map(|leader| leader.node.clone()).chain(breach.node);
+            let finding = Finding::at(
+                scene,
+                SymptomKind::BrokenInvariant,
+                breach.at_ns,
+                breach.text,
+            )
+            .on(nodes);
+            Finding {
+                invariant: Some(breach.invariant),
+                from_ns: breach.since_ns,
+                ..finding
+            }
+        }));
+    }
+    found.sort_by_key(|finding| (finding.at_ns, finding.invariant.clone()));
+    found
+}
+
+/// Returns the violation of the check `digests`.
+pub(super) fn of_digests(scene: &Scene<'_>) -> Option<Finding> {
+    let Conflict {
+        position,
+        first,
+        second,
+    } = Sampled::all(&scene.nemesis).find_map(|noted| noted.ok()?.conflict)?;
+    let text = match first.node == second.node {
+        true => format!(
+            "{} reports a second, different state for log position {position}",
+            first.node
+        ),
+        false => format!(
+            "{} and {} have reported different states for log position {position}",
+            first.node, second.node
+        ),
+    };
+    let at_ns = first.at_ms.max(second.at_ms).saturating_mul(1_000_000);
+    Some(Finding {
+        invariant: Some(Invariant::OneStatePerPosition),
+        ..Finding::at(scene, SymptomKind::ReplicasDiffer, at_ns, text).on([first.node, second.node])
+    })
+}

@@ -1,0 +1,294 @@
+//! The story of a violation: its evidence, and what happened to its nodes meanwhile.
+
+use std::collections::BTreeSet;
+
+use faults::aim::Shape;
+use faults::evidence::{DiskHits, Parameters};
+use faults::kinds::{Kind, Moment};
+use faults::schedule::Event;
+use histories::{FaultSpan, Operation, Outcome};
+use serde::{Deserialize, Serialize};
+
+use super::finding::Finding;
+use super::scene::{ROLE_LAG_NS, Scene, begin_ns, end_ns, is};
+use crate::judge::losses;
+use crate::judge::values::{is_read, is_refused};
+use crate::judge::words::describe_operation;
+use crate::notes::Note;
+use crate::notes::incidents::NodeExit;
+use crate::symptom::{Responder, SymptomKind};
+use crate::terminal::shortened;
+use crate::units::seconds;
+
+const LINES_MAX: usize = 10;
+const QUOTED_COLUMNS_MAX: usize = 48;
+
+/// One event of a story.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Line {
+    pub at_ns: u64,
+    pub text: String,
+}
+
+impl Line {
+    /// Returns its time, to the millisecond.
+    pub fn time(&self) -> String {
+        format!("{:.3} s", self.at_ns as f64 / 1e9)
+    }
+}
+
+/// Returns the lines in order of time, and how many more there was no room for.
+pub(super) fn tell(scene: &Scene<'_>, finding: &Finding) -> (Vec<Line>, u64) {
+    let faults = faults(scene, finding)
+        .into_iter()
+        .map(|fault| of_fault(scene, fault, finding));
+    let mut lines = Vec::from_iter(
+        faults
+            .chain(elections(scene, finding))
+            .chain(snapshots(scene, finding))
+            .chain(exits(scene, finding)),
+    );
+    lines.sort_by_key(|line| line.at_ns.abs_diff(finding.focus_ns));
+    let room = LINES_MAX.saturating_sub(finding.evidence.len());
+    let omitted = lines.len().saturating_sub(room) as u64;
+    lines.truncate(room);
+    lines.extend(finding.evidence.clone());
+    lines.sort_by_key(|line| line.at_ns);
+    (lines, omitted)
+}
+
+/// Returns the faults that touched the finding's nodes in its time.
+pub(super) fn faults<'a>(scene: &'a Scene<'_>, finding: &Finding) -> Vec<&'a FaultSpan> {
+    // Any node may have held a copy of a lost write, which matters once it votes.
+    let is_loss = matches!(
+        finding.symptom.kind,
+        SymptomKind::LostWrite | SymptomKind::MissedWrite
+    ) && (finding.nodes.len() > 1 || !elections(scene, finding).is_empty());
+    let touches = |fault: &&FaultSpan| {
+        let divides_all = Parameters::of(&fault.parameters)
+            .shape
+            .is_some_and(|shape| {
+                matches!(shape, Shape::Star | Shape::Bridge | Shape::MajoritiesRing)
+            });
+        fault.targets.iter().any(|node| finding.concerns(node))
+            || divides_all
+            || is_loss
+                && is(fault, |kind| {
+                    kind.cuts_power() || kind.loses_synced_data() || kind.needs_membership()
+                })
+    };
+    scene
+        .faults_within(finding.from_ns, finding.at_ns)
+        .filter(touches)
+        .collect()
+}
+
+pub(super) fn of_operation(scene: &Scene<'_>, operation: &Operation) -> Line {
+    let mut node = operation.node.as_deref().unwrap_or("a node").to_owned();
+    node.extend(
+        scene
+            .role(operation)
+            .filter(|_| operation.outcome == Outcome::Ok)
+            .map(|role| {
+                let term = String::from_iter(role.term.map(|term| format!(", term {term}")));
+                format!(
+                    " ({}{term})",
+                    if role.leads { "leader" } else { "follower" }
+                )
+            }),
+    );
+    let mut call = match &*operation.f {
+        "txn" => format!("transaction {}", operation.invoked.index),
+        _ => shortened(&describe_operation(operation), QUOTED_COLUMNS_MAX).into_owned(),
+    };
+    call.extend(operation.key.iter().map(|key| {
+        format!(
+            " on key {}",
+            shortened(&key.to_string(), QUOTED_COLUMNS_MAX)
+        )
+    }));
+    let error = String::from_iter(
+        operation
+            .error
+            .iter()
+            .map(|error| format!(" ({})", shortened(error, QUOTED_COLUMNS_MAX))),
+    );
+    let (at_ns, text) = match operation.outcome {
+        Outcome::Info => (
+            operation.invoked.time_ns,
+            format!("a client sends {call}, and never learns the outcome"),
+        ),
+        Outcome::Fail => (end_ns(operation), format!("{node} refuses {call}{error}")),
+        Outcome::Ok if is_read(operation) || is_refused(operation) => {
+            (end_ns(operation), format!("{node} answers {call}"))
+        }
+        Outcome::Ok => (end_ns(operation), format!("{node} acknowledges {call}")),
+    };
+    Line { at_ns, text }
+}
+
+fn of_fault(scene: &Scene<'_>, fault: &FaultSpan, finding: &Finding) -> Line {
+    let targets = match fault.targets.len() {
+        count if count > 1 && count == scene.nodes().len() => "all nodes".to_owned(),
+        _ => fault.targets.join(", "),
+    };
+    let parameter = |name| {
+        fault
+            .parameters
+            .get(name)
+            .and_then(histories::Value::as_text)
+    };
+    let what = match (Parameters::of(&fault.parameters).shape, parameter("name")) {
+        (Some(_), _) if parameter("peers") == Some("clients") => {
+            format!("partition of {targets} from the clients")
+        }
+        (Some(Shape::Star), _) => format!("partition in which the others reach only {targets}"),
+        (Some(shape @ (Shape::Bridge | Shape::MajoritiesRing)), _) => {
+            format!("partition ({shape})")
+        }
+        _ if is(fault, |kind| kind == Kind::CrashPoint) => format!("a crash is armed on {targets}"),
+        (_, Some(name)) => format!("{} `{name}` on {targets}", fault.kind),
+        _ => format!("{} of {targets}", fault.kind),
+    };
+    let mut text = format!("fault {}: {what}", fault.id);
+    text.extend(
+        parameter("direction")
+            .filter(|direction| *direction != "both")
+            .map(|direction| format!(" ({direction}bound)")),
+    );
+    let mut nodes = Vec::from_iter(&fault.targets);
+    nodes.sort_by_key(|node| !finding.concerns(node));
+    if is(fault, Kind::ends_nodes)
+        && let Some(access) = nodes
+            .iter()
+            .find_map(|node| DiskHits::on(node, &fault.heal_evidence)?.at)
+    {
+        let moment = fault
+            .parameters
+            .get("moment")
+            .and_then(histories::from_value::<Moment>);
+        text += &format!(" {} `{access}`", moment.map_or("at", Moment::name));
+    }
+    if let Some(heal) = fault.heal.filter(|heal| heal.time_ns <= finding.at_ns) {
+        let ending = if is(fault, Kind::ends_nodes) {
+            "restarted by"
+        } else {
+            "until"
+        };
+        text += &format!(", {ending} {}", seconds(heal.time_ns));
+    }
+    text.extend(
+        nodes
+            .iter()
+            .find_map(|node| Some(format!("; {node} loses {}", losses::of_node(fault, node)?))),
+    );
+    Line {
+        at_ns: begin_ns(fault),
+        text,
+    }
+}
+
+/// Every election touches every node. That of a deposed leader's successor may precede the write.
+fn elections(scene: &Scene<'_>, finding: &Finding) -> Vec<Line> {
+    let logged = scene
+        .steps
+        .iter()
+        .filter(|step| step.logged.event == Event::Leader);
+    let logged = logged.map(|step| (step.at_ns, &step.logged.node, step.logged.term));
+    let polled = scene
+        .roles
+        .said
+        .iter()
+        .filter(|role| role.leads)
+        .map(|role| (role.at_ns, &role.node, role.term));
+    let mut claims = Vec::from_iter(polled.chain(logged.filter(|(.., term)| term.is_some())));
+    claims.sort_unstable();
+    let mut told = BTreeSet::new();
+    claims.retain(|(_, node, term)| term.is_none() || told.insert((*node, *term)));
+    claims.dedup_by_key(|(_, node, term)| (*node, *term));
+    let has_deposed = finding
+        .operations
+        .iter()
+        .any(|operation| scene.responder(operation) == Some(Responder::DeposedLeader));
+    let before = claims
+        .iter()
+        .rposition(|(at_ns, ..)| *at_ns < finding.from_ns)
+        .filter(|place| has_deposed && *place > 0);
+    let answered = |node: &String, term| {
+        finding
+            .operations
+            .iter()
+            .filter_map(|operation| scene.role(operation))
+            .any(|role| role.leads && (&role.node, role.term) == (node, term))
+    };
+    // The cluster's first election is no event of the run.
+    let clients = scene.history.operations();
+    let start_ns = clients
+        .iter()
+        .next()
+        .map_or(0, |first| first.invoked.time_ns);
+    let lines = claims
+        .iter()
+        .enumerate()
+        .filter(|(place, (at_ns, node, term))| {
+            let lag_ns = if answered(node, *term) {
+                ROLE_LAG_NS
+            } else {
+                0
+            };
+            Some(*place) == before
+                || (finding.from_ns.max(start_ns)..=finding.at_ns.saturating_add(lag_ns))
+                    .contains(at_ns)
+        });
+    Vec::from_iter(lines.map(|(_, (at_ns, node, term))| Line {
+        at_ns: *at_ns,
+        text: format!(
+            "{node} is seen to lead{}",
+            String::from_iter(term.map(|term| format!(" term {term}")))
+        ),
+    }))
+}
+
+/// Returns each node's last snapshot event of each kind. Nodes take snapshots all the time, so
+/// that counts only before a restart, which loads it.
+fn snapshots(scene: &Scene<'_>, finding: &Finding) -> Vec<Line> {
+    let mut told = BTreeSet::new();
+    let steps = scene
+        .steps
+        .iter()
+        .rev()
+        .filter(|step| (finding.from_ns..=finding.at_ns).contains(&step.at_ns));
+    Vec::from_iter(steps.filter_map(|step| {
+        let node = &step.logged.node;
+        let what = match step.logged.event {
+            // The sender may be the one that logs it.
+            Event::SnapshotBegun if finding.symptom.kind == SymptomKind::StuckReplica => {
+                "logs the start of a snapshot transfer"
+            }
+            _ if !finding.nodes.contains(node) => return None,
+            Event::SnapshotInstalled => "installs a snapshot",
+            Event::SnapshotTaken if scene.was_restarted(node, step.at_ns, finding.at_ns) => {
+                "takes a snapshot"
+            }
+            _ => return None,
+        };
+        told.insert((node, what)).then(|| Line {
+            at_ns: step.at_ns,
+            text: format!("{node} {what}"),
+        })
+    }))
+}
+
+/// Returns each node's first exit that no fault ordered.
+fn exits(scene: &Scene<'_>, finding: &Finding) -> Vec<Line> {
+    let mut told = BTreeSet::new();
+    let exits = NodeExit::all(&scene.nemesis)
+        .filter(|noted| (finding.from_ns..finding.at_ns).contains(&noted.time_ns));
+    Vec::from_iter(exits.filter_map(|noted| {
+        let (at_ns, exit) = (noted.time_ns, noted.ok()?);
+        (finding.concerns(&exit.node) && told.insert(exit.node.clone())).then(|| Line {
+            at_ns,
+            text: exit.summary().to_owned(),
+        })
+    }))
+}

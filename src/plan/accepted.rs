@@ -1,0 +1,185 @@
+//! The problems that a team knows and accepts, and those that a system documents.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use faults::kinds::Kind;
+use serde::{Deserialize, Serialize};
+use strum::VariantNames;
+use systems::definition::Documented;
+use systems::parse;
+
+use super::PlanError;
+use super::format::Plan;
+use crate::symptom::{Fingerprint, Invariant, Responder, Symptom, SymptomKind};
+
+/// A problem that is counted, and does not fail a run. Every field that is set must match.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Accepted {
+    pub symptom: SymptomKind,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub at: Option<Responder>,
+    /// A part of the symptom's site.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub site: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub invariant: Option<Invariant>,
+    /// A kind of fault that must have come before it in the run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub after: Option<Kind>,
+    /// Why it is accepted, or a link.
+    pub reason: String,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct File {
+    #[serde(default)]
+    accepted: Vec<Accepted>,
+}
+
+impl Accepted {
+    pub fn read(file: &Path) -> Result<Vec<Self>, PlanError> {
+        let read = || {
+            let text = std::fs::read_to_string(file).map_err(|error| {
+                PlanError::new(format!("failed to read the accepted problems: {error}"))
+            })?;
+            let File { accepted } = parse::toml(&text)?;
+            validate(&accepted).map(|()| accepted)
+        };
+        read().map_err(|error: PlanError| {
+            let line = error.line;
+            error.in_file(file, line)
+        })
+    }
+
+    /// Reads `NAME.accepted.toml` beside the definition `NAME.toml`, if there is one.
+    pub fn beside(definition: &Path) -> Result<Vec<Self>, PlanError> {
+        let file = definition.with_extension("accepted.toml");
+        if file.exists() {
+            Accepted::read(&file)
+        } else {
+            Ok(Vec::new())
+        }
+    }
+
+    /// Returns what qualifies a valid verdict, if any accepted problem showed.
+    pub fn caveat(shown: &BTreeSet<Accepted>) -> Option<String> {
+        let names = Vec::from_iter(shown.iter().map(|entry| entry.fingerprint().to_string()));
+        (!shown.is_empty()).then(|| format!("except for accepted problems: {}", names.join("; ")))
+    }
+
+    pub fn fingerprint(&self) -> Fingerprint {
+        let symptom = Symptom {
+            kind: self.symptom,
+            at: self.at,
+            site: self.site.clone(),
+        };
+        Fingerprint {
+            symptom,
+            invariant: self.invariant.clone(),
+        }
+    }
+
+    /// Returns whether it matches a symptom, apart from the invariant and the faults of its run.
+    pub fn may_name(&self, symptom: &Symptom) -> bool {
+        // Whoever accepts a lost write accepts what is at worst one.
+        let is_at_worst =
+            (self.symptom, symptom.kind) == (SymptomKind::LostWrite, SymptomKind::MissedWrite);
+        (self.symptom == symptom.kind || is_at_worst)
+            && self.at.is_none_or(|node| symptom.at == Some(node))
+            && self
+                .site
+                .as_ref()
+                .is_none_or(|part| symptom.site.iter().any(|site| site.contains(part)))
+    }
+
+    /// Returns why the entry would match nothing, or more than its author can have meant.
+    fn flaw(&self) -> Option<&'static str> {
+        let has_site = self
+            .site
+            .as_ref()
+            .is_some_and(|site| !site.trim().is_empty());
+        let is_invariant = self.symptom == SymptomKind::BrokenInvariant;
+        Some(match self.symptom {
+            _ if self.reason.trim().is_empty() => {
+                "`reason` is empty: say why it is accepted, or give a link"
+            }
+            kind if self.at.is_some() && kind != SymptomKind::StaleRead => {
+                "only a stale-read has `at`"
+            }
+            kind if kind.is_known_by_site() && !has_site => {
+                "`site` is missing: give a part of its message, so that others still fail"
+            }
+            kind if has_site && !kind.is_known_by_site() && kind != SymptomKind::Isolation => {
+                "this symptom has no `site`"
+            }
+            _ if !is_invariant && self.invariant.is_some() => {
+                "only a broken-invariant has `invariant`"
+            }
+            _ if is_invariant
+                && matches!(
+                    self.invariant,
+                    None | Some(Invariant::Asserted(_) | Invariant::OneStatePerPosition)
+                ) =>
+            {
+                "`invariant` must be monotonic-terms, one-vote-per-term or one-leader-per-term"
+            }
+            _ => return None,
+        })
+    }
+}
+
+fn validate(entries: &[Accepted]) -> Result<(), PlanError> {
+    (1..)
+        .zip(entries)
+        .try_for_each(|(number, entry)| match entry.flaw() {
+            Some(flaw) => Err(PlanError::new(format!(
+                "accepted problem {number} ({}): {flaw}",
+                entry.symptom
+            ))),
+            None => Ok(()),
+        })
+}
+
+impl Plan {
+    /// Returns the documented violations that this run's options leave in force.
+    pub(crate) fn documented(&self) -> Vec<Documented> {
+        let definition = self
+            .system
+            .definition()
+            .ok()
+            .filter(|_| self.maelstrom.is_none());
+        let mut all = definition.map_or_else(Vec::new, |definition| definition.documented.clone());
+        let set = || {
+            self.system
+                .options
+                .iter()
+                .chain(&self.system.client_options)
+        };
+        all.retain(|entry| {
+            set().all(|(name, value)| {
+                entry
+                    .defaults
+                    .get(name)
+                    .is_none_or(|default| default == value)
+            })
+        });
+        all
+    }
+
+    pub(super) fn validate_symptoms(&self) -> Result<(), PlanError> {
+        let mut named = self
+            .documented()
+            .into_iter()
+            .flat_map(|entry| entry.symptoms);
+        match named.find(|name| name.parse::<SymptomKind>().is_err()) {
+            Some(name) => Err(PlanError::new(format!(
+                "`documented.symptoms`: no symptom is named {name:?}"
+            ))
+            .with_hint(format!("known: {}", SymptomKind::VARIANTS.join(", ")))),
+            None => validate(&self.check.accepted),
+        }
+    }
+}

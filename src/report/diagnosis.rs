@@ -1,0 +1,62 @@
+//! The diagnosis at the head of a report, as text and as HTML.
+
+use checkers::results::Report;
+use histories::History;
+use maud::{Markup, html};
+
+use super::transactions::Violation;
+use crate::judge::diagnosis::Diagnosis;
+use crate::symptom::SymptomKind;
+use crate::terminal::{hanging, one_line};
+
+/// Returns the diagnosis, with what a check of transactions adds. Of a history from another tool,
+/// only that is known.
+pub(super) fn heading(history: &History, report: &Report) -> Option<Diagnosis> {
+    let diagnosis = Diagnosis::of(history, report);
+    let Some(violation) = Violation::first(&report.checks, history) else {
+        return diagnosis;
+    };
+    let anomaly = SymptomKind::Isolation.with_site(violation.anomaly.kind);
+    let mut diagnosis = diagnosis.unwrap_or_else(|| Diagnosis {
+        symptom: anomaly.clone(),
+        title: String::new(),
+        invariant: None,
+        story: Vec::new(),
+        remarks: Vec::new(),
+        documented: None,
+    });
+    let title = format!("The transactions show {}", violation.title());
+    match diagnosis.symptom == anomaly {
+        true => diagnosis.title = title,
+        false => diagnosis.remarks.push(title + "."),
+    }
+    diagnosis.remarks.extend(violation.models());
+    Some(diagnosis)
+}
+
+pub(crate) fn text(diagnosis: &Diagnosis) -> String {
+    let paragraph = |text: &str| hanging("", &one_line(text));
+    let (title, notes) = (&diagnosis.title, diagnosis.notes());
+    if diagnosis.story.is_empty() {
+        return paragraph(&format!("{title}. {}", notes.join(" ")));
+    }
+    let mut text = paragraph(&format!("{title}."));
+    text.extend(
+        diagnosis
+            .story
+            .iter()
+            .map(|line| hanging(&format!("{:>11}  ", line.time()), &one_line(&line.text))),
+    );
+    text.extend(notes.iter().map(|note| paragraph(note)));
+    text
+}
+
+pub(crate) fn markup(diagnosis: &Diagnosis) -> Markup {
+    html! {
+        strong { (diagnosis.title) "." } " "
+        @if !diagnosis.story.is_empty() {
+            ol.story { @for line in &diagnosis.story { li { span.muted { (line.time()) } " " span { (line.text) } } } }
+        }
+        (diagnosis.notes().join(" "))
+    }
+}

@@ -1,0 +1,198 @@
+use checkers::Verdict;
+
+use super::*;
+use crate::judge::diagnosis::Diagnosis;
+use crate::search::retest::Retest;
+use crate::search::run_summary::Study;
+use crate::search::signature::Signature;
+use crate::symptom::tests::fingerprint;
+
+fn run(symptom: &str) -> RunSummary {
+    let diagnosis = Diagnosis {
+        symptom: fingerprint(symptom).symptom,
+        title: String::new(),
+        invariant: None,
+        story: Vec::new(),
+        remarks: Vec::new(),
+        documented: None,
+    };
+    RunSummary {
+        verdict: Verdict::Invalid,
+        system: "db".to_owned(),
+        signature: Some(Signature::unexplained("db", symptom)),
+        diagnosis: Some(diagnosis),
+        ..RunSummary::default()
+    }
+}
+
+/// A run whose minimal plan always fails, and needs all its faults.
+fn explained(symptom: &str, needs: &[Need]) -> RunSummary {
+    let needs = BTreeSet::from_iter(needs.iter().copied());
+    let explanation = Explanation {
+        rate: Rate {
+            failed: 10,
+            runs: 10,
+        },
+        has: needs.clone(),
+        needs: needs.clone(),
+        ..Explanation::default()
+    };
+    RunSummary {
+        had: needs,
+        study: Some(Study {
+            explanation: Some(explanation),
+            ..Study::default()
+        }),
+        ..run(symptom)
+    }
+}
+
+/// A night in which the first inherited plan passed so often, and then failed or not. It has been
+/// through its file.
+fn night(
+    earlier: Option<&Summary>,
+    (passed, fails): (u64, bool),
+    mut runs: Vec<RunSummary>,
+) -> Summary {
+    let mut summary = Summary::new(earlier.map_or(1, |earlier| earlier.seed + 1), 9, Vec::new());
+    if let Some(earlier) = earlier {
+        summary.compare(earlier);
+        let known = &mut summary.inherited[0];
+        known.retest = Retest {
+            passed,
+            exercised: passed,
+            failed: fails.into(),
+            ..Retest::default()
+        };
+        runs.extend(fails.then(|| RunSummary {
+            reproduces: Some(known.problem.id.clone()),
+            ..run("lost-write")
+        }));
+    }
+    for (number, run) in (0..).zip(runs) {
+        summary.add(RunSummary {
+            seed: 100 * summary.seed + number,
+            ..run
+        });
+    }
+    summary.conclude();
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(
+        folder.path().join("campaign.json"),
+        serde_json::to_vec(&summary).unwrap(),
+    )
+    .unwrap();
+    Summary::read(folder.path()).unwrap()
+}
+
+fn first(runs: Vec<RunSummary>) -> Summary {
+    night(None, (0, false), runs)
+}
+
+fn listed(summary: &Summary) -> String {
+    let lines = summary.groups.iter().map(|problem| {
+        format!(
+            "{} {} x{}",
+            problem.status, problem.title, problem.rate.failed
+        )
+    });
+    Vec::from_iter(lines).join(", ")
+}
+
+#[test]
+fn the_signs_of_one_bug_are_one_problem_in_any_order() {
+    let mut symptoms = [
+        "missed-write",
+        "replicas-differ",
+        "crash site=a",
+        "lost-write",
+        "inconsistent",
+        "crash site=b",
+    ];
+    for _ in 0..symptoms.len() {
+        symptoms.rotate_left(1);
+        let summary = first(symptoms.map(run).into());
+        assert!(
+            listed(&summary).starts_with("NEW lost write x4, "),
+            "{}",
+            listed(&summary)
+        );
+        assert_eq!((summary.groups.len(), summary.failures.len()), (3, 6));
+    }
+}
+
+#[test]
+fn a_vague_symptom_does_not_join_two_problems() {
+    let summary = first(["lost-write", "missed-write", "stale-read"].map(run).into());
+    assert_eq!(listed(&summary), "NEW lost write x2, NEW stale read x1");
+}
+
+#[test]
+fn experiments_tell_two_bugs_with_one_symptom_apart() {
+    let unsynced = || explained("lost-write", &[Need::AnyFault, Need::PowerLoss]);
+    for (other, expected) in [
+        (unsynced(), 1),
+        (
+            RunSummary {
+                had: [Need::PowerLoss].into(),
+                ..run("lost-write")
+            },
+            1,
+        ),
+        (run("lost-write"), 2),
+        (explained("lost-write", &[Need::AnyFault]), 2),
+    ] {
+        assert_eq!(first(vec![unsynced(), other]).groups.len(), expected);
+    }
+}
+
+#[test]
+fn a_problem_is_followed_by_its_plan() {
+    let mut summary = first(vec![explained("lost-write", &[])]);
+    let id = summary.groups[0].id.clone();
+    for (retest, symptoms, expected) in [
+        ((1, true), &["replicas-differ"][..], "KNOWN lost write x2"),
+        ((4, false), &[], "QUIET lost write x0"),
+        // With those of the night before, the passes suffice.
+        ((2, false), &[], "FIXED lost write x0"),
+        ((0, false), &[], "FIXED lost write x0"),
+        ((0, true), &[], "REGRESSED lost write x1"),
+        ((0, false), &["lost-write"], "KNOWN lost write x1"),
+        (
+            (6, false),
+            &["lost-write"],
+            "NEW lost write x1, FIXED lost write x0",
+        ),
+    ] {
+        summary = night(
+            Some(&summary),
+            retest,
+            symptoms.iter().copied().map(run).collect(),
+        );
+        assert_eq!(listed(&summary), expected);
+        assert_eq!(summary.groups.last().unwrap().id, id);
+    }
+}
+
+#[test]
+fn a_problem_without_a_plan_is_never_fixed() {
+    let summary = night(
+        Some(&first(vec![run("lost-write")])),
+        (99, false),
+        Vec::new(),
+    );
+    assert_eq!(listed(&summary), "QUIET lost write x0");
+}
+
+#[test]
+fn a_graver_symptom_or_a_crash_does_not_hide_behind_a_known_problem() {
+    let also = ["lost-write", "crash site=a", "no-progress"];
+    let earlier = first(vec![RunSummary {
+        also: also.map(fingerprint).into(),
+        ..run("stale-read")
+    }]);
+    assert_eq!(
+        listed(&night(Some(&earlier), (0, false), also.map(run).into())),
+        "NEW lost write x1, NEW a x1, KNOWN stale read x1"
+    );
+}

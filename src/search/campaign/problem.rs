@@ -1,0 +1,193 @@
+//! A problem: the invalid runs that are taken for one bug, followed from night to night.
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+use serde::{Deserialize, Serialize};
+
+use super::failure::is_recent;
+use crate::judge::diagnosis::Diagnosis;
+use crate::search::explain::Explanation;
+use crate::search::rate::Rate;
+use crate::search::retest::Retest;
+use crate::search::signature::Signature;
+use crate::symptom::Fingerprint;
+
+/// Where a campaign's folder has the minimal plans.
+pub(crate) const PLANS_FOLDER: &str = "plans";
+
+/// How a problem compares with earlier nights, the most urgent first.
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    strum::Display,
+    strum::IntoStaticStr,
+)]
+#[serde(rename_all = "UPPERCASE")]
+#[strum(serialize_all = "UPPERCASE")]
+pub(crate) enum Status {
+    #[default]
+    New,
+    Regressed,
+    Known,
+    Accepted,
+    Fixed,
+    /// It did not show, and was not shown to be fixed.
+    Quiet,
+    /// Its faults were not tried.
+    NotRun,
+}
+
+/// An entry of `groups` in `campaign.json`.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Problem {
+    /// A name that stays from night to night.
+    pub id: String,
+    pub status: Status,
+    pub title: String,
+    pub system: String,
+    /// The ways in which it has shown. The first gave it its title.
+    pub fingerprints: Vec<Fingerprint>,
+    pub signatures: BTreeSet<Signature>,
+    /// The days on which it was first and last seen, in UTC.
+    pub since: String,
+    pub last_seen: String,
+    /// The cells that showed it, and in how many of their runs.
+    pub cells: BTreeSet<String>,
+    pub rate: Rate,
+    /// The seed, the folder and the diagnosis of an example.
+    pub seed: Option<u64>,
+    pub folder: Option<PathBuf>,
+    pub diagnosis: Option<Diagnosis>,
+    pub explanation: Option<Explanation>,
+    /// The cell in which that was found.
+    pub explained_in: String,
+    /// The runs of its minimal plan since it was last seen or called fixed.
+    pub retest: Retest,
+    /// Why it is accepted, or was not explained or tried.
+    pub reason: Option<String>,
+    /// The places of its runs in the summary.
+    #[serde(skip)]
+    pub runs: Vec<usize>,
+}
+
+/// A problem as an earlier night left it, and this night's runs of its plan.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Inherited {
+    pub problem: Problem,
+    pub retest: Retest,
+    /// Why the plan was not run.
+    pub obstacle: Option<String>,
+}
+
+impl Problem {
+    pub fn is_seen(&self) -> bool {
+        self.rate.failed > 0
+    }
+
+    /// Returns what a later night keeps of it.
+    pub(super) fn bequeathed(&self) -> Option<Inherited> {
+        let measured = self
+            .explanation
+            .as_ref()
+            .map_or_else(Rate::default, |explanation| explanation.rate);
+        // Passes add up over the nights until they suffice.
+        let retest = match self.status {
+            Status::Quiet | Status::NotRun => self.retest,
+            _ => Retest {
+                measured,
+                ..Retest::default()
+            },
+        };
+        let problem = Problem {
+            retest,
+            cells: BTreeSet::new(),
+            rate: Rate::default(),
+            seed: None,
+            folder: None,
+            reason: None,
+            runs: Vec::new(),
+            ..self.clone()
+        };
+        (self.status != Status::Accepted && (self.is_seen() || is_recent(&self.last_seen)))
+            .then_some(Inherited {
+                problem,
+                ..Inherited::default()
+            })
+    }
+
+    /// Returns the name of its plan's file. The id may come from a file that anyone wrote.
+    pub fn plan_name(&self) -> String {
+        self.id
+            .replace(|character: char| !character.is_ascii_alphanumeric(), "-")
+            + ".toml"
+    }
+
+    /// Says how often, where and since when it shows.
+    pub fn describe(&self) -> String {
+        if !self.is_seen() {
+            return format!("last seen {} in {}", self.last_seen, self.system);
+        }
+        let mut text = format!(
+            "{} in {}",
+            self.rate,
+            Vec::from_iter(self.cells.iter().cloned()).join(", ")
+        );
+        text.extend(
+            matches!(self.status, Status::Known | Status::Regressed)
+                .then(|| format!("; since {}", self.since)),
+        );
+        text
+    }
+
+    /// Returns its cause and the evidence for its status, a line each.
+    pub fn details(&self) -> Vec<String> {
+        let mut lines = Vec::from_iter(
+            self.explanation
+                .iter()
+                .map(|explanation| explanation.sentence.clone()),
+        );
+        lines.extend(self.retest.has_runs().then(|| self.retest.to_string()));
+        if self.status == Status::Known && self.retest.failed == 0 {
+            lines.push(
+                "known by its symptom only: no plan of an earlier night has reproduced it"
+                    .to_owned(),
+            );
+        }
+        if self.status == Status::Fixed && !self.retest.is_fixed() {
+            lines.push("fixed on an earlier night, and not confirmed on this one".to_owned());
+        }
+        lines.extend(self.reason.clone());
+        if let (true, [first, others @ ..]) = (self.is_seen(), &self.fingerprints[..]) {
+            let others = others
+                .iter()
+                .filter(|other| !other.symptom.kind.may_be(first.symptom.kind));
+            let others = BTreeSet::from_iter(
+                others
+                    .map(ToString::to_string)
+                    .filter(|other| *other != self.title),
+            );
+            lines.extend(
+                (!others.is_empty())
+                    .then(|| format!("also seen as: {}", Vec::from_iter(others).join("; "))),
+            );
+            lines.extend(
+                self.diagnosis
+                    .iter()
+                    .flat_map(|diagnosis| &diagnosis.documented)
+                    .map(|text| format!("documented: {text}")),
+            );
+        }
+        lines
+    }
+}

@@ -1,0 +1,153 @@
+//! Finds the cause of a failure by experiment.
+//!
+//! The failing plan is shrunk, and weakened while it still fails. The result is then compared with
+//! its controls, each of which lacks or weakens one thing. Only what a control shows is claimed.
+
+mod controls;
+mod explanation;
+#[cfg(test)]
+mod tests;
+mod words;
+
+use std::collections::BTreeSet;
+
+use super::goal::Goal;
+use super::rate::Rate;
+use super::shrink::{Original, Search, plan_file, steps};
+use super::trials::{Tally, Trials};
+use crate::plan::format::Plan;
+use controls::Control;
+use explanation::{Effect, Experiment};
+pub(crate) use explanation::{Explanation, Need};
+
+/// The runs that measure a plan, unless the user asks for another number.
+pub(crate) const TIMES: u64 = 10;
+/// The shares of the time after which no more faults are removed, or weakened.
+const REMOVED_PERCENT: u64 = 65;
+const LONG_PLAN_PERCENT: u64 = 80;
+const WEAKENED_PERCENT: u64 = 55;
+/// A comparison that stays open gets up to this many times the usual runs.
+const PATIENCE: u64 = 3;
+
+/// Explains a failure with about `times` runs of the result and of each control. Returns `None` if
+/// it did not reproduce. `on_step` is told each better plan.
+pub(crate) fn explain(
+    original: &Original,
+    goal: &Goal,
+    trials: &mut impl Trials,
+    times: u64,
+    on_step: &mut dyn FnMut(&Plan, Rate),
+) -> Option<Explanation> {
+    let mut search = Search::reproduce(original, trials, on_step)?;
+    search.remove_faults(REMOVED_PERCENT);
+    // There would be no time for all the controls of a long plan anyway.
+    search.repeat(
+        |plan, original| match plan.schedule.faults.len() > steps::WINDOW {
+            true => steps::fewer_faults(plan, original),
+            false => Vec::new(),
+        },
+        LONG_PLAN_PERCENT,
+    );
+    for step in [
+        steps::less_time,
+        controls::usual_settings,
+        controls::weaker_faults,
+        steps::fewer_faults,
+    ] {
+        search.repeat(step, WEAKENED_PERCENT);
+    }
+    search.measure(times.div_ceil(2));
+    let (plan, controls) = (search.plan.clone(), controls::all(&search.plan, original));
+    compare(&mut search, &controls, times);
+
+    let own = search.tally(&plan);
+    let tallies = Vec::from_iter(controls.iter().map(|control| search.tally(&control.plan)));
+    let experiments = controls
+        .iter()
+        .zip(&tallies)
+        .map(|(control, tally)| Experiment {
+            change: control.change.clone(),
+            rate: tally.conclusive(),
+            inconclusive: tally.inconclusive,
+            effect: Effect::of(own.rate, tally),
+        });
+    let experiments = Vec::from_iter(experiments);
+    let mut explanation = Explanation {
+        faults: words::faults(&plan),
+        rate: own.rate,
+        has: Need::of_plan(&plan),
+        needs: needs(&plan, &controls, &experiments),
+        showed: own.fingerprints.into_keys().collect(),
+        complete: search.is_complete,
+        experiments,
+        ..Explanation::default()
+    };
+    // What fails in a control too does not come from what the plan needs.
+    let passed = tallies.iter().filter(|tally| tally.rate.failed == 0);
+    explanation.showed.retain(|found| {
+        passed
+            .clone()
+            .all(|tally| !tally.fingerprints.contains_key(found))
+    });
+    explanation.sentence = explanation.describe();
+    explanation.plan = plan_file(
+        &search.trials.failing(&plan),
+        goal.0.as_ref(),
+        own.rate,
+        &explanation.sentence,
+    );
+    (own.rate.failed > 0 || plan.deterministic.is_some()).then_some(explanation)
+}
+
+/// Runs the plan and its controls in turn, until each comparison is decided or the time is over.
+fn compare(search: &mut Search<'_, impl Trials>, controls: &[Control], times: u64) {
+    let plan = search.plan.clone();
+    loop {
+        let own = search.tally(&plan).rate;
+        let is_open = |tally: &Tally| {
+            Effect::of(own, tally) == Effect::Open
+                && 2 * tally.inconclusive <= tally.rate.runs.max(times)
+        };
+        let mut due = Vec::from_iter(controls.iter().map(|control| {
+            let tally = search.tally(&control.plan);
+            (&control.plan, tally.rate.runs, is_open(&tally))
+        }));
+        let is_any_open = due.iter().any(|(.., is_open)| *is_open);
+        due.insert(0, (&plan, own.runs, is_any_open));
+        let mut wanted = Vec::new();
+        for (place, (plan, made, is_open)) in due.into_iter().enumerate() {
+            let most = if is_open { PATIENCE * times } else { times };
+            // Every comparison rests on the plan's own runs, so it gets twice the turns.
+            let turn = |run| {
+                (
+                    place > 0 && !is_open,
+                    if place == 0 { run } else { 2 * run },
+                )
+            };
+            wanted.extend((made..most.min(times.max(made + 1))).map(|run| (turn(run), plan)));
+        }
+        wanted.sort_by_key(|(turn, _)| *turn);
+        let was_complete = search.is_complete;
+        if search
+            .run(&Vec::from_iter(wanted.iter().map(|(_, plan)| *plan)), 100)
+            .is_none()
+        {
+            search.is_complete = was_complete && (wanted.is_empty() || !is_any_open);
+            return;
+        }
+    }
+}
+
+/// Returns the classes of faults whose absence has cured every control.
+fn needs(plan: &Plan, controls: &[Control], experiments: &[Experiment]) -> BTreeSet<Need> {
+    let mut needs = Need::of_plan(plan);
+    needs.retain(|need| {
+        let lacking = controls
+            .iter()
+            .zip(experiments)
+            .filter(|(control, _)| !Need::of_plan(&control.plan).contains(need));
+        let mut effects = lacking.map(|(_, experiment)| experiment.effect).peekable();
+        effects.peek().is_some() && effects.all(|effect| effect == Effect::Gone)
+    });
+    needs
+}

@@ -1,0 +1,219 @@
+//! What the experiments on a failure have shown.
+
+use std::collections::BTreeSet;
+
+use faults::kinds::{Action, CrashKind, Family, Kind};
+use serde::{Deserialize, Serialize};
+
+use crate::plan::format::Plan;
+use crate::search::rate::Rate;
+use crate::search::trials::Tally;
+use crate::symptom::Fingerprint;
+use crate::units::listed;
+
+/// A control differs from its plan if chance alone would make it so at most this often.
+const CHANCE_MAX: f64 = 0.02;
+/// The fewest passes that a claim rests on, however often the plan fails.
+const PASSES_MIN: u64 = 3;
+/// How many faults, and how many open experiments, the sentence names.
+const NAMED_MAX: usize = 6;
+const OPEN_NAMED_MAX: usize = 3;
+
+/// A minimal plan, and its comparison with controls.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Explanation {
+    pub sentence: String,
+    /// The plan's faults, in words.
+    pub faults: Vec<String>,
+    /// How often the plan failed, in runs that had no part in choosing it.
+    pub rate: Rate,
+    pub experiments: Vec<Experiment>,
+    /// The classes of the plan's faults, and those that the failure was shown to need.
+    pub has: BTreeSet<Need>,
+    pub needs: BTreeSet<Need>,
+    /// The violations that the plan showed.
+    pub showed: BTreeSet<Fingerprint>,
+    /// Whether the time sufficed for every step and comparison.
+    pub complete: bool,
+    /// The plan, as TOML.
+    pub plan: String,
+}
+
+/// The runs of one control.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Experiment {
+    #[serde(flatten)]
+    pub change: Change,
+    pub rate: Rate,
+    /// Further runs, which were undecided or failed in another way.
+    pub inconclusive: u64,
+    pub effect: Effect,
+}
+
+/// How a control differs from the plan. A fault is named by its place in the plan, from 0.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "change", rename_all = "kebab-case")]
+pub(crate) enum Change {
+    NoFaults,
+    Without { fault: usize },
+    Weaker { fault: usize, instead: String },
+    Default { option: String, value: String },
+}
+
+/// What a change does to the failure.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Effect {
+    Gone,
+    Rarer,
+    Remains,
+    /// It did not show, but that may be chance.
+    Open,
+}
+
+impl Effect {
+    pub(super) fn of(plan: Rate, control: &Tally) -> Self {
+        let rate = control.conclusive();
+        match (rate.failed, plan.chance_of(rate) <= CHANCE_MAX) {
+            // Most of its runs may have failed from the same bug, under another name.
+            (0, true) if rate.runs >= PASSES_MIN.max(control.inconclusive) => Effect::Gone,
+            (0, _) => Effect::Open,
+            (_, true) => Effect::Rarer,
+            (_, false) => Effect::Remains,
+        }
+    }
+}
+
+/// A class of faults that no other can stand in for. Kills, pauses and partitions have none of their
+/// own, since a bug that one of them triggers is often triggered by the others too.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Need {
+    AnyFault,
+    PowerLoss,
+    DiskError,
+    Damage,
+    Clock,
+    Membership,
+    Upgrade,
+}
+
+impl Need {
+    pub fn of_plan(plan: &Plan) -> BTreeSet<Need> {
+        plan.schedule
+            .faults
+            .iter()
+            .flat_map(|fault| Need::of(&fault.action))
+            .collect()
+    }
+
+    pub fn of(action: &Action) -> impl Iterator<Item = Need> {
+        let own = match action.kind() {
+            _ if matches!(action, Action::CrashPoint(point) if point.crash == CrashKind::Kill) => {
+                None
+            }
+            Kind::IoError | Kind::DiskFull => Some(Need::DiskError),
+            kind if kind.cuts_power() => Some(Need::PowerLoss),
+            kind if kind.loses_synced_data() => Some(Need::Damage),
+            kind if kind.family() == Family::Clock => Some(Need::Clock),
+            kind if kind.needs_membership() => Some(Need::Membership),
+            kind => kind.needs_versions().then_some(Need::Upgrade),
+        };
+        own.into_iter().chain([Need::AnyFault])
+    }
+}
+
+impl Explanation {
+    /// Returns whether one failure has shown without something that the other needs.
+    pub fn contradicts(&self, other: &Explanation) -> bool {
+        !self.needs.is_subset(&other.has) || !other.needs.is_subset(&self.has)
+    }
+
+    /// Says "needs" only if the failure was gone without each of the faults.
+    pub(super) fn describe(&self) -> String {
+        let is_gone = |change: Change| {
+            self.experiments
+                .iter()
+                .any(|tried| tried.change == change && tried.effect == Effect::Gone)
+        };
+        let fails_with_less = self
+            .experiments
+            .iter()
+            .any(|tried| tried.rate.failed > 0 && !matches!(tried.change, Change::Default { .. }));
+        let is_weaker_open = self.experiments.iter().any(|tried| {
+            tried.effect == Effect::Open && matches!(tried.change, Change::Weaker { .. })
+        });
+        let (faults, are_needed) = match &self.faults[..] {
+            [] => ("no fault".to_owned(), true),
+            [only] => (only.clone(), is_gone(Change::NoFaults)),
+            several => {
+                let numbered = Vec::from_iter(
+                    (1..)
+                        .zip(several)
+                        .map(|(number, fault)| format!("({number}) {fault}")),
+                );
+                (
+                    listed(&numbered, NAMED_MAX),
+                    (0..several.len()).all(|fault| is_gone(Change::Without { fault })),
+                )
+            }
+        };
+        let verb = if are_needed && !fails_with_less && !is_weaker_open {
+            "needs"
+        } else {
+            "fails with"
+        };
+        let mut clauses = vec![format!("{verb} {faults} ({} runs)", self.rate)];
+        // The removal of each fault says more than that of all.
+        let told = self.experiments.iter().filter(|tried| {
+            !(are_needed
+                && self.faults.len() > 1
+                && tried.change == Change::NoFaults
+                && tried.rate.failed == 0)
+        });
+        clauses.extend(told.clone().filter_map(|tried| self.clause(tried)));
+        let open = Vec::from_iter(
+            told.filter(|tried| tried.effect == Effect::Open)
+                .map(|tried| match tried.rate.runs {
+                    0 => self.how(&tried.change),
+                    _ => format!("{} ({})", self.how(&tried.change), tried.rate),
+                }),
+        );
+        clauses.extend(
+            (!open.is_empty())
+                .then(|| format!("too few runs to tell {}", listed(&open, OPEN_NAMED_MAX))),
+        );
+        clauses.extend(
+            (!self.complete).then(|| "the time did not suffice to try everything".to_owned()),
+        );
+        clauses.join("; ")
+    }
+
+    fn clause(&self, tried: &Experiment) -> Option<String> {
+        let how = self.how(&tried.change);
+        let claim = match (tried.effect, &tried.change) {
+            (Effect::Open, _) => return None,
+            (Effect::Gone, Change::Weaker { instead, .. }) if self.faults.len() == 1 => {
+                format!("{instead} is not enough")
+            }
+            (Effect::Gone, _) => format!("not {how}"),
+            (Effect::Rarer, _) => format!("less often {how}"),
+            (Effect::Remains, _) => format!("also {how}"),
+        };
+        Some(format!("{claim} ({})", tried.rate))
+    }
+
+    /// Describes a control, as in `without (2)`.
+    pub fn how(&self, change: &Change) -> String {
+        match change {
+            Change::NoFaults => "without faults".to_owned(),
+            Change::Without { fault } => format!("without ({})", fault + 1),
+            Change::Weaker { instead, .. } if self.faults.len() == 1 => format!("with {instead}"),
+            Change::Weaker { fault, instead } => format!("with {instead} as ({})", fault + 1),
+            Change::Default { option, value } => {
+                format!("with the default in place of {option}={value}")
+            }
+        }
+    }
+}

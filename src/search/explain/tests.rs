@@ -1,0 +1,134 @@
+use faults::aim::Role;
+use faults::kinds::{Action, Kind};
+use seeds::{Purpose, Stream};
+
+use super::*;
+use crate::search::shrink::tests::{ids, original};
+
+fn explained(
+    original: &Original,
+    mut fails: impl FnMut(&Plan) -> Option<bool>,
+) -> Option<Explanation> {
+    let goal = Goal(Some(crate::symptom::tests::fingerprint("lost-write")));
+    explain(original, &goal, &mut fails, TIMES, &mut |_, _| {})
+}
+
+fn has(plan: &Plan, is_wanted: impl Fn(&Action) -> bool) -> bool {
+    plan.schedule
+        .faults
+        .iter()
+        .any(|fault| is_wanted(&fault.action))
+}
+
+fn hits_most(action: &Action) -> bool {
+    matches!(
+        words::Aim::of(action).target,
+        Some(Role::Majority | Role::All)
+    )
+}
+
+#[test]
+fn a_fault_is_weakened_until_the_failure_goes_away() {
+    let original = original(&["--faults", "power-loss"], 1);
+    let unsynced = explained(&original, |plan| {
+        Some(has(plan, |action| {
+            action.kind() == Kind::PowerLoss && hits_most(action)
+        }))
+    })
+    .unwrap();
+    assert_eq!(
+        unsynced.sentence,
+        "needs a power loss of a majority (10 of 10 runs); not without faults (0 of 10); a kill of a majority is not \
+         enough (0 of 10); a power loss of the leader is not enough (0 of 10)"
+    );
+    let plan = Plan::parse(&unsynced.plan).unwrap();
+    assert_eq!((ids(&plan).len(), plan.reproduces.unwrap().failed), (1, 10));
+
+    let unwritten = explained(&original, |plan| {
+        Some(has(plan, |action| {
+            action.kind().ends_nodes() && hits_most(action)
+        }))
+    })
+    .unwrap();
+    assert!(
+        unwritten.sentence.starts_with("needs a kill of a majority"),
+        "{}",
+        unwritten.sentence
+    );
+    assert!(unsynced.contradicts(&unwritten) && !unsynced.contradicts(&unsynced));
+}
+
+#[test]
+fn only_the_varied_setting_that_matters_is_kept() {
+    let mut original = original(&[], 1);
+    let varied = original
+        .plan
+        .system
+        .definition()
+        .unwrap()
+        .vary
+        .options
+        .clone();
+    let mut varied = varied
+        .into_iter()
+        .filter(|(name, _)| !name.contains("election"))
+        .map(|(name, values)| (name, values[0].clone()));
+    let (name, value) = varied.next().unwrap();
+    original
+        .plan
+        .system
+        .options
+        .extend(varied.chain([(name.clone(), value.clone())]));
+    assert!(original.plan.system.options.len() > 1);
+    let found = explained(&original, |plan| {
+        Some(plan.system.options.contains_key(&name))
+    })
+    .unwrap();
+    assert_eq!(
+        found.sentence,
+        format!(
+            "needs no fault (10 of 10 runs); not with the default in place of {name}={value} (0 of 10)"
+        )
+    );
+    assert_eq!(Plan::parse(&found.plan).unwrap().system.options.len(), 1);
+}
+
+#[test]
+fn a_failure_that_ignores_the_faults_is_hardly_ever_blamed_on_one() {
+    let original = original(&["--faults", "kill", "--time", "8s"], 1);
+    let blamed = (0..60).filter(|seed| {
+        let mut stream = Stream::new(*seed, Purpose::Campaign, 0);
+        explained(&original, |_| Some(stream.chance(1 + seed % 3, 5)))
+            .is_some_and(|found| !found.needs.is_empty())
+    });
+    assert!(blamed.count() <= 1);
+}
+
+#[test]
+fn whenever_the_time_ends_nothing_untested_is_claimed() {
+    let (original, mut kinds) = (
+        original(&["--faults", "kill", "--time", "8s"], 1),
+        BTreeSet::new(),
+    );
+    for runs_max in 0..80 {
+        let (mut runs, mut calm_runs) = (0..runs_max, 0);
+        let found = explained(&original, |plan| {
+            runs.next()?;
+            calm_runs += u64::from(ids(plan).is_empty());
+            Some(!ids(plan).is_empty())
+        });
+        kinds.insert(found.as_ref().map(|found| found.complete));
+        let Some(Explanation {
+            sentence, complete, ..
+        }) = found
+        else {
+            continue;
+        };
+        assert_eq!(sentence.contains("the time did not suffice"), !complete);
+        assert!(
+            !sentence.starts_with("needs") || calm_runs >= 3,
+            "{sentence}"
+        );
+    }
+    assert_eq!(kinds.len(), 3);
+}

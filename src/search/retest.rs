@@ -1,0 +1,191 @@
+//! Runs the minimal plan of a known failure, to see whether it is still there.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::rate::Rate;
+use super::trials::{Tally, Trials};
+use crate::plan::format::Plan;
+
+/// A failure counts as fixed once its plan would have shown it with this probability.
+const FIXED_CONFIDENCE: f64 = 0.99;
+/// From this probability on, the same symptom in another run is taken for another problem.
+const GONE_CONFIDENCE: f64 = 0.9;
+/// Another machine or load changes the rate, so even a plan that always failed needs this many passes.
+const PASSES_MIN: u64 = 6;
+const PASSES_MAX: u64 = 200;
+/// The passes that are asked of a plan whose rate was not measured.
+const UNMEASURED_PASSES: u64 = 20;
+/// A retest gives up after this many more inconclusive runs than passes.
+const INCONCLUSIVE_MAX: u64 = 3;
+
+/// The runs of a minimal plan on today's system.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Retest {
+    /// How often the plan failed when it was made.
+    pub measured: Rate,
+    pub failed: u64,
+    pub passed: u64,
+    /// The passes in which every kind of fault took effect.
+    pub exercised: u64,
+    /// The runs that were undecided, or failed in another way.
+    pub inconclusive: u64,
+}
+
+impl Retest {
+    /// Runs the plan until it fails, or has passed often enough with the passes of `self`. Returns
+    /// only the new runs.
+    pub fn run(self, plan: &Plan, trials: &mut impl Trials) -> Retest {
+        let (mut tally, needed) = (
+            Tally::default(),
+            self.passes_needed().saturating_sub(self.passed).max(1),
+        );
+        loop {
+            let Rate { failed, runs } = tally.conclusive();
+            let is_open = failed == 0 && tally.inconclusive < INCONCLUSIVE_MAX + runs;
+            // If the failure is still there, the first runs usually show it.
+            let wanted = if is_open {
+                needed.saturating_sub(runs).min(2 * runs + 1)
+            } else {
+                0
+            };
+            match trials.next(&vec![plan; wanted as usize], 100) {
+                Some((_, shown)) => tally.add(shown),
+                None => {
+                    return Retest {
+                        failed,
+                        passed: runs - failed,
+                        exercised: tally.valid,
+                        inconclusive: tally.inconclusive,
+                        ..self
+                    };
+                }
+            }
+        }
+    }
+
+    pub fn plus(self, other: Retest) -> Retest {
+        Retest {
+            measured: self.measured,
+            failed: self.failed.saturating_add(other.failed),
+            passed: self.passed.saturating_add(other.passed),
+            exercised: self.exercised.saturating_add(other.exercised),
+            inconclusive: self.inconclusive.saturating_add(other.inconclusive),
+        }
+    }
+
+    fn is_measured(self) -> bool {
+        (1..=self.measured.runs).contains(&self.measured.failed)
+    }
+
+    fn passes_needed(self) -> u64 {
+        match self.is_measured() {
+            true => self
+                .measured
+                .runs_to_rule_out()
+                .clamp(PASSES_MIN, PASSES_MAX),
+            false => UNMEASURED_PASSES,
+        }
+    }
+
+    /// Returns the probability with which the passes would have shown the failure, were it still there.
+    pub fn confidence(self) -> f64 {
+        let is_evidence = self.is_measured() && self.failed == 0 && self.exercised > 0;
+        if is_evidence {
+            self.measured.confidence_after(self.passed)
+        } else {
+            0.0
+        }
+    }
+
+    pub fn has_passed(self) -> bool {
+        self.failed == 0 && self.exercised > 0 && self.passed >= self.passes_needed()
+    }
+
+    pub fn is_fixed(self) -> bool {
+        self.has_passed() && self.confidence() >= FIXED_CONFIDENCE
+    }
+
+    pub fn is_likely_gone(self) -> bool {
+        self.confidence() >= GONE_CONFIDENCE && self.passed >= PASSES_MIN / 2
+    }
+
+    pub fn has_runs(self) -> bool {
+        [self.failed, self.passed, self.inconclusive] != [0; 3]
+    }
+}
+
+impl fmt::Display for Retest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "its plan failed {} of {} runs",
+            self.failed,
+            self.failed.saturating_add(self.passed)
+        )?;
+        if self.confidence() > 0.0 {
+            let percent = (self.confidence() * 1e3).floor().min(999.0) / 10.0;
+            write!(f, ", and {} before (confidence {percent} %)", self.measured)?;
+        } else if self.failed == 0 && self.passed > 0 && self.exercised == 0 {
+            f.write_str(", but one of its faults had no effect")?;
+        }
+        match self.inconclusive {
+            0 => Ok(()),
+            count => write!(f, "; {count} more failed in another way or were undecided"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use seeds::{Purpose, Stream};
+
+    use super::*;
+
+    #[test]
+    fn a_failure_that_remains_is_rarely_called_fixed_and_one_that_is_gone_always() {
+        let (mut stream, plan) = (Stream::new(1, Purpose::Campaign, 0), Plan::default());
+        for percent in [30, 60, 90] {
+            let mut wrong = 0;
+            for _ in 0..1_000 {
+                let failed = (0..10).filter(|_| stream.chance(percent, 100)).count() as u64;
+                let before = Retest {
+                    measured: Rate { failed, runs: 10 },
+                    ..Retest::default()
+                };
+                wrong += u64::from(
+                    before
+                        .run(&plan, &mut |_: &Plan| Some(stream.chance(percent, 100)))
+                        .is_fixed(),
+                );
+                assert_eq!(
+                    before.run(&plan, &mut |_: &Plan| Some(false)).is_fixed(),
+                    failed > 1
+                );
+            }
+            assert!(wrong <= 10, "{wrong} at {percent} %");
+        }
+    }
+
+    #[test]
+    fn passes_whose_faults_had_no_effect_show_nothing() {
+        let retest = Retest {
+            measured: Rate {
+                failed: 9,
+                runs: 10,
+            },
+            passed: 50,
+            ..Retest::default()
+        };
+        assert!(!retest.has_passed() && !retest.is_likely_gone());
+        assert!(
+            Retest {
+                exercised: 1,
+                ..retest
+            }
+            .is_fixed()
+        );
+    }
+}

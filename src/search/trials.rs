@@ -1,0 +1,291 @@
+//! Makes the runs that an experiment asks for, while its time lasts, and counts what they show.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use basics::{Error, Result};
+
+use super::goal::{Goal, Shown};
+use super::rate::Rate;
+use super::run_summary::RunSummary;
+use super::runner::{Finished, Runner};
+use crate::exit::Exit;
+use crate::plan::format::Plan;
+use crate::symptom::Fingerprint;
+use crate::units::ms;
+
+/// How often the clock and the machine's room are looked at.
+const TICK: Duration = Duration::from_millis(100);
+/// About how many election timeouts each fault of a scenario takes.
+const ELECTIONS_PER_FAULT: u64 = 3;
+
+/// Estimates how long the workload runs. Scenarios are played to their end, whatever the duration.
+pub(crate) fn length_ms(plan: &Plan) -> u64 {
+    let election_ms = plan
+        .faults
+        .scenarios
+        .as_ref()
+        .map_or(0, |scenarios| scenarios.timing.election_ms);
+    plan.duration_ms
+        .max(plan.schedule.faults.len() as u64 * ELECTIONS_PER_FAULT * election_ms)
+}
+
+/// Something that runs plans.
+pub(crate) trait Trials {
+    /// Starts the `wanted` runs that are not under way, the first ones first, and waits for one run to
+    /// end. It starts none after `percent` of its time, and returns `None` once none is left.
+    fn next(&mut self, wanted: &[&Plan], percent: u64) -> Option<(Plan, Shown)>;
+
+    /// Returns a deterministic plan with a seed that has made it fail, and any other as it is.
+    fn failing(&self, plan: &Plan) -> Plan {
+        plan.clone()
+    }
+}
+
+/// What the runs of one plan have shown.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Tally {
+    /// The failures among all runs.
+    pub rate: Rate,
+    /// The runs that were undecided, or failed in another way.
+    pub inconclusive: u64,
+    /// The runs that passed although all their kinds of faults took effect.
+    pub valid: u64,
+    /// How often each violation showed, whether it counted as the failure or not.
+    pub fingerprints: BTreeMap<Fingerprint, u64>,
+}
+
+impl Tally {
+    pub fn add(&mut self, shown: Shown) {
+        self.rate.add(matches!(shown, Shown::Failure(_)));
+        self.inconclusive += u64::from(matches!(shown, Shown::Other(_) | Shown::Undecided));
+        self.valid += u64::from(shown == Shown::Pass);
+        if let Shown::Failure(found) | Shown::Other(found) = shown {
+            *self.fingerprints.entry(found).or_default() += 1;
+        }
+    }
+
+    /// Returns the failures among the runs that either showed the failure or passed.
+    pub fn conclusive(&self) -> Rate {
+        Rate {
+            runs: self.rate.runs - self.inconclusive,
+            ..self.rate
+        }
+    }
+}
+
+/// Real runs, side by side.
+pub(crate) struct Bench {
+    runner: Runner<Plan>,
+    goal: Goal,
+    start: Instant,
+    time_ms: u64,
+    seeds: Vec<Seeds>,
+    /// The sum of what the runs took beyond their plans' estimated lengths.
+    overhead_ms: u64,
+    /// Whether a deterministic plan keeps a seed that has made it fail. Otherwise each run has another.
+    pub repeats_seeds: bool,
+    /// If set, it gets the runs that are not valid, and their folders stay.
+    pub evidence: Option<Vec<RunSummary>>,
+    pub all: Rate,
+    /// The violations that did not count as the failure.
+    pub others: BTreeMap<Fingerprint, u64>,
+    /// What ended the runs early. The results until then are still good.
+    pub error: Option<Error>,
+}
+
+/// The seeds of one deterministic plan.
+struct Seeds {
+    plan: Plan,
+    next: u64,
+    failing: Option<u64>,
+}
+
+impl Bench {
+    pub fn new(runner: Runner<Plan>, goal: Goal, time_ms: u64) -> Self {
+        Bench {
+            runner,
+            goal,
+            start: Instant::now(),
+            time_ms,
+            seeds: Vec::new(),
+            overhead_ms: 0,
+            repeats_seeds: false,
+            evidence: None,
+            all: Rate::default(),
+            others: BTreeMap::new(),
+            error: None,
+        }
+    }
+
+    pub fn elapsed_ms(&self) -> u64 {
+        ms(self.start.elapsed())
+    }
+
+    /// Explains a search that found no failing plan.
+    pub fn why_not_reached(&self) -> String {
+        let hint = match self.others.iter().max_by_key(|(_, count)| **count) {
+            Some((commonest, _)) => format!(
+                "; {} failed in other ways, mostly as \"{commonest}\" (hint: --any counts those too)",
+                self.others.values().sum::<u64>()
+            ),
+            None => " (hint: a longer --time, or more --jobs)".to_owned(),
+        };
+        format!("the failure reproduces too rarely: {} runs{hint}", self.all)
+    }
+
+    fn fits(&self, plan: &Plan, percent: u64) -> bool {
+        // Virtual time says nothing about real time.
+        let length_ms = if plan.deterministic.is_some() {
+            0
+        } else {
+            length_ms(plan)
+        };
+        let end_ms = self.elapsed_ms() + length_ms + self.overhead_ms / self.all.runs.max(1);
+        self.error.is_none()
+            && end_ms <= self.time_ms
+            && self.elapsed_ms() < self.time_ms / 100 * percent
+    }
+
+    fn start(&mut self, plan: &Plan) {
+        let mut seeded = plan.clone();
+        if plan.deterministic.is_some() {
+            if self.seeds.iter().all(|seeds| seeds.plan != *plan) {
+                // A small step often leaves the run as it was, up to its failure.
+                let next = self
+                    .seeds
+                    .iter()
+                    .rev()
+                    .find_map(|seeds| seeds.failing)
+                    .unwrap_or(plan.seed);
+                self.seeds.push(Seeds {
+                    plan: plan.clone(),
+                    next,
+                    failing: None,
+                });
+            }
+            for seeds in self.seeds.iter_mut().filter(|seeds| seeds.plan == *plan) {
+                seeded.seed = seeds
+                    .failing
+                    .filter(|_| self.repeats_seeds)
+                    .unwrap_or(seeds.next);
+                seeds.next = seeds.next.wrapping_add(1);
+            }
+        }
+        self.runner.start(plan.clone(), Arc::new(seeded));
+    }
+
+    /// Returns what a run has shown, unless it was stopped before it could.
+    fn count(&mut self, plan: &Plan, run: Finished) -> Result<Option<Shown>> {
+        let shown = self.goal.shown_by(&run.summary);
+        let is_stopped = run.summary.interrupted;
+        let is_evidence = self.evidence.is_some()
+            && !is_stopped
+            && !matches!(shown, Shown::Pass | Shown::IdlePass);
+        let run = run.close(is_evidence)?;
+        if is_stopped {
+            return Ok(None);
+        }
+        // Later, a cluster that does not start only rules out its plan.
+        if self.all.runs == 0 && run.exit() == Exit::NotRun && run.operations == 0 {
+            return Err(Error::failed(run.why()).within("the run could not be made"));
+        }
+        self.overhead_ms += run
+            .elapsed_ms
+            .saturating_sub(if plan.deterministic.is_some() {
+                0
+            } else {
+                length_ms(plan)
+            });
+        self.all.add(matches!(shown, Shown::Failure(_)));
+        match (
+            &shown,
+            self.seeds.iter_mut().find(|seeds| seeds.plan == *plan),
+        ) {
+            (Shown::Failure(_), Some(seeds)) => seeds.failing = seeds.failing.or(Some(run.seed)),
+            (Shown::Other(found), _) => *self.others.entry(found.clone()).or_default() += 1,
+            _ => {}
+        }
+        self.evidence
+            .iter_mut()
+            .filter(|_| is_evidence)
+            .for_each(|runs| runs.push(run.clone()));
+        Ok(Some(shown))
+    }
+}
+
+impl Trials for Bench {
+    fn next(&mut self, wanted: &[&Plan], percent: u64) -> Option<(Plan, Shown)> {
+        loop {
+            let is_over = self.elapsed_ms() > self.time_ms;
+            self.runner.stop(|plan| is_over || !wanted.contains(&plan));
+            for (place, plan) in wanted.iter().enumerate() {
+                if !self.runner.has_room() || !self.runner.can_bear(plan) {
+                    break;
+                }
+                let asked = wanted[..=place]
+                    .iter()
+                    .filter(|other| *other == plan)
+                    .count();
+                if self.runner.tags().filter(|other| other == plan).count() < asked
+                    && self.fits(plan, percent)
+                {
+                    self.start(plan);
+                }
+            }
+            if self.runner.under_way() == 0 {
+                return None;
+            }
+            let Some((plan, ended)) = self.runner.wait_for(TICK, &mut |_, _| {}) else {
+                continue;
+            };
+            match ended
+                .map_err(Error::from)
+                .and_then(|run| self.count(&plan, run))
+            {
+                // Of the runs that were stopped, only failures have a result, so none may count.
+                Ok(Some(shown)) if wanted.contains(&&plan) && !is_over => {
+                    return Some((plan, shown));
+                }
+                Ok(_) => {}
+                Err(error) => self.error = Some(error),
+            }
+        }
+    }
+
+    fn failing(&self, plan: &Plan) -> Plan {
+        let seeds = self.seeds.iter().find(|seeds| seeds.plan == *plan);
+        Plan {
+            seed: seeds.and_then(|seeds| seeds.failing).unwrap_or(plan.seed),
+            ..plan.clone()
+        }
+    }
+}
+
+impl Drop for Bench {
+    /// Stops the runs that nobody waits for, and removes their folders.
+    fn drop(&mut self) {
+        self.evidence = None;
+        self.next(&[], 0);
+    }
+}
+
+/// Trials without a cluster: a function says whether a plan fails, or `None` if the time is over.
+#[cfg(test)]
+impl<F: FnMut(&Plan) -> Option<bool>> Trials for F {
+    fn next(&mut self, wanted: &[&Plan], _: u64) -> Option<(Plan, Shown)> {
+        let (plan, failure) = (
+            *wanted.first()?,
+            crate::symptom::tests::fingerprint("lost-write"),
+        );
+        Some((
+            plan.clone(),
+            if self(plan)? {
+                Shown::Failure(failure)
+            } else {
+                Shown::Pass
+            },
+        ))
+    }
+}

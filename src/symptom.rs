@@ -1,0 +1,289 @@
+//! What a failure looks like, and the one definition of "the same failure".
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+/// What became of the data or the service, the gravest first.
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    strum::Display,
+    strum::EnumString,
+    strum::VariantNames,
+)]
+#[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
+pub(crate) enum SymptomKind {
+    LostWrite,
+    ReplicasDiffer,
+    RefusedWrite,
+    AppliedTwice,
+    UnwrittenValue,
+    Isolation,
+    /// A violation that only its own check has a name for.
+    Anomaly,
+    WrongPositions,
+    StaleRead,
+    /// A lost write or a stale read: the history does not show which.
+    MissedWrite,
+    /// The answers fit no order, and no pattern either.
+    Inconsistent,
+    /// No client has noticed it.
+    BrokenInvariant,
+    FailedAssertion,
+    Crash,
+    FailedTest,
+    LoggedFailure,
+    NodeDown,
+    StuckReplica,
+    NoProgress,
+}
+
+/// The role of a node when it answered. A node that serves stale reads in one of these roles
+/// usually does so in the later ones too.
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, strum::Display,
+)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Responder {
+    #[strum(to_string = "a follower")]
+    Follower,
+    #[strum(to_string = "the leader")]
+    Leader,
+    #[strum(to_string = "a deposed leader")]
+    DeposedLeader,
+}
+
+/// What went wrong, whichever workload and check saw it.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Symptom {
+    pub kind: SymptomKind,
+    /// Who served a stale read, if the nodes report their roles.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub at: Option<Responder>,
+    /// A crash's message and frame, an assertion's message, or the name of a test or an anomaly.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub site: Option<String>,
+}
+
+impl From<SymptomKind> for Symptom {
+    fn from(kind: SymptomKind) -> Self {
+        Symptom {
+            kind,
+            at: None,
+            site: None,
+        }
+    }
+}
+
+impl SymptomKind {
+    pub fn with_site(self, site: impl Into<String>) -> Symptom {
+        Symptom {
+            site: Some(site.into()),
+            ..self.into()
+        }
+    }
+
+    /// Whether two of this kind are different failures if their sites differ.
+    pub fn is_known_by_site(self) -> bool {
+        use SymptomKind::{Anomaly, Crash, FailedAssertion, FailedTest, LoggedFailure};
+        matches!(
+            self,
+            Anomaly | Crash | FailedAssertion | FailedTest | LoggedFailure
+        )
+    }
+
+    /// Whether it leaves open what became of the data.
+    pub fn is_vague(self) -> bool {
+        self.may_be(SymptomKind::LostWrite)
+    }
+
+    /// Whether it is a less precise name for `other`.
+    pub fn may_be(self, other: Self) -> bool {
+        use SymptomKind::{Inconsistent, LostWrite, MissedWrite, ReplicasDiffer, StaleRead};
+        match self {
+            MissedWrite => matches!(other, LostWrite | ReplicasDiffer | StaleRead),
+            Inconsistent => other < Inconsistent,
+            _ => false,
+        }
+    }
+}
+
+impl Symptom {
+    fn covers(&self, other: &Symptom) -> bool {
+        use SymptomKind::{
+            AppliedTwice, LostWrite, NoProgress, ReplicasDiffer, StaleRead, StuckReplica,
+            UnwrittenValue,
+        };
+        match (self.kind.min(other.kind), self.kind.max(other.kind)) {
+            (StaleRead, StaleRead) => self
+                .at
+                .zip(other.at)
+                .is_none_or(|(own, other)| own <= other),
+            (graver, lesser) if graver == lesser => {
+                !graver.is_known_by_site() || self.site == other.site
+            }
+            // Whether a wrong or stuck replica comes to matter to a client is chance.
+            (LostWrite, ReplicasDiffer)
+            | (ReplicasDiffer, AppliedTwice | UnwrittenValue)
+            | (StuckReplica, NoProgress) => true,
+            (graver, lesser) => lesser.may_be(graver),
+        }
+    }
+}
+
+impl fmt::Display for Symptom {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (self.kind, &self.site) {
+            (SymptomKind::Crash | SymptomKind::Anomaly, Some(site)) => return f.write_str(site),
+            (SymptomKind::RefusedWrite, _) => f.write_str("refused write took effect")?,
+            (SymptomKind::MissedWrite, _) => f.write_str("stale read or lost write")?,
+            (SymptomKind::Inconsistent, _) => f.write_str("inconsistent answers")?,
+            (kind, _) => f.write_str(&kind.to_string().replace('-', " "))?,
+        }
+        self.at
+            .iter()
+            .try_for_each(|node| write!(f, " at {node}"))?;
+        self.site.iter().try_for_each(|site| write!(f, ": {site}"))
+    }
+}
+
+/// A rule that a correct cluster never breaks.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, strum::Display)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Invariant {
+    #[strum(to_string = "terms never decrease")]
+    MonotonicTerms,
+    #[strum(to_string = "one vote per term")]
+    OneVotePerTerm,
+    #[strum(to_string = "one leader per term")]
+    OneLeaderPerTerm,
+    #[strum(to_string = "one state per log position")]
+    OneStatePerPosition,
+    /// An assertion of the system, by its message.
+    #[serde(untagged)]
+    #[strum(to_string = "{0}")]
+    Asserted(String),
+}
+
+/// The identity of a failure. It has nothing that depends on a seed, a node's name or a workload.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Fingerprint {
+    #[serde(flatten)]
+    pub symptom: Symptom,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub invariant: Option<Invariant>,
+}
+
+impl From<Symptom> for Fingerprint {
+    fn from(symptom: Symptom) -> Self {
+        Fingerprint {
+            symptom,
+            invariant: None,
+        }
+    }
+}
+
+impl Fingerprint {
+    /// Returns whether a run with the `other` fingerprint has shown this failure again.
+    ///
+    /// A broken invariant is closer to the bug than its symptom, so it decides if both have one.
+    pub fn covers(&self, other: &Fingerprint) -> bool {
+        match self.root().zip(other.root()) {
+            Some((own, other)) => own == other,
+            None => self.symptom.covers(&other.symptom),
+        }
+    }
+
+    /// Returns the invariant, as far as it tells bugs apart.
+    pub fn root(&self) -> Option<&Invariant> {
+        match self.invariant.as_ref()? {
+            // Nearly every safety bug breaks it.
+            Invariant::OneStatePerPosition => None,
+            // The second vote behind a second leader is not always seen.
+            Invariant::OneVotePerTerm => Some(&Invariant::OneLeaderPerTerm),
+            other => Some(other),
+        }
+    }
+}
+
+impl fmt::Display for Fingerprint {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (self.symptom.kind, self.root().and(self.invariant.as_ref())) {
+            (_, None) | (SymptomKind::FailedAssertion, _) => self.symptom.fmt(f),
+            (SymptomKind::BrokenInvariant, Some(rule)) => write!(f, "broken invariant: {rule}"),
+            (_, Some(rule)) => write!(f, "{} (broken: {rule})", self.symptom),
+        }
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use super::*;
+
+    /// Parses `stale-read at=follower` or `crash site=x invariant=monotonic-terms`.
+    pub fn fingerprint(text: &str) -> Fingerprint {
+        let fields = text
+            .split(' ')
+            .map(|word| word.split_once('=').unwrap_or(("kind", word)));
+        serde_json::from_value(fields.collect()).unwrap()
+    }
+
+    #[test]
+    fn a_failure_is_known_again_by_its_invariant_or_else_by_its_symptom() {
+        for (one, other, expected) in [
+            ("lost-write", "replicas-differ", [true; 2]),
+            ("lost-write", "stale-read", [false; 2]),
+            ("missed-write", "lost-write", [true; 2]),
+            ("missed-write", "stale-read at=leader", [true; 2]),
+            ("inconsistent", "no-progress", [false; 2]),
+            (
+                "stale-read at=follower",
+                "stale-read at=deposed-leader",
+                [true, false],
+            ),
+            ("crash site=a", "crash site=a", [true; 2]),
+            ("crash site=a", "crash site=b", [false; 2]),
+            (
+                "lost-write invariant=one-leader-per-term",
+                "broken-invariant invariant=one-vote-per-term",
+                [true; 2],
+            ),
+            (
+                "lost-write invariant=one-leader-per-term",
+                "lost-write invariant=monotonic-terms",
+                [false; 2],
+            ),
+            (
+                "lost-write invariant=one-state-per-position",
+                "lost-write invariant=monotonic-terms",
+                [true; 2],
+            ),
+            (
+                "lost-write invariant=x",
+                "failed-assertion site=x invariant=x",
+                [true; 2],
+            ),
+            (
+                "lost-write",
+                "broken-invariant invariant=monotonic-terms",
+                [false; 2],
+            ),
+        ] {
+            let [one, other] = [one, other].map(fingerprint);
+            assert_eq!(
+                [one.covers(&other), other.covers(&one)],
+                expected,
+                "{one}; {other}"
+            );
+        }
+    }
+}
