@@ -16,12 +16,13 @@ pub(super) mod tests;
 
 use std::collections::BTreeSet;
 
-use checkers::Verdict;
 use checkers::results::Report;
+use checkers::{Pattern, Verdict};
 use histories::History;
 use serde::{Deserialize, Serialize};
 use systems::definition::Documented;
 
+use super::checks::{linearizability, positions};
 use crate::notes::Note;
 use crate::notes::setup::Documentation;
 use crate::symptom::{Fingerprint, Symptom, SymptomKind};
@@ -113,14 +114,51 @@ impl Diagnosis {
 /// Returns the violations of an invalid run besides the one of its diagnosis.
 pub(crate) fn other_violations(history: &History, report: &Report) -> BTreeSet<Fingerprint> {
     let findings = scene_of(history, report).map_or_else(Vec::new, |scene| scene.findings);
-    let others = findings
-        .iter()
-        .skip(1)
-        .filter(|other| !other.symptom.kind.is_vague());
+    // Beside a counterexample, positions that go back are the same event, seen less clearly.
+    let others = findings.iter().skip(1).filter(|other| {
+        !other.symptom.kind.is_vague()
+            && !(other.check == positions::NAME && report.counterexample.is_some())
+    });
     BTreeSet::from_iter(others.map(|other| Fingerprint {
         symptom: other.symptom.clone(),
         invariant: other.invariant.clone(),
     }))
+}
+
+/// Rewords a headline that says "stale read" or "lost write" if the rest of the history shows something else.
+pub(super) fn correct_headline(history: &History, report: &mut Report) {
+    let corrected = || {
+        let proof = report.counterexample.as_ref()?;
+        let claimed = match proof.pattern? {
+            Pattern::StaleRead => SymptomKind::StaleRead,
+            Pattern::LostWrite => SymptomKind::LostWrite,
+            _ => return None,
+        };
+        let scene = scene_of(history, report)?;
+        let own = scene
+            .findings
+            .iter()
+            .find(|finding| finding.check == linearizability::NAME)?;
+        let culprit = &proof.core.get(proof.culprit)?.operation;
+        let key = String::from_iter(proof.key.iter().map(|key| format!("key {key}: ")));
+        let node = String::from_iter(culprit.node.iter().map(|node| format!(" on {node}")));
+        (own.symptom.kind != claimed).then(|| {
+            format!(
+                "{key}{}: no order of the operations explains {}{node}",
+                own.symptom,
+                story::call(culprit)
+            )
+        })
+    };
+    let Some(reason) = corrected() else { return };
+    for check in report
+        .checks
+        .iter_mut()
+        .filter(|check| check.name == linearizability::NAME)
+    {
+        check.reason = Some(reason.clone());
+    }
+    report.reason = report.leading().and_then(|check| check.reason.clone());
 }
 
 fn scene_of<'a>(history: &'a History, report: &'a Report) -> Option<Scene<'a>> {

@@ -118,6 +118,7 @@ pub(crate) fn run_checks(
         record.operations = changed.operations();
         check_operations(changed, &record, Search::new(start, limits, cancel))
     });
+    super::diagnosis::correct_headline(history, &mut report);
     rules::conclude(&record, &mut report);
     losses::add(history, &record, &mut report);
     Ok(Judged {

@@ -55,7 +55,7 @@ pub(crate) fn markup(diagnosis: &Diagnosis) -> Markup {
     html! {
         strong { (diagnosis.title) "." } " "
         @if !diagnosis.story.is_empty() {
-            ol.story { @for line in &diagnosis.story { li { span.muted { (line.time()) } " " span { (line.text) } } } }
+            ol.story { @for line in &diagnosis.story { li { span.muted { (line.time()) } " " span { (line.text) } " " } } }
         }
         (diagnosis.notes().join(" "))
     }

@@ -86,7 +86,7 @@ impl Signature {
             (_, "stuck-replica" | "unfinished-snapshot") => StuckReplica.into(),
             ("replicas" | "digests", _) => ReplicasDiffer.into(),
             ("nodes", _) => NodeDown.into(),
-            ("recovery" | "liveness" | "availability", _) => NoProgress.into(),
+            ("recovery" | "liveness", _) => NoProgress.into(),
             _ => Anomaly.with_site(&self.pattern),
         };
         Fingerprint { symptom, invariant }

@@ -168,11 +168,8 @@ fn the_page_of_a_run_tells_what_happened() {
     shows(
         &mut browser,
         &[
-            (
-                "#cause",
-                "An acknowledged update is missing after a change of leader",
-            ),
-            ("#cause", "a lost write looks like a stale read"),
+            ("#cause", "An answer missed an earlier write"),
+            ("#cause", "2.000 s n2 is seen to lead term 2"),
             (".facts", "version3.5.1"),
             (".facts", "faults injectedpartition, power-loss"),
             (".facts", "operations6: 5 ok, 0 fail, 1 infofinal reads2"),
@@ -255,7 +252,7 @@ fn the_first_view_has_the_election_and_its_fault() {
         browser.eval("[state.from, state.to].map((it) => Math.floor(it / 1e6))"),
         json!([19, 24])
     );
-    let in_force = "during fault 2 (partition of n1 at 20.00 s), fault 3 (pause of n2";
+    let in_force = "stale. 20.000 s fault 2: partition of n1 21.000 s n2 is seen to lead";
     shows(&mut browser, &[("#cause", in_force)]);
     browser.eval("document.querySelector('#closer').click()");
     assert_eq!(browser.eval("state.to - state.from < 1e5"), true);
@@ -328,13 +325,10 @@ fn a_cycle_is_headed_by_its_anomaly_and_drawn_with_its_steps() {
     shows(
         &mut browser,
         &[
+            ("#cause", "The transactions show G2-item (write skew)."),
             (
                 "#cause",
-                "The transactions show G2-item (write skew). The history violates strict-serializable.",
-            ),
-            (
-                "#cause",
-                "The strongest model that holds is strong-snapshot-isolation.",
+                "The history violates strict-serializable. The strongest model that holds is strong-snapshot-isolation.",
             ),
             (".cycle svg", "r x []append y 1"),
             (".cycle svg", "1. rw2. rw"),

@@ -80,9 +80,11 @@ fn validate(value: &Value, schema: &Value, root: &Value, path: &str) -> Result<(
             }
             "required" => {
                 let names = rule.as_array().ok_or("required is no list")?;
-                names
-                    .iter()
-                    .all(|name| value.get(name.as_str().unwrap_or("")).is_some())
+                // The keyword applies only to objects.
+                !value.is_object()
+                    || names
+                        .iter()
+                        .all(|name| value.get(name.as_str().unwrap_or("")).is_some())
             }
             "items" => {
                 for (at, item) in value.as_array().into_iter().flatten().enumerate() {

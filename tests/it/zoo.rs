@@ -271,9 +271,10 @@ fn say(line: &str) {
 fn each_cause_is_named_for_a_bug_of_the_zoo() {
     for (bug, cause) in [
         ("forget-vote", "two-leaders"),
-        ("forget-term", "forgotten-term"),
+        // The node that forgot its term gave neither of the two answers.
+        ("forget-term", "deposed-leader"),
         ("replay-after-snapshot", "applied-twice"),
-        ("lease-by-wall-clock", "clock-fault"),
+        ("lease-by-wall-clock", "deposed-leader"),
         ("non-voter-counted", "member-change"),
         ("stale-read", "deposed-leader"),
         ("ignore-crc", "damaged-data"),

@@ -80,8 +80,8 @@ fn name(scene: &Scene<'_>, finding: &Finding, invariant: Option<Invariant>) -> &
             .role(operation)
             .map(|role| (role.leads.then_some(&role.node), role.term))
     };
-    let has_one_leader = finding.operations.first().and_then(leadership)
-        == finding.operations.last().and_then(leadership);
+    let known = Vec::from_iter(finding.operations.iter().filter_map(leadership));
+    let has_one_leader = known.first() == known.last();
     let pattern = scene
         .report
         .counterexample

@@ -44,9 +44,12 @@ fn of_counterexample(scene: &Scene<'_>, found: &Counterexample) -> Option<Findin
     let culprit = operations.get(found.culprit)?;
     let by_pattern = || {
         let kind = match found.pattern? {
-            Pattern::LostWrite | Pattern::LostUpdate => SymptomKind::LostWrite,
+            Pattern::LostUpdate => SymptomKind::LostWrite,
             // Replicas that differ each apply an update once, which fits this pattern too.
-            Pattern::AppliedTwice if scene.violated(digests::NAME).is_some() => {
+            Pattern::AppliedTwice
+                if scene.violated(digests::NAME).is_some()
+                    && operations.iter().any(|other| other.node != culprit.node) =>
+            {
                 SymptomKind::ReplicasDiffer
             }
             Pattern::AppliedTwice => SymptomKind::AppliedTwice,
@@ -58,7 +61,7 @@ fn of_counterexample(scene: &Scene<'_>, found: &Counterexample) -> Option<Findin
                     &operations,
                 ));
             }
-            Pattern::StaleRead | Pattern::OrderReversed => return None,
+            Pattern::StaleRead | Pattern::OrderReversed | Pattern::LostWrite => return None,
         };
         let mut finding = shown_by(scene, kind, &operations);
         finding
@@ -73,7 +76,7 @@ fn of_counterexample(scene: &Scene<'_>, found: &Counterexample) -> Option<Findin
         let missed = predecessor(&operations, culprit).filter(|_| {
             matches!(
                 found.pattern,
-                Some(Pattern::StaleRead | Pattern::OrderReversed)
+                Some(Pattern::StaleRead | Pattern::OrderReversed | Pattern::LostWrite)
             )
         })?;
         let mut finding = Miss::new(scene, missed, culprit).finding();
@@ -88,6 +91,9 @@ fn of_counterexample(scene: &Scene<'_>, found: &Counterexample) -> Option<Findin
         .or_else(|| applied_twice(scene, &operations, culprit))
         .or_else(by_pattern)
         .or_else(by_fate)
+        .or_else(|| {
+            super::invariant::of_digests(scene).filter(|conflict| conflict.at_ns <= end_ns(culprit))
+        })
         .unwrap_or_else(|| shown_by(scene, SymptomKind::Inconsistent, &operations));
     Some(Finding {
         operations,
@@ -268,5 +274,16 @@ fn predecessor<'a>(operations: &'a [Operation], culprit: &Operation) -> Option<&
                 .ended
                 .is_some_and(|ended| ended.index < culprit.invoked.index)
     });
-    earlier.max_by_key(|operation| (left(operation) != found, end_ns(operation)))
+    let is_missing = |operation| {
+        left(operation)
+            .zip(found.as_ref())
+            .is_some_and(|(left, found)| left.iter().any(|element| !found.contains(element)))
+    };
+    earlier.max_by_key(|operation| {
+        (
+            is_missing(*operation),
+            left(operation) != found,
+            end_ns(operation),
+        )
+    })
 }

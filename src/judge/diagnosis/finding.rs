@@ -10,7 +10,8 @@ use super::scene::Scene;
 use super::story::Line;
 use super::{cluster, data};
 use crate::judge::checks::{
-    assertions, digests, drivers, liveness, logs, node_exits, nodes, recovery, replicas, terms,
+    assertions, digests, drivers, liveness, logs, node_exits, nodes, positions, recovery, replicas,
+    terms,
 };
 use crate::symptom::{Invariant, Symptom, SymptomKind};
 
@@ -125,13 +126,10 @@ pub(super) fn all(scene: &Scene<'_>) -> Vec<Finding> {
             finding.check = check.name;
             // One check may see that a write is gone for good, where another sees only a wrong answer.
             let precision = match finding.symptom.kind {
+                kind if kind.is_vague() => 3,
+                _ if check.name == positions::NAME => 2,
                 SymptomKind::LostWrite => 0,
-                SymptomKind::ReplicasDiffer | SymptomKind::WrongPositions
-                    if finding.invariant.is_none() =>
-                {
-                    2
-                }
-                SymptomKind::MissedWrite | SymptomKind::Inconsistent => 3,
+                SymptomKind::ReplicasDiffer if finding.invariant.is_none() => 2,
                 SymptomKind::BrokenInvariant => 4,
                 _ => 1,
             };

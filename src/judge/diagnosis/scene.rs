@@ -118,8 +118,7 @@ impl<'a> Scene<'a> {
         };
         let as_of = |at_ns: u64| {
             let role = said().rfind(|role| role.at_ns <= at_ns)?;
-            (!role.leads || !self.was_restarted(node, role.at_ns, operation.invoked.time_ns))
-                .then_some(role)
+            (!role.leads || !self.was_restarted(node, role.at_ns, time_ns)).then_some(role)
         };
         let soon = time_ns..time_ns.saturating_add(ROLE_LAG_NS);
         let next = said().find(|role| role.leads && soon.contains(&role.at_ns));

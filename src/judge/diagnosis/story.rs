@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use faults::aim::Shape;
 use faults::evidence::{DiskHits, Parameters};
-use faults::kinds::{Kind, Moment};
+use faults::kinds::{Family, Kind, Moment};
 use faults::schedule::Event;
 use histories::{FaultSpan, Operation, Outcome};
 use serde::{Deserialize, Serialize};
@@ -83,6 +83,14 @@ pub(super) fn faults<'a>(scene: &'a Scene<'_>, finding: &Finding) -> Vec<&'a Fau
         .collect()
 }
 
+/// Names an operation with its result, in a few words.
+pub(super) fn call(operation: &Operation) -> String {
+    match &*operation.f {
+        "txn" => format!("transaction {}", operation.invoked.index),
+        _ => shortened(&describe_operation(operation), QUOTED_COLUMNS_MAX).into_owned(),
+    }
+}
+
 pub(super) fn of_operation(scene: &Scene<'_>, operation: &Operation) -> Line {
     let mut node = operation.node.as_deref().unwrap_or("a node").to_owned();
     node.extend(
@@ -97,10 +105,7 @@ pub(super) fn of_operation(scene: &Scene<'_>, operation: &Operation) -> Line {
                 )
             }),
     );
-    let mut call = match &*operation.f {
-        "txn" => format!("transaction {}", operation.invoked.index),
-        _ => shortened(&describe_operation(operation), QUOTED_COLUMNS_MAX).into_owned(),
-    };
+    let mut call = call(operation);
     call.extend(operation.key.iter().map(|key| {
         format!(
             " on key {}",
@@ -148,6 +153,13 @@ fn of_fault(scene: &Scene<'_>, fault: &FaultSpan, finding: &Finding) -> Line {
         }
         _ if is(fault, |kind| kind == Kind::CrashPoint) => format!("a crash is armed on {targets}"),
         (_, Some(name)) => format!("{} `{name}` on {targets}", fault.kind),
+        (None, _)
+            if is(fault, |kind| {
+                kind.family() == Family::Network && kind != Kind::Partition
+            }) =>
+        {
+            format!("network {} on {targets}", fault.kind)
+        }
         _ => format!("{} of {targets}", fault.kind),
     };
     let mut text = format!("fault {}: {what}", fault.id);

@@ -108,6 +108,12 @@ const CASES: &[(&str, &str, &str)] = &[
         "lost write",
         "leader-change",
     ),
+    // An old leader that still takes writes may be reported as a follower.
+    (
+        "n2 write 3; n1 read 2",
+        "stale read or lost write",
+        "leader-change",
+    ),
     // The new leader has not been seen to lead yet.
     (
         "n1 kill; n2 read 1; all rest; n2 read 1",
@@ -166,8 +172,8 @@ const CASES: &[(&str, &str, &str)] = &[
     ),
     (
         "n1 write 1 ! busy; n2 read 1",
-        "stale read at a follower",
-        "follower-read",
+        "inconsistent answers",
+        "unknown",
     ),
     ("n1 read 9", "unwritten value", "unknown"),
     (
@@ -372,24 +378,67 @@ fn only_an_update_that_one_replica_has_twice_was_applied_twice() {
     }
 }
 
-#[test]
-fn a_stale_read_is_set_against_the_write_that_it_missed() {
-    let mut history = history(
-        "register",
-        "n1 write 1; n1 cas [1 2] -> true; n2 write 3; n1 read 2",
-    );
-    // The cas ends last, and yet must have come before the write of 3.
+/// Makes two operations overlap: the completion at this place comes after the next operation.
+fn overlapped(mut history: History, completion: usize) -> History {
     let events = Vec::from_iter(std::mem::take(&mut history.events).iter());
-    for (place, moved) in events.iter().zip([0, 1, 2, 4, 5, 3, 6, 7]) {
-        let (index, time_ns) = (place.index, place.time_ns);
+    let mut moved = events.clone();
+    moved[completion..completion + 3].rotate_left(1);
+    for (Event { index, time_ns, .. }, event) in events.into_iter().zip(moved) {
         history.events.push(Event {
             index,
             time_ns,
-            ..events[moved].clone()
+            ..event
         });
     }
+    history
+}
+
+#[test]
+fn a_stale_read_is_set_against_the_write_that_it_missed() {
+    // The cas ends last, and yet must have come before the write of 3.
+    let history = overlapped(
+        history(
+            "register",
+            "n1 write 1; n1 cas [1 2] -> true; n2 write 3; n1 read 2",
+        ),
+        3,
+    );
     let said = diagnose(&history, &report(&history))[0].to_string();
     assert!(said.contains("n2 acknowledges write 3"), "{said}");
+}
+
+#[test]
+fn a_stale_read_that_reorders_two_writes_does_not_make_one_lost() {
+    let steps = "n1 leads 2; n2 follows 2; n1 write 1; n3 write 2; n2 read 1; n1 read 2; all rest; n1 read 2";
+    let history = overlapped(history("register", steps), 3);
+    assert_eq!(
+        Diagnosis::of(&history, &report(&history))
+            .unwrap()
+            .symptom
+            .to_string(),
+        "stale read at a follower"
+    );
+}
+
+#[test]
+fn a_key_that_was_deleted_later_shows_no_loss() {
+    let steps =
+        r#"n1 leads 2; n2 follows 2; n1 put "a "; n2 get nil; n1 delete nil; all rest; n1 get nil"#;
+    assert_eq!(
+        diagnosis("kv", steps).symptom.to_string(),
+        "stale read at a follower"
+    );
+}
+
+#[test]
+fn a_missing_append_is_lost_only_if_later_ones_are_there() {
+    for (ending, expected) in [
+        (r#"n2 get "a "; n1 get "a b ""#, "stale read"),
+        (r#"n1 append "c "; n2 get "a c ""#, "lost write"),
+    ] {
+        let steps = format!(r#"n1 put "a "; n1 append "b "; {ending}"#);
+        assert_eq!(diagnosis("kv", &steps).symptom.to_string(), expected);
+    }
 }
 
 #[test]
@@ -411,4 +460,18 @@ fn documentation_is_cited_only_for_the_symptom_that_it_describes() {
             "{ending}"
         );
     }
+}
+
+#[test]
+fn the_headline_does_not_call_a_lost_write_a_stale_read() {
+    let reason = report(&history(
+        "register",
+        &format!("{START}; all rest; n1 read 1"),
+    ))
+    .reason
+    .unwrap();
+    assert!(
+        reason.starts_with(r#"key "k": lost write: no order"#),
+        "{reason}"
+    );
 }

@@ -31,8 +31,7 @@ fn shard(store: &Path, day: u64, index: u64, causes: &[&str]) {
         ] {
             fs::write(kept.join(name), text).unwrap();
         }
-        let signature =
-            json!({ "system": "db", "workload": "kv", "pattern": "<b>stale", "cause": cause });
+        let signature = json!({ "system": "db", "workload": "kv", "pattern": format!("<b>{cause}"), "cause": cause });
         let (date, rate) = (format!("2026-01-{day}"), json!({ "failed": 1, "runs": 2 }));
         failures.push(
             json!({ "signature": signature, "known": false, "since": date, "last_seen": date,
@@ -82,17 +81,14 @@ fn the_page_of_a_merge_has_its_failures_its_coverage_and_its_shards() {
         &mut browser,
         &[
             ("h1", "db v11 invalid"),
-            ("#outcome", "1 new, 1 known, 1 quiet"),
+            ("#outcome", "1 NEW, 1 KNOWN, 1 QUIET"),
             (".facts", "compared withdb v10"),
             (
                 "#failures",
-                "NEW<b>staledb/kvpower-loss1 of 5 runs1 of 2 replays2026-01-11seed 4",
+                "NEW<b>power-lossdb/kv1 of 5 runs2026-01-11seed 4",
             ),
-            (
-                "#failures",
-                "KNOWN<b>staledb/kvrestart2 of 5 runs1 of 2 replays2026-01-10",
-            ),
-            ("#failures", "QUIET<b>staledb/kvracelast seen 2026-01-10"),
+            ("#failures", "KNOWN<b>restartdb/kv2 of 5 runs2026-01-10"),
+            ("#failures", "QUIET<b>racedblast seen 2026-01-10"),
             ("#failures pre", "its <i>report"),
             ("#coverage", "faultskill ×5 pause"),
             ("#coverage", "scenariosfailover ×5 split-vote"),
@@ -159,12 +155,9 @@ fn serve_opens_on_the_nights_with_the_history_of_each_failure() {
     shows(
         &mut browser,
         &[
-            ("#history", "NEW<b>stale, power-loss kv2026-01-111 of 50"),
-            (
-                "#history",
-                "KNOWN<b>stale, restart kv2026-01-102 of 51 of 4",
-            ),
-            ("#history", "QUIET<b>stale, race kv2026-01-1001 of 4"),
+            ("#history", "NEW<b>power-loss2026-01-111 of 50"),
+            ("#history", "KNOWN<b>restart2026-01-102 of 51 of 4"),
+            ("#history", "QUIET<b>race2026-01-1001 of 4"),
         ],
     );
     // The first night was never merged.
@@ -172,11 +165,11 @@ fn serve_opens_on_the_nights_with_the_history_of_each_failure() {
     browser.go(night.as_str().unwrap());
     shows(
         &mut browser,
-        &[("h1", "db v10 invalid"), ("#outcome", "2 new")],
+        &[("h1", "db v10 invalid"), ("#outcome", "2 NEW")],
     );
     let example = browser.eval("document.querySelector('#failures a').href");
     browser.go(example.as_str().unwrap());
-    assert_eq!(browser.text("body"), "race");
+    assert_eq!(browser.text("body"), "restart");
 
     browser.go(&format!("http://{address}/?cause=race"));
     shows(
