@@ -199,8 +199,17 @@ impl Fingerprint {
     pub fn covers(&self, other: &Fingerprint) -> bool {
         match self.root().zip(other.root()) {
             Some((own, other)) => own == other,
-            None => self.symptom.covers(&other.symptom),
+            None => {
+                self.symptom.covers(&other.symptom) || self.has_diverged() && other.has_diverged()
+            }
         }
+    }
+
+    /// A replica that differs can give a client any kind of wrong answer.
+    fn has_diverged(&self) -> bool {
+        self.symptom.kind == SymptomKind::ReplicasDiffer
+            || self.invariant == Some(Invariant::OneStatePerPosition)
+                && !self.symptom.kind.is_known_by_site()
     }
 
     /// Returns the invariant, as far as it tells bugs apart.
@@ -242,6 +251,12 @@ pub(crate) mod tests {
         for (one, other, expected) in [
             ("lost-write", "replicas-differ", [true; 2]),
             ("lost-write", "stale-read", [false; 2]),
+            ("refused-write", "replicas-differ", [false; 2]),
+            (
+                "refused-write invariant=one-state-per-position",
+                "replicas-differ",
+                [true; 2],
+            ),
             ("missed-write", "lost-write", [true; 2]),
             ("missed-write", "stale-read at=leader", [true; 2]),
             ("inconsistent", "no-progress", [false; 2]),

@@ -1,5 +1,6 @@
 //! `whitewater regress`: runs the minimal plans of known problems, as regression tests.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
@@ -176,7 +177,7 @@ fn test(file: &Path, plan: &Plan, runner: Runner<Plan>, time_ms: u64) -> Row {
         measured,
         ..Retest::default()
     }
-    .run(plan, &mut bench);
+    .run(plan, &BTreeSet::new(), &mut bench);
     let worst = bench
         .evidence
         .take()

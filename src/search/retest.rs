@@ -1,12 +1,15 @@
 //! Runs the minimal plan of a known failure, to see whether it is still there.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::goal::Shown;
 use super::rate::Rate;
 use super::trials::{Tally, Trials};
 use crate::plan::format::Plan;
+use crate::symptom::Fingerprint;
 
 /// A failure counts as fixed once its plan would have shown it with this probability.
 const FIXED_CONFIDENCE: f64 = 0.99;
@@ -20,6 +23,10 @@ const UNMEASURED_PASSES: u64 = 20;
 /// A retest gives up after this many more inconclusive runs than passes.
 const INCONCLUSIVE_MAX: u64 = 3;
 
+/// A plan has changed after this many unfamiliar failures, if at least this many others are on record.
+const UNFAMILIAR_MAX: u64 = 3;
+const FAMILIAR_MIN: u64 = 4;
+
 /// The runs of a minimal plan on today's system.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -32,43 +39,60 @@ pub(crate) struct Retest {
     pub exercised: u64,
     /// The runs that were undecided, or failed in another way.
     pub inconclusive: u64,
+    /// Whether the plan still fails, but only in ways in which it never had. That suggests another bug.
+    pub changed: bool,
 }
 
 impl Retest {
     /// Runs the plan until it fails, or has passed often enough with the passes of `self`. Returns
-    /// only the new runs.
-    pub fn run(self, plan: &Plan, trials: &mut impl Trials) -> Retest {
-        let (mut tally, needed) = (
-            Tally::default(),
-            self.passes_needed().saturating_sub(self.passed).max(1),
-        );
+    /// only the new runs. `familiar` has the ways in which it failed before, if they are known.
+    pub fn run(
+        self,
+        plan: &Plan,
+        familiar: &BTreeSet<Fingerprint>,
+        trials: &mut impl Trials,
+    ) -> Retest {
+        let needed = self.passes_needed().saturating_sub(self.passed).max(1);
+        let is_familiar = |found: &Fingerprint| {
+            familiar.is_empty()
+                || self.measured.failed < FAMILIAR_MIN
+                || familiar.iter().any(|old| {
+                    old.root() == found.root()
+                        && (old.root().is_some() || old.symptom == found.symptom)
+                })
+        };
+        let (mut tally, mut is_confirmed) = (Tally::default(), false);
         loop {
             let Rate { failed, runs } = tally.conclusive();
-            let is_open = failed == 0 && tally.inconclusive < INCONCLUSIVE_MAX + runs;
+            let passed = runs - failed;
+            let changed = !is_confirmed && failed >= UNFAMILIAR_MAX;
+            let is_over = is_confirmed || changed || tally.inconclusive >= INCONCLUSIVE_MAX + runs;
             // If the failure is still there, the first runs usually show it.
-            let wanted = if is_open {
-                needed.saturating_sub(runs).min(2 * runs + 1)
-            } else {
+            let wanted = if is_over {
                 0
+            } else {
+                needed.saturating_sub(passed).min(2 * runs + 1)
             };
-            match trials.next(&vec![plan; wanted as usize], 100) {
-                Some((_, shown)) => tally.add(shown),
-                None => {
-                    return Retest {
-                        failed,
-                        passed: runs - failed,
-                        exercised: tally.valid,
-                        inconclusive: tally.inconclusive,
-                        ..self
-                    };
-                }
-            }
+            let Some((_, shown)) = trials.next(&vec![plan; wanted as usize], 100) else {
+                let (failed, others) = if changed { (0, failed) } else { (failed, 0) };
+                return Retest {
+                    failed,
+                    passed,
+                    exercised: tally.valid,
+                    inconclusive: tally.inconclusive + others,
+                    changed,
+                    ..self
+                };
+            };
+            is_confirmed |= matches!(&shown, Shown::Failure(found) if is_familiar(found));
+            tally.add(shown);
         }
     }
 
     pub fn plus(self, other: Retest) -> Retest {
         Retest {
             measured: self.measured,
+            changed: self.changed || other.changed,
             failed: self.failed.saturating_add(other.failed),
             passed: self.passed.saturating_add(other.passed),
             exercised: self.exercised.saturating_add(other.exercised),
@@ -92,7 +116,8 @@ impl Retest {
 
     /// Returns the probability with which the passes would have shown the failure, were it still there.
     pub fn confidence(self) -> f64 {
-        let is_evidence = self.is_measured() && self.failed == 0 && self.exercised > 0;
+        let is_evidence =
+            self.is_measured() && !self.changed && self.failed == 0 && self.exercised > 0;
         if is_evidence {
             self.measured.confidence_after(self.passed)
         } else {
@@ -109,7 +134,8 @@ impl Retest {
     }
 
     pub fn is_likely_gone(self) -> bool {
-        self.confidence() >= GONE_CONFIDENCE && self.passed >= PASSES_MIN / 2
+        self.changed && self.failed == 0
+            || self.confidence() >= GONE_CONFIDENCE && self.passed >= PASSES_MIN / 2
     }
 
     pub fn has_runs(self) -> bool {
@@ -157,15 +183,36 @@ mod tests {
                 };
                 wrong += u64::from(
                     before
-                        .run(&plan, &mut |_: &Plan| Some(stream.chance(percent, 100)))
+                        .run(&plan, &BTreeSet::new(), &mut |_: &Plan| {
+                            Some(stream.chance(percent, 100))
+                        })
                         .is_fixed(),
                 );
                 assert_eq!(
-                    before.run(&plan, &mut |_: &Plan| Some(false)).is_fixed(),
+                    before
+                        .run(&plan, &BTreeSet::new(), &mut |_: &Plan| Some(false))
+                        .is_fixed(),
                     failed > 1
                 );
             }
             assert!(wrong <= 10, "{wrong} at {percent} %");
+        }
+    }
+
+    #[test]
+    fn a_plan_that_fails_only_in_a_new_way_is_neither_confirmed_nor_fixed() {
+        let before = Retest {
+            measured: Rate {
+                failed: 9,
+                runs: 10,
+            },
+            ..Retest::default()
+        };
+        for (familiar, expected) in [("lost-write", (1, false)), ("replicas-differ", (0, true))] {
+            let familiar = [crate::symptom::tests::fingerprint(familiar)].into();
+            let now = before.run(&Plan::default(), &familiar, &mut |_: &Plan| Some(true));
+            assert_eq!((now.failed, now.is_likely_gone()), expected);
+            assert!(!now.is_fixed());
         }
     }
 

@@ -47,7 +47,7 @@ pub(crate) struct Search<'a, T> {
 
 impl<'a, T: Trials> Search<'a, T> {
     /// Races the guesses: the next run goes to the one that promises the most failures per second.
-    /// Returns `None` if none reaches a target.
+    /// If none reaches a target in time, the one that failed most often wins. Returns `None` if none failed.
     pub fn reproduce(
         original: &'a Original,
         trials: &'a mut T,
@@ -96,7 +96,20 @@ impl<'a, T: Trials> Search<'a, T> {
                 }
             });
             let plans = guesses.iter().map(|guess| &guess.plan);
-            search.run(&Vec::from_iter(plans.clone().chain(plans)), SEARCH_PERCENT)?;
+            if search
+                .run(
+                    &Vec::from_iter(plans.clone().chain(plans.clone())),
+                    SEARCH_PERCENT,
+                )
+                .is_none()
+            {
+                let best = plans
+                    .rev()
+                    .max_by_key(|plan| search.tally(plan).rate.failed)?;
+                let has_failed = search.tally(best).rate.failed > 0;
+                (search.plan, search.target) = (best.clone(), TARGETS[2]);
+                return has_failed.then_some(search);
+            }
         }
     }
 
@@ -157,6 +170,10 @@ impl<'a, T: Trials> Search<'a, T> {
     /// Measures the plan with new runs, since those that chose it overstate its rate. Undoes steps
     /// that prove to have been accepted by luck.
     pub fn measure(&mut self, times: u64) -> Rate {
+        // Runs that are still under way have other seeds than the failing one.
+        if self.plan.deterministic.is_some() {
+            self.trials.next(&[], 0);
+        }
         loop {
             let plan = self.plan.clone();
             self.tried.retain(|(tried, _)| *tried != plan);

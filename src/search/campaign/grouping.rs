@@ -165,7 +165,15 @@ fn admits(problem: &Problem, run: &RunSummary, found: &Fingerprint) -> bool {
         .fingerprints
         .iter()
         .filter(|own| !(has_precise && is_vague(own)));
+    // Without its plan's word for it, a problem does not answer for an invariant that it never broke.
+    let is_unconfirmed = problem.retest.has_runs() && problem.retest.failed == 0;
+    let is_new_breach = found.root().is_some()
+        && problem
+            .fingerprints
+            .iter()
+            .all(|own| own.root() != found.root());
     problem.system == run.system
+        && !(is_unconfirmed && is_new_breach)
         && problem.status != Status::Fixed
         && !problem.retest.is_likely_gone()
         && fits_experiments

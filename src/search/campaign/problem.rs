@@ -103,7 +103,7 @@ impl Problem {
             .map_or_else(Rate::default, |explanation| explanation.rate);
         // Passes add up over the nights until they suffice.
         let retest = match self.status {
-            Status::Quiet | Status::NotRun => self.retest,
+            Status::Quiet | Status::NotRun if !self.retest.changed => self.retest,
             _ => Retest {
                 measured,
                 ..Retest::default()

@@ -140,7 +140,11 @@ pub(super) fn accepted_runs(summary: &Summary) -> String {
 
 fn headlines(summary: &Summary) -> [String; 2] {
     let [valid, unknown, invalid] = counts(summary.runs.iter());
-    let made = match (summary.runs.len(), summary.shard, summary.runs_asked) {
+    let made = match (
+        summary.runs.len(),
+        summary.shard,
+        summary.runs_asked.max(summary.runs.len() as u64),
+    ) {
         (made, Some(shard), _) => format!("shard {shard}: {made}"),
         (made, None, RUNS_UNLIMITED..) => made.to_string(),
         (made, None, asked) => format!("{made} of {asked}"),

@@ -76,12 +76,17 @@ fn varied(plan: &Plan) -> Vec<String> {
         return Vec::new();
     };
     let is_timeout = |name: &String| matches!(&definition.timing.election_ms, Some(Setting::Option { option, .. }) if option == name);
-    let names = plan
-        .system
-        .options
-        .keys()
-        .filter(|name| definition.vary.options.contains_key(*name) && !is_timeout(name));
-    names.cloned().collect()
+    let is_default = |name: &String, value: &String| {
+        definition
+            .options
+            .get(name)
+            .is_some_and(|option| option.default == *value)
+    };
+    let options = plan.system.options.iter();
+    let varied = options.filter(|(name, value)| {
+        definition.vary.options.contains_key(*name) && !is_timeout(name) && !is_default(name, value)
+    });
+    varied.map(|(name, _)| name.clone()).collect()
 }
 
 fn settings(plan: &Plan) -> impl Iterator<Item = Control> {

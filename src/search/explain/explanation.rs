@@ -193,7 +193,7 @@ impl Explanation {
     fn clause(&self, tried: &Experiment) -> Option<String> {
         let how = self.how(&tried.change);
         let claim = match (tried.effect, &tried.change) {
-            (Effect::Open, _) => return None,
+            (Effect::Open, _) | (Effect::Remains, Change::Default { .. }) => return None,
             (Effect::Gone, Change::Weaker { instead, .. }) if self.faults.len() == 1 => {
                 format!("{instead} is not enough")
             }

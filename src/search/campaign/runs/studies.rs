@@ -69,7 +69,9 @@ impl Campaign {
             );
             bench.evidence = Some(Vec::new());
             let inherited = &mut self.summary.inherited[*place];
-            inherited.retest = problem.retest.run(plan, &mut bench);
+            let familiar = problem.explanation.unwrap_or_default().showed;
+            inherited.retest = problem.retest.run(plan, &familiar, &mut bench);
+            let has_changed = inherited.retest.changed;
             let why = bench
                 .error
                 .take()
@@ -86,7 +88,9 @@ impl Campaign {
                 .filter(|run| run.verdict == Verdict::Invalid)
             {
                 run.cell.clone_from(cell);
-                if let Shown::Failure(_) = goal.shown_by(&run) {
+                if let Shown::Failure(_) = goal.shown_by(&run)
+                    && !has_changed
+                {
                     // It may have ended just after the time.
                     let retest = &mut self.summary.inherited[*place].retest;
                     (run.reproduces, retest.failed) =
