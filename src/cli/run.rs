@@ -140,6 +140,12 @@ fn tell(outcome: &Outcome, output: &OutputArgs) {
         && let Some(text) = outcome.text()
     {
         print_verdict(&text);
+        if outcome.exit() == Exit::Violation {
+            inform(format_args!(
+                "to find its cause: whitewater explain {}",
+                outcome.folder.path().display()
+            ));
+        }
     }
     for complaint in &outcome.complaints {
         remark(complaint.clone());

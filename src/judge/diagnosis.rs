@@ -116,8 +116,8 @@ pub(crate) fn other_violations(history: &History, report: &Report) -> BTreeSet<F
     let findings = scene_of(history, report).map_or_else(Vec::new, |scene| scene.findings);
     // Beside a counterexample, positions that go back are the same event, seen less clearly.
     let others = findings.iter().skip(1).filter(|other| {
-        !other.symptom.kind.is_vague()
-            && !(other.check == positions::NAME && report.counterexample.is_some())
+        let is_same_event = other.check == positions::NAME && report.counterexample.is_some();
+        !other.symptom.kind.is_vague() && !is_same_event
     });
     BTreeSet::from_iter(others.map(|other| Fingerprint {
         symptom: other.symptom.clone(),

@@ -10,6 +10,7 @@ use checkers::results::{Counterexample, Report};
 use checkers::{Cancel, Limits, Verdict};
 use histories::{History, Operation, Value};
 
+use crate::judge::accepted;
 use crate::judge::diagnosis::witnesses;
 use crate::units::{amount, ms};
 
@@ -44,6 +45,13 @@ impl Violations {
     /// Takes the report's violations. With a model, also judges every other key by itself.
     pub(crate) fn find(history: &History, report: &Report, model: Option<&ModelOptions>) -> Self {
         let mut all = Violations::default();
+        // The plain model would count the accepted problems too.
+        let model = model.filter(|_| {
+            report
+                .checks
+                .iter()
+                .all(|check| check.name != accepted::NAME)
+        });
         let first = report.counterexample.as_ref();
         all.found
             .extend(first.map(|it| Violation::of(it, history, model, TIME_MS)));

@@ -21,7 +21,7 @@ pub fn verdicts(text: &str) -> String {
                 let code = match word {
                     "VALID" | "valid" => 32,
                     "INVALID" | "invalid" => 31,
-                    "UNKNOWN" | "unknown" => 33,
+                    "UNKNOWN" | "unknown" | "ACCEPTED" => 33,
                     _ => return None,
                 };
                 Some(line.replacen(word, &format!("\x1b[1;{code}m{word}\x1b[0m"), 1))

@@ -239,10 +239,12 @@ fn applied_twice(
         operations.iter().find(|read| {
             seen(read).as_ref() == Some(&found) && end_ns(read) < culprit.invoked.time_ns
         })?;
-        Some((
-            write.clone(),
-            shown_by(scene, SymptomKind::AppliedTwice, operations),
-        ))
+        let mut finding = shown_by(scene, SymptomKind::Inconsistent, operations);
+        finding.remarks.push(
+            "An old value came back: its update was applied twice, or the later ones were missed."
+                .to_owned(),
+        );
+        Some((write.clone(), finding))
     };
     let (source, mut finding) = repeated().or_else(rewritten)?;
     finding.remarks.extend(was_retried(&source).then(|| {

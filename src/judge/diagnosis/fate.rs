@@ -14,7 +14,7 @@ use super::data::shown_by;
 use super::finding::Finding;
 use super::scene::{Scene, end_ns};
 use super::story;
-use crate::judge::values::{is_read, is_refused, written};
+use crate::judge::values::{is_read, is_refused, seen, written};
 use crate::symptom::{Responder, Symptom, SymptomKind};
 
 /// How many operations of other keys are searched for evidence, after the write and around the read.
@@ -97,11 +97,17 @@ impl<'a> Miss<'a> {
         let (kind, proof) = if let Some(again) = is_back {
             let is_forked = self.culprit.key == self.missed.key && is_current(&self.culprit)
                 || last_without.is_some_and(|answer| is_current(&answer))
-                || self.has_diverged();
-            (
-                if is_forked { ReplicasDiffer } else { StaleRead },
-                Some((again, "the write is still there")),
-            )
+                || self.has_diverged()
+                || self.usurper().is_some();
+            // After a failover, the old leader may be the only node that has kept it.
+            let is_at_writer = again.node == self.missed.node
+                && again.node != self.culprit.node
+                && self.has_failover();
+            match (is_forked, is_at_writer) {
+                (true, _) => (ReplicasDiffer, Some((again, "this node has the write"))),
+                (false, true) => (MissedWrite, Some((again, "this node still has the write"))),
+                (false, false) => (StaleRead, Some((again, "the write is still there"))),
+            }
         } else if let Some(usurper) = self.usurper() {
             (
                 LostWrite,
@@ -160,17 +166,27 @@ impl<'a> Miss<'a> {
             [self.missed, self.culprit].map(|operation| self.position(operation));
         let is_older = later.as_of.or(later.change) < earlier.as_of.max(earlier.change)
             && end_ns(self.missed) <= self.culprit.invoked.time_ns;
-        // A node that has not restarted does not go back to an older state.
-        let may_lag = self.culprit.node != self.missed.node
-            || self.has_failover()
-            || self.responder() == Some(Responder::Follower);
-        let mut finding = if is_read(self.culprit) && is_older && may_lag {
+        // A system may report the position of a key's last change in place of that of its state.
+        let may_be_of_key = self.culprit.node == self.missed.node && later.as_of == later.change;
+        // If the two agree on the value, nothing is missing.
+        let agree = self.culprit.key == self.missed.key
+            && (self.shows(self.culprit, self.missed)
+                || is_read(self.missed) && seen(self.missed) == seen(self.culprit));
+        let is_old_read = is_read(self.culprit) && is_older && !agree;
+        let mut finding = if is_old_read && !may_be_of_key {
             self.finding()
         } else if self.has_diverged() {
             self.told(SymptomKind::ReplicasDiffer, None)
-        } else if self.has_failover() && !self.has_lasting_position(later.change.or(later.as_of)) {
+        } else if !agree
+            && !is_old_read
+            && self.has_failover()
+            && !self.has_lasting_position(later.change.or(later.as_of))
+        {
             self.told(SymptomKind::LostWrite, None)
-        } else if self.scene.is_data_wrong() {
+        } else if is_old_read
+            || self.scene.is_data_wrong()
+            || agree && later.change == earlier.change
+        {
             self.told(SymptomKind::Inconsistent, None)
         } else {
             self.told(SymptomKind::WrongPositions, None)

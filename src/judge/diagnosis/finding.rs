@@ -85,7 +85,9 @@ impl Finding {
             SymptomKind::ReplicasDiffer => "The replicas differ".into(),
             SymptomKind::RefusedWrite => "A refused write took effect".into(),
             SymptomKind::AppliedTwice => "An update took effect twice".into(),
-            SymptomKind::UnwrittenValue => "A client saw a value that nobody had written".into(),
+            SymptomKind::UnwrittenValue => {
+                "A client saw a value that nobody had written there".into()
+            }
             SymptomKind::Isolation => format!("The transactions show {site}"),
             SymptomKind::Anomaly => format!("A check failed: {site}"),
             SymptomKind::WrongPositions => {
@@ -126,11 +128,13 @@ pub(super) fn all(scene: &Scene<'_>) -> Vec<Finding> {
             finding.check = check.name;
             // One check may see that a write is gone for good, where another sees only a wrong answer.
             let precision = match finding.symptom.kind {
-                kind if kind.is_vague() => 3,
-                _ if check.name == positions::NAME => 2,
+                kind if kind.is_vague() => 4,
+                // Positions that are wrong in one place prove nothing in another.
+                SymptomKind::WrongPositions => 2,
+                _ if check.name == positions::NAME => 3,
                 SymptomKind::LostWrite => 0,
                 SymptomKind::ReplicasDiffer if finding.invariant.is_none() => 2,
-                SymptomKind::BrokenInvariant => 4,
+                SymptomKind::BrokenInvariant => 5,
                 _ => 1,
             };
             let is_accepted = accepted

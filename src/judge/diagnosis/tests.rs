@@ -114,6 +114,11 @@ const CASES: &[(&str, &str, &str)] = &[
         "stale read or lost write",
         "leader-change",
     ),
+    (
+        "n2 leads 3; n2 read 1; n1 follows 3; n1 read 2",
+        "stale read or lost write",
+        "leader-change",
+    ),
     // The new leader has not been seen to lead yet.
     (
         "n1 kill; n2 read 1; all rest; n2 read 1",
@@ -438,6 +443,28 @@ fn a_missing_append_is_lost_only_if_later_ones_are_there() {
     ] {
         let steps = format!(r#"n1 put "a "; n1 append "b "; {ending}"#);
         assert_eq!(diagnosis("kv", &steps).symptom.to_string(), expected);
+    }
+}
+
+#[test]
+fn a_write_that_only_moved_in_the_log_is_not_lost() {
+    for (ending, expected) in [
+        ("n2 read 1 @ 5", "wrong positions"),
+        ("n2 write 2 @ 7", "lost write"),
+    ] {
+        let history = history(
+            "register",
+            &format!("n1 leads 2; n1 write 1 @ 7; n2 leads 3; {ending}"),
+        );
+        let criteria = Criteria::of_run("raft-kv", "register", "cas-register").unwrap();
+        let judged = judge(&history, &criteria, &Limits::default(), &Cancel::new()).unwrap();
+        assert_eq!(
+            Diagnosis::of(&history, &judged.report)
+                .unwrap()
+                .symptom
+                .to_string(),
+            expected
+        );
     }
 }
 

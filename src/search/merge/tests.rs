@@ -125,7 +125,7 @@ fn hostile_text_forges_no_line_or_markup() {
         report::annotations(&summary),
         [
             "::error title=NEW <img>|\\n%3A%3Astop%3A%3A%25::1 of 1 in a; not explained: the campaign made no \
- experiments (hint: whitewater explain RUN-FOLDER)"
+             experiments (hint: whitewater explain RUN-FOLDER)"
         ]
     );
     assert!(report::markdown(&summary).contains("| \\<img>\\|\\\\n"));

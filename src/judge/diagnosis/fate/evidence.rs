@@ -148,7 +148,7 @@ impl Miss<'_> {
             .is_some()
     }
 
-    /// Returns a later answer that has a write which followed the missed one in its leader's log.
+    /// Returns another node's answer with a write that followed the missed one in its leader's log.
     pub(super) fn survivor(&self) -> Option<&Operation> {
         let leader = self
             .scene
@@ -160,8 +160,10 @@ impl Miss<'_> {
                 && self.scene.role(write) == Some(leader)
         };
         self.has_failover().then(|| {
-            self.later(|reader| self.sources(reader).any(follows))
-                .next()
+            self.later(|reader| {
+                reader.node != self.missed.node && self.sources(reader).any(follows)
+            })
+            .next()
         })?
     }
 
