@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes run.png and night.png from real runs of raft-kv with bugs switched on. Takes a minute or two.
+# Makes run.png and night.png from real runs of raft-kv with bugs switched on. Takes a few minutes.
 # Needs Chromium and pngquant. Usage: docs/pictures/make.sh [WHITEWATER]
 set -euo pipefail
 whitewater=$(realpath "$(command -v "${1:-whitewater}")")
@@ -24,23 +24,22 @@ shoot() {
   pngquant --force --strip --nofs --output "$pictures/$2.png" 64 shot.png
 }
 
-# Runs a night in two shards, with a cell for each workload and its bug: night LABEL WORKLOAD:BUG...
+# Runs a night with a cell for each workload and its bug, if any: night LABEL EARLIER WORKLOAD:[BUG]...
 night() {
-  local label=$1 cell shard
-  shift
-  printf 'runs = 4\nrate = 300\nnodes = 3\nreplays = 2\nscenarios = "deposed-leader"\n' >nightly.toml
+  local label=$1 earlier=$2 cell
+  shift 2
+  printf 'runs = 6\nrate = 300\nnodes = 3\nscenarios = "deposed-leader"\n' >nightly.toml
   for cell; do
-    printf '[[cell]]\nworkload = "%s"\nbug = "%s"\n' "${cell%:*}" "${cell#*:}"
+    printf '[[cell]]\nworkload = "%s"\n' "${cell%:*}"
+    [ -z "${cell#*:}" ] || printf 'bug = "%s"\n' "${cell#*:}"
   done >>nightly.toml
-  for shard in 1 2; do
-    "$whitewater" campaign nightly.toml --seed 1 --label "$label" --shard "$shard/2" --store "$label" --quiet >/dev/null || true
-  done
+  fails campaign nightly.toml --seed 1 --label "$label" --store "$label" --against "$earlier"
 }
 
 fails run --bug stale-read --scenarios deposed-leader --nodes 3 --rate 300 --seed 1
 shoot runs/*/report.html run 912
 
-night build-41 register:stale-read list-append:write-skew
-night build-42 register:stale-read rw-register:lost-update
-fails merge build-42 --against build-41
+night build-41 build-40 register:stale-read list-append:write-skew kv:
+night build-42 build-41 register:stale-read list-append: kv:ack-before-commit
+fails merge build-42
 shoot merged/report.html night 912
