@@ -33,13 +33,13 @@ night() {
     printf '[[cell]]\nworkload = "%s"\n' "${cell%:*}"
     [ -z "${cell#*:}" ] || printf 'bug = "%s"\n' "${cell#*:}"
   done >>nightly.toml
-  fails campaign nightly.toml --seed 1 --label "$label" --store "$label" --against "$earlier"
+  fails campaign nightly.toml --seed 1 --jobs 4 --label "$label" --store "$label" --against "$earlier"
 }
 
 fails run --bug stale-read --scenarios deposed-leader --nodes 3 --rate 300 --seed 1
 shoot runs/*/report.html run 912
 
 night build-41 build-40 register:stale-read list-append:write-skew kv:
-night build-42 build-41 register:stale-read list-append: kv:ack-before-commit
+night build-42 build-41 register:stale-read list-append: kv:quorum-minus-one
 fails merge build-42
-shoot merged/report.html night 912
+shoot merged/report.html night 1040
