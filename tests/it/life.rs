@@ -126,7 +126,10 @@ for = "10ms"
 "#;
     let mut running = start(here, edit, schedule);
     running.await_said("heal pause");
-    assert!(!running.has_said("no effect") && !running.has_said("could not go on"));
+    if running.has_said("no effect") || running.has_said("could not go on") {
+        running.signal(Signal::SIGINT);
+        panic!("{}", running.finish());
+    }
     let check = finish(running, here, "nodes");
     assert_eq!(check["verdict"], "valid", "{check}");
 }

@@ -83,13 +83,14 @@ fn pause_nodes(site: &mut Site<'_>) -> Effect {
     })
 }
 
-/// Returns whether there is at least one process and the kernel reports all as stopped.
+/// Returns whether some process is stopped, and none can run. A shell whose child was stopped
+/// between vfork(2) and exec waits for it in state `D`.
 fn all_stopped(states: &Value) -> bool {
     let states: Vec<&str> = leaf_values(states)
         .into_iter()
         .filter_map(Value::as_text)
         .collect();
-    !states.is_empty() && states.iter().all(|&state| state == "T")
+    states.contains(&"T") && states.iter().all(|&state| matches!(state, "T" | "D"))
 }
 
 #[cfg(test)]
@@ -108,7 +109,8 @@ mod tests {
             Value::List(states.iter().map(process).collect())
         };
         assert!(all_stopped(&states(&["T"])) && all_stopped(&states(&["T", "T"])));
-        for running in [&["T", "R"][..], &["S"], &["t"], &[]] {
+        assert!(all_stopped(&states(&["D", "T"])));
+        for running in [&["T", "R"][..], &["S"], &["D"], &["t"], &[]] {
             assert!(!all_stopped(&states(running)), "{running:?}");
         }
         assert!(!all_stopped(&Value::Nil));
