@@ -45,6 +45,8 @@ pub mod certificates;
 pub mod laws;
 #[doc(hidden)]
 pub mod live;
+#[doc(hidden)]
+pub mod raft;
 
 pub mod judge;
 

@@ -1,0 +1,398 @@
+//! Checks the traces of a Raft implementation against the rules of the protocol, event by event.
+//!
+//! ```
+//! use checkers::raft::{Checker, Rule, Settings, Source};
+//!
+//! let mut checker = Checker::new(vec![Source::file("trace.jsonl", Settings::default())]);
+//! checker.push(0, r#"{"node":"n1","event":"role","role":"leader","term":5}"#, None);
+//! checker.push(0, r#"{"node":"n2","event":"role","role":"leader","term":5}"#, None);
+//! checker.drain();
+//! assert_eq!(checker.take_violations()[0].rule, Rule::OneLeaderPerTerm);
+//! ```
+//!
+//! A line passes `parse`, `merge`, `cluster` and `rules`. `rule` lists the rules. A trace may leave
+//! out any kind of event, so a violation counts only once its node has shown all kinds that it rests on.
+
+mod cluster;
+mod disk;
+mod event;
+mod findings;
+mod log;
+mod members;
+mod merge;
+mod node;
+mod parse;
+mod rule;
+mod rules;
+#[cfg(test)]
+mod tests;
+mod traced;
+mod words;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use strum::VariantArray;
+
+use crate::words::amount;
+use cluster::{Cluster, Member};
+pub use event::Role;
+use event::{Action, Id, Place};
+pub use findings::{Cited, Frame, Milestone, NodeState, Summary, Unchecked, Violation};
+pub use log::Span;
+use merge::Merge;
+pub use parse::LINE_BYTES_MAX;
+use parse::Unreadable;
+pub use rule::Rule;
+use traced::{Traced, TracedSet};
+
+const CLUSTERS_MAX: usize = 10_000;
+const DEFECTS_MAX: usize = 5;
+/// How many violations of one rule keep the last events.
+const PICTURES_MAX: u64 = 8;
+
+/// When a configuration in the log takes effect.
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    Default,
+    PartialEq,
+    Eq,
+    Serialize,
+    Deserialize,
+    strum::IntoStaticStr,
+    strum::VariantArray,
+)]
+#[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Changes {
+    /// As in the paper.
+    #[default]
+    OnAppend,
+    /// As in etcd's library.
+    OnApply,
+}
+
+/// What a trace cannot say about itself.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct Settings {
+    /// When a change of members takes effect.
+    pub changes: Changes,
+    /// The rules that the implementation is known to break.
+    pub waive: Vec<Rule>,
+    /// Whether the times of all nodes are from one clock.
+    pub shared_clock: bool,
+}
+
+/// A file with the events of one or more nodes.
+#[derive(Debug)]
+pub struct Source {
+    file: String,
+    /// What a run calls the node that writes it.
+    node: Option<String>,
+    settings: Settings,
+    lines: u64,
+    /// A line that ends early. It is harmless if a kill explains it.
+    torn: Option<u64>,
+}
+
+impl Source {
+    /// Describes a file from anywhere.
+    pub fn file(file: impl Into<String>, settings: Settings) -> Self {
+        Source {
+            file: file.into(),
+            node: None,
+            settings,
+            lines: 0,
+            torn: None,
+        }
+    }
+
+    /// Says which node of a run writes it. Such a source has [milestones](Checker::take_milestones).
+    #[must_use]
+    pub fn of_node(self, node: &str) -> Self {
+        Source {
+            node: Some(node.to_owned()),
+            ..self
+        }
+    }
+
+    fn at(&self, line: u64, text: impl Display) -> String {
+        format!("{}:{line}: {text}", self.file)
+    }
+}
+
+#[derive(Debug, Default)]
+struct Output {
+    events: u64,
+    violations: Vec<Violation>,
+    counts: BTreeMap<Rule, u64>,
+    milestones: Vec<(usize, Milestone)>,
+    defects: Vec<String>,
+    unlisted_defects: u64,
+    remarks: Vec<String>,
+}
+
+impl Output {
+    fn violated(&mut self, mut violation: Violation) {
+        let count = self.counts.entry(violation.rule).or_default();
+        *count += 1;
+        if *count > PICTURES_MAX {
+            (violation.before, violation.frames) = Default::default();
+        }
+        self.violations.push(violation);
+    }
+
+    fn defect(&mut self, text: String) {
+        match self.defects.len() < DEFECTS_MAX {
+            true => self.defects.push(text),
+            false => self.unlisted_defects += 1,
+        }
+    }
+}
+
+/// Takes the lines of some sources, and finds the rules that they break.
+#[derive(Debug)]
+pub struct Checker {
+    sources: Vec<Source>,
+    merge: Merge,
+    /// By the field `group`.
+    clusters: BTreeMap<Id, Cluster>,
+    output: Output,
+}
+
+impl Checker {
+    /// Creates a checker. The other methods name a source by its place in this list.
+    pub fn new(sources: Vec<Source>) -> Self {
+        Checker {
+            merge: Merge::new(sources.len()),
+            sources,
+            clusters: BTreeMap::new(),
+            output: Output::default(),
+        }
+    }
+
+    /// Queues the next line of a source. An observer's times replace those in the line.
+    pub fn push(&mut self, source: usize, line: &str, written_ns: Option<RangeInclusive<u64>>) {
+        self.sources[source].lines += 1;
+        let place = Place {
+            source,
+            line: self.sources[source].lines,
+        };
+        let line = line.trim_start_matches('\u{feff}').trim_ascii();
+        if line.is_empty() {
+            return;
+        }
+        let event = parse::parse(line, place).map(|mut event| {
+            if let Some(times) = written_ns {
+                (event.earliest_ns, event.latest_ns) = (Some(*times.start()), Some(*times.end()));
+            }
+            Arc::new(event)
+        });
+        self.merge.queues[source]
+            .lines
+            .push_back(event.map_err(|why| (place.line, why)));
+    }
+
+    /// Says that lines of a source are missing here.
+    pub fn push_gap(&mut self, source: usize, why: &str) {
+        let line = self.sources[source].lines + 1;
+        self.merge.queues[source]
+            .lines
+            .push_back(Err((line, Unreadable::Malformed(why.to_owned()))));
+    }
+
+    /// Says that a source has no more lines.
+    pub fn end(&mut self, source: usize) {
+        self.merge.queues[source].is_ended = true;
+    }
+
+    /// Checks queued lines until it needs the next one of some source, which it returns.
+    pub fn advance(&mut self) -> Option<usize> {
+        loop {
+            let starved = self
+                .merge
+                .queues
+                .iter()
+                .position(|queue| queue.lines.is_empty() && !queue.is_ended);
+            if starved.is_some() || !self.step() {
+                return starved;
+            }
+        }
+    }
+
+    /// Checks all queued lines, without waiting for nodes that are silent.
+    pub fn drain(&mut self) {
+        while self.step() {}
+    }
+
+    fn step(&mut self) -> bool {
+        let has_shared_clock = self
+            .sources
+            .first()
+            .is_some_and(|source| source.settings.shared_clock);
+        let Some((source, line)) = self.merge.next(has_shared_clock) else {
+            return false;
+        };
+        if let Some(torn) = self.sources[source].torn.take() {
+            let is_restart = line.as_ref().is_ok_and(|event| {
+                matches!(event.action, Action::Boot { .. }) || event.seq.is_some_and(|seq| seq <= 1)
+            });
+            // A run has a file for each node, and ends a torn line when it starts the node again.
+            let hides_restarts = self.sources[source].node.is_some()
+                && !self.traced().has(Traced::Boot)
+                && line.is_ok();
+            match is_restart || hides_restarts {
+                true => self.excuse_torn(source, torn),
+                false => self.lose_line(source, torn, "the line ends early, and no restart follows (hint: write each event as one line, in one call)"),
+            }
+        }
+        match line {
+            Err((line, Unreadable::Torn)) => self.sources[source].torn = Some(line),
+            Err((line, Unreadable::Malformed(why))) => self.lose_line(source, line, why),
+            Ok(event)
+                if self.clusters.len() == CLUSTERS_MAX
+                    && !self.clusters.contains_key(&event.group) =>
+            {
+                self.output.defect(self.sources[source].at(
+                    event.place.line,
+                    format!("a trace may have at most {CLUSTERS_MAX} groups"),
+                ));
+            }
+            Ok(event) => {
+                self.clusters.entry(event.group.clone()).or_default().take(
+                    event,
+                    &self.sources,
+                    &mut self.output,
+                );
+                self.output.events += 1;
+            }
+        }
+        true
+    }
+
+    fn excuse_torn(&mut self, source: usize, line: u64) {
+        if self.output.remarks.len() < DEFECTS_MAX {
+            self.output
+                .remarks
+                .push(self.sources[source].at(line, "left out: the line is torn, as by a kill"));
+        }
+    }
+
+    fn lose_line(&mut self, source: usize, line: u64, why: impl Display) {
+        self.output.defect(self.sources[source].at(line, why));
+        let members = self
+            .clusters
+            .values_mut()
+            .flat_map(|cluster| &mut cluster.members);
+        members
+            .filter(|member| member.source == source)
+            .for_each(Member::lose_track);
+    }
+
+    fn members(&self) -> impl DoubleEndedIterator<Item = &Member> {
+        self.clusters.values().flat_map(|cluster| &cluster.members)
+    }
+
+    fn traced(&self) -> TracedSet {
+        self.members().fold(TracedSet::default(), |all, member| {
+            all.union(member.node.traced)
+        })
+    }
+
+    /// Returns the violations since the last call, waived ones too. A node breaks a rule only once.
+    pub fn take_violations(&mut self) -> Vec<Violation> {
+        std::mem::take(&mut self.output.violations)
+    }
+
+    /// Returns the milestones since the last call, each with its source.
+    pub fn take_milestones(&mut self) -> Vec<(usize, Milestone)> {
+        std::mem::take(&mut self.output.milestones)
+    }
+
+    /// Returns the state of the node that writes a source.
+    pub fn state(&self, source: usize) -> Option<NodeState> {
+        let mut state = NodeState::default();
+        self.members()
+            .rfind(|member| member.source == source)?
+            .describe_into(&mut state);
+        Some(state)
+    }
+
+    /// Checks the queued lines, and says what the trace allowed.
+    pub fn finish(&mut self) -> Summary {
+        self.drain();
+        for source in 0..self.sources.len() {
+            if let Some(line) = self.sources[source].torn.take() {
+                self.excuse_torn(source, line);
+            }
+            if self.members().all(|member| member.source != source) {
+                self.output
+                    .defect(format!("{} has no event", self.sources[source].file));
+            }
+        }
+        let waived = BTreeSet::from_iter(
+            self.sources
+                .iter()
+                .flat_map(|source| source.settings.waive.clone()),
+        );
+        let nodes = self.clusters.values().flat_map(|cluster| {
+            cluster
+                .members
+                .iter()
+                .map(|member| cluster.names.of(&member.id))
+        });
+        let mut summary = Summary {
+            events: self.output.events,
+            nodes: Vec::from_iter(BTreeSet::from_iter(nodes)),
+            defects: self.output.defects.clone(),
+            remarks: self.output.remarks.clone(),
+            ..Summary::default()
+        };
+        for &rule in Rule::VARIANTS {
+            let missing = |traced: TracedSet| {
+                Vec::from_iter(
+                    rule.needs()
+                        .iter()
+                        .filter(|kind| !traced.has(**kind))
+                        .map(|kind| <&str>::from(kind).to_owned()),
+                )
+            };
+            let needs = self
+                .members()
+                .map(|member| missing(member.node.traced))
+                .min_by_key(Vec::len)
+                .unwrap_or_else(|| missing(TracedSet::default()));
+            match needs.is_empty() || self.output.counts.contains_key(&rule) {
+                _ if waived.contains(&rule) => summary.waived.push(rule),
+                true => summary.checked.push(rule),
+                false => summary.unchecked.push(Unchecked { rule, needs }),
+            }
+        }
+        if self.output.unlisted_defects > 0 {
+            summary.defects.push(format!(
+                "and {}",
+                amount(self.output.unlisted_defects, "more defect")
+            ));
+        }
+        let uncompared: u64 = self
+            .clusters
+            .values()
+            .map(|cluster| cluster.agreement.uncompared)
+            .sum();
+        if uncompared > 0 {
+            summary.remarks.push(format!(
+                "not compared: the hashes of {} more than {} entries behind another node",
+                amount(uncompared, "`apply` event"),
+                rules::ENTRIES_MAX
+            ));
+        }
+        summary
+    }
+}

@@ -1,0 +1,87 @@
+//! Configurations and their quorums (Raft §6, thesis §4.1 and §4.3).
+
+use std::collections::BTreeSet;
+
+use serde::Deserialize;
+
+use super::event::Id;
+
+#[derive(Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields, expecting = "an object with `voters`")]
+pub(super) struct Members {
+    pub voters: BTreeSet<Id>,
+    /// The old voters of a joint configuration.
+    #[serde(default)]
+    pub outgoing: BTreeSet<Id>,
+    #[serde(default)]
+    pub learners: BTreeSet<Id>,
+}
+
+fn majority(voters: &BTreeSet<Id>) -> usize {
+    voters.len() / 2 + 1
+}
+
+impl Members {
+    /// Returns the sets of which a quorum needs a majority each.
+    pub fn voter_sets(&self) -> impl Iterator<Item = &BTreeSet<Id>> {
+        [&self.voters, &self.outgoing]
+            .into_iter()
+            .filter(|set| !set.is_empty())
+    }
+
+    /// Returns the highest number that a quorum has reached.
+    pub fn reached_by_quorum(&self, reached: impl Fn(&Id) -> u64) -> u64 {
+        let by_majority = |voters: &BTreeSet<Id>| {
+            let mut numbers = Vec::from_iter(voters.iter().map(&reached));
+            numbers.sort_unstable();
+            numbers[voters.len() - majority(voters)]
+        };
+        self.voter_sets().map(by_majority).min().unwrap_or(0)
+    }
+
+    pub fn is_quorum(&self, agrees: impl Fn(&Id) -> bool) -> bool {
+        self.reached_by_quorum(|voter| agrees(voter).into()) > 0
+    }
+
+    /// Whether the majorities of some set of each always share a node.
+    pub fn overlaps(&self, other: &Members) -> bool {
+        let always_meet = |one: &BTreeSet<Id>, other: &BTreeSet<Id>| {
+            let shared = one.intersection(other).count();
+            let needed = |set: &BTreeSet<Id>| majority(set).saturating_sub(set.len() - shared);
+            needed(one) + needed(other) > shared
+        };
+        self.voter_sets()
+            .any(|own| other.voter_sets().any(|theirs| always_meet(own, theirs)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn configurations_overlap_exactly_if_no_split_gives_each_a_quorum() {
+        let nodes = |mask: u32| {
+            BTreeSet::from_iter(
+                (0..5)
+                    .filter(|bit| mask >> bit & 1 == 1)
+                    .map(|bit| Id(bit.to_string().into())),
+            )
+        };
+        let all = Vec::from_iter((1..32).map(|mask| Members {
+            voters: nodes(mask),
+            outgoing: nodes(0),
+            learners: nodes(0),
+        }));
+        for (old, new) in all
+            .iter()
+            .flat_map(|old| all.iter().map(move |new| (old, new)))
+        {
+            let can_split = (0..32).map(nodes).any(|side| {
+                old.is_quorum(|node| side.contains(node))
+                    && new.is_quorum(|node| !side.contains(node))
+            });
+            assert_eq!(old.overlaps(new), !can_split, "{old:?} {new:?}");
+        }
+    }
+}

@@ -1,0 +1,104 @@
+//! Puts the events of several files into one order, in which a message is sent before it is received.
+//!
+//! No violation depends on this order. It decides which one is the first, and keeps the nodes
+//! close enough for their hashes to be compared.
+
+use std::collections::VecDeque;
+use std::hash::BuildHasher;
+
+use rustc_hash::FxBuildHasher;
+
+use super::event::{Action, Event, Evidence, Id, Message};
+use super::parse::Unreadable;
+
+/// How many sent messages are remembered, at best.
+const SENT_MAX: usize = 1 << 16;
+
+/// A line, which keeps its number if it is no event.
+pub(super) type Line = Result<Evidence, (u64, Unreadable)>;
+
+#[derive(Debug, Default)]
+pub(super) struct Queue {
+    pub lines: VecDeque<Line>,
+    pub is_ended: bool,
+    /// The highest term and index so far. They stand in for a clock.
+    progress: (u64, u64),
+}
+
+#[derive(Debug)]
+pub(super) struct Merge {
+    pub queues: Vec<Queue>,
+    sent: Vec<u64>,
+}
+
+fn fingerprint(from: &Id, to: &Id, message: &Message) -> u64 {
+    FxBuildHasher.hash_one((
+        from,
+        to,
+        message.kind,
+        message.term,
+        message.anchor,
+        message.commit,
+        message.matched,
+    ))
+}
+
+fn progress_at(event: &Event, (term, index): (u64, u64)) -> (u64, u64) {
+    match &event.action {
+        Action::Role { term: new, .. } => (term.max(*new), index),
+        Action::Apply { index: new, .. } | Action::Commit(new) => (term, index.max(*new)),
+        Action::Write(write) => (
+            term,
+            index.max(write.entries.last().map_or(0, |entry| entry.index)),
+        ),
+        _ => (term, index),
+    }
+}
+
+impl Merge {
+    pub fn new(sources: usize) -> Self {
+        Merge {
+            queues: (0..sources).map(|_| Queue::default()).collect(),
+            sent: vec![0; SENT_MAX],
+        }
+    }
+
+    /// Returns the next line with the number of its source. Times count only if they are from one clock.
+    pub fn next(&mut self, has_shared_clock: bool) -> Option<(usize, Line)> {
+        if let [only] = &mut self.queues[..] {
+            return Some((0, only.lines.pop_front()?));
+        }
+        let rank = |queue: &Queue| {
+            let Ok(event) = queue.lines.front()? else {
+                return Some(Default::default());
+            };
+            let awaits_send = matches!(&event.action, Action::Receive(message) if {
+                let wanted = fingerprint(&message.peer, &event.node, message);
+                self.sent[wanted as usize % SENT_MAX] != wanted
+            });
+            let (term, index) = progress_at(event, queue.progress);
+            Some((
+                event.latest_ns.filter(|_| has_shared_clock),
+                awaits_send,
+                index,
+                term,
+            ))
+        };
+        let (_, source) = self
+            .queues
+            .iter()
+            .enumerate()
+            .filter_map(|(source, queue)| Some((rank(queue)?, source)))
+            .min()?;
+        let queue = &mut self.queues[source];
+        let line = queue.lines.pop_front()?;
+        if let Ok(event) = &line {
+            queue.progress = progress_at(event, queue.progress);
+            if let Action::Send(message) = &event.action {
+                let sent = fingerprint(&event.node, &message.peer, message);
+                self.sent[sent as usize % SENT_MAX] = sent;
+            }
+        }
+        Some((source, line))
+    }
+}

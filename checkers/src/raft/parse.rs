@@ -1,0 +1,348 @@
+//! Turns a line into an event, or says what is wrong with it.
+
+use std::fmt;
+use std::hash::{DefaultHasher, Hasher};
+use std::sync::Arc;
+
+use serde::de::{self, Visitor};
+use serde::{Deserialize, Deserializer};
+use smol_str::ToSmolStr;
+
+use super::event::{
+    Action, ContentHash, Entry, EntryId, Event, Id, Message, MessageType, Place, Role, Write,
+};
+use super::members::Members;
+
+const VERSION: u64 = 1;
+/// The longest line.
+pub const LINE_BYTES_MAX: usize = 16 << 20;
+/// Leaves room for arithmetic, and fits the numbers of a history.
+const NUMBER_MAX: u64 = 1 << 62;
+const MESSAGE_CHARS_MAX: usize = 400;
+
+/// Why a line is no event.
+#[derive(Debug)]
+pub(super) enum Unreadable {
+    /// It ends early, as after a kill.
+    Torn,
+    Malformed(String),
+}
+
+#[derive(Clone, Copy, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Name {
+    Boot,
+    Role,
+    Write,
+    Synced,
+    Failed,
+    Send,
+    Receive,
+    Commit,
+    Apply,
+    Restore,
+    Members,
+    Read,
+    Serve,
+}
+
+/// Declares the fields of all events as one struct. Serde would buffer each line for a tagged enum.
+macro_rules! fields {
+    ($($name:ident: $type:ty,)*) => {
+        #[derive(Deserialize)]
+        #[serde(deny_unknown_fields)]
+        struct Fields {
+            node: Id,
+            event: Name,
+            version: Option<u64>,
+            group: Option<Id>,
+            seq: Option<u64>,
+            time: Option<f64>,
+            at: Option<Id>,
+            note: Option<Box<str>>,
+            $($name: Option<$type>,)*
+        }
+
+        impl Fields {
+            /// Returns a field that the event has not taken.
+            fn leftover(&self) -> Option<&'static str> {
+                $(if self.$name.is_some() { return Some(stringify!($name)); })*
+                None
+            }
+        }
+    };
+}
+
+fields! {
+    id: Id,
+    role: Role,
+    term: u64,
+    vote: Id,
+    snapshot: Entry,
+    truncate: u64,
+    entries: Vec<Entry>,
+    compact: u64,
+    members: Arc<Members>,
+    fresh: bool,
+    kind: MessageType,
+    peer: Id,
+    last: Entry,
+    previous: Entry,
+    commit: u64,
+    granted: bool,
+    matched: u64,
+    index: u64,
+    hash: ContentHash,
+    read_index: bool,
+}
+
+pub(super) fn parse(line: &str, place: Place) -> Result<Event, Unreadable> {
+    if line.len() > LINE_BYTES_MAX {
+        return Err(Unreadable::Malformed(format!(
+            "it is longer than {} MiB (hint: list only the first and last entry of each term)",
+            LINE_BYTES_MAX >> 20
+        )));
+    }
+    if !line.starts_with('{') {
+        return Err(Unreadable::Malformed("it is no JSON object".to_owned()));
+    }
+    let mut fields: Fields = serde_json::from_str(line).map_err(|error| explain(line, &error))?;
+    let action = check_version(fields.version)
+        .and_then(|()| fields.action())
+        .map_err(Unreadable::Malformed)?;
+    if let Some(field) = fields.leftover() {
+        return Err(Unreadable::Malformed(format!(
+            "the field `{field}` does not belong to this event"
+        )));
+    }
+    let time_ns = fields.time.map(|seconds| (seconds * 1e9).round() as u64);
+    if time_ns == Some(u64::MAX) {
+        return Err(Unreadable::Malformed(
+            "`time` is too large (hint: it counts seconds)".to_owned(),
+        ));
+    }
+    Ok(Event {
+        node: fields.node,
+        group: fields.group.unwrap_or_default(),
+        seq: fields.seq,
+        action,
+        earliest_ns: time_ns,
+        latest_ns: time_ns,
+        location: fields.at,
+        note: fields.note,
+        place,
+    })
+}
+
+fn check_version(version: Option<u64>) -> Result<(), String> {
+    match version {
+        None | Some(VERSION) => Ok(()),
+        Some(other) => Err(format!(
+            "it has version {other}, and this build reads version {VERSION}"
+        )),
+    }
+}
+
+fn explain(line: &str, error: &serde_json::Error) -> Unreadable {
+    #[derive(Deserialize)]
+    struct Versioned {
+        version: u64,
+    }
+    if error.is_eof() {
+        return Unreadable::Torn;
+    }
+    // A later version may have any fields.
+    let version = serde_json::from_str(line)
+        .ok()
+        .map(|line: Versioned| line.version);
+    let why = check_version(version)
+        .err()
+        .unwrap_or_else(|| error.to_string().replace(" at line 1 column", " at column"));
+    Unreadable::Malformed(why.chars().take(MESSAGE_CHARS_MAX).collect())
+}
+
+fn required<T>(field: &mut Option<T>, name: &str) -> Result<T, String> {
+    field
+        .take()
+        .ok_or_else(|| format!("missing field `{name}`"))
+}
+
+impl Fields {
+    fn action(&mut self) -> Result<Action, String> {
+        let entries = self
+            .entries
+            .iter()
+            .flatten()
+            .chain(&self.snapshot)
+            .chain(&self.last)
+            .chain(&self.previous);
+        let numbers = [
+            self.term,
+            self.truncate,
+            self.compact,
+            self.commit,
+            self.matched,
+            self.index,
+            self.seq,
+        ];
+        if entries
+            .map(|entry| entry.index.max(entry.term))
+            .chain(numbers.into_iter().flatten())
+            .any(|number| number > NUMBER_MAX)
+        {
+            return Err("a number is above 2^62".to_owned());
+        }
+        Ok(match self.event {
+            Name::Boot => Action::Boot {
+                recovered: self.state()?,
+                members: self.members.take(),
+                commit: self.commit.take().unwrap_or(0),
+                is_fresh: self.fresh.take().unwrap_or(false),
+            },
+            Name::Role => Action::Role {
+                role: required(&mut self.role, "role")?,
+                term: required(&mut self.term, "term")?,
+            },
+            Name::Write => Action::Write(Write {
+                id: self.id.take(),
+                truncate: self.truncate.take(),
+                compact: self.compact.take(),
+                ..self.state()?
+            }),
+            Name::Synced => Action::Synced(self.id.take()),
+            Name::Failed => Action::Failed(required(&mut self.id, "id")?),
+            Name::Send => Action::Send(self.message()?),
+            Name::Receive => Action::Receive(self.message()?),
+            Name::Commit => Action::Commit(required(&mut self.index, "index")?),
+            Name::Apply if self.term.is_none() && self.hash.is_none() => {
+                return Err("`apply` needs `term` or `hash`".to_owned());
+            }
+            Name::Apply => Action::Apply {
+                index: required(&mut self.index, "index")?,
+                term: self.term.take(),
+                hash: self.hash.take(),
+            },
+            Name::Restore => Action::Restore(required(&mut self.snapshot, "snapshot")?),
+            Name::Members => Action::Members(required(&mut self.members, "members")?),
+            Name::Read => Action::Read {
+                id: required(&mut self.id, "id")?,
+                uses_read_index: self.read_index.take().unwrap_or(false),
+            },
+            Name::Serve => Action::Serve {
+                read: self.id.take(),
+                index: required(&mut self.index, "index")?,
+            },
+        })
+    }
+
+    fn state(&mut self) -> Result<Write, String> {
+        if self.vote.is_some() && self.term.is_none() {
+            return Err("a `vote` needs its `term`".to_owned());
+        }
+        Ok(Write {
+            term: self.term.take(),
+            // These are the usual spellings of "nobody".
+            vote: self
+                .vote
+                .take()
+                .filter(|vote| !matches!(&*vote.0, "" | "-1")),
+            snapshot: self.snapshot.take().filter(|snapshot| snapshot.index > 0),
+            entries: self.entries()?,
+            ..Write::default()
+        })
+    }
+
+    fn entries(&mut self) -> Result<Vec<Entry>, String> {
+        let entries = self.entries.take().unwrap_or_default();
+        if entries.first().is_some_and(|first| first.index == 0) {
+            return Err(
+                "indexes begin at 1 (hint: leave out a dummy entry, or add 1 to every index)"
+                    .to_owned(),
+            );
+        }
+        match entries.is_sorted_by(|entry, next| entry.index < next.index) {
+            true => Ok(entries),
+            false => Err("the indexes of `entries` do not rise".to_owned()),
+        }
+    }
+
+    fn message(&mut self) -> Result<Message, String> {
+        let mut message = Message {
+            kind: required(&mut self.kind, "kind")?,
+            peer: required(&mut self.peer, "peer")?,
+            term: required(&mut self.term, "term")?,
+            commit: self.commit.take().unwrap_or(0),
+            anchor: None,
+            entries: Vec::new(),
+            granted: false,
+            matched: 0,
+        };
+        // Before the first entry, implementations use any term.
+        let anchor = |entry: Entry| {
+            if entry.index == 0 {
+                EntryId::default()
+            } else {
+                entry.id()
+            }
+        };
+        match message.kind {
+            MessageType::Vote | MessageType::Snapshot => {
+                message.anchor = Some(anchor(required(&mut self.last, "last")?))
+            }
+            MessageType::VoteReply => message.granted = required(&mut self.granted, "granted")?,
+            MessageType::Append => {
+                (message.anchor, message.entries) =
+                    (self.previous.take().map(anchor), self.entries()?);
+                if message.entries.first().is_some_and(|first| {
+                    message
+                        .anchor
+                        .is_none_or(|previous| previous.index + 1 != first.index)
+                }) {
+                    return Err("`previous` must be the entry just before `entries`".to_owned());
+                }
+            }
+            MessageType::AppendReply => message.matched = self.matched.take().unwrap_or(0),
+            MessageType::Other => {}
+        }
+        Ok(message)
+    }
+}
+
+/// Passes a string, or the digits of an integer, to a function.
+struct Scalar<T>(fn(&str) -> T);
+
+impl<T> Visitor<'_> for Scalar<T> {
+    type Value = T;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a string or an integer of 64 bits")
+    }
+
+    fn visit_str<E: de::Error>(self, text: &str) -> Result<T, E> {
+        Ok(self.0(text))
+    }
+
+    fn visit_u64<E: de::Error>(self, number: u64) -> Result<T, E> {
+        Ok(self.0(&number.to_smolstr()))
+    }
+
+    fn visit_i64<E: de::Error>(self, number: i64) -> Result<T, E> {
+        Ok(self.0(&number.to_smolstr()))
+    }
+}
+
+impl<'de> Deserialize<'de> for Id {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+        from.deserialize_any(Scalar(|text| Id(text.into())))
+    }
+}
+
+impl<'de> Deserialize<'de> for ContentHash {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+        from.deserialize_any(Scalar(|text| {
+            let mut hasher = DefaultHasher::new();
+            hasher.write(text.as_bytes());
+            ContentHash(hasher.finish())
+        }))
+    }
+}

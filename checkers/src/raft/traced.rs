@@ -1,0 +1,159 @@
+//! Which kinds of events a node traces. A node that traces a kind once must do so every time.
+
+use super::event::{Action, MessageType, Write};
+
+/// A kind of event, as finely as an implementation might leave it out.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
+pub(super) enum Traced {
+    #[strum(to_string = "`boot`")]
+    Boot,
+    #[strum(to_string = "a second `boot`")]
+    Restart,
+    #[strum(to_string = "`role`")]
+    Role,
+    #[strum(to_string = "`write` with `term`")]
+    Ballot,
+    #[strum(to_string = "`write` with `entries`")]
+    Entries,
+    #[strum(to_string = "`write` with `snapshot`")]
+    Snapshot,
+    #[strum(to_string = "`write` with `compact`")]
+    Compact,
+    #[strum(to_string = "an entry with `members`")]
+    Change,
+    #[strum(to_string = "`members`")]
+    Members,
+    #[strum(to_string = "the event `members`")]
+    MembersEvent,
+    #[strum(to_string = "`synced`")]
+    Synced,
+    #[strum(to_string = "`send` of `vote`")]
+    SendVote,
+    #[strum(to_string = "`receive` of `vote`")]
+    ReceiveVote,
+    #[strum(to_string = "`send` of `vote_reply`")]
+    SendVoteReply,
+    #[strum(to_string = "`receive` of `vote_reply`")]
+    ReceiveVoteReply,
+    #[strum(to_string = "`receive` of `append`")]
+    ReceiveAppend,
+    #[strum(to_string = "`receive` of `snapshot`")]
+    ReceiveSnapshot,
+    #[strum(to_string = "`send` of `append_reply` with `matched`")]
+    SendAck,
+    #[strum(to_string = "`receive` of `append_reply` with `matched`")]
+    ReceiveAck,
+    #[strum(to_string = "`commit`")]
+    Commit,
+    #[strum(to_string = "`apply`")]
+    Apply,
+    #[strum(to_string = "`restore`")]
+    Restore,
+    #[strum(to_string = "`read`")]
+    Read,
+    #[strum(to_string = "`read` with `read_index`")]
+    ReadIndex,
+    #[strum(to_string = "`serve` with `id`")]
+    ServeRead,
+    #[strum(to_string = "`serve` without `id`")]
+    ServeWrite,
+    #[strum(to_string = "`time` from a shared clock")]
+    SharedClock,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct TracedSet(u32);
+
+impl TracedSet {
+    pub fn of(kinds: &[Traced]) -> Self {
+        TracedSet(kinds.iter().fold(0, |bits, kind| bits | 1 << *kind as u32))
+    }
+
+    pub fn has(self, kind: Traced) -> bool {
+        self.covers(TracedSet::of(&[kind]))
+    }
+
+    pub fn covers(self, other: Self) -> bool {
+        self.0 & other.0 == other.0
+    }
+
+    pub fn union(self, other: Self) -> Self {
+        TracedSet(self.0 | other.0)
+    }
+
+    pub fn add_if(&mut self, is_traced: bool, kind: Traced) {
+        self.0 |= u32::from(is_traced) << kind as u32;
+    }
+
+    /// Adds what an event shows to be traced.
+    pub fn note(&mut self, action: &Action) {
+        let kind = match action {
+            Action::Boot {
+                recovered, members, ..
+            } => {
+                self.note_state(recovered);
+                self.add_if(self.has(Traced::Boot), Traced::Restart);
+                self.add_if(members.is_some(), Traced::Members);
+                Traced::Boot
+            }
+            Action::Write(write) => {
+                self.note_state(write);
+                self.add_if(write.snapshot.is_some(), Traced::Snapshot);
+                self.add_if(write.compact.is_some(), Traced::Compact);
+                self.add_if(
+                    write
+                        .entries
+                        .iter()
+                        .any(|entry| entry.change || entry.members.is_some()),
+                    Traced::Change,
+                );
+                return self.add_if(!write.entries.is_empty(), Traced::Entries);
+            }
+            Action::Send(message) => match message.kind {
+                MessageType::Vote => Traced::SendVote,
+                MessageType::VoteReply => Traced::SendVoteReply,
+                _ => return self.add_if(message.matched > 0, Traced::SendAck),
+            },
+            Action::Receive(message) => match message.kind {
+                MessageType::Vote => Traced::ReceiveVote,
+                MessageType::VoteReply => Traced::ReceiveVoteReply,
+                MessageType::Append => {
+                    return self.add_if(!message.entries.is_empty(), Traced::ReceiveAppend);
+                }
+                MessageType::Snapshot => Traced::ReceiveSnapshot,
+                _ => return self.add_if(message.matched > 0, Traced::ReceiveAck),
+            },
+            Action::Members(_) => {
+                self.add_if(true, Traced::Members);
+                Traced::MembersEvent
+            }
+            Action::Read {
+                uses_read_index, ..
+            } => {
+                self.add_if(*uses_read_index, Traced::ReadIndex);
+                Traced::Read
+            }
+            Action::Role { .. } => Traced::Role,
+            Action::Synced(_) => Traced::Synced,
+            Action::Failed(_) => return,
+            Action::Commit(_) => Traced::Commit,
+            Action::Apply { .. } => Traced::Apply,
+            Action::Restore(_) => Traced::Restore,
+            Action::Serve { read: Some(_), .. } => Traced::ServeRead,
+            Action::Serve { read: None, .. } => Traced::ServeWrite,
+        };
+        self.add_if(true, kind);
+    }
+
+    fn note_state(&mut self, state: &Write) {
+        self.add_if(state.term.is_some(), Traced::Ballot);
+        self.add_if(
+            state
+                .entries
+                .iter()
+                .chain(&state.snapshot)
+                .any(|entry| entry.members.is_some()),
+            Traced::Members,
+        );
+    }
+}
