@@ -1,6 +1,7 @@
 //! The node's command line, usable as a standalone program or as a subcommand.
 
 use std::collections::BTreeMap;
+use std::fs::File;
 use std::io::{self, Write};
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -89,6 +90,10 @@ pub struct Args {
     /// Whether the node states Raft's invariants as assertions of the Antithesis SDK.
     #[arg(long, value_name = "on|off", default_value = "off", value_parser = ["on", "off"])]
     assertions: String,
+
+    /// Whether the node appends its steps to the file that WHITEWATER_RAFT_TRACE names.
+    #[arg(long, value_name = "on|off", default_value = "off", value_parser = ["on", "off"])]
+    trace: String,
 }
 
 /// Runs a node until it fails, or lists the bugs.
@@ -102,20 +107,28 @@ pub fn run(args: Args) -> ExitCode {
         return ExitCode::SUCCESS;
     }
     let (log_format, asserts) = (args.log_format, args.assertions == "on");
-    let settings = match settings(args) {
-        Ok(settings) => settings,
+    let trace = (args.trace == "on").then(open_trace).transpose();
+    let (trace, settings) = match trace.and_then(|trace| Ok((trace, settings(args)?))) {
+        Ok(both) => both,
         Err(error) => {
             say(&format!("raft-kv: {error}"));
             return ExitCode::from(2);
         }
     };
-    let Err(error) = server::serve_with(log_format, asserts, settings, say);
+    let Err(error) = server::serve_with(log_format, asserts, trace, settings, say);
     say(&format!("raft-kv: {error}"));
     ExitCode::FAILURE
 }
 
+fn open_trace() -> Result<File, String> {
+    let path = std::env::var_os("WHITEWATER_RAFT_TRACE")
+        .ok_or("--trace needs the name of a file in WHITEWATER_RAFT_TRACE")?;
+    let file = File::options().append(true).create(true).open(&path);
+    file.map_err(|error| format!("cannot open {}: {error}", path.display()))
+}
+
 /// The options that tune a node, as opposed to those that place it in a cluster.
-const OPTIONS: [&str; 7] = [
+const OPTIONS: [&str; 8] = [
     "heartbeat-ms",
     "election-ms",
     "snapshot-entries",
@@ -123,6 +136,7 @@ const OPTIONS: [&str; 7] = [
     "reads",
     "log-format",
     "assertions",
+    "trace",
 ];
 
 /// Checks that a node would accept these options. The names have no leading dashes.

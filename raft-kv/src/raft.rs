@@ -17,6 +17,7 @@ mod log;
 mod membership;
 mod reads;
 mod replication;
+mod trace;
 mod types;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -105,6 +106,7 @@ pub struct Raft {
     incoming: Option<Incoming>,
     restored: Option<Arc<Snapshot>>,
     actions: Actions,
+    trace: Option<trace::Trace>,
 }
 
 impl Raft {
@@ -150,6 +152,7 @@ impl Raft {
             incoming: None,
             restored: None,
             actions: Actions::default(),
+            trace: None,
         };
         raft.find_members();
         if let Some(snapshot) = snapshot {
@@ -212,15 +215,13 @@ impl Raft {
 
     /// Handles a message from another node.
     pub fn receive(&mut self, message: Message) {
-        let Message {
-            from,
-            to,
-            term,
-            body,
-        } = message;
-        if to != self.config.name {
+        if message.to != self.config.name {
             return;
         }
+        self.trace_message("receive", &message.from, &message);
+        let Message {
+            from, term, body, ..
+        } = message;
         if let Body::PreVote { proposed, last } = body {
             return self.on_pre_vote(from, proposed, last);
         }
@@ -317,6 +318,7 @@ impl Raft {
             }
             // Bug: a restarted node loses its term and its vote.
             if !self.config.bugs.has(Bug::ForgetTerm) {
+                self.trace_hard_state();
                 actions
                     .writes
                     .push(Write::HardState(self.hard_state.clone()));
@@ -491,6 +493,7 @@ impl Raft {
         }
     }
 
+    #[track_caller]
     fn append_own(&mut self, payload: Payload) -> (u64, u64) {
         let (index, term) = (self.log.last_index() + 1, self.term());
         let time_ms = self.cluster_time_ms();
@@ -523,7 +526,9 @@ impl Raft {
         self.log.last_time_ms().unwrap_or(0).max(snapshot_ms)
     }
 
+    #[track_caller]
     fn append_entries(&mut self, entries: Vec<Arc<Entry>>) {
+        self.trace_entries(&entries);
         for entry in &entries {
             if let Payload::Members(members) = &entry.payload {
                 self.adopt_members(entry.index, members.clone());
@@ -537,7 +542,9 @@ impl Raft {
         }
     }
 
+    #[track_caller]
     fn write_snapshot(&mut self) {
+        self.trace_snapshot();
         let Some(snapshot) = &self.snapshot else {
             return;
         };

@@ -151,6 +151,20 @@ impl Replica {
         snapshot_entries: u64,
         time: Time,
     ) -> Result<Replica, BadState> {
+        Replica::with_trace(false, config, recovered, snapshot_entries, time)
+    }
+
+    /// As [`Replica::new`], for a replica that may trace its steps.
+    ///
+    /// # Errors
+    /// As [`Replica::new`].
+    pub fn with_trace(
+        traces: bool,
+        config: Config,
+        recovered: Recovered,
+        snapshot_entries: u64,
+        time: Time,
+    ) -> Result<Replica, BadState> {
         let bugs = config.bugs;
         // The bug shows when a snapshot covers requests that clients may still repeat.
         const FEW_ENTRIES: u64 = 20;
@@ -158,7 +172,10 @@ impl Replica {
             true => snapshot_entries.min(FEW_ENTRIES),
             false => snapshot_entries.max(1),
         };
-        let raft = Raft::new(config, recovered, time);
+        let mut raft = Raft::new(config, recovered, time);
+        if traces {
+            raft.start_trace();
+        }
         let mut replica = Replica {
             started_at: raft.snapshot_index(),
             applied_in: BTreeMap::new(),
@@ -268,6 +285,7 @@ impl Replica {
         // Bug: the acknowledged write is lost if this leader fails before a majority has it. Writes
         // whose answer depends on the state still wait for the commit.
         if blind && self.bugs.has(Bug::AckBeforeCommit) {
+            self.raft.trace_served_write(index);
             let change = Some(index);
             let applied = None;
             self.indexes.insert(token, Indexes { change, applied });
@@ -316,6 +334,11 @@ impl Replica {
         &self.raft
     }
 
+    /// Returns the Raft state machine, so that the caller can trace what it does for it.
+    pub fn raft_mut(&mut self) -> &mut Raft {
+        &mut self.raft
+    }
+
     /// The state as of the last applied entry.
     pub fn kv(&self) -> &Kv {
         &self.kv
@@ -346,6 +369,7 @@ impl Replica {
     }
 
     /// Answers a read from the state as it is now.
+    #[track_caller]
     fn answer_read(&mut self, token: u64, read: Read) {
         let (answer, indexes) = match read {
             Read::Key(key) => self.look(&key),
@@ -367,6 +391,7 @@ impl Replica {
                 (Answer::Committed(begun.reads), indexes)
             }
         };
+        self.raft.trace_served_read(token);
         self.answers.push((token, answer));
         self.indexes.insert(token, indexes);
     }
@@ -412,6 +437,7 @@ impl Replica {
             if self.bugs.has(Bug::SnapshotBeforeApply) {
                 self.take_snapshot_if_due();
             }
+            self.raft.trace_apply(&entry);
             self.apply(&entry);
             self.applied.push(entry);
         }
@@ -447,6 +473,7 @@ impl Replica {
             return;
         };
         if term == entry.term {
+            self.raft.trace_served_write(entry.index);
             self.answers.push((token, answer));
             self.indexes.insert(token, indexes);
         } else {

@@ -9,7 +9,8 @@ mod http;
 use std::cell::RefCell;
 use std::collections::HashMap;
 use std::convert::Infallible;
-use std::io;
+use std::fs::File;
+use std::io::{self, Write};
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::rc::Rc;
@@ -126,13 +127,14 @@ pub fn serve_as(
     settings: Settings,
     report: impl FnMut(&str) + 'static,
 ) -> Result<Infallible, ServerError> {
-    serve_with(format, false, settings, report)
+    serve_with(format, false, None, settings, report)
 }
 
-/// As [`serve_as`], for a node that may also state Raft's invariants as assertions.
+/// As [`serve_as`], for a node that may also state Raft's invariants as assertions, and trace its steps.
 pub(crate) fn serve_with(
     format: LogFormat,
     asserts: bool,
+    trace: Option<File>,
     settings: Settings,
     report: impl FnMut(&str) + 'static,
 ) -> Result<Infallible, ServerError> {
@@ -140,12 +142,13 @@ pub(crate) fn serve_with(
         .enable_all()
         .build()
         .map_err(ServerError::Runtime)?;
-    tokio::task::LocalSet::new().block_on(&runtime, start(format, asserts, settings, report))
+    tokio::task::LocalSet::new().block_on(&runtime, start(format, asserts, trace, settings, report))
 }
 
 async fn start(
     format: LogFormat,
     asserts: bool,
+    trace: Option<File>,
     settings: Settings,
     report: impl FnMut(&str) + 'static,
 ) -> Result<Infallible, ServerError> {
@@ -170,7 +173,13 @@ async fn start(
         seed: entropy(),
     };
     let started = Instant::now();
-    let replica = Replica::new(config, recovered, settings.snapshot_entries, now(started))?;
+    let replica = Replica::with_trace(
+        trace.is_some(),
+        config,
+        recovered,
+        settings.snapshot_entries,
+        now(started),
+    )?;
     let (transport, arrivals) = connect(settings.transport, for_peers, peers_address).await?;
     let invariants = asserts.then(|| Invariants::new(replica.raft()));
     let (calls, called) = mpsc::channel(CALLS_QUEUED_MAX);
@@ -186,6 +195,7 @@ async fn start(
         transport,
         report,
         invariants,
+        trace,
         started,
         waiting: HashMap::new(),
         next_token: 0,
@@ -266,6 +276,7 @@ struct Driver<R> {
     transport: Box<dyn Transport>,
     report: R,
     invariants: Option<Invariants>,
+    trace: Option<File>,
     started: Instant,
     waiting: HashMap<u64, oneshot::Sender<IndexedAnswer>>,
     next_token: u64,
@@ -273,7 +284,8 @@ struct Driver<R> {
 
 enum Input {
     Message(Message),
-    Call(Waiting),
+    /// A call with its token.
+    Call(u64, Waiting),
     Time,
 }
 
@@ -286,30 +298,45 @@ impl<R: FnMut(&str)> Driver<R> {
         let mut ticks = tokio::time::interval(Duration::from_millis(TICK_MS));
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         self.log("started");
+        let mut batch = Vec::new();
         loop {
             let first = tokio::select! {
                 Some(message) = arrivals.recv() => Input::Message(message),
-                Some(call) = called.recv() => Input::Call(call),
+                Some(call) = called.recv() => self.admit(call),
                 _ = ticks.tick() => Input::Time,
             };
             // Tasks that are ready too may add to the batch.
             tokio::task::yield_now().await;
-            // Read the clock after the whole batch arrived: a lease valid now was valid then.
-            let now = now(self.started);
-            self.node.replica.borrow_mut().tick(now);
-            self.watch(Invariants::observe);
-            self.take(first);
+            batch.push(first);
             for _ in 0..BATCH_INPUTS_MAX {
                 if let Ok(message) = arrivals.try_recv() {
-                    self.take(Input::Message(message));
+                    batch.push(Input::Message(message));
                 } else if let Ok(call) = called.try_recv() {
-                    self.take(Input::Call(call));
+                    batch.push(self.admit(call));
                 } else {
                     break;
                 }
             }
+            self.flush_trace();
+            // Read the clock after the whole batch arrived: a lease valid now was valid then.
+            let now = now(self.started);
+            self.node.replica.borrow_mut().tick(now);
+            self.watch(Invariants::observe);
+            batch.drain(..).for_each(|input| self.take(input));
             self.process_output()?;
         }
+    }
+
+    fn admit(&mut self, waiting: Waiting) -> Input {
+        self.next_token += 1;
+        if waiting.0.is_read() {
+            self.node
+                .replica
+                .borrow_mut()
+                .raft_mut()
+                .trace_read(self.next_token);
+        }
+        Input::Call(self.next_token, waiting)
     }
 
     fn take(&mut self, input: Input) {
@@ -318,14 +345,13 @@ impl<R: FnMut(&str)> Driver<R> {
                 self.watch(|invariants, raft| invariants.receiving(raft, &message));
                 self.node.replica.borrow_mut().receive(message);
             }
-            Input::Call((_, answer)) if self.waiting.len() >= CALLS_WAITING_MAX => {
+            Input::Call(_, (_, answer)) if self.waiting.len() >= CALLS_WAITING_MAX => {
                 // This answer promises that the call will never take effect.
                 drop(answer.send((Answer::NotLeader(None), Indexes::default())));
             }
-            Input::Call((call, answer)) => {
-                self.next_token += 1;
-                self.waiting.insert(self.next_token, answer);
-                self.node.replica.borrow_mut().call(self.next_token, call);
+            Input::Call(token, (call, answer)) => {
+                self.waiting.insert(token, answer);
+                self.node.replica.borrow_mut().call(token, call);
             }
             Input::Time => {}
         }
@@ -343,6 +369,7 @@ impl<R: FnMut(&str)> Driver<R> {
         loop {
             let (output, indexes) = self.node.replica.borrow_mut().output_with_indexes()?;
             if output.is_empty() {
+                self.flush_trace();
                 return Ok(());
             }
             let Output {
@@ -351,7 +378,10 @@ impl<R: FnMut(&str)> Driver<R> {
                 applied: _,
             } = output;
             self.send(actions.early);
-            self.storage.write(actions.writes)?;
+            if !actions.writes.is_empty() {
+                self.storage.write(actions.writes)?;
+                self.node.replica.borrow_mut().raft_mut().trace_sync();
+            }
             self.send(actions.messages);
             for (token, answer) in answers {
                 if let Some(waiting) = self.waiting.remove(&token) {
@@ -368,7 +398,25 @@ impl<R: FnMut(&str)> Driver<R> {
         }
     }
 
+    fn flush_trace(&mut self) {
+        if let Some(file) = &mut self.trace {
+            // The checker notices lost lines by their numbers.
+            self.node
+                .replica
+                .borrow_mut()
+                .raft_mut()
+                .flush_trace(|lines| drop(file.write_all(lines.as_bytes())));
+        }
+    }
+
+    #[track_caller]
     fn send(&mut self, messages: Vec<Message>) {
+        self.node
+            .replica
+            .borrow_mut()
+            .raft_mut()
+            .trace_sends(&messages);
+        self.flush_trace();
         let replica = self.node.replica.borrow();
         let Settings {
             cluster, peer_port, ..

@@ -18,7 +18,7 @@ impl Raft {
         self.leader = None;
         if !self.votes(&self.config.name) {
             self.role = Role::Follower;
-            return;
+            return self.trace_role();
         }
         // `FixedElectionTimeout` needs split votes. Nodes therefore skip the pre-vote, and count
         // the next timeout from the previous deadline even if they noticed it late.
@@ -32,6 +32,7 @@ impl Raft {
             return;
         }
         self.role = Role::PreCandidate;
+        self.trace_role();
         self.votes_repeated = 0;
         self.votes = BTreeSet::from([Arc::clone(&self.config.name)]);
         let body = Body::PreVote {
@@ -46,6 +47,7 @@ impl Raft {
         self.reset_election_timer();
         self.role = Role::Candidate;
         self.hard_state.term += 1;
+        self.trace_role();
         self.hard_state.vote = None;
         self.hard_state_changed = true;
         self.record_vote(Arc::clone(&self.config.name));
@@ -75,6 +77,7 @@ impl Raft {
 
     fn become_leader(&mut self) {
         self.role = Role::Leader;
+        self.trace_role();
         self.leader = Some(Arc::clone(&self.config.name));
         self.peers.clear();
         let next = self.log.last_index() + 1;
@@ -96,6 +99,7 @@ impl Raft {
     }
 
     /// Becomes a follower in `term`.
+    #[track_caller]
     pub(super) fn become_follower(&mut self, term: u64, leader: Option<Name>) {
         if term != self.term() {
             self.hard_state.term = term;
@@ -114,6 +118,7 @@ impl Raft {
             self.note(format!("follows {leader} in term {term}"));
         }
         self.role = Role::Follower;
+        self.trace_role();
         self.leader = leader;
         self.peers.clear();
         self.rounds.clear();

@@ -56,6 +56,7 @@ impl Raft {
             false => matched,
         };
         self.commit = self.commit.max(commit.min(known));
+        self.trace_commit();
         self.send(
             from,
             Body::AppendReply {
@@ -130,9 +131,11 @@ impl Raft {
         self.append_entries(again.collect());
     }
 
+    #[track_caller]
     fn truncate_from(&mut self, index: u64) {
         let index = index.max(self.log.start().0 + 1);
         if index <= self.log.last_index() {
+            self.trace_truncation(index);
             self.log.truncate(index);
             self.actions.writes.push(super::Write::Truncate(index));
             self.forget_members_from(index);
@@ -214,6 +217,7 @@ impl Raft {
 
     /// Installs a snapshot. Later entries are kept if the log contains the snapshot's last entry.
     pub(super) fn replace_state(&mut self, snapshot: Arc<Snapshot>) {
+        self.trace_restore(&snapshot);
         let (index, term) = (snapshot.index, snapshot.term);
         // Bug: entries after the snapshot are dropped, although they were acknowledged.
         let keeps = !self.config.bugs.has(Bug::InstallRollsBack);

@@ -324,6 +324,7 @@ impl Raft {
         // term's entry at that index can still be elected and replace it.
         if reached > self.commit && (own_term || self.config.bugs.has(Bug::CommitOldTerm)) {
             self.commit = reached;
+            self.trace_commit();
             self.leave_if_removed();
         }
     }

@@ -1,6 +1,7 @@
 //! Figure 8 of the paper, step by step: why a leader must not commit an entry of an earlier term
 //! by counting replicas.
 
+use checkers::raft::Rule;
 use raft_kv::raft::{Payload, Reads};
 use raft_kv::{Bug, Bugs};
 
@@ -41,6 +42,10 @@ fn committed_entry_is_replaced(bugs: Bugs) -> bool {
     cluster.elect(4, &[2, 3]);
     cluster.reach(4, &[2, 3], 10);
     assert!(cluster.nodes[4].commit() >= 2);
+    assert_eq!(
+        cluster.broken_rule(),
+        bugs.has(Bug::CommitOldTerm).then_some(Rule::CommitOwnTerm)
+    );
     cluster.nodes[0].commit() >= 2 && cluster.differ_below_commit(0, 4)
 }
 

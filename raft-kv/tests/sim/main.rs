@@ -20,6 +20,8 @@ mod scripted_cluster;
 #[cfg(test)]
 mod scripts;
 #[cfg(test)]
+mod traces;
+#[cfg(test)]
 mod transactions;
 #[cfg(test)]
 mod world;
@@ -37,7 +39,7 @@ mod tests {
     const SEEDS_PER_BUG_MAX: u64 = 400;
 
     /// Returns the first seed and the number of seeds. `RAFT_SIM_SEEDS=5000+1000` overrides both.
-    fn seeds(count: u64) -> (u64, u64) {
+    pub fn seeds(count: u64) -> (u64, u64) {
         let range = std::env::var("RAFT_SIM_SEEDS").unwrap_or_default();
         let parsed = range.split_once('+');
         let parsed = parsed.and_then(|(first, n)| Some((first.parse().ok()?, n.parse().ok()?)));
@@ -139,7 +141,7 @@ mod tests {
     }
 
     /// Returns the simulation settings that expose a bug.
-    fn setting(bug: Bug) -> Setting {
+    pub fn setting(bug: Bug) -> Setting {
         let leases = [Bug::LeaseTooLong, Bug::LeaseByWallClock];
         Setting {
             bugs: Bugs::from_iter([bug]),
@@ -148,12 +150,13 @@ mod tests {
             slow: bug == Bug::FixedElectionTimeout,
             snapshot_entries: None,
             upgrades: false,
+            traces: false,
             transactions: bug.breaks() == Property::StrictSerializability,
         }
     }
 
     /// Returns the seed to start from. This saves time for bugs that few seeds expose.
-    fn first_seed(bug: Bug) -> u64 {
+    pub fn first_seed(bug: Bug) -> u64 {
         match bug {
             Bug::VoteLogLengthOnly => 218,
             Bug::FsyncAfterReply => 198,

@@ -2,12 +2,15 @@
 
 use std::net::{IpAddr, Ipv4Addr};
 
+use checkers::raft::Rule;
 use raft_kv::Bugs;
 use raft_kv::kv::{Command, Request};
 use raft_kv::raft::{
     Body, Chance, Config, Member, MemberChange, Members, Message, Name, Payload, Raft, Reads,
     Recovered, Role, TICK_MS, Time,
 };
+
+use crate::traces::Trace;
 
 pub const ADDRESS: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 const HEARTBEAT_MS: u64 = 50;
@@ -53,7 +56,9 @@ impl ScriptedCluster {
                 bugs,
                 seed,
             };
-            Raft::new(config, recovered, Time::default())
+            let mut raft = Raft::new(config, recovered, Time::default());
+            raft.start_trace();
+            raft
         };
         ScriptedCluster {
             nodes: (0..nodes).map(&mut node).collect(),
@@ -69,8 +74,23 @@ impl ScriptedCluster {
 
     fn sent(&mut self, node: usize) -> Vec<Message> {
         let actions = self.nodes[node].take_actions();
-        self.nodes[node].persisted();
-        [actions.early, actions.messages].concat()
+        let (raft, messages) = (
+            &mut self.nodes[node],
+            [actions.early, actions.messages].concat(),
+        );
+        raft.trace_sync();
+        raft.trace_sends(&messages);
+        raft.persisted();
+        messages
+    }
+
+    /// Returns the first rule that the nodes' traces break.
+    pub fn broken_rule(&mut self) -> Option<Rule> {
+        let mut trace = Trace::default();
+        for (node, raft) in self.nodes.iter_mut().enumerate() {
+            trace.collect(node, 0, raft);
+        }
+        Some(trace.first_violation()?.rule)
     }
 
     /// Delivers messages from `node` to `others`, and their replies, until none are left. Each

@@ -1,5 +1,6 @@
 //! Scripted cases that random runs rarely reach: badly timed membership changes and stale leases.
 
+use checkers::raft::Rule;
 use raft_kv::raft::{MemberChange, Reads, Role};
 use raft_kv::{Bug, Bugs};
 
@@ -27,6 +28,10 @@ fn overlapping_member_changes_split_the_cluster() {
         cluster.reach(0, &[1], 2);
         cluster.elect(2, &[3, 4]);
         cluster.reach(2, &[3, 4], 2);
+        assert_eq!(
+            cluster.broken_rule(),
+            (bugs != Bugs::default()).then_some(Rule::OneChangeAtATime)
+        );
         is_accepted && cluster.differ_below_commit(0, 2)
     });
 }
@@ -49,6 +54,10 @@ fn a_member_change_before_the_noop_splits_the_cluster() {
         cluster.elect(0, &[3, 4]);
         cluster.propose(0);
         cluster.reach(0, &[3, 4], 4);
+        assert_eq!(
+            cluster.broken_rule(),
+            (bugs != Bugs::default()).then_some(Rule::ChangeAfterOwnCommit)
+        );
         removed && cluster.differ_below_commit(0, 1)
     });
 }
@@ -80,6 +89,10 @@ fn a_duplicated_vote_counts_once() {
         let mut cluster = ScriptedCluster::new(5, &members(5, 0), Reads::ReadIndex, bugs);
         cluster.duplicates_replies = true;
         let both = cluster.is_elected(0, &[1]) && cluster.is_elected(4, &[3]);
+        assert_eq!(
+            cluster.broken_rule(),
+            (bugs != Bugs::default()).then_some(Rule::ElectionQuorum)
+        );
         both && cluster.nodes[0].term() == cluster.nodes[4].term()
     });
 }
@@ -100,6 +113,10 @@ fn a_removed_leader_that_counts_itself_commits_without_a_majority() {
         cluster.reach(0, &[1], 2);
         cluster.elect(2, &[3]);
         cluster.reach(2, &[3], 2);
+        assert_eq!(
+            cluster.broken_rule(),
+            (bugs != Bugs::default()).then_some(Rule::CommitQuorum)
+        );
         cluster.differ_below_commit(0, 2)
     });
 }

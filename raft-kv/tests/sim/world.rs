@@ -9,13 +9,14 @@ use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use std::net::{IpAddr, Ipv4Addr};
 
 use raft_kv::Bugs;
-use raft_kv::raft::{Chance, Config, Members, Message, Name, Reads, Time, Write};
+use raft_kv::raft::{Chance, Config, Members, Message, Name, Raft, Reads, Time, Write};
 use raft_kv::replica::Replica;
 use raft_kv::storage::{LogFormat, Storage, StorageError};
 
 use crate::clients::{self, Client, Operation};
 use crate::disk::Disk;
 use crate::invariants::Invariants;
+use crate::traces::Trace;
 use crate::{positions, transactions};
 
 /// All times are in microseconds.
@@ -76,6 +77,8 @@ pub struct Setting {
     pub upgrades: bool,
     /// The clients do transactions on several keys.
     pub transactions: bool,
+    /// The nodes trace their steps.
+    pub traces: bool,
 }
 
 #[derive(Debug)]
@@ -135,6 +138,7 @@ pub struct World {
     changes_members: bool,
     invariants: Invariants,
     stats: Stats,
+    trace: Trace,
 }
 
 fn address(number: usize) -> IpAddr {
@@ -189,6 +193,7 @@ impl World {
             changes_members: chance.below(2) == 0,
             invariants: Invariants::default(),
             stats: Stats::default(),
+            trace: Trace::default(),
             chance,
         };
         if let Some(entries) = setting.snapshot_entries {
@@ -220,8 +225,14 @@ impl World {
         Ok(())
     }
 
-    /// Runs the simulation. An error describes a violated property.
-    pub fn run(mut self) -> Result<Stats, String> {
+    /// Returns what the nodes trace until the end, or until a property is violated.
+    pub fn trace(mut self) -> Trace {
+        self.setting.traces = true;
+        drop(self.play());
+        self.trace
+    }
+
+    fn play(&mut self) -> Result<(), String> {
         self.prepare()?;
         while let Some(Reverse((at, sequence))) = self.events.pop() {
             if at > END {
@@ -233,6 +244,12 @@ impl World {
                 self.handle(event)?;
             }
         }
+        Ok(())
+    }
+
+    /// Runs the simulation. An error describes a violated property.
+    pub fn run(mut self) -> Result<Stats, String> {
+        self.play()?;
         self.compare()?;
         self.check_recovery()?;
         if self.setting.transactions {
@@ -314,7 +331,13 @@ impl World {
             bugs,
             seed,
         };
-        let replica = Replica::new(config, recovered, self.snapshot_entries, time);
+        let replica = Replica::with_trace(
+            self.setting.traces,
+            config,
+            recovered,
+            self.snapshot_entries,
+            time,
+        );
         node.replica = Some(replica.map_err(|error| format!("{}: {error}", node.name))?);
         node.storage = Some(storage);
         Ok(())
@@ -379,6 +402,7 @@ impl World {
         while let Some(replica) = self.nodes[index].replica.as_mut() {
             let output = replica.output_with_indexes();
             let (output, indexes) = output.map_err(|error| error.to_string())?;
+            self.traced(index, |raft| raft.trace_sends(&output.actions.early));
             if output.is_empty() {
                 break;
             }
@@ -398,6 +422,10 @@ impl World {
                 self.crash(index, 1_000 * MS);
                 break;
             }
+            self.traced(index, |raft| {
+                raft.trace_sync();
+                raft.trace_sends(&output.actions.messages);
+            });
             self.send_all(output.actions.messages);
             for (token, answer) in output.answers {
                 let indexes = indexes.get(&token).copied().unwrap_or_default();
@@ -409,6 +437,13 @@ impl World {
             }
         }
         Ok(())
+    }
+
+    fn traced(&mut self, index: usize, step: impl FnOnce(&mut Raft)) {
+        if let Some(replica) = &mut self.nodes[index].replica {
+            step(replica.raft_mut());
+            self.trace.collect(index, self.now, replica.raft_mut());
+        }
     }
 
     /// Performs the writes and returns whether the node survives. It may crash before, during or

@@ -36,7 +36,12 @@ impl World {
         };
         let call = operation.call.clone();
         self.schedule(400 * MS, Event::TimeOut(index, token));
-        self.step(target, |replica| replica.call(token, call))
+        self.step(target, |replica| {
+            if call.is_read() {
+                replica.raft_mut().trace_read(token);
+            }
+            replica.call(token, call);
+        })
     }
 
     /// Returns whether this client should do a final read. Each key is read by one client.
