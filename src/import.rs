@@ -8,6 +8,7 @@ pub(crate) mod input;
 pub(crate) mod options;
 mod polls;
 mod program;
+pub(crate) mod raft_trace;
 mod readings;
 pub(crate) mod records;
 mod rows;

@@ -12,6 +12,7 @@ pub(crate) mod incidents;
 pub(crate) mod inside;
 pub(crate) mod messages;
 mod ordered;
+pub(crate) mod raft;
 pub(crate) mod roles;
 pub(crate) mod setup;
 pub(crate) mod stall;

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use checkers::raft::Rule;
 use serde::{Deserialize, Serialize};
 
 /// What became of the data or the service, the gravest first.
@@ -157,21 +158,25 @@ impl fmt::Display for Symptom {
 }
 
 /// A rule that a correct cluster never breaks.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, strum::Display)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Invariant {
-    #[strum(to_string = "terms never decrease")]
-    MonotonicTerms,
-    #[strum(to_string = "one vote per term")]
-    OneVotePerTerm,
-    #[strum(to_string = "one leader per term")]
-    OneLeaderPerTerm,
-    #[strum(to_string = "one state per log position")]
     OneStatePerPosition,
+    #[serde(untagged)]
+    Raft(Rule),
     /// An assertion of the system, by its message.
     #[serde(untagged)]
-    #[strum(to_string = "{0}")]
     Asserted(String),
+}
+
+impl fmt::Display for Invariant {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Invariant::OneStatePerPosition => "one state per log position",
+            Invariant::Raft(rule) => rule.statement(),
+            Invariant::Asserted(message) => message,
+        })
+    }
 }
 
 /// The identity of a failure. It has nothing that depends on a seed, a node's name or a workload.
@@ -218,7 +223,7 @@ impl Fingerprint {
             // Nearly every safety bug breaks it.
             Invariant::OneStatePerPosition => None,
             // The second vote behind a second leader is not always seen.
-            Invariant::OneVotePerTerm => Some(&Invariant::OneLeaderPerTerm),
+            Invariant::Raft(Rule::OneVotePerTerm) => Some(&Invariant::Raft(Rule::OneLeaderPerTerm)),
             other => Some(other),
         }
     }

@@ -13,7 +13,7 @@
 //! | `node`, `sandbox` | one node's processes; the namespaces in which a controller cannot leak |
 //! | `network` | a namespace, an address and a cable for each node |
 //! | `switch`, `clock`, `disk`, `limits` | the faults of packets, time, files and resources |
-//! | `process`, `sdk` | starts, finds, signals and waits for processes; the files for their assertions |
+//! | `process`, `sdk`, `raft_trace` | starts, finds, signals and waits for processes; the files for their assertions and traces |
 //! | `error` | the errors |
 //! | `crash`, `exit`, `interfaces`, `mode`, `programs`, `trace` | what all of these share |
 //!
@@ -41,6 +41,9 @@ pub mod network;
 pub mod node;
 #[doc(hidden)]
 pub mod programs;
+#[cfg(target_os = "linux")]
+#[doc(hidden)]
+pub mod raft_trace;
 #[cfg_attr(not(target_os = "linux"), path = "remote/elsewhere.rs")]
 #[doc(hidden)]
 pub mod remote;

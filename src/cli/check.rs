@@ -1,5 +1,7 @@
 //! `whitewater check`: judge a recorded history, with no cluster.
 
+mod raft_trace;
+
 use std::mem::ManuallyDrop;
 use std::path::{Path, PathBuf};
 
@@ -45,6 +47,9 @@ pub struct CheckArgs {
     /// must be the same
     #[arg(long, value_name = "CERT", conflicts_with_all = ["all", "check_time", "check_memory"])]
     pub verify: Option<PathBuf>,
+    /// Whether the files are Raft traces instead.
+    #[command(flatten)]
+    pub raft: raft_trace::RaftTraceArgs,
     /// How the verdict is printed.
     #[command(flatten)]
     pub output: OutputArgs,
@@ -52,6 +57,9 @@ pub struct CheckArgs {
 
 /// Checks the given history.
 pub fn check(args: &CheckArgs) -> Result<Exit> {
+    if args.raft.raft_trace {
+        return raft_trace::check(args);
+    }
     if args.options.model_program.is_some() && (args.certificate.is_some() || args.verify.is_some())
     {
         return Err(Error::usage("certificates are only for built-in models")

@@ -99,7 +99,7 @@ const GUIDES: &[Guide] = &[
     },
     Guide {
         command: "check",
-        main: "model workload model-program format field check-time check-memory report json",
+        main: "model workload model-program raft-trace format field check-time check-memory report json",
         headings: &[&[
             (
                 "What to judge by",
@@ -110,6 +110,7 @@ const GUIDES: &[Guide] = &[
                 "Reading the history",
                 "format keys nil-reads failed-cas numbers-by-value field op status no-return whole",
             ),
+            ("Raft traces", "raft-trace waive raft-changes shared-clock"),
             ("Limits", "check-time check-memory"),
             ("Output", "report json all certificate verify"),
         ]],

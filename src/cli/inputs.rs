@@ -62,7 +62,7 @@ pub(super) fn of(command: &Command) -> Vec<Input> {
             let file = file.map(|it| Input(it, "`campaign`", &[Kind::Campaign]));
             file.into_iter().chain(of_plan(&args.plan)).collect()
         }
-        Command::Check(args) => one(&args.file, "`check`", JUDGED),
+        Command::Check(args) if !args.raft.raft_trace => one(&args.file, "`check`", JUDGED),
         Command::Convert(args) => one(&args.input, "`convert`", JUDGED),
         Command::Replay(args) => one(&args.run, "`replay`", PLANNED),
         Command::Bisect(args) => one(&args.plan, "`bisect`", PLANNED),

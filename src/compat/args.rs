@@ -208,7 +208,7 @@ macro_rules! check_args {
             fn into_successor(self) -> check::CheckArgs {
                 let mut options = CheckOptions::default();
                 $(options.$option = self.$option;)+
-                check::CheckArgs { $($own: self.$own,)+ options }
+                check::CheckArgs { $($own: self.$own,)+ options, raft: Default::default() }
             }
 
             fn from_successor(new: check::CheckArgs) -> Result<Self, Infallible> {

@@ -33,6 +33,7 @@ pub(crate) mod node_exits;
 pub(crate) mod nodes;
 pub(crate) mod positions;
 pub(crate) mod protocol;
+pub(crate) mod raft;
 mod read_back;
 pub(crate) mod recovery;
 pub(crate) mod replicas;
@@ -49,6 +50,7 @@ pub(super) const ALL: &[Checker] = &[
     environment::CHECK,
     nodes::CHECK,
     membership::CHECK,
+    raft::CHECK,
     terms::CHECK,
     recovery::CHECK,
     read_back::CHECK,

@@ -22,7 +22,7 @@ use histories::History;
 use serde::{Deserialize, Serialize};
 use systems::definition::Documented;
 
-use super::checks::{linearizability, positions};
+use super::checks::{linearizability, positions, raft};
 use crate::notes::Note;
 use crate::notes::setup::Documentation;
 use crate::symptom::{Fingerprint, Symptom, SymptomKind};
@@ -61,6 +61,13 @@ impl Diagnosis {
         let finding = scene.findings.first()?;
         let (story, omitted) = story::tell(scene, finding);
         let mut remarks = finding.remarks.clone();
+        let outside = scene.findings.iter().find(|other| {
+            finding.check == raft::NAME && other.symptom.kind != SymptomKind::BrokenInvariant
+        });
+        remarks.extend(
+            outside
+                .map(|other| format!("The check {} failed too: {}.", other.check, other.symptom)),
+        );
         remarks.extend((omitted > 0).then(|| {
             format!(
                 "The story leaves out {} of these nodes.",

@@ -124,7 +124,7 @@ impl Accepted {
                     None | Some(Invariant::Asserted(_) | Invariant::OneStatePerPosition)
                 ) =>
             {
-                "`invariant` must be monotonic-terms, one-vote-per-term or one-leader-per-term"
+                "`invariant` must be a rule of Raft, such as monotonic-terms or one-leader-per-term"
             }
             _ => return None,
         })

@@ -65,7 +65,7 @@ const OF_ELECTING: &[Lack] = &[
     Lack {
         field: "roles.term_is_kept",
         cost: "forgotten terms go unnoticed; set it only for a Raft node's current term",
-        is_lacking: |it| it.roles.as_ref().is_some_and(|it| !it.term_is_kept),
+        is_lacking: |it| it.roles.as_ref().is_some_and(|it| !it.term_is_kept) && !it.is_traced(),
         ..NOTHING
     },
     Lack {
@@ -96,28 +96,28 @@ const OF_ELECTING: &[Lack] = &[
     Lack {
         field: "events.leader",
         cost: "a leader between two polls goes unnoticed",
-        is_lacking: |it| !it.events.shows(Event::Leader),
+        is_lacking: |it| !it.shows(Event::Leader),
         ..NOTHING
     },
     Lack {
         field: "events.vote",
         cost: "a second vote in a term goes unnoticed",
         states: &[State::VoterRestarted],
-        is_lacking: |it| !it.events.shows(Event::Vote),
+        is_lacking: |it| !it.shows(Event::Vote),
         ..NOTHING
     },
     Lack {
         field: "events.snapshot_begun",
         cost: "faults hit the transfer of a snapshot only by chance",
         states: &[State::SnapshotInterrupted],
-        is_lacking: |it| !it.events.shows(Event::SnapshotBegun),
+        is_lacking: |it| !it.shows(Event::SnapshotBegun),
         ..NOTHING
     },
     Lack {
         field: "events.snapshot_installed",
         cost: "crashes follow a received snapshot only by chance",
         states: &[State::SnapshotInstalled, State::SnapshotInterrupted],
-        is_lacking: |it| !it.events.shows(Event::SnapshotInstalled),
+        is_lacking: |it| !it.shows(Event::SnapshotInstalled),
         ..NOTHING
     },
     Lack {

@@ -95,7 +95,7 @@ fn validate_log_conditions(plan: &Plan) -> Result<(), PlanError> {
                 .iter()
                 .find(|it| it.group.as_deref() == planned.reach.group.as_deref());
             let definition = named.or(own).and_then(|it| it.definition().ok());
-            definition.is_some_and(|it| it.events.shows(event))
+            definition.is_some_and(|it| it.shows(event))
         };
         let refuse = |why| PlanError::new(format!("schedule[{entry}]: {why}"));
         for condition in planned.conditions() {

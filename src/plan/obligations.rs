@@ -37,6 +37,8 @@ pub(crate) enum Obligation {
     Liveness,
     /// A leader that was taken away was replaced.
     Failover,
+    /// Every node wrote a Raft trace, and all of it was checked.
+    RaftTrace,
 }
 
 impl Plan {
@@ -54,6 +56,15 @@ impl Plan {
             (Obligation::Tests, self.tests.is_some()),
             (Obligation::Readiness, has_definition),
             (Obligation::Membership, !clusters.is_empty()),
+            (
+                Obligation::RaftTrace,
+                has_definition
+                    && self
+                        .system
+                        .definitions()
+                        .iter()
+                        .any(|group| group.is_traced()),
+            ),
             (Obligation::Recovery, has_clients),
             (Obligation::ReadBack, has_clients && has_definition),
             (

@@ -67,7 +67,11 @@ impl ScenarioPlan {
     /// Creates scenarios that use all that a definition offers.
     pub(crate) fn of(definition: &Definition, among: BTreeSet<Scenario>, timing: Timing) -> Self {
         ScenarioPlan {
-            events: definition.events.shown().collect(),
+            events: Event::ALL
+                .iter()
+                .copied()
+                .filter(|event| definition.shows(*event))
+                .collect(),
             commands: definition.offered_commands(),
             ..ScenarioPlan::new(among, timing)
         }

@@ -10,6 +10,7 @@ mod frame;
 mod issue;
 mod lanes;
 mod order;
+pub(crate) mod raft;
 mod roles;
 mod scale;
 mod tables;
@@ -26,6 +27,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use super::diagnosis;
 use super::lamport::Diagram;
 use super::proof::still_holds;
+use crate::judge::checks::raft::Rulings;
 use crate::judge::coverage::coverage;
 use crate::judge::diagnosis::Scene;
 use crate::judge::violations::Violations;
@@ -128,7 +130,12 @@ impl Page<'_> {
         let folder =
             (self.folder).filter(|_| is_deterministic && self.report.verdict == Verdict::Invalid);
         let span_ns = || Scene::new(self.history, self.report).span_ns();
+        let rulings = Rulings::of_run(
+            &Vec::from_iter(self.history.events.nemesis()),
+            &self.history.faults(),
+        );
         vec![
+            rulings.blamed.first().map(raft::section),
             transactions
                 .as_ref()
                 .map(|it| cycle::transactions(facts, it)),

@@ -211,7 +211,7 @@ pub fn headline(report: &Report, failure: Option<&str>) -> String {
 }
 
 /// A check's row. A reason that the headline has stated is not repeated.
-fn check_lines(check: &Check, stated: Option<&str>) -> String {
+pub(crate) fn check_lines(check: &Check, stated: Option<&str>) -> String {
     let mut text = format!("  {:<16} {:<8}", check.name, check.verdict);
     if let Some(reason) = check.reason.as_deref().filter(|it| Some(*it) != stated) {
         let _ = write!(text, " {}", one_line(reason));

@@ -61,6 +61,7 @@ pub struct System {
     certificates: access::Certificates,
     /// The copies of the client program that answer probes.
     probers: Arc<Probers>,
+    pub traced_roles: probe::TracedRoles,
 }
 
 impl System {
@@ -106,6 +107,7 @@ impl System {
             has_names,
             captured: None,
             lives: steps::Lives::default(),
+            traced_roles: Arc::default(),
             certificates: access::Certificates::default(),
             probers: load::probers(setting, client_nodes(&definition, &places)),
             definition,
@@ -158,6 +160,7 @@ impl System {
             has_names: plan.docker.is_some(),
             captured: None,
             lives: steps::Lives::default(),
+            traced_roles: Arc::default(),
             certificates: access::Certificates::default(),
             probers: load::probers(setting, client_nodes(&definition, &places)),
             definition,

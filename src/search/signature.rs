@@ -2,7 +2,9 @@
 
 use std::fmt;
 
+use basics::Named;
 use checkers::Verdict;
+use checkers::raft::Rule;
 use checkers::results::Report;
 use histories::History;
 use serde::{Deserialize, Serialize};
@@ -62,11 +64,11 @@ impl Signature {
     pub(crate) fn fingerprint(&self) -> Fingerprint {
         use SymptomKind::*;
         let invariant = match &*self.cause {
-            "forgotten-term" => Some(Invariant::MonotonicTerms),
-            "second-vote" => Some(Invariant::OneVotePerTerm),
-            "two-leaders" => Some(Invariant::OneLeaderPerTerm),
+            "forgotten-term" => Some(Invariant::Raft(Rule::MonotonicTerms)),
+            "second-vote" => Some(Invariant::Raft(Rule::OneVotePerTerm)),
+            "two-leaders" => Some(Invariant::Raft(Rule::OneLeaderPerTerm)),
             "failed-assertion" => Some(Invariant::Asserted(self.pattern.clone())),
-            _ => None,
+            other => Rule::named(other).map(Invariant::Raft),
         };
         let (name, anomaly) = self.pattern.split_once(": ").unwrap_or((&self.pattern, ""));
         let symptom = match (name, &*self.cause) {

@@ -35,7 +35,7 @@ released! {
     } and {
         events: new::Events::default(), image: None, copy: BTreeMap::new(),
         groups: BTreeMap::new(), client_group: None, group: None, tls: None, login: None,
-        failpoints: None, tests: new::Tests::default(), crashes: new::Crashes::default(),
+        raft: None, failpoints: None, tests: new::Tests::default(), crashes: new::Crashes::default(),
         documented: Vec::new(),
     }
 }

@@ -8,6 +8,7 @@ pub(crate) mod groups;
 pub(crate) mod members;
 pub(crate) mod options;
 pub(crate) mod probe;
+pub(crate) mod raft;
 pub(crate) mod replicas;
 pub(crate) mod roles;
 pub(crate) mod start;
@@ -25,6 +26,7 @@ pub use members::{MemberRequests, Members, RaftKvMembers};
 pub use options::{Piece, SystemOption};
 use probe::client;
 pub use probe::{HttpProbe, Probe, TcpProbe};
+pub use raft::Raft;
 pub use replicas::Replicas;
 pub use roles::{Extract, Roles, Status, Test};
 use serde::{Deserialize, Serialize};
@@ -134,6 +136,9 @@ of_each_group {
     /// The log lines that tell of roles, votes and snapshots.
     #[serde(default, skip_serializing_if = "is_default")]
     pub events: Events,
+    /// The Raft trace that the nodes write. It stands in for `[roles]` and `[events]`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub raft: Option<Raft>,
     /// How to find the leader. Unset for a leaderless system.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub roles: Option<Roles>,

@@ -37,6 +37,7 @@ impl Definition {
         if !parse::has_field(text, "workloads") {
             definition.offer_workloads();
         }
+        definition.take_roles_from_traces();
         let mut fields = Group::FIELDS
             .iter()
             .filter(|_| !definition.groups.is_empty());
@@ -57,8 +58,9 @@ impl Definition {
     }
 
     /// Offers all that the client can run, unless workloads are listed. For a definition that is
-    /// deserialized as a part of something else.
+    /// deserialized as a part of something else, which also gets the roles of its trace.
     pub fn offer_workloads(&mut self) {
+        self.take_roles_from_traces();
         if self.workloads.is_empty() {
             let mut all = workloads::kinds::all();
             all.retain(|workload| self.client.support(workload).is_some());

@@ -383,6 +383,11 @@ impl Definition {
                 self.validate_port(&format!("{field}.tcp.port"), &tcp.port)?;
                 fill(&format!("{field}.tcp.send"), &tcp.send)
             }
+            Probe::RaftTrace {} if field == "roles.ask" && self.is_traced() => Ok(()),
+            Probe::RaftTrace {} => Err(invalid(
+                format!("{field}.raft-trace"),
+                "the trace answers only `roles.ask`, and needs `[raft]`",
+            )),
             Probe::Command(words) => validate_words(&format!("{field}.command"), words, fill),
             Probe::Client(_) if self.client.command().is_none() => {
                 let why = "only the client of `[client.program]` takes probes";

@@ -12,7 +12,7 @@ use tracing::debug;
 
 use crate::process::hold;
 use crate::process::orders::{Order, Orders};
-use crate::sdk;
+use crate::{raft_trace, sdk};
 
 /// A request sent to the init by a signal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -104,6 +104,7 @@ fn start(program: &mut Command, at: usize, begin: Begin) -> io::Result<Pid> {
     let name = program.get_program().display().to_string();
     let cannot_run = |error| io::Error::other(format!("cannot run {name}: {error}"));
     sdk::renew(program, at).map_err(cannot_run)?;
+    raft_trace::offer(program, at == 0).map_err(cannot_run)?;
     let pid = pid_of(&program.spawn().map_err(cannot_run)?);
     if begin == Begin::Stopped {
         hold::leave_stopped(pid)?;

@@ -6,18 +6,18 @@ pub(crate) mod votes;
 use std::collections::BTreeMap;
 
 use checkers::Verdict;
+use checkers::raft::Rule;
 use checkers::results::Check;
 use checkers::results::Concern;
 use faults::kinds::Kind;
 use faults::schedule::Event;
 use histories::FaultSpan;
 
-use super::{Checker, Method, Scope, groups, recovery};
+use super::{Checker, Method, Scope, groups, raft, recovery};
 use crate::judge::record::Record;
 use crate::notes::events::{LogEvents, Logged, Step, leaderships};
 use crate::notes::groups::{Group, Groups};
 use crate::notes::roles::{Role, RoleChange, Roles};
-use crate::symptom::Invariant;
 use crate::units::{amount, seconds};
 
 pub(crate) const NAME: &str = "terms";
@@ -77,6 +77,7 @@ fn of_group(record: &Record<'_>, at: usize) -> Option<Check> {
             false => excused.push(vote.breach.text + "; a crash may have undone the first vote"),
         }
     }
+    all.retain(|breach| !raft::settles(&record.nemesis, group.name.as_deref(), breach.rule));
     for breach in all {
         match faults.clone().find(|fault| explains(fault, &breach)) {
             Some(fault) => excused.push(format!(
@@ -162,7 +163,7 @@ pub(crate) fn explains(fault: &FaultSpan, breach: &Breach) -> bool {
 
 /// A report of a node that contradicts an earlier one.
 pub(crate) struct Breach {
-    pub invariant: Invariant,
+    pub rule: Rule,
     /// The time of the earlier report.
     pub since_ns: u64,
     pub at_ns: u64,
@@ -221,7 +222,7 @@ fn forgotten(said: &[Role]) -> Vec<Breach> {
                 seconds(role.at_ns)
             );
             findings.push(Breach {
-                invariant: Invariant::MonotonicTerms,
+                rule: Rule::MonotonicTerms,
                 since_ns: *since_ns,
                 at_ns: role.at_ns,
                 term,
@@ -252,7 +253,7 @@ fn shared(said: &[Role]) -> Vec<Breach> {
         let count = amount(nodes.len() as u64, "leader");
         let names: Vec<&str> = nodes.iter().map(|role| &*role.node).collect();
         Breach {
-            invariant: Invariant::OneLeaderPerTerm,
+            rule: Rule::OneLeaderPerTerm,
             since_ns: nodes[0].at_ns,
             at_ns: nodes[1].at_ns,
             term,
@@ -279,7 +280,7 @@ fn went_back(said: &[Role]) -> Option<Breach> {
     let earlier = said.iter().filter(|role| role.leads);
     let latest = earlier.max_by_key(|role| role.term)?;
     (latest.term > Some(term)).then(|| Breach {
-        invariant: Invariant::MonotonicTerms,
+        rule: Rule::MonotonicTerms,
         since_ns: latest.at_ns,
         at_ns: leader.at_ns,
         term,

@@ -1,6 +1,7 @@
 //! The released form of a diagnosis: one name, for `causes` in JSON and for signatures.
 
 use checkers::Pattern;
+use checkers::raft::Rule;
 use checkers::results::Report;
 use faults::kinds::Kind;
 use faults::schedule::Event;
@@ -99,9 +100,10 @@ fn name(scene: &Scene<'_>, finding: &Finding, invariant: Option<Invariant>) -> &
         (FailedTest, _) => "failed-test",
         (RefusedWrite, _) => "failed-write",
         (kind, _) if kind != StaleRead && had(&losses::took_stranded_data) => "failed-fsync",
-        (_, Some(Invariant::MonotonicTerms)) => "forgotten-term",
-        (_, Some(Invariant::OneVotePerTerm)) => "second-vote",
-        (_, Some(Invariant::OneLeaderPerTerm)) => "two-leaders",
+        (_, Some(Invariant::Raft(Rule::MonotonicTerms))) => "forgotten-term",
+        (_, Some(Invariant::Raft(Rule::OneVotePerTerm))) => "second-vote",
+        (_, Some(Invariant::Raft(Rule::OneLeaderPerTerm))) => "two-leaders",
+        (_, Some(Invariant::Raft(rule))) => rule.into(),
         (AppliedTwice, _) => "applied-twice",
         (StaleRead, _) if finding.symptom.at == Some(Responder::DeposedLeader) => "deposed-leader",
         (StaleRead, _) if finding.symptom.at == Some(Responder::Follower) => "follower-read",

@@ -10,8 +10,8 @@ use super::scene::Scene;
 use super::story::Line;
 use super::{cluster, data};
 use crate::judge::checks::{
-    assertions, digests, drivers, liveness, logs, node_exits, nodes, positions, recovery, replicas,
-    terms,
+    assertions, digests, drivers, liveness, logs, node_exits, nodes, positions, raft, recovery,
+    replicas, terms,
 };
 use crate::symptom::{Invariant, Symptom, SymptomKind};
 
@@ -128,6 +128,7 @@ pub(super) fn all(scene: &Scene<'_>) -> Vec<Finding> {
             finding.check = check.name;
             // One check may see that a write is gone for good, where another sees only a wrong answer.
             let precision = match finding.symptom.kind {
+                _ if check.name == raft::NAME => -1,
                 kind if kind.is_vague() => 4,
                 // Positions that are wrong in one place prove nothing in another.
                 SymptomKind::WrongPositions => 2,
@@ -154,6 +155,7 @@ fn of_check(scene: &Scene<'_>, check: &Check) -> Vec<Finding> {
         drivers::NAME => cluster::failed_tests(scene),
         node_exits::NAME => Vec::from_iter(cluster::crash(scene)),
         logs::NAME => cluster::logged_failures(scene),
+        raft::NAME => super::invariant::of_trace(scene),
         terms::NAME => super::invariant::of_terms(scene),
         digests::NAME => Vec::from_iter(super::invariant::of_digests(scene)),
         replicas::NAME => vec![cluster::replicas(scene, check)],

@@ -1,9 +1,12 @@
 //! The invariants that the nodes' own reports show to be broken.
 
+use checkers::raft::Rule;
 use serde::{Deserialize, Serialize};
 
 use super::finding::Finding;
 use super::scene::{ROLE_LAG_NS, Scene};
+use super::story::Line;
+use crate::judge::checks::raft::{self, Rulings};
 use crate::judge::checks::terms::{self, votes};
 use crate::notes::Note;
 use crate::notes::events::{Step, leaderships};
@@ -37,12 +40,41 @@ pub(super) fn earliest(scene: &Scene<'_>, symptom: &Finding) -> Option<Broken> {
         .findings
         .iter()
         .filter(bears)
+        // A trace is exact, where polls and assertions come late or early.
+        .filter(|breach| symptom.check != raft::NAME || std::ptr::eq(*breach, symptom))
         .min_by_key(|breach| breach.at_ns)?;
     Some(Broken {
         name: first.invariant.clone()?,
         at_ns: first.at_ns,
         text: first.describe().to_owned(),
     })
+}
+
+/// Returns the violations of the check `raft`, the first one first.
+pub(super) fn of_trace(scene: &Scene<'_>) -> Vec<Finding> {
+    let rulings = Rulings::of_run(&scene.nemesis, &scene.history.faults());
+    Vec::from_iter(rulings.blamed.iter().map(|violation| {
+        let lines = violation.evidence.iter().map(|cited| Line {
+            at_ns: cited.time_ns.unwrap_or(0),
+            text: raft::located(cited),
+        });
+        let place = violation
+            .evidence
+            .last()
+            .map(|cited| format!(" Its last event is line {} of {}.", cited.line, cited.file));
+        let finding = Finding::at(
+            scene,
+            SymptomKind::BrokenInvariant,
+            violation.time_ns().unwrap_or(0),
+            String::new(),
+        );
+        Finding {
+            invariant: Some(Invariant::Raft(violation.rule)),
+            evidence: lines.collect(),
+            remarks: vec![rulings.gravity(violation) + &place.unwrap_or_default()],
+            ..finding.on(violation.evidence.iter().map(|cited| cited.node.clone()))
+        }
+    }))
 }
 
 /// Returns the violations of the check `terms`, in order of time.
@@ -57,7 +89,7 @@ pub(super) fn of_terms(scene: &Scene<'_>) -> Vec<Finding> {
         for mut vote in votes::second_votes(&steps, &faults, &scene.nemesis) {
             // A crash may undo a vote before it is sent, but two leaders needed some second vote.
             let two_leaders_ns = breaches.iter().find_map(|breach| {
-                (breach.invariant == Invariant::OneLeaderPerTerm && breach.term == vote.breach.term)
+                (breach.rule == Rule::OneLeaderPerTerm && breach.term == vote.breach.term)
                     .then_some(breach.at_ns)
             });
             // Its log line may have been read later than the leader's.
@@ -65,9 +97,11 @@ pub(super) fn of_terms(scene: &Scene<'_>) -> Vec<Finding> {
             breaches.extend((vote.is_certain || two_leaders_ns.is_some()).then_some(vote.breach));
         }
         breaches.retain(|breach| !faults.iter().any(|fault| terms::explains(fault, breach)));
+        breaches
+            .retain(|breach| !raft::settles(&scene.nemesis, group.name.as_deref(), breach.rule));
         let leaders = leaderships(&roles, &steps);
         found.extend(breaches.into_iter().map(|breach| {
-            let is_election = breach.invariant != Invariant::MonotonicTerms;
+            let is_election = breach.rule != Rule::MonotonicTerms;
             let winners = leaders
                 .iter()
                 .filter(|leader| is_election && leader.term == Some(breach.term));
@@ -80,7 +114,7 @@ pub(super) fn of_terms(scene: &Scene<'_>) -> Vec<Finding> {
             )
             .on(nodes);
             Finding {
-                invariant: Some(breach.invariant),
+                invariant: Some(Invariant::Raft(breach.rule)),
                 from_ns: breach.since_ns,
                 ..finding
             }

@@ -11,12 +11,13 @@ use serde::{Deserialize, Serialize};
 
 use super::finding::Finding;
 use super::scene::{ROLE_LAG_NS, Scene, begin_ns, end_ns, is};
+use crate::judge::checks::raft;
 use crate::judge::losses;
 use crate::judge::values::{is_read, is_refused};
 use crate::judge::words::describe_operation;
 use crate::notes::Note;
 use crate::notes::incidents::NodeExit;
-use crate::symptom::{Responder, SymptomKind};
+use crate::symptom::{Invariant, Responder, SymptomKind};
 use crate::terminal::shortened;
 use crate::units::seconds;
 
@@ -39,6 +40,9 @@ impl Line {
 
 /// Returns the lines in order of time, and how many more there was no room for.
 pub(super) fn tell(scene: &Scene<'_>, finding: &Finding) -> (Vec<Line>, u64) {
+    if finding.check == raft::NAME {
+        return (of_broken_rule(scene, finding), 0);
+    }
     let faults = faults(scene, finding)
         .into_iter()
         .map(|fault| of_fault(scene, fault, finding));
@@ -55,6 +59,30 @@ pub(super) fn tell(scene: &Scene<'_>, finding: &Finding) -> (Vec<Line>, u64) {
     lines.extend(finding.evidence.clone());
     lines.sort_by_key(|line| line.at_ns);
     (lines, omitted)
+}
+
+/// A broken rule rests on its events alone. Only why a node restarted is not in its trace.
+fn of_broken_rule(scene: &Scene<'_>, finding: &Finding) -> Vec<Line> {
+    let mut lines = finding.evidence.clone();
+    if matches!(finding.invariant, Some(Invariant::Raft(rule)) if rule.rests_on_own_disk()) {
+        let since_ns = lines.first().map_or(0, |line| line.at_ns);
+        let faults = scene
+            .faults_within(since_ns, finding.at_ns)
+            .filter(|fault| {
+                fault.targets.iter().any(|node| finding.concerns(node))
+                    && is(fault, |kind| {
+                        matches!(kind.family(), Family::Disk | Family::Process)
+                    })
+            });
+        let room = LINES_MAX.saturating_sub(lines.len());
+        lines.extend(
+            faults
+                .take(room)
+                .map(|fault| of_fault(scene, fault, finding)),
+        );
+        lines.sort_by_key(|line| line.at_ns);
+    }
+    lines
 }
 
 /// Returns the faults that touched the finding's nodes in its time.

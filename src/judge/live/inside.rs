@@ -5,15 +5,17 @@ use histories::{Event, History, Process};
 
 use crate::judge::checks::assertions::{self, Lives, Sequel};
 use crate::judge::checks::drivers;
+use crate::judge::checks::raft::{self, Rulings};
 use crate::notes::drivers::TestEnded;
 use crate::notes::incidents::NodeExit;
 use crate::notes::inside::FailedAssertion;
+use crate::notes::raft::BrokenRule;
 use crate::notes::{Note, Noted};
 
 /// How often doubtful assertions are judged again while only time passes.
 const REVIEW_GAP_NS: u64 = 1_000_000_000;
 
-/// The first failed assertion or test that no fault excuses.
+/// The first failed assertion, failed test or broken rule that no fault excuses.
 #[derive(Default)]
 pub(super) struct Inside {
     /// The events of faults and exits.
@@ -21,6 +23,7 @@ pub(super) struct Inside {
     /// The assertions that failed under a fault, until it is known whether their process has exited.
     doubtful: Vec<Noted<FailedAssertion>>,
     next_review_ns: u64,
+    broken: Vec<BrokenRule>,
     /// The check that it violates, and why.
     pub violation: Option<(&'static str, String)>,
 }
@@ -39,6 +42,13 @@ impl Inside {
             } else if let Some(failed) = FailedAssertion::of(event) {
                 self.doubtful.push(failed);
                 self.next_review_ns = 0;
+            } else if let Some(broken) = BrokenRule::of(event).and_then(Noted::ok) {
+                self.broken.push(broken);
+                let rulings = Rulings::new(self.broken.clone(), &self.incidents.faults());
+                self.violation = rulings
+                    .blamed
+                    .first()
+                    .map(|first| (raft::NAME, first.text.clone()));
             }
         }
         if !self.doubtful.is_empty() && event.time_ns >= self.next_review_ns {

@@ -64,7 +64,7 @@ fn anomalies(check: &str, found: &[Anomaly]) -> Markup {
     }
 }
 
-fn check_row(check: &Check) -> Markup {
+pub(super) fn check_row(check: &Check) -> Markup {
     html! {
         tr {
             td { (check.name) }

@@ -206,6 +206,7 @@ fn holds_data(folder: &Path) -> bool {
         "stdout.log",
         "stderr.log",
         cluster::DISK_GAPS_LOG,
+        cluster::raft_trace::FILE,
         sdk::LOG,
         sdk::FOLDER,
         systems::tls::FOLDER,

@@ -81,6 +81,7 @@ fn nodes(system: &System, folder: &RunFolder) -> Result<Vec<RemoteNode>> {
         let streams = ["stdout.log", "stderr.log"].map(|name| here.join(name));
         let mut logs = system.own_logs(at)?;
         logs.push(spec.log_dir.join(cluster::sdk::LOG));
+        logs.push(spec.log_dir.join(cluster::raft_trace::FILE));
         logs.push(spec.log_dir.join(cluster::DISK_GAPS_LOG));
         let kept = logs.iter().map(|log| system.kept(folder, at, log));
         Ok(RemoteNode {

@@ -104,6 +104,7 @@ fn start_run_and_stop(
     for Group { system, .. } in &groups {
         setup::require_tools(plan, system)?;
         logs.add_files(system, folder);
+        logs.share_roles(system);
         notifier.phase(system.describe());
     }
     if !groups.is_empty() {
@@ -155,7 +156,7 @@ fn start_run_and_stop(
     };
     run.note_beginning()?;
     run.note_events(recorder.clone());
-    logs.record_assertions(recorder.clone());
+    logs.record_failures(recorder.clone(), &clock);
     exits.precede_by(logs.assertion_flusher());
     let stopped = run.go_through_phases();
     run.note_end();
@@ -186,6 +187,9 @@ fn start_run_and_stop(
     }
     for events in logs.events {
         events.record(&recorder);
+    }
+    for trace in logs.traces {
+        trace.record(&recorder);
     }
     if let Some(assertions) = logs.assertions {
         assertions.record(&recorder);

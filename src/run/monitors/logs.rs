@@ -7,6 +7,7 @@ mod excuses;
 mod keeper;
 mod log;
 mod search;
+mod traces;
 
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};

@@ -37,6 +37,9 @@ const ANSWER_BYTES_MAX: u64 = 1 << 20;
 /// How much of a refusal an error quotes.
 const QUOTED_CHARS_MAX: usize = 200;
 
+/// What the Raft trace says of each node, as the answer to a probe.
+pub type TracedRoles = Arc<Mutex<BTreeMap<String, String>>>;
+
 /// A probe of one node, with placeholders filled in. Run it on a thread whose network reaches the
 /// node.
 #[derive(Debug, Clone)]
@@ -58,6 +61,8 @@ enum Query {
     Remote(Shell, Vec<String>),
     /// Words for the client program, about the node of this name.
     Client(Arc<Probers>, Box<ProgramOptions>, String, Vec<String>),
+    /// The trace of the node of this name, and the port that shows that it still runs.
+    RaftTrace(TracedRoles, String, SocketAddr),
 }
 
 impl Query {
@@ -117,6 +122,17 @@ impl RoleProbe {
             }
         }
     }
+}
+
+/// A trace does not say that its node was killed.
+async fn traced_role(roles: &TracedRoles, node: &str, address: SocketAddr) -> Result<String> {
+    if address.port() > 0 {
+        tokio::net::TcpStream::connect(address)
+            .await
+            .or_failed(address)?;
+    }
+    let answer = roles.lock().get(node).cloned();
+    answer.ok_or_else(|| Error::failed("its file WHITEWATER_RAFT_TRACE has no event; `whitewater check --raft-trace RUN` says why"))
 }
 
 impl System {
@@ -200,6 +216,11 @@ impl NodeProbe {
                 let (probers, node) = (system.probers.clone(), system.place(at).name.clone());
                 Query::Client(probers, program.into(), node, fill_all(scope, words)?)
             }
+            Probe::RaftTrace {} => Query::RaftTrace(
+                system.traced_roles.clone(),
+                system.place(at).name.clone(),
+                address(&system.definition.ready.port),
+            ),
             other => return Err(Error::failed(format!("cannot ask by {other:?}"))),
         };
         let limit_ms = match query {
@@ -252,6 +273,11 @@ impl NodeProbe {
         let until = Instant::now() + Duration::from_millis(limit_ms);
         let late = |_| Err(Error::failed(format!("no answer within {limit_ms} ms")));
         let answer = match &self.query {
+            Query::RaftTrace(roles, node, address) => {
+                timeout_at(until, traced_role(roles, node, *address))
+                    .await
+                    .unwrap_or_else(late)
+            }
             Query::Http(connector, address, asked) => {
                 let (http, request) = &**asked;
                 let line = self.kept.as_ref().and_then(|it| it.lock().take());

@@ -21,6 +21,9 @@ pub enum Probe {
     /// A query (a template) that an SQL client puts to the node. The response is the first row,
     /// with `|` between its columns.
     Sql(String),
+    /// The node's `role`, `term` and `commit` as JSON, from its Raft trace. It fails while the port
+    /// of `[ready]` is closed.
+    RaftTrace {},
 }
 
 /// An HTTP probe.

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use checkers::raft::Rule;
 use faults::kinds::{Kind, Processes};
 use faults::schedule::Event;
 use histories::FaultSpan;
@@ -13,7 +14,6 @@ use super::Breach;
 use crate::notes::Note;
 use crate::notes::events::Step;
 use crate::notes::incidents::NodeExit;
-use crate::symptom::Invariant;
 use crate::units::seconds;
 
 /// How many lines of one node and term are compared. A repeated line says little that is new.
@@ -81,7 +81,7 @@ pub(crate) fn second_votes(
         let (is_certain, first, second) = judged.min_by_key(|(is_certain, ..)| !is_certain)?;
         let (one, other) = (describe(first), describe(second));
         let breach = Breach {
-            invariant: Invariant::OneVotePerTerm,
+            rule: Rule::OneVotePerTerm,
             since_ns: first.earliest_ns(),
             at_ns: second.at_ns,
             term: *term,

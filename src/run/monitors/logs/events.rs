@@ -10,6 +10,7 @@ use systems::definition::Events;
 use workloads::Pattern;
 
 use super::assertions::Book;
+use super::traces::Traces;
 use crate::notes::events::{LogEvents, Logged};
 use crate::notes::roles::storable;
 use crate::units::ms;
@@ -27,6 +28,7 @@ pub struct Follower {
     /// Those for the events and assertions of the SDK.
     reached: Vec<Pattern>,
     pub(super) book: Mutex<Book>,
+    pub(super) traces: Mutex<Vec<Traces>>,
     found: Mutex<Found>,
 }
 
@@ -66,6 +68,7 @@ impl Follower {
             patterns,
             reached,
             book: Mutex::default(),
+            traces: Mutex::default(),
             found: Mutex::default(),
         }
     }
@@ -105,21 +108,30 @@ impl Follower {
         }
         let own = self.groups.iter().filter(|it| it.nodes.contains(node));
         for told in own.flat_map(|it| it.events.in_line(line)) {
-            let mut found = self.found.lock();
-            found.matched.insert((told.event, node.clone()));
-            found.count += 1;
-            if found.count <= EVENTS_MAX {
-                let shorten = |name: &str| name.chars().take(CANDIDATE_CHARS_MAX).collect();
-                let logged = Logged {
-                    node: node.to_string(),
-                    event: told.event,
-                    term: storable(told.term),
-                    candidate: told.candidate.map(shorten),
-                    age_ms: 0,
-                };
-                found.pass_on(logged, since);
-            }
-            found.sight(Sign::Event(told.event), node);
+            let shorten = |name: &str| name.chars().take(CANDIDATE_CHARS_MAX).collect();
+            let logged = Logged {
+                node: node.to_string(),
+                event: told.event,
+                term: storable(told.term),
+                candidate: told.candidate.map(shorten),
+                age_ms: 0,
+            };
+            self.found.lock().add(logged, since);
+        }
+    }
+
+    /// Takes a line of a Raft trace, or the reason why some are lost.
+    pub(super) fn read_trace(&self, node: &Name, line: Result<&str, &'static str>, since: Instant) {
+        self.traces
+            .lock()
+            .iter_mut()
+            .for_each(|traces| traces.read(node, line, since));
+    }
+
+    /// Checks the lines of all traces together, so that a message is sent before it is received.
+    pub(super) fn check_traces(&self) {
+        for (logged, since) in self.traces.lock().iter_mut().flat_map(Traces::check) {
+            self.found.lock().add(logged, since);
         }
     }
 
@@ -158,6 +170,16 @@ impl Follower {
 }
 
 impl Found {
+    fn add(&mut self, logged: Logged, since: Instant) {
+        let (event, node) = (logged.event, Name::from(&*logged.node));
+        self.matched.insert((event, node.clone()));
+        self.count += 1;
+        if self.count <= EVENTS_MAX {
+            self.pass_on(logged, since);
+        }
+        self.sight(Sign::Event(event), &node);
+    }
+
     fn sight(&mut self, sign: Sign, node: &Name) {
         let sighting = (sign, node.clone());
         self.fresh.retain(|it| *it != sighting);

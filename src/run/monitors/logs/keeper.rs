@@ -14,12 +14,15 @@ use parking_lot::Mutex;
 
 use super::events::{Followed, Follower};
 use super::log::Log;
-use super::search::Search;
+use super::search::{Content, Search};
+use super::traces::Traces;
 use super::{Excuses, shown};
 use crate::notes::events::LogEvents;
 use crate::notes::incidents::{LogFailures, LoggedCrash};
 use crate::notes::inside::Assertions;
+use crate::notes::raft::RaftTrace;
 use crate::plan::format::Plan;
+use crate::run::clock::Clock;
 use crate::run::pace::Pace;
 use crate::run::system::System;
 use crate::store::RunFolder;
@@ -53,6 +56,7 @@ pub struct Kept {
     pub events: Vec<LogEvents>,
     /// `None` if no program wrote for the SDK.
     pub assertions: Option<Assertions>,
+    pub traces: Vec<RaftTrace>,
     /// A message for each log that was shortened.
     pub cuts: Vec<String>,
 }
@@ -83,6 +87,13 @@ impl Keeper {
         });
         let follower = Arc::new(Follower::new(followed.collect(), &plan.schedule));
         let (begun, is_here) = (Instant::now(), plan.system.is_here());
+        follower
+            .traces
+            .lock()
+            .extend(groups.iter().map(|(definition, nodes)| {
+                let group = definition.group.clone().filter(|_| groups.len() > 1);
+                Traces::new(group, nodes.clone(), definition.clone(), is_here, begun)
+            }));
         let streams = plan.system.nodes.iter().flat_map(|node| {
             ["stderr.log", "stdout.log"].map(|name| (node, folder.node_path(node).join(name)))
         });
@@ -100,7 +111,7 @@ impl Keeper {
         let keeper = Keeper {
             logs: Arc::clone(&logs),
             excuses: Arc::clone(&excuses),
-            follower,
+            follower: Arc::clone(&follower),
             begun,
             end_bytes,
             is_here,
@@ -108,6 +119,7 @@ impl Keeper {
         };
         for node in plan.system.nodes.iter().filter(|_| has_definition) {
             keeper.add_sdk(folder, node, &folder.node_path(node), is_here);
+            keeper.add_trace(folder, node);
         }
         let period = match exact::is_inside() {
             true => Pace::of(plan).stretch(VIRTUAL_PERIOD),
@@ -116,6 +128,7 @@ impl Keeper {
         let watch = move || {
             while stopped.recv_timeout(period) == Err(RecvTimeoutError::Timeout) {
                 logs.lock().iter_mut().for_each(|log| log.poll(&excuses));
+                follower.check_traces();
             }
         };
         let started = thread::Builder::new().name("logs".to_owned()).spawn(watch);
@@ -127,11 +140,21 @@ impl Keeper {
     fn add_sdk(&self, folder: &RunFolder, who: &str, home: &Path, is_here: bool) {
         let path = home.join(sdk::LOG);
         let mut search = Search::new(shown(folder, &path), None);
-        search.is_sdk = true;
+        search.content = Content::Sdk;
         let search = search.feeding(&self.follower, who, self.begun);
         let mut log = Log::new(search, path, Some(self.end_bytes), is_here);
         log.collector = is_here.then(|| (Collector::new(home), self.begun));
         self.logs.lock().push(log);
+    }
+
+    fn add_trace(&self, folder: &RunFolder, node: &str) {
+        let path = folder.node_path(node).join(cluster::raft_trace::FILE);
+        let mut search = Search::new(shown(folder, &path), None);
+        search.content = Content::RaftTrace;
+        let search = search.feeding(&self.follower, node, self.begun);
+        self.logs
+            .lock()
+            .push(Log::new(search, path, Some(self.end_bytes), self.is_here));
     }
 
     /// Also watches the logs of a test, which are in `home`.
@@ -143,8 +166,11 @@ impl Keeper {
         self.add_sdk(folder, name, home, true);
     }
 
-    /// Records the failed assertions, from the first on.
-    pub fn record_assertions(&self, recorder: Arc<Recorder>) {
+    /// Records the failed assertions and the broken rules, from the first on.
+    pub fn record_failures(&self, recorder: Arc<Recorder>, clock: &Clock) {
+        for traces in self.follower.traces.lock().iter_mut() {
+            traces.record_into(recorder.clone(), clock.clone());
+        }
         self.follower.book.lock().record_into(recorder);
     }
 
@@ -157,7 +183,11 @@ impl Keeper {
     pub fn assertion_flusher(&self) -> impl Fn() + use<> {
         let (logs, excuses) = (Arc::clone(&self.logs), Arc::clone(&self.excuses));
         move || {
-            for log in logs.lock().iter_mut().filter(|log| log.search.is_sdk) {
+            for log in logs
+                .lock()
+                .iter_mut()
+                .filter(|log| log.search.content == Content::Sdk)
+            {
                 log.hurry();
                 log.poll(&excuses);
             }
@@ -186,10 +216,25 @@ impl Keeper {
         }
     }
 
+    /// Lets the role probes of a group see its trace.
+    pub fn share_roles(&self, system: &System) {
+        for traces in self
+            .follower
+            .traces
+            .lock()
+            .iter_mut()
+            .filter(|traces| traces.nodes == system.names())
+        {
+            traces.roles = system.traced_roles.clone();
+            traces.publish_roles();
+        }
+    }
+
     /// Reads the new lines now. It leaves that to the watching thread if that is at it.
     pub fn poll(&self) {
         if let Some(mut logs) = self.logs.try_lock() {
             logs.iter_mut().for_each(|log| log.poll(&self.excuses));
+            self.follower.check_traces();
         }
     }
 
@@ -203,7 +248,7 @@ impl Keeper {
             log.hurry();
             log.poll(&self.excuses);
             // A program need not write its own log file.
-            if log.end_bytes.is_some() && !log.search.is_sdk || log.path.exists() {
+            if log.end_bytes.is_some() && log.search.content == Content::Text || log.path.exists() {
                 log.search.read(&log.path, u64::MAX, &self.excuses);
             }
             if let Some(reports) = log.search.crashes.take() {
@@ -223,7 +268,10 @@ impl Keeper {
                 });
             }
             // Write only inside the run folder. The report shows no lines of a log without times.
-            if !log.lengths.is_empty() && !log.search.name.starts_with('/') {
+            if !log.lengths.is_empty()
+                && !log.search.name.starts_with('/')
+                && log.search.content != Content::RaftTrace
+            {
                 let times = log
                     .lengths
                     .iter()
@@ -233,18 +281,26 @@ impl Keeper {
                 }
             }
         }
-        let unread = |is_sdk| {
+        self.follower.check_traces();
+        let unread = |content| {
             let searches = logs.iter().map(|log| &log.search);
             Vec::from_iter(
                 searches
-                    .filter(|it| it.is_sdk == is_sdk)
+                    .filter(|it| it.content == content)
                     .filter_map(Search::unread),
             )
         };
         Kept {
-            events: self.follower.to_notes(unread(false)),
-            assertions: self.follower.book.lock().to_note(unread(true)),
+            events: self.follower.to_notes(unread(Content::Text)),
+            assertions: self.follower.book.lock().to_note(unread(Content::Sdk)),
             failures: Search::to_note(logs.iter().map(|log| &log.search), &self.excuses),
+            traces: self
+                .follower
+                .traces
+                .lock()
+                .iter_mut()
+                .filter_map(Traces::finish)
+                .collect(),
             crashes,
             cuts,
         }

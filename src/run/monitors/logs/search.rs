@@ -21,6 +21,15 @@ const LISTED_MAX: usize = 20;
 /// A longer line is searched in pieces.
 const LINE_BYTES_MAX: u64 = 64 * 1024;
 
+/// What the lines of a log are.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum Content {
+    #[default]
+    Text,
+    Sdk,
+    RaftTrace,
+}
+
 /// A search that can resume as the log grows.
 #[derive(Default)]
 pub(super) struct Search {
@@ -31,8 +40,7 @@ pub(super) struct Search {
     feed: Option<Feed>,
     /// `None` unless it is a node's log.
     pub crashes: Option<CrashReports>,
-    /// Whether its lines are those of the SDK.
-    pub is_sdk: bool,
+    pub content: Content,
     offset: u64,
     /// The number of complete lines before the offset.
     lines: u64,
@@ -72,7 +80,7 @@ impl Search {
 
     /// Also passes the lines to `follower`, as those that `node` wrote after `begun`.
     pub fn feeding(mut self, follower: &Arc<Follower>, node: &str, begun: Instant) -> Self {
-        self.feed = (self.is_sdk || follower.is_needed()).then(|| Feed {
+        self.feed = (self.content != Content::Text || follower.is_needed()).then(|| Feed {
             follower: follower.clone(),
             node: node.into(),
             begun,
@@ -104,11 +112,23 @@ impl Search {
 
     /// Notes why a part of the log is missing.
     pub fn miss(&mut self, error: &io::Error) {
+        self.lose_trace("the file cannot be read");
         self.unread = Some(error.to_string());
+    }
+
+    fn lose_trace(&self, why: &'static str) {
+        if let Some(feed) = self
+            .feed
+            .as_ref()
+            .filter(|_| self.content == Content::RaftTrace)
+        {
+            feed.follower.read_trace(&feed.node, Err(why), feed.since);
+        }
     }
 
     /// Starts at the beginning again, and keeps the failures found.
     pub fn rewind(&mut self) {
+        self.lose_trace("the node has emptied or replaced the file (hint: open it for appending)");
         (self.offset, self.lines) = (0, 0);
         // What is left may be old.
         if let Some(feed) = &mut self.feed {
@@ -120,9 +140,9 @@ impl Search {
     pub fn skip_to(&mut self, offset: u64) {
         if self.offset < offset {
             self.offset = offset;
-            self.unread = Some(
-                "it grew faster than it could be searched (hint: a higher --log-limit)".to_owned(),
-            );
+            let why = "it grew faster than it could be searched (hint: a higher --log-limit)";
+            self.lose_trace(why);
+            self.unread = Some(why.to_owned());
         }
     }
 
@@ -145,9 +165,10 @@ impl Search {
         let now = Instant::now();
         let (mut reader, mut bytes) = (BufReader::new(File::open(path)?), Vec::new());
         reader.seek(SeekFrom::Start(self.offset))?;
-        let line_bytes_max = match self.is_sdk {
-            true => cluster::sdk::LINE_BYTES_MAX as u64 + 1,
-            false => LINE_BYTES_MAX,
+        let line_bytes_max = match self.content {
+            Content::Sdk => cluster::sdk::LINE_BYTES_MAX as u64 + 1,
+            Content::RaftTrace => checkers::raft::LINE_BYTES_MAX as u64 + 1,
+            Content::Text => LINE_BYTES_MAX,
         };
         while self.offset < end
             && (&mut reader)
@@ -162,11 +183,18 @@ impl Search {
             let line = String::from_utf8_lossy(&bytes);
             let text = || line.trim().chars().take(LINE_CHARS_MAX).collect::<String>();
             // A line without its end may stop in the middle of a term.
-            if let Some(feed) = self.feed.as_ref().filter(|_| line.ends_with('\n')) {
+            if let Some(feed) = self
+                .feed
+                .as_ref()
+                .filter(|_| line.ends_with('\n') || self.content == Content::RaftTrace)
+            {
                 let line = line.trim_end_matches(['\r', '\n']);
-                match self.is_sdk {
-                    true => feed.follower.read_sdk(&feed.node, line),
-                    false => feed.follower.read(&feed.node, line, feed.since),
+                match self.content {
+                    Content::Sdk => feed.follower.read_sdk(&feed.node, line),
+                    Content::RaftTrace => {
+                        feed.follower.read_trace(&feed.node, Ok(line), feed.since)
+                    }
+                    Content::Text => feed.follower.read(&feed.node, line, feed.since),
                 }
             }
             if let Some(crashes) = &mut self.crashes {

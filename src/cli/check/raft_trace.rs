@@ -1,0 +1,139 @@
+//! `whitewater check --raft-trace`: judge the traces of a Raft implementation, with no cluster.
+
+use std::path::PathBuf;
+use std::time::Instant;
+
+use basics::{Context, Error, Named, Result};
+use checkers::raft::{Changes, Rule, Settings};
+use checkers::results::Report;
+use clap::Args;
+use serde_json::json;
+
+use super::CheckArgs;
+use crate::cli::{complain, print_json, print_verdict};
+use crate::exit::Exit;
+use crate::import::raft_trace;
+use crate::judge::checks::raft::{Rulings, located};
+use crate::plan::format::Plan;
+use crate::report::{html, text};
+use crate::terminal::{hanging, one_line};
+use crate::units::ms;
+
+/// The options of `check` for Raft traces.
+#[derive(Debug, Clone, Default, Args)]
+pub struct RaftTraceArgs {
+    /// Read the files as the Raft traces of one cluster, and check the rules of the protocol
+    #[arg(long, conflicts_with_all = ["model", "model_program", "workload", "checks", "consistency_models", "format", "all", "certificate", "verify", "check_time", "check_memory"])]
+    pub raft_trace: bool,
+    /// List violations of these rules without failing, separated by commas
+    #[arg(
+        long,
+        value_name = "RULES",
+        value_delimiter = ',',
+        requires = "raft_trace"
+    )]
+    waive: Vec<String>,
+    /// When a change of members takes effect: on-append or on-apply [default: on-append]
+    #[arg(long, value_name = "WHEN", requires = "raft_trace")]
+    raft_changes: Option<String>,
+    /// The field `time` of all nodes is from one clock, so stale reads can be told
+    #[arg(long, requires = "raft_trace")]
+    shared_clock: bool,
+}
+
+/// A run's folder brings the settings of its definition.
+fn settings(args: &CheckArgs) -> Result<Settings> {
+    let plan = Plan::read(&args.file.join("plan.toml")).ok();
+    let declared = plan
+        .and_then(|plan| plan.system.definition().ok()?.raft.clone())
+        .unwrap_or_default();
+    let (typed, mut settings) = (&args.raft, Settings::default());
+    settings.changes = typed
+        .raft_changes
+        .as_ref()
+        .map_or(Ok(declared.changes), |name| {
+            Changes::parse("value of --raft-changes", name)
+        })?;
+    settings.waive = typed
+        .waive
+        .iter()
+        .map(|name| Rule::parse("rule", name))
+        .chain(declared.waive.into_iter().map(Ok))
+        .collect::<Result<_>>()?;
+    settings.shared_clock = typed.shared_clock;
+    Ok(settings)
+}
+
+pub(super) fn check(args: &CheckArgs) -> Result<Exit> {
+    let begun = Instant::now();
+    let files = raft_trace::files([&args.file].into_iter().chain(&args.options.more_files))?;
+    let is_report = |file: &PathBuf| {
+        args.report
+            .iter()
+            .flat_map(|report| report.canonicalize())
+            .any(|report| file.canonicalize().is_ok_and(|file| file == report))
+    };
+    if files.iter().any(is_report) {
+        return Err(Error::usage("--report names one of the traces"));
+    }
+    let (broken, trace) = raft_trace::check(&files, &settings(args)?)?;
+    let rulings = Rulings::new(broken, &[]);
+    let report = Report::new(
+        0,
+        0,
+        vec![rulings.check(std::slice::from_ref(&trace))],
+        None,
+    );
+    match args.output.json {
+        true => print_json(&json!({
+            "verdict": report.verdict,
+            "reason": report.reason,
+            "elapsed_ms": ms(begun.elapsed()),
+            "checks": report.checks,
+            "trace": trace.summary,
+            "violations": Vec::from_iter(rulings.blamed.iter().map(|violation| json!({
+                "rule": violation.rule,
+                "harm": violation.rule.is_harm(),
+                "node": violation.node,
+                "text": violation.text,
+                "evidence": violation.evidence,
+            }))),
+        })),
+        false => print_verdict(&describe(&report, &rulings)),
+    }
+    let exit = Exit::from(report.verdict);
+    let Some(file) = &args.report else {
+        return Ok(exit);
+    };
+    let written = std::fs::write(
+        file,
+        html::raft::page("Raft trace", &report.checks[0], &rulings),
+    );
+    Ok(written
+        .or_usage(format!("failed to write {}", file.display()))
+        .map_or_else(|error| exit.worse(complain(error)), |()| exit))
+}
+
+fn describe(report: &Report, rulings: &Rulings) -> String {
+    let mut lines = text::headline(report, None);
+    if let Some(first) = rulings.blamed.first() {
+        for cited in &first.evidence {
+            let time = String::from_iter(
+                cited
+                    .time_ns
+                    .map(|time_ns| format!("{:.3} s  ", time_ns as f64 / 1e9)),
+            );
+            lines += &hanging(
+                &format!("  {time}"),
+                &one_line(&format!(
+                    "{}:{}: {}",
+                    cited.file,
+                    cited.line,
+                    located(cited)
+                )),
+            );
+        }
+        lines += &hanging("", &one_line(&rulings.gravity(first)));
+    }
+    lines + "\n" + &text::check_lines(&report.checks[0], report.reason.as_deref())
+}

@@ -1,0 +1,154 @@
+//! Streams files into the checker of Raft traces.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, Read};
+use std::path::{Path, PathBuf};
+
+use basics::{Context, Error, Result};
+use checkers::raft::{Checker, LINE_BYTES_MAX, Settings, Source};
+use flate2::bufread::MultiGzDecoder;
+use walkdir::WalkDir;
+
+use crate::notes::raft::{BrokenRule, RaftTrace};
+
+/// How many violations of one rule are kept.
+const VIOLATIONS_MAX: u64 = 20;
+/// How many lines of a file are read in a row.
+const BATCH_LINES: usize = 64;
+
+/// Replaces each folder by the traces in it: those of a run's nodes, or else its `.jsonl` files.
+pub(crate) fn files<'a>(paths: impl Iterator<Item = &'a PathBuf>) -> Result<Vec<PathBuf>> {
+    let mut files = Vec::new();
+    for path in paths {
+        if !path.is_dir() {
+            files.push(path.clone());
+            continue;
+        }
+        let (folder, depth, ending) = match path.join("nodes") {
+            nodes if nodes.is_dir() => (nodes, 2, "raft-trace.jsonl"),
+            _ => (path.clone(), 1, ".jsonl"),
+        };
+        let before = files.len();
+        for entry in WalkDir::new(folder)
+            .min_depth(depth)
+            .max_depth(depth)
+            .sort_by_file_name()
+        {
+            let entry = entry.or_usage(format!("failed to read {}", path.display()))?;
+            files.extend(
+                entry
+                    .file_name()
+                    .to_string_lossy()
+                    .trim_end_matches(".gz")
+                    .ends_with(ending)
+                    .then(|| entry.into_path()),
+            );
+        }
+        if files.len() == before {
+            return Err(Error::usage(format!(
+                "{} has no file whose name ends in {ending}",
+                path.display()
+            ))
+            .with_hint("`whitewater docs raft-trace` says what a node must write"));
+        }
+    }
+    Ok(files)
+}
+
+fn open(file: &Path) -> io::Result<Box<dyn BufRead>> {
+    let plain: Box<dyn Read> = if file == "-" {
+        Box::new(io::stdin())
+    } else {
+        Box::new(File::open(file)?)
+    };
+    let mut reader = BufReader::with_capacity(1 << 16, plain);
+    match reader.fill_buf()? {
+        [0x1f, 0x8b, ..] => Ok(Box::new(BufReader::new(MultiGzDecoder::new(reader)))),
+        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => {
+            Err(io::Error::other("it is UTF-16, and a trace must be UTF-8"))
+        }
+        _ => Ok(Box::new(reader)),
+    }
+}
+
+fn feed(checker: &mut Checker, source: usize, reader: &mut dyn BufRead) -> io::Result<()> {
+    let mut line = Vec::with_capacity(1024);
+    for _ in 0..BATCH_LINES {
+        line.clear();
+        match reader
+            .take(LINE_BYTES_MAX as u64 + 2)
+            .read_until(b'\n', &mut line)?
+        {
+            0 => checker.end(source),
+            _ => match str::from_utf8(&line) {
+                Ok(text) => checker.push(source, text, None),
+                // A kill may tear a line within a character.
+                Err(_) => checker.push(source, &String::from_utf8_lossy(&line), None),
+            },
+        }
+        if !line.ends_with(b"\n") {
+            return reader.skip_until(b'\n').map(drop);
+        }
+    }
+    Ok(())
+}
+
+/// # Errors
+/// Fails if a file cannot be read, or if none has an event.
+pub(crate) fn check(
+    files: &[PathBuf],
+    settings: &Settings,
+) -> Result<(Vec<BrokenRule>, RaftTrace)> {
+    let unreadable = |file: &Path, error| {
+        Error::usage(error).within(format!("failed to read {}", file.display()))
+    };
+    let mut readers: Vec<_> = files
+        .iter()
+        .map(|file| open(file).map_err(|error| unreadable(file, error)))
+        .collect::<Result<_>>()?;
+    let shared = files[0]
+        .ancestors()
+        .skip(1)
+        .find(|folder| files.iter().all(|file| file.starts_with(folder)));
+    let name = |file: &Path| {
+        shared
+            .and_then(|folder| file.strip_prefix(folder).ok())
+            .unwrap_or(file)
+            .display()
+            .to_string()
+    };
+    let mut checker = Checker::new(
+        files
+            .iter()
+            .map(|file| Source::file(name(file), settings.clone()))
+            .collect(),
+    );
+    let (mut broken, mut counts) = (Vec::new(), BTreeMap::<_, u64>::new());
+    loop {
+        let wanted = checker.advance();
+        for violation in checker.take_violations() {
+            let count = counts.entry(violation.rule).or_default();
+            *count += 1;
+            broken.extend((*count <= VIOLATIONS_MAX).then(|| BrokenRule {
+                is_waived: settings.waive.contains(&violation.rule),
+                violation,
+            }));
+        }
+        let Some(source) = wanted else { break };
+        feed(&mut checker, source, &mut readers[source])
+            .map_err(|error| unreadable(&files[source], error))?;
+    }
+    let summary = checker.finish();
+    match summary.defects.first().filter(|_| summary.events == 0) {
+        Some(defect) => Err(Error::usage(format!("this is no Raft trace: {defect}"))
+            .with_hint("see `whitewater docs raft-trace`")),
+        None => Ok((
+            broken,
+            RaftTrace {
+                group: None,
+                summary,
+            },
+        )),
+    }
+}
