@@ -18,6 +18,7 @@ use tokio::sync::watch;
 
 use crate::Types;
 use crate::store::{Result, replace};
+use crate::trace::Trace;
 
 const DIGESTS_KEPT: usize = 256;
 
@@ -86,10 +87,11 @@ pub struct StateMachine {
     path: PathBuf,
     /// How far the snapshot on disk reaches.
     pub saved: watch::Sender<Option<LogId<u64>>>,
+    trace: Trace,
 }
 
 impl StateMachine {
-    pub fn open(folder: &Path) -> io::Result<Self> {
+    pub fn open(folder: &Path, trace: Trace) -> io::Result<Self> {
         let path = folder.join("snapshot");
         let state = if path.exists() {
             serde_json::from_slice(&fs::read(&path)?)?
@@ -100,11 +102,14 @@ impl StateMachine {
             saved: watch::Sender::new(state.applied),
             state: Arc::new(Mutex::new(state)),
             path,
+            trace,
         })
     }
 
-    pub fn get(&self, key: &str) -> Option<Value> {
-        self.state.lock().unwrap().values.get(key).cloned()
+    /// Returns the value, and the last entry that was applied by then.
+    pub fn get(&self, key: &str) -> (Option<Value>, Option<LogId<u64>>) {
+        let state = self.state.lock().unwrap();
+        (state.values.get(key).cloned(), state.applied)
     }
 
     pub fn digests(&self) -> Value {
@@ -182,6 +187,7 @@ impl RaftStateMachine<Types> for StateMachine {
             |error: io::Error| StorageIOError::write_snapshot(Some(meta.signature()), &error);
         *state = serde_json::from_slice(snapshot.get_ref()).map_err(|wrong| error(wrong.into()))?;
         replace(&self.path, snapshot.get_ref()).map_err(error)?;
+        self.trace.snapshot_synced();
         self.saved.send_replace(state.applied);
         eprintln!("installed a snapshot");
         Ok(())

@@ -16,6 +16,7 @@
 
 mod machine;
 mod store;
+mod trace;
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -47,6 +48,7 @@ use serde_json::json;
 use store::LogStore;
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
+use trace::Trace;
 
 const CHANGES_PENDING_MAX: usize = 8;
 /// The library never answers a change whose entry was replaced by a snapshot.
@@ -100,6 +102,9 @@ struct Args {
     /// Stop waiting for a change that the library does not answer
     #[arg(long, value_enum, default_value = "on")]
     give_up: Switch,
+    /// Write a Raft trace to the file that WHITEWATER_RAFT_TRACE names
+    #[arg(long, value_enum, default_value = "off")]
+    trace: Switch,
 }
 
 #[derive(Clone, Copy, PartialEq, ValueEnum)]
@@ -139,6 +144,7 @@ struct Node {
     /// The library queues changes without a limit, also those whose clients have left.
     pending: Arc<Semaphore>,
     change_limit: Duration,
+    trace: Trace,
 }
 
 impl Node {
@@ -176,7 +182,10 @@ async fn change(
         timeout(node.change_limit, written).await
     };
     match tokio::spawn(write).await.expect("it does not panic") {
-        Ok(Ok(done)) => Json(json!({ "swapped": done.data })).into_response(),
+        Ok(Ok(done)) => {
+            node.trace.serve_write(done.log_id);
+            Json(json!({ "swapped": done.data })).into_response()
+        }
         Ok(Err(error)) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
         Err(_) => StatusCode::GATEWAY_TIMEOUT.into_response(),
     }
@@ -188,12 +197,15 @@ async fn read(State(node): State<Node>, uri: Uri, Path(key): Path<String>) -> Re
     {
         return answer;
     }
+    let read_id = node.trace.read(node.reads == Reads::Confirmed);
     if node.reads == Reads::Confirmed
         && let Err(error) = node.raft.ensure_linearizable().await
     {
         return (StatusCode::SERVICE_UNAVAILABLE, error.to_string()).into_response();
     }
-    Json(json!({ "value": node.state.get(&key) })).into_response()
+    let (value, applied) = node.state.get(&key);
+    node.trace.serve_read(read_id, applied);
+    Json(json!({ "value": value })).into_response()
 }
 
 async fn status(State(node): State<Node>) -> Response {
@@ -207,7 +219,7 @@ async fn status(State(node): State<Node>) -> Response {
     let voted = metrics.vote.leader_id;
     let body = json!({
         "id": node.id, "leader": metrics.current_leader, "term": metrics.current_term,
-        "ballot": voted.term * 100 + voted.node_id,
+        "ballot": voted.term * 1000 + voted.node_id,
     });
     (status, Json(body)).into_response()
 }
@@ -353,20 +365,25 @@ async fn main() -> Result<(), Box<dyn Error>> {
         max_payload_entries: args.batch,
         ..Config::default()
     };
-    let state = StateMachine::open(&args.data)?;
-    let log = LogStore::open(
+    let trace = match args.trace {
+        Switch::On => Trace::from_env(args.id)?,
+        Switch::Off => Trace::default(),
+    };
+    let mut state = StateMachine::open(&args.data, trace.clone())?;
+    let mut log = LogStore::open(
         &args.data,
         args.fsync == Switch::On,
         args.committed == Switch::On,
         (args.early_purge == Switch::Off).then(|| state.saved.subscribe()),
     )?;
+    trace.boot(&mut log, &mut state).await?;
     let network = Network(reqwest::Client::new());
     let raft = Raft::new(
         args.id,
         Arc::new(config.validate()?),
-        network,
-        log,
-        state.clone(),
+        trace.wrap(network),
+        trace.wrap(log),
+        trace.wrap(state.clone()),
     )
     .await?;
     tokio::spawn(log_roles(raft.clone()));
@@ -382,6 +399,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
             Switch::On => CHANGE_LIMIT,
             Switch::Off => Duration::MAX,
         },
+        trace,
     };
     let app = Router::new()
         .route("/kv/{key}", get(read).put(change))
@@ -400,19 +418,19 @@ async fn main() -> Result<(), Box<dyn Error>> {
         .route(
             "/raft/append",
             post(async |State(node): State<Node>, Json(request)| {
-                Json(node.raft.append_entries(request).await)
+                Json(node.trace.append_entries(&node.raft, request).await)
             }),
         )
         .route(
             "/raft/vote",
             post(async |State(node): State<Node>, Json(request)| {
-                Json(node.raft.vote(request).await)
+                Json(node.trace.vote(&node.raft, request).await)
             }),
         )
         .route(
             "/raft/snapshot",
             post(async |State(node): State<Node>, Json(request)| {
-                Json(node.raft.install_snapshot(request).await)
+                Json(node.trace.install_snapshot(&node.raft, request).await)
             }),
         )
         .layer(DefaultBodyLimit::disable()) // a snapshot may be large

@@ -10,6 +10,8 @@ use raft::prelude::{Entry, HardState, RaftState, Snapshot};
 use raft::storage::MemStorage;
 use raft::{GetEntriesContext, Storage};
 
+use crate::trace;
+
 const ENTRY: u8 = 1;
 const HARD_STATE: u8 = 2;
 const SNAPSHOT: u8 = 3;
@@ -57,6 +59,7 @@ impl Journal {
     }
 
     pub fn save(&mut self, entries: &[Entry], state: Option<&HardState>) -> Result<()> {
+        trace::store(entries, state);
         let mut records = Vec::new();
         for entry in entries {
             add_record(&mut records, ENTRY, entry)?;
@@ -70,6 +73,7 @@ impl Journal {
             self.file.write_all(&records)?;
             if self.fsync {
                 self.file.sync_data()?;
+                trace::synced();
             }
         }
         Ok(())
@@ -86,6 +90,7 @@ impl Journal {
         let index = snapshot.get_metadata().index;
         self.snapshot = snapshot;
         self.rewrite()?;
+        trace::compact(index);
         Ok(self.memory.wl().compact(index.saturating_sub(kept))?)
     }
 
@@ -96,6 +101,7 @@ impl Journal {
 
     /// Writes the file anew. A crash leaves either the old or the new one.
     fn rewrite(&mut self) -> Result<()> {
+        trace::store_snapshot(&self.snapshot);
         let mut records = Vec::new();
         let index = self.snapshot.get_metadata().index;
         if index > 0 {
@@ -116,7 +122,9 @@ impl Journal {
         self.file.write_all(&records)?;
         self.file.sync_all()?;
         fs::rename(new, self.folder.join("journal"))?;
-        Ok(File::open(&self.folder)?.sync_all()?)
+        File::open(&self.folder)?.sync_all()?;
+        trace::synced();
+        Ok(())
     }
 }
 

@@ -12,7 +12,7 @@ use protobuf::Message as _;
 use raft::prelude::{Message, MessageType, SnapshotStatus};
 use socket2::SockRef;
 
-use crate::Event;
+use crate::{Event, trace};
 
 const CONNECT_LIMIT: Duration = Duration::from_millis(500);
 /// TCP retries ever more rarely, and would stay silent long after a partition has healed.
@@ -53,6 +53,7 @@ impl Peers {
 
     /// Raft tolerates lost messages, so a message for a full queue is dropped.
     pub fn send(&self, messages: Vec<Message>) {
+        trace::send(&messages);
         for message in messages {
             let (to, term) = (message.to, message.term);
             match message.msg_type {

@@ -20,6 +20,7 @@ mod http;
 mod journal;
 mod peers;
 mod store;
+mod trace;
 
 use std::collections::HashMap;
 use std::error::Error;
@@ -86,6 +87,9 @@ struct Args {
     /// A leader that hears of no majority steps down
     #[arg(long, value_enum, default_value = "on")]
     check_quorum: Switch,
+    /// Write a Raft trace to the file that WHITEWATER_RAFT_TRACE names
+    #[arg(long, value_enum, default_value = "off")]
+    trace: Switch,
 }
 
 #[derive(Clone, Copy, PartialEq, ValueEnum)]
@@ -114,6 +118,12 @@ enum Question {
     ChangeMember(ConfChangeType, u64),
     Read(String),
     Change(Command),
+}
+
+/// The key that a client reads.
+struct ReadKey {
+    name: String,
+    trace_id: u64,
 }
 
 /// A response to a client.
@@ -145,9 +155,9 @@ struct Node {
     /// Pending changes by log index, each with the term of its entry.
     changes: HashMap<u64, (u64, Sender<Answer>)>,
     /// Unconfirmed reads, by the request ID passed to Raft.
-    asked: HashMap<Vec<u8>, (String, Sender<Answer>)>,
+    asked: HashMap<Vec<u8>, (ReadKey, Sender<Answer>)>,
     /// Reads that may be answered once this index is applied.
-    confirmed: Vec<(u64, String, Sender<Answer>)>,
+    confirmed: Vec<(u64, ReadKey, Sender<Answer>)>,
     read_count: u64,
 }
 
@@ -166,16 +176,21 @@ impl Node {
             events.try_iter().for_each(|event| self.take(event));
             if Instant::now() >= next_tick {
                 self.raft.tick();
+                trace::observe(&self.raft);
                 next_tick = Instant::now() + tick;
             }
             while self.raft.has_ready() {
                 self.work()?;
             }
             self.compact()?;
+            trace::flush();
         }
     }
 
     fn take(&mut self, event: Event) {
+        if let Event::Message(message) = &event {
+            trace::receive(message);
+        }
         match event {
             // An emptied node keeps its ID, so a deposed leader may count on entries that it had before.
             Event::Message(message)
@@ -192,6 +207,7 @@ impl Node {
                 }
             }
         }
+        trace::observe(&self.raft);
     }
 
     /// Returns the answer, unless it comes later.
@@ -215,7 +231,9 @@ impl Node {
                 self.snapshot_due = true;
                 Answer::Done(json!({}))
             }
-            Question::Read(key) if self.args.reads == Reads::Local => self.read(&key),
+            Question::Read(key) if self.args.reads == Reads::Local => {
+                self.read(&self.begin_read(key))
+            }
             _ if raft.leader_id == INVALID_ID => refusal("no leader"),
             _ if raft.state != StateRole::Leader => Answer::Elsewhere(raft.leader_id),
             Question::Transfer(id) => {
@@ -225,6 +243,7 @@ impl Node {
             // Raft would drop the read request.
             Question::Read(_) if !raft.commit_to_current_term() => refusal("the leader is new"),
             Question::Read(key) => {
+                let key = self.begin_read(key);
                 self.read_count += 1;
                 let number = self.read_count.to_le_bytes().to_vec();
                 self.asked.insert(number.clone(), (key, asker.clone()));
@@ -274,6 +293,7 @@ impl Node {
         if !ready.snapshot().is_empty() {
             self.raft.mut_store().install(ready.snapshot().clone())?;
             self.store = serde_json::from_slice(&ready.snapshot().data)?;
+            trace::restore(ready.snapshot());
             self.changes.retain(|index, _| *index > self.store.applied);
             eprintln!("installed a snapshot at index {}", self.store.applied);
         }
@@ -283,11 +303,13 @@ impl Node {
 
         let committed = ready.take_committed_entries();
         let mut rest = self.raft.advance_append(ready);
+        trace::observe(&self.raft);
         self.peers.send(rest.take_messages());
         for entry in committed.iter().chain(rest.committed_entries()) {
             self.apply(entry)?;
         }
         self.raft.advance_apply();
+        trace::observe(&self.raft);
         if self.raft.raft.state != StateRole::Leader {
             self.asked.clear(); // these will not be confirmed
         }
@@ -311,6 +333,7 @@ impl Node {
     }
 
     fn apply(&mut self, entry: &Entry) -> Result<(), Box<dyn Error>> {
+        trace::apply(entry);
         // A new leader's first entry is empty, and so is a change of members while another is pending.
         let answer = if entry.data.is_empty() {
             self.store.apply(entry.index, None);
@@ -323,7 +346,10 @@ impl Node {
             Answer::Done(json!({ "swapped": self.store.apply(entry.index, Some(command)) }))
         };
         match self.changes.remove(&entry.index) {
-            Some((term, asker)) if term == entry.term => tell(&asker, answer),
+            Some((term, asker)) if term == entry.term => {
+                trace::serve_write(entry.index);
+                tell(&asker, answer);
+            }
             Some((_, asker)) => tell(&asker, refusal("another leader's entry took its place")),
             None => {}
         }
@@ -334,6 +360,7 @@ impl Node {
         if let Err(error) = self.raft.apply_conf_change(change) {
             return refusal(&error.to_string());
         }
+        trace::members(&self.raft);
         // The library lets a leader without a vote go on leading.
         let raft = &mut self.raft.raft;
         if raft.state == StateRole::Leader && !raft.promotable() {
@@ -358,8 +385,14 @@ impl Node {
         Ok(())
     }
 
-    fn read(&self, key: &str) -> Answer {
-        Answer::Done(json!({ "value": self.store.values.get(key) }))
+    fn begin_read(&self, name: String) -> ReadKey {
+        let trace_id = trace::read(self.args.reads == Reads::Index);
+        ReadKey { name, trace_id }
+    }
+
+    fn read(&self, key: &ReadKey) -> Answer {
+        trace::serve_read(key.trace_id, self.store.applied);
+        Answer::Done(json!({ "value": self.store.values.get(&key.name) }))
     }
 }
 
@@ -440,5 +473,8 @@ fn main() -> Result<(), Box<dyn Error>> {
         confirmed: Vec::new(),
         read_count: 0,
     };
+    if node.args.trace == Switch::On {
+        trace::boot(&node.raft, &node.raft.store().snapshot)?;
+    }
     node.run(&events)
 }
