@@ -59,6 +59,7 @@ var (
 	data    = flag.String("data", ".", "the folder of log and snapshots")
 	reads   = choice("reads", "how a node makes sure that a read is not stale", "index", "repeat", "lease", "local")
 	fsync   = choice("fsync", "what is synced (library: not the names of new files)", "all", "library", "none")
+	tracing = choice("trace", "write a Raft trace to the file that WHITEWATER_RAFT_TRACE names", "off", "on")
 
 	join          = flag.Bool("join", false, "without data, wait for a leader instead of founding the cluster")
 	electionMs    = flag.Int("election-ms", 1000, "the shortest election timeout")
@@ -179,6 +180,12 @@ func (w *waiting) answer(id uint64, result bool) {
 	}
 }
 
+func (w *waiting) has(id uint64) bool {
+	w.Lock()
+	defer w.Unlock()
+	return w.requests[id] != nil
+}
+
 func (w *waiting) forget(id uint64) {
 	w.Lock()
 	defer w.Unlock()
@@ -198,13 +205,14 @@ type server struct {
 	status      atomic.Value  // a raft.BasicStatus whose term is on disk
 	snapshotDue atomic.Bool   // whatever the number of entries since the last one
 	wake        chan struct{} // tells the loop that the node may have work
+	trace       *Trace        // nil without a trace
 
 	// A raft.Node would block proposals after it was removed and added again.
 	node     *raft.RawNode
 	nodeLock sync.Mutex
 
 	// Only the loop uses the fields below.
-	log         *wal.WAL
+	log         TracedWAL
 	snapshots   *snap.Snapshotter
 	members     raftpb.ConfState
 	snapshotted uint64
@@ -221,6 +229,7 @@ func (s *server) with(use func(node *raft.RawNode)) {
 		}
 	}()
 	use(s.node)
+	s.trace.Stepped(s.node)
 	if s.node.HasReady() {
 		select {
 		case s.wake <- struct{}{}:
@@ -246,7 +255,10 @@ func (s *server) loop() {
 func (s *server) work() {
 	var ready raft.Ready
 	var status raft.BasicStatus
-	s.with(func(node *raft.RawNode) { ready, status = node.Ready(), node.BasicStatus() })
+	s.with(func(node *raft.RawNode) {
+		ready, status = node.Ready(), node.BasicStatus()
+		s.trace.Ready(ready)
+	})
 	if !raft.IsEmptySnap(ready.Snapshot) {
 		s.install(ready.Snapshot, ready.HardState)
 		log.Printf("installed a snapshot at index %d", ready.Snapshot.Metadata.Index)
@@ -268,6 +280,7 @@ func (s *server) work() {
 }
 
 func (s *server) apply(entry raftpb.Entry) {
+	s.trace.Apply(entry)
 	var c change
 	switch {
 	case entry.Type == raftpb.EntryConfChange:
@@ -276,6 +289,9 @@ func (s *server) apply(entry raftpb.Entry) {
 		s.waiting.answer(members.ID, s.applyMembers(members))
 	case len(entry.Data) > 0: // A new leader begins with an empty entry.
 		must("decode a change", json.Unmarshal(entry.Data, &c))
+	}
+	if s.trace != nil && s.waiting.has(c.ID) {
+		s.trace.ServeWrite(entry.Index)
 	}
 	s.waiting.answer(c.ID, s.store.apply(entry.Index, c))
 }
@@ -288,6 +304,7 @@ func (s *server) applyMembers(c raftpb.ConfChange) bool {
 	}
 	s.with(func(node *raft.RawNode) {
 		s.members = *node.ApplyConfChange(c)
+		s.trace.Members(s.members)
 		// The library lets a leader without a vote go on leading. News of a later term deposes it.
 		if now := node.BasicStatus(); loses && c.NodeID == *id && now.RaftState == raft.StateLeader {
 			node.Step(raftpb.Message{Type: raftpb.MsgAppResp, From: s.members.Voters[0], Term: now.Term + 1})
@@ -346,12 +363,14 @@ func (s *server) install(snapshot raftpb.Snapshot, state raftpb.HardState) {
 
 func (s *server) restore(snapshot raftpb.Snapshot) {
 	must("take over a snapshot", s.memory.ApplySnapshot(snapshot))
+	s.trace.Restore(snapshot)
 	s.store.restore(snapshot.Metadata.Index, snapshot.Data)
 	s.members, s.snapshotted = snapshot.Metadata.ConfState, snapshot.Metadata.Index
 }
 
 // Messages are encoded here, in the loop, because the data they refer to may change later.
 func (s *server) send(messages []raftpb.Message) {
+	s.trace.Send(messages)
 	for _, m := range messages {
 		body, err := m.Marshal()
 		must("encode a message", err)
@@ -440,7 +459,10 @@ func (s *server) serveRaft(w http.ResponseWriter, r *http.Request) {
 		if last, _ := s.memory.LastIndex(); *join && m.Type == raftpb.MsgHeartbeat && m.Commit > last {
 			continue
 		}
-		s.with(func(node *raft.RawNode) { node.Step(m) })
+		s.with(func(node *raft.RawNode) {
+			s.trace.Receive(m)
+			node.Step(m)
+		})
 	}
 }
 
@@ -513,8 +535,12 @@ func (s *server) serveKey(w http.ResponseWriter, r *http.Request) {
 	var err error
 	switch r.Method {
 	case http.MethodGet:
+		read := s.trace.Read(*reads == "index" || *reads == "repeat")
 		err = s.beforeRead(ctx)
 		result = map[string]interface{}{"value": s.store.get(key)}
+		if err == nil {
+			s.trace.ServeRead(read)
+		}
 	case http.MethodPut:
 		_, err = s.change(ctx, change{Key: key, New: body.Value})
 		result = map[string]interface{}{}
@@ -635,7 +661,7 @@ func (s *server) recover() (state raftpb.HardState) {
 		s.restore(*snapshot)
 	}
 	for repaired := false; ; repaired = true {
-		s.log, err = wal.Open(zap.NewNop(), folder, from)
+		s.log.WAL, err = wal.Open(zap.NewNop(), folder, from)
 		must("open the log", err)
 		var entries []raftpb.Entry
 		_, state, entries, err = s.log.ReadAll()
@@ -687,6 +713,7 @@ func (s *server) start() {
 	if *reads == "lease" {
 		config.ReadOnlyOption, config.CheckQuorum = raft.ReadOnlyLeaseBased, true
 	}
+	must("trace the start", s.trace.Boot(config))
 	var err error
 	s.node, err = raft.NewRawNode(config)
 	must("start the node", err)
@@ -778,6 +805,11 @@ func main() {
 	}
 	for i, address := range addresses {
 		s.peers[uint64(i+1)] = peer{address, make(chan []byte, messagesQueued)}
+	}
+	if *tracing == "on" {
+		trace, err := OpenTrace(*id)
+		must("open the trace", err)
+		s.trace, s.log.Trace = trace, trace
 	}
 	s.start()
 	http.HandleFunc("/kv/", s.serveKey)

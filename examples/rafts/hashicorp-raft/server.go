@@ -48,6 +48,7 @@ var (
 	lease    = flag.Duration("lease", 500*time.Millisecond, "how long a leader leads that hears of no majority")
 	cache    = flag.Int("cache", 0, "how many log entries LogCache keeps in memory; 0 is no LogCache")
 	fsync    = choice("fsync", "what is synced (library: not the names of snapshots' files)", "all", "library", "none")
+	tracing  = choice("trace", "write a Raft trace to the file that WHITEWATER_RAFT_TRACE names", "off", "on")
 
 	join          = flag.Bool("join", false, "without data, wait for a leader instead of founding the cluster")
 	electionMs    = flag.Int("election-ms", 1000, "the shortest election timeout")
@@ -242,6 +243,7 @@ func redialing(call func() error) error {
 type server struct {
 	raft  *raft.Raft
 	store *store
+	trace *Trace // nil without a trace
 	// A place for each request in the library, which also serves those whose clients have left.
 	pending chan struct{}
 }
@@ -270,6 +272,7 @@ func (s *server) change(c change) (bool, error) {
 	if err := applied.Error(); err != nil {
 		return false, err
 	}
+	s.trace.ServeWrite(applied.Index())
 	return applied.Response().(bool), nil
 }
 
@@ -291,10 +294,13 @@ func (s *server) serveKey(w http.ResponseWriter, r *http.Request) {
 	}
 	switch r.Method {
 	case http.MethodGet:
+		read := s.trace.Read()
 		if err := s.beforeRead(); err != nil {
 			s.refuse(w, r, err)
 		} else {
-			answer(w, http.StatusOK, map[string]interface{}{"value": s.store.get(key)})
+			value := s.store.get(key)
+			s.trace.ServeRead(read)
+			answer(w, http.StatusOK, map[string]interface{}{"value": value})
 		}
 	case http.MethodPut:
 		if _, err := s.change(change{Key: key, New: body.Value}); err != nil {
@@ -411,7 +417,7 @@ func answer(w http.ResponseWriter, status int, body interface{}) {
 }
 
 // Opens log, snapshots and network, and joins the cluster.
-func start(store *store) (*raft.Raft, error) {
+func start(store *store, trace *Trace) (*raft.Raft, error) {
 	config := raft.DefaultConfig()
 	config.LocalID = raft.ServerID(*ip)
 	config.LogLevel = "INFO"
@@ -464,7 +470,7 @@ func start(store *store) (*raft.Raft, error) {
 			return nil, err
 		}
 	}
-	return raft.NewRaft(config, store, entries, disk, snapshots, network)
+	return trace.NewRaft(config, store, entries, disk, snapshots, network)
 }
 
 func member(ip string) raft.Server {
@@ -507,12 +513,19 @@ func choice(name, usage string, values ...string) *string {
 func main() {
 	flag.Parse()
 	store := &store{state: state{Values: make(map[string]json.RawMessage)}}
-	node, err := start(store)
+	var trace *Trace
+	if *tracing == "on" {
+		var err error
+		if trace, err = OpenTrace(); err != nil {
+			log.Fatalf("failed to open the trace: %v", err)
+		}
+	}
+	node, err := start(store, trace)
 	if err != nil {
 		log.Fatalf("the node cannot start: %v", err)
 	}
 	node.RegisterObserver(raft.NewObserver(nil, false, logLeader))
-	s := &server{raft: node, store: store, pending: make(chan struct{}, 4**batch)}
+	s := &server{raft: node, store: store, trace: trace, pending: make(chan struct{}, 4**batch)}
 	http.HandleFunc("/kv/", s.serveKey)
 	http.HandleFunc("/status", s.serveStatus)
 	http.HandleFunc("/digest", store.serveDigest)
