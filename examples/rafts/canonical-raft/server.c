@@ -23,6 +23,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "trace.h"
+
 #ifdef RAFT_VERSION_NUMBER /* Later versions have other names. */
 #define RAFT_IO_REQUEST_VOTE RAFT_REQUEST_VOTE
 #define RAFT_IO_REQUEST_VOTE_RESULT RAFT_REQUEST_VOTE_RESULT
@@ -51,6 +53,7 @@ struct client {
     struct raft_change change;
     raft_id member; /* whose role is to change */
     int role;
+    trace_id read;
     char key[TEXT], path[TEXT], request[4096], answer[BODY + 256];
     size_t length; /* bytes of the request received so far */
 };
@@ -213,6 +216,7 @@ static void answer(struct client *client, const char *status, const char *body) 
 static void answer_value(struct client *client) {
     struct pair *pair = find(client->key);
     bool there = pair != NULL && pair->value[0] != 0;
+    trace_serve_read(client->read);
     answer(client, there ? "200 OK" : "404 Not Found", there ? pair->value : "");
 }
 
@@ -285,12 +289,14 @@ static void on_barrier(struct raft_barrier *barrier, int error) {
 }
 
 static void on_applied(struct raft_apply *apply, int error, void *pair) {
+    if (error == 0) trace_serve_write(apply->index);
     if (error != 0) answer_error(apply->data, error);
     else answer(apply->data, pair != NULL ? "200 OK" : "409 Conflict", "");
 }
 
 /* Once a barrier is applied, so is every change acknowledged before it. */
 static void serve_read(struct client *client) {
+    client->read = trace_read();
     bool leads = raft_state(&raft) == RAFT_LEADER;
     if (strcmp(reads, "local") == 0 || (strcmp(reads, "leader") == 0 && leads)) {
         answer_value(client);
@@ -423,9 +429,9 @@ static void on_connection(uv_stream_t *listener, int status) {
 }
 
 int main(int argc, char **argv) {
-    if (argc != 6 && argc != 10) {
+    if (argc != 6 && argc != 10 && argc != 11) {
         fprintf(stderr, "usage: %s ID IP:PORT,IP:PORT,... HTTP-PORT FOLDER barrier|leader|local"
-                        " [ELECTION-MS SNAPSHOT-ENTRIES TRAILING-ENTRIES PRE-VOTE:on|off]\n", argv[0]);
+                        " [ELECTION-MS SNAPSHOT-ENTRIES TRAILING-ENTRIES PRE-VOTE:on|off [TRACE:on|off]]\n", argv[0]);
         return 2;
     }
     raft_id id = strtoull(argv[1], NULL, 10), nodes = 0;
@@ -449,12 +455,13 @@ int main(int argc, char **argv) {
     check("prepare the network", raft_uv_tcp_init(&transport, loop), transport.errmsg);
     check("open the folder", raft_uv_init(&io, loop, argv[4], &transport), io.errmsg);
     check("prepare Raft", raft_init(&raft, &io, &fsm, id, address), raft.errmsg);
+    if (argc == 11 && strcmp(argv[10], "on") == 0) trace_attach(&raft);
     plain_io = io;
     io.send = send_logged;
     io.snapshot_put = put_logged;
     plain_transport = transport;
     transport.connect = connect_limited;
-    if (argc == 10) {
+    if (argc >= 10) {
         raft_set_election_timeout(&raft, atoi(argv[6]));
         raft_set_heartbeat_timeout(&raft, atoi(argv[6]) / 10);
         raft_set_snapshot_threshold(&raft, atoi(argv[7]));
