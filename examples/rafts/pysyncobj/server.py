@@ -25,6 +25,7 @@ import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import unquote
 
+import raft_trace
 from pysyncobj import FAIL_REASON, SyncObj, SyncObjConf, SyncObjConsumer, SyncObjException
 from pysyncobj import replicated
 from pysyncobj.transport import TCPTransport
@@ -124,7 +125,8 @@ class Node(SyncObj):
         self.applied = {}
         self.tasks = queue.SimpleQueue()  # for the library's thread
         self.successor = None  # during a transfer: the node, or None for any, and the deadline
-        super().__init__(address, peers, conf, consumers=[store], transportClass=Transport)
+        transport = raft_trace.traced(Transport) if args.trace == "on" else Transport
+        super().__init__(address, peers, conf, consumers=[store], transportClass=transport)
         self.addOnTickCallback(self.note_status)
         self.addOnTickCallback(self.run_tasks)
 
@@ -267,6 +269,7 @@ def main():
     parser.add_argument("--log-entries", type=int, default=5000, help="before a snapshot")
     parser.add_argument("--election-ms", type=int, default=400, help="the shortest timeout")
     parser.add_argument("--message-bytes", type=int, default=65536, help="of entries, at most")
+    parser.add_argument("--trace", choices=["on", "off"], default="off")
     args = parser.parse_args()
     Handler.local_reads = args.reads == "local"
     Handler.store = Store()
