@@ -32,7 +32,6 @@ mod words;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::ops::RangeInclusive;
-use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use strum::VariantArray;
@@ -135,6 +134,9 @@ struct Output {
     counts: BTreeMap<Rule, u64>,
     milestones: Vec<(usize, Milestone)>,
     defects: Vec<String>,
+    /// Whether events contradicted each other before any rule was broken. All nodes have the same
+    /// instrumentation, so the checker's copy of their state is worthless then.
+    is_distrusted: bool,
     unlisted_defects: u64,
     remarks: Vec<String>,
 }
@@ -163,7 +165,7 @@ pub struct Checker {
     sources: Vec<Source>,
     merge: Merge,
     /// By the field `group`.
-    clusters: BTreeMap<Id, Cluster>,
+    clusters: BTreeMap<Option<Id>, Cluster>,
     output: Output,
 }
 
@@ -189,12 +191,7 @@ impl Checker {
         if line.is_empty() {
             return;
         }
-        let event = parse::parse(line, place).map(|mut event| {
-            if let Some(times) = written_ns {
-                (event.earliest_ns, event.latest_ns) = (Some(*times.start()), Some(*times.end()));
-            }
-            Arc::new(event)
-        });
+        let event = parse::parse(line, place, written_ns);
         self.merge.queues[source]
             .lines
             .push_back(event.map_err(|why| (place.line, why)));
@@ -342,6 +339,15 @@ impl Checker {
                 .iter()
                 .flat_map(|source| source.settings.waive.clone()),
         );
+        let traced = self.traced();
+        let doubt = self
+            .members()
+            .find_map(|member| member.doubt(traced, &waived));
+        if let Some(doubt) =
+            doubt.filter(|_| self.output.counts.keys().all(|rule| waived.contains(rule)))
+        {
+            self.output.defect(doubt);
+        }
         let nodes = self.clusters.values().flat_map(|cluster| {
             cluster
                 .members
@@ -381,6 +387,12 @@ impl Checker {
                 amount(self.output.unlisted_defects, "more defect")
             ));
         }
+        summary.remarks.extend((self.clusters.len() > 1).then(|| {
+            format!(
+                "{} groups were checked, each on its own",
+                self.clusters.len()
+            )
+        }));
         let uncompared: u64 = self
             .clusters
             .values()

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes run.png and night.png from real runs of raft-kv with bugs switched on. Takes a few minutes.
+# Makes the pictures from real runs with bugs switched on. Takes a few minutes.
 # Needs Chromium and pngquant. Usage: docs/pictures/make.sh [WHITEWATER]
 set -euo pipefail
 whitewater=$(realpath "$(command -v "${1:-whitewater}")")
@@ -35,6 +35,10 @@ night() {
   done >>nightly.toml
   fails campaign nightly.toml --seed 1 --jobs 4 --label "$label" --store "$label" --against "$earlier"
 }
+
+"$pictures/../../examples/small-raft/raft.py" --level 3 --bug vote-by-term >trace.jsonl
+fails check --raft-trace trace.jsonl --report raft.html
+shoot raft.html raft 740
 
 fails run --bug stale-read --scenarios deposed-leader --nodes 3 --rate 300 --seed 1
 shoot runs/*/report.html run 912

@@ -317,8 +317,9 @@ impl<R: FnMut(&str)> Driver<R> {
                     break;
                 }
             }
-            self.flush_trace();
-            // Read the clock after the whole batch arrived: a lease valid now was valid then.
+            // A read that a lease answers is traced before the lease is checked.
+if self.node.settings.reads == Reads::Lease || matches!(batch[0], Input::Time) { self.flush_trace(); }
+// Read the clock after the whole batch arrived: a lease valid now was valid then.
             let now = now(self.started);
             self.node.replica.borrow_mut().tick(now);
             self.watch(Invariants::observe);
@@ -369,7 +370,6 @@ impl<R: FnMut(&str)> Driver<R> {
         loop {
             let (output, indexes) = self.node.replica.borrow_mut().output_with_indexes()?;
             if output.is_empty() {
-                self.flush_trace();
                 return Ok(());
             }
             let Output {
@@ -379,11 +379,13 @@ impl<R: FnMut(&str)> Driver<R> {
             } = output;
             self.send(actions.early);
             if !actions.writes.is_empty() {
-                self.storage.write(actions.writes)?;
+                self.flush_trace();
+self.storage.write(actions.writes)?;
                 self.node.replica.borrow_mut().raft_mut().trace_sync();
             }
             self.send(actions.messages);
             for (token, answer) in answers {
+self.flush_trace();
                 if let Some(waiting) = self.waiting.remove(&token) {
                     let indexes = indexes.get(&token).copied().unwrap_or_default();
                     // The client may be gone.
@@ -411,6 +413,7 @@ impl<R: FnMut(&str)> Driver<R> {
 
     #[track_caller]
     fn send(&mut self, messages: Vec<Message>) {
+if messages.is_empty() { return; }
         self.node
             .replica
             .borrow_mut()

@@ -15,7 +15,7 @@ use crate::notes::raft::{BrokenRule, RaftTrace};
 /// How many violations of one rule are kept.
 const VIOLATIONS_MAX: u64 = 20;
 /// How many lines of a file are read in a row.
-const BATCH_LINES: usize = 64;
+const BATCH_LINES: usize = 16;
 
 /// Replaces each folder by the traces in it: those of a run's nodes, or else its `.jsonl` files.
 pub(crate) fn files<'a>(paths: impl Iterator<Item = &'a PathBuf>) -> Result<Vec<PathBuf>> {
@@ -112,6 +112,9 @@ pub(crate) fn check(
         .skip(1)
         .find(|folder| files.iter().all(|file| file.starts_with(folder)));
     let name = |file: &Path| {
+        if file == "-" {
+            return "stdin".to_owned();
+        }
         shared
             .and_then(|folder| file.strip_prefix(folder).ok())
             .unwrap_or(file)

@@ -49,6 +49,7 @@ mod online;
 mod pages;
 mod problems;
 mod processes;
+mod raft_trace;
 mod records;
 mod released;
 mod replicas;

@@ -67,6 +67,21 @@ fn validate(value: &Value, schema: &Value, root: &Value, path: &str) -> Result<(
                 let mut options = rule.as_array().ok_or("anyOf is no list")?.iter();
                 options.any(|option| validate(value, option, root, path).is_ok())
             }
+            // Each part is conditional on fields with constant values.
+            "allOf" => {
+                for part in rule.as_array().ok_or("allOf is no list")? {
+                    let fields = part["if"]["properties"]
+                        .as_object()
+                        .ok_or("a part has no condition")?;
+                    if fields
+                        .iter()
+                        .all(|(name, field)| value[name] == field["const"])
+                    {
+                        validate(value, &part["then"], root, path)?;
+                    }
+                }
+                true
+            }
             "oneOf" => {
                 let options = rule.as_array().ok_or("oneOf is no list")?;
                 let tried = options

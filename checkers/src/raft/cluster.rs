@@ -1,7 +1,9 @@
 //! Follows one Raft cluster, and decides which suspicions are violations.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
+
+use strum::VariantArray;
 
 use super::event::{Action, Event, Evidence, Id, MessageType};
 use super::findings::{Cited, Frame, Milestone, NodeState, Violation};
@@ -23,7 +25,7 @@ pub(super) struct Cluster {
     pub names: Names,
     pub agreement: Agreement,
     /// The last events, each with its member and that one's state.
-    recent: VecDeque<(Evidence, usize, NodeState)>,
+    recent: VecDeque<(Evidence, usize, Box<NodeState>)>,
 }
 
 #[derive(Debug, Default)]
@@ -32,7 +34,7 @@ pub(super) struct Member {
     pub source: usize,
     pub node: Node,
     /// Its state before the recent events.
-    before: NodeState,
+    before: Box<NodeState>,
     /// The rules that it has broken. Each is reported once.
     broken: Vec<Rule>,
     /// What will count if the node turns out to trace the events that it lacked.
@@ -95,20 +97,32 @@ impl Member {
         ))
     }
 
+    /// Names a violation that would count if this node had traced what the others do.
+    pub fn doubt(&self, traced_by_any: TracedSet, waived: &BTreeSet<Rule>) -> Option<String> {
+        self.deferred.iter().filter(|(needs, finding)| traced_by_any.covers(*needs) && finding.rule().is_some_and(|rule| !waived.contains(&rule))).find_map(|(needs, finding)| {
+            let Finding::Violation(violation) = finding else { return None };
+            let missing = Traced::VARIANTS.iter().find(|kind| needs.has(**kind) && !self.node.traced.has(**kind))?;
+            let Cited { file, line, .. } = violation.evidence.last()?;
+            Some(format!("{file}:{line}: unlike other nodes, this one never traces {}. If it left none out, {}", <&str>::from(missing), violation.text))
+        })
+    }
+
     fn release(&mut self, output: &mut Output) {
         let traced = self.node.traced;
-        for (_, finding) in self
+        for (needs, finding) in self
             .deferred
             .extract_if(.., |(needs, _)| traced.covers(*needs))
         {
             match finding {
                 Finding::Violation(violation) if self.broken.contains(&violation.rule) => {}
+                Finding::Violation(_) if output.is_distrusted && needs.has(Traced::Boot) => {}
                 Finding::Violation(violation) => {
                     self.broken.push(violation.rule);
                     output.violated(violation);
                 }
                 Finding::Contradiction(text) => {
                     self.node.process.is_followed = false;
+                    output.is_distrusted |= output.counts.is_empty();
                     output.defect(text);
                 }
             }
@@ -152,6 +166,7 @@ impl Cluster {
                     .map(|milestone| (event.place.source, milestone)),
             );
         }
+        member.node.process.is_followed &= !output.is_distrusted;
         let step = Step {
             event: &event,
             node: &mut member.node,
@@ -161,8 +176,9 @@ impl Cluster {
             suspicions: Vec::new(),
         };
         let suspicions = step.take();
-        self.remember(event.clone(), place);
-        if !suspicions.is_empty() {
+        let suspect = (!suspicions.is_empty()).then(|| event.clone());
+        self.remember(event, place);
+        if let Some(event) = suspect {
             self.weigh(suspicions, &event, place, sources, output);
         }
     }
@@ -272,7 +288,7 @@ impl Cluster {
             node: self.names.of(node),
             ..state.clone()
         };
-        let frame = |(event, _, state): &(Evidence, usize, NodeState)| Frame {
+        let frame = |(event, _, state): &(Evidence, usize, Box<NodeState>)| Frame {
             event: cite(event),
             message: match &event.action {
                 Action::Send(message) => {
@@ -285,11 +301,12 @@ impl Cluster {
             },
             state: named(&event.node, state),
         };
-        let group = if event.group.0.is_empty() {
-            String::new()
-        } else {
-            format!("in group {}, ", event.group.0)
-        };
+        let group = String::from_iter(
+            event
+                .group
+                .iter()
+                .map(|group| format!("in group {}, ", group.0)),
+        );
         Violation {
             rule,
             text: format!(

@@ -70,7 +70,7 @@ pub(super) struct Write {
     pub id: Option<Id>,
     pub term: Option<u64>,
     pub vote: Option<Id>,
-    pub snapshot: Option<Entry>,
+    pub snapshot: Option<Box<Entry>>,
     pub truncate: Option<u64>,
     pub entries: Vec<Entry>,
     pub compact: Option<u64>,
@@ -115,7 +115,7 @@ impl Message {
 #[derive(Debug)]
 pub(super) enum Action {
     Boot {
-        recovered: Write,
+        recovered: Box<Write>,
         members: Option<Arc<Members>>,
         commit: u64,
         is_fresh: bool,
@@ -135,7 +135,7 @@ pub(super) enum Action {
         term: Option<u64>,
         hash: Option<ContentHash>,
     },
-    Restore(Entry),
+    Restore(Box<Entry>),
     Members(Arc<Members>),
     Read {
         id: Id,
@@ -159,7 +159,7 @@ pub(super) struct Place {
 #[derive(Debug)]
 pub(super) struct Event {
     pub node: Id,
-    pub group: Id,
+    pub group: Option<Id>,
     pub seq: Option<u64>,
     pub action: Action,
     /// It happened between these times, as far as they are known.

@@ -12,7 +12,9 @@ use super::event::{Action, Event, Evidence, Id, Message};
 use super::parse::Unreadable;
 
 /// How many sent messages are remembered, at best.
-const SENT_MAX: usize = 1 << 16;
+const SENT_MAX: usize = 1 << 13;
+/// By how many entries a node may get ahead of the others.
+const STRIDE: u64 = 4;
 
 /// A line, which keeps its number if it is no event.
 pub(super) type Line = Result<Evidence, (u64, Unreadable)>;
@@ -29,6 +31,10 @@ pub(super) struct Queue {
 pub(super) struct Merge {
     pub queues: Vec<Queue>,
     sent: Vec<u64>,
+    /// The source of the last line.
+    source: usize,
+    /// Its time, whether it came before its `send`, and its progress.
+    rank: (Option<u64>, bool, u64, u64),
 }
 
 fn fingerprint(from: &Id, to: &Id, message: &Message) -> u64 {
@@ -60,7 +66,17 @@ impl Merge {
         Merge {
             queues: (0..sources).map(|_| Queue::default()).collect(),
             sent: vec![0; SENT_MAX],
+            source: 0,
+            rank: Default::default(),
         }
+    }
+
+    fn awaits_send(&self, event: &Event) -> bool {
+        let Action::Receive(message) = &event.action else {
+            return false;
+        };
+        let wanted = fingerprint(&message.peer, &event.node, message);
+        self.sent[wanted as usize % SENT_MAX] != wanted
     }
 
     /// Returns the next line with the number of its source. Times count only if they are from one clock.
@@ -72,24 +88,24 @@ impl Merge {
             let Ok(event) = queue.lines.front()? else {
                 return Some(Default::default());
             };
-            let awaits_send = matches!(&event.action, Action::Receive(message) if {
-                let wanted = fingerprint(&message.peer, &event.node, message);
-                self.sent[wanted as usize % SENT_MAX] != wanted
-            });
             let (term, index) = progress_at(event, queue.progress);
             Some((
                 event.latest_ns.filter(|_| has_shared_clock),
-                awaits_send,
-                index,
+                self.awaits_send(event),
+                index / STRIDE,
                 term,
             ))
         };
-        let (_, source) = self
-            .queues
-            .iter()
-            .enumerate()
-            .filter_map(|(source, queue)| Some((rank(queue)?, source)))
-            .min()?;
+        // A node goes on for as long as its rank stays, which saves ranking the others.
+        if self.rank.1 || rank(self.queues.get(self.source)?) != Some(self.rank) {
+            (self.rank, self.source) = self
+                .queues
+                .iter()
+                .enumerate()
+                .filter_map(|(source, queue)| Some((rank(queue)?, source)))
+                .min()?;
+        }
+        let source = self.source;
         let queue = &mut self.queues[source];
         let line = queue.lines.pop_front()?;
         if let Ok(event) = &line {

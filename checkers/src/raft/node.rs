@@ -54,6 +54,8 @@ pub(super) struct Node {
     pub won_term: Option<u64>,
     /// The highest index that it has had reason to commit. It may have stored that.
     pub committable: u64,
+    /// The highest index that it has committed in any start.
+    pub committed: Mark,
     pub process: Process,
 }
 
@@ -131,7 +133,7 @@ pub(super) struct Heard {
 
 #[derive(Debug, Default)]
 pub(super) struct Leadership {
-    /// The end of its log at its election.
+    /// Its election, with its last index of an earlier term.
     pub elected: Mark,
     /// Whether it needed its own vote, besides others.
     pub counts_own_vote: bool,

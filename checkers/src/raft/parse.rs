@@ -2,14 +2,15 @@
 
 use std::fmt;
 use std::hash::{DefaultHasher, Hasher};
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use serde::de::{self, Visitor};
 use serde::{Deserialize, Deserializer};
-use smol_str::ToSmolStr;
 
 use super::event::{
-    Action, ContentHash, Entry, EntryId, Event, Id, Message, MessageType, Place, Role, Write,
+    Action, ContentHash, Entry, EntryId, Event, Evidence, Id, Message, MessageType, Place, Role,
+    Write,
 };
 use super::members::Members;
 
@@ -18,6 +19,9 @@ const VERSION: u64 = 1;
 pub const LINE_BYTES_MAX: usize = 16 << 20;
 /// Leaves room for arithmetic, and fits the numbers of a history.
 const NUMBER_MAX: u64 = 1 << 62;
+const FROM_ONE: &str =
+    "indexes begin at 1 (hint: leave out a dummy entry, or add 1 to every index)";
+const QUOTED_BYTES: usize = 36;
 const MESSAGE_CHARS_MAX: usize = 400;
 
 /// Why a line is no event.
@@ -46,21 +50,38 @@ enum Name {
     Serve,
 }
 
-/// Declares the fields of all events as one struct. Serde would buffer each line for a tagged enum.
+/// Declares the fields of all events as one struct, which is filled in place. Serde would buffer
+/// each line for a tagged enum, and copy a derived struct several times.
 macro_rules! fields {
     ($($name:ident: $type:ty,)*) => {
-        #[derive(Deserialize)]
-        #[serde(deny_unknown_fields)]
+        #[derive(Default)]
         struct Fields {
-            node: Id,
-            event: Name,
-            version: Option<u64>,
-            group: Option<Id>,
-            seq: Option<u64>,
-            time: Option<f64>,
-            at: Option<Id>,
-            note: Option<Box<str>>,
             $($name: Option<$type>,)*
+        }
+
+        #[derive(Deserialize)]
+        #[serde(field_identifier)]
+        #[expect(non_camel_case_types)]
+        enum Field {
+            $($name,)*
+        }
+
+        impl<'de> Visitor<'de> for &mut Fields {
+            type Value = ();
+
+            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str("an object")
+            }
+
+            fn visit_map<A: de::MapAccess<'de>>(self, mut object: A) -> Result<(), A::Error> {
+                while let Some(field) = object.next_key()? {
+                    match field {
+                        $(Field::$name if self.$name.is_none() => self.$name = object.next_value()?,
+                        Field::$name => return Err(de::Error::duplicate_field(stringify!($name))),)*
+                    }
+                }
+                Ok(())
+            }
         }
 
         impl Fields {
@@ -74,11 +95,19 @@ macro_rules! fields {
 }
 
 fields! {
+    node: Id,
+    event: Name,
+    version: u64,
+    group: Id,
+    seq: u64,
+    time: f64,
+    at: Id,
+    note: Box<str>,
     id: Id,
     role: Role,
     term: u64,
     vote: Id,
-    snapshot: Entry,
+    snapshot: Box<Entry>,
     truncate: u64,
     entries: Vec<Entry>,
     compact: u64,
@@ -96,7 +125,12 @@ fields! {
     read_index: bool,
 }
 
-pub(super) fn parse(line: &str, place: Place) -> Result<Event, Unreadable> {
+/// An observer's times replace the one in the line.
+pub(super) fn parse(
+    line: &str,
+    place: Place,
+    written_ns: Option<RangeInclusive<u64>>,
+) -> Result<Evidence, Unreadable> {
     if line.len() > LINE_BYTES_MAX {
         return Err(Unreadable::Malformed(format!(
             "it is longer than {} MiB (hint: list only the first and last entry of each term)",
@@ -106,32 +140,13 @@ pub(super) fn parse(line: &str, place: Place) -> Result<Event, Unreadable> {
     if !line.starts_with('{') {
         return Err(Unreadable::Malformed("it is no JSON object".to_owned()));
     }
-    let mut fields: Fields = serde_json::from_str(line).map_err(|error| explain(line, &error))?;
-    let action = check_version(fields.version)
-        .and_then(|()| fields.action())
-        .map_err(Unreadable::Malformed)?;
-    if let Some(field) = fields.leftover() {
-        return Err(Unreadable::Malformed(format!(
-            "the field `{field}` does not belong to this event"
-        )));
-    }
-    let time_ns = fields.time.map(|seconds| (seconds * 1e9).round() as u64);
-    if time_ns == Some(u64::MAX) {
-        return Err(Unreadable::Malformed(
-            "`time` is too large (hint: it counts seconds)".to_owned(),
-        ));
-    }
-    Ok(Event {
-        node: fields.node,
-        group: fields.group.unwrap_or_default(),
-        seq: fields.seq,
-        action,
-        earliest_ns: time_ns,
-        latest_ns: time_ns,
-        location: fields.at,
-        note: fields.note,
-        place,
-    })
+    let (mut fields, mut json) = (Fields::default(), serde_json::Deserializer::from_str(line));
+    json.deserialize_map(&mut fields)
+        .and_then(|()| json.end())
+        .map_err(|error| explain(line, &error))?;
+    fields
+        .event(place, written_ns)
+        .map_err(Unreadable::Malformed)
 }
 
 fn check_version(version: Option<u64>) -> Result<(), String> {
@@ -158,7 +173,15 @@ fn explain(line: &str, error: &serde_json::Error) -> Unreadable {
     let why = check_version(version)
         .err()
         .unwrap_or_else(|| error.to_string().replace(" at line 1 column", " at column"));
-    Unreadable::Malformed(why.chars().take(MESSAGE_CHARS_MAX).collect())
+    // Serde names no field, so the text before the column is quoted.
+    let end = line.floor_char_boundary(error.column());
+    let near = &line[line.floor_char_boundary(end.saturating_sub(QUOTED_BYTES))..end];
+    let hint = if near.ends_with("-1") {
+        " (hint: the index and term of no entry are 0)"
+    } else {
+        ""
+    };
+    Unreadable::Malformed(format!("{why:.MESSAGE_CHARS_MAX$}, after `{near}`{hint}"))
 }
 
 fn required<T>(field: &mut Option<T>, name: &str) -> Result<T, String> {
@@ -168,12 +191,42 @@ fn required<T>(field: &mut Option<T>, name: &str) -> Result<T, String> {
 }
 
 impl Fields {
+    fn event(
+        &mut self,
+        place: Place,
+        written_ns: Option<RangeInclusive<u64>>,
+    ) -> Result<Evidence, String> {
+        check_version(self.version.take())?;
+        let time_ns = self
+            .time
+            .take()
+            .map(|seconds| (seconds * 1e9).round() as u64);
+        if time_ns == Some(u64::MAX) {
+            return Err("`time` is too large (hint: it counts seconds)".to_owned());
+        }
+        let (earliest_ns, latest_ns) = written_ns.map(RangeInclusive::into_inner).unzip();
+        let event = Arc::new(Event {
+            node: required(&mut self.node, "node")?,
+            action: self.action()?,
+            group: self.group.take(),
+            seq: self.seq.take(),
+            earliest_ns: earliest_ns.or(time_ns),
+            latest_ns: latest_ns.or(time_ns),
+            location: self.at.take(),
+            note: self.note.take(),
+            place,
+        });
+        self.leftover().map_or(Ok(event), |field| {
+            Err(format!("the field `{field}` does not belong to this event"))
+        })
+    }
+
     fn action(&mut self) -> Result<Action, String> {
         let entries = self
             .entries
             .iter()
             .flatten()
-            .chain(&self.snapshot)
+            .chain(self.snapshot.as_deref())
             .chain(&self.last)
             .chain(&self.previous);
         let numbers = [
@@ -192,9 +245,9 @@ impl Fields {
         {
             return Err("a number is above 2^62".to_owned());
         }
-        Ok(match self.event {
+        Ok(match required(&mut self.event, "event")? {
             Name::Boot => Action::Boot {
-                recovered: self.state()?,
+                recovered: self.state()?.into(),
                 members: self.members.take(),
                 commit: self.commit.take().unwrap_or(0),
                 is_fresh: self.fresh.take().unwrap_or(false),
@@ -214,6 +267,7 @@ impl Fields {
             Name::Send => Action::Send(self.message()?),
             Name::Receive => Action::Receive(self.message()?),
             Name::Commit => Action::Commit(required(&mut self.index, "index")?),
+            Name::Apply if self.index == Some(0) => return Err(FROM_ONE.to_owned()),
             Name::Apply if self.term.is_none() && self.hash.is_none() => {
                 return Err("`apply` needs `term` or `hash`".to_owned());
             }
@@ -255,10 +309,7 @@ impl Fields {
     fn entries(&mut self) -> Result<Vec<Entry>, String> {
         let entries = self.entries.take().unwrap_or_default();
         if entries.first().is_some_and(|first| first.index == 0) {
-            return Err(
-                "indexes begin at 1 (hint: leave out a dummy entry, or add 1 to every index)"
-                    .to_owned(),
-            );
+            return Err(FROM_ONE.to_owned());
         }
         match entries.is_sorted_by(|entry, next| entry.index < next.index) {
             true => Ok(entries),
@@ -323,11 +374,11 @@ impl<T> Visitor<'_> for Scalar<T> {
     }
 
     fn visit_u64<E: de::Error>(self, number: u64) -> Result<T, E> {
-        Ok(self.0(&number.to_smolstr()))
+        Ok(self.0(itoa::Buffer::new().format(number)))
     }
 
     fn visit_i64<E: de::Error>(self, number: i64) -> Result<T, E> {
-        Ok(self.0(&number.to_smolstr()))
+        Ok(self.0(itoa::Buffer::new().format(number)))
     }
 }
 

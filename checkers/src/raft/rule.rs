@@ -57,11 +57,11 @@ rules! {
         "one vote per term";
     DurableVote: Safeguard, "Raft figure 2", [Boot Ballot Synced SendVoteReply],
         "term and vote are synced before they count";
-    DurableCandidacy: Safeguard, "thesis §3.8", [Boot Entries SendVote],
+    DurableCandidacy: Safeguard, "thesis §3.8", [Boot Entries SendVote Synced],
         "a candidate advertises only a term and a log that are synced";
     UpToDateVote: Safeguard, "Raft §5.4.1", [Boot Entries ReceiveVote SendVoteReply],
         "a vote goes only to a log that is up to date";
-    ElectionQuorum: Safeguard, "Raft §5.2", [Boot Role Members ReceiveVoteReply],
+    ElectionQuorum: Safeguard, "Raft §5.2", [Boot Role Write Members ReceiveVoteReply],
         "a leader has the votes of a quorum";
     OnlyLeaderAppends: Safeguard, "Raft §5.3", [Boot Role Entries ReceiveAppend],
         "entries come only from the log of the leader of their term";
@@ -97,9 +97,9 @@ rules! {
         "only entries that a synced snapshot covers are compacted";
     OneChangeAtATime: Safeguard, "thesis §4.1", [Boot Role Commit Change],
         "a change of members waits until the last one is committed";
-    ChangeAfterOwnCommit: Safeguard, "thesis §4.1, as corrected in 2015", [Boot Role Commit Change],
+    ChangeAfterOwnCommit: Safeguard, "thesis §4.1, as corrected in 2015", [Boot Role Commit Configuration],
         "a leader commits in its term before it changes the members";
-    QuorumsOverlap: Safeguard, "Raft §6", [Boot Role Change],
+    QuorumsOverlap: Safeguard, "Raft §6", [Boot Role Configuration],
         "old and new quorums overlap";
     ReadIndex: Safeguard, "thesis §6.4", [Boot Role ReadIndex ServeRead],
         "a read waits for a quorum and for the commit index";

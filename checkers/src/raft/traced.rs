@@ -3,7 +3,7 @@
 use super::event::{Action, MessageType, Write};
 
 /// A kind of event, as finely as an implementation might leave it out.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
 pub(super) enum Traced {
     #[strum(to_string = "`boot`")]
     Boot,
@@ -11,6 +11,8 @@ pub(super) enum Traced {
     Restart,
     #[strum(to_string = "`role`")]
     Role,
+    #[strum(to_string = "`write`")]
+    Write,
     #[strum(to_string = "`write` with `term`")]
     Ballot,
     #[strum(to_string = "`write` with `entries`")]
@@ -19,8 +21,10 @@ pub(super) enum Traced {
     Snapshot,
     #[strum(to_string = "`write` with `compact`")]
     Compact,
-    #[strum(to_string = "an entry with `members`")]
+    #[strum(to_string = "an entry with `members` or `change`")]
     Change,
+    #[strum(to_string = "an entry with `members`")]
+    Configuration,
     #[strum(to_string = "`members`")]
     Members,
     #[strum(to_string = "the event `members`")]
@@ -98,6 +102,7 @@ impl TracedSet {
             }
             Action::Write(write) => {
                 self.note_state(write);
+                self.add_if(true, Traced::Write);
                 self.add_if(write.snapshot.is_some(), Traced::Snapshot);
                 self.add_if(write.compact.is_some(), Traced::Compact);
                 self.add_if(
@@ -106,6 +111,10 @@ impl TracedSet {
                         .iter()
                         .any(|entry| entry.change || entry.members.is_some()),
                     Traced::Change,
+                );
+                self.add_if(
+                    write.entries.iter().any(|entry| entry.members.is_some()),
+                    Traced::Configuration,
                 );
                 return self.add_if(!write.entries.is_empty(), Traced::Entries);
             }
@@ -151,7 +160,7 @@ impl TracedSet {
             state
                 .entries
                 .iter()
-                .chain(&state.snapshot)
+                .chain(state.snapshot.as_deref())
                 .any(|entry| entry.members.is_some()),
             Traced::Members,
         );

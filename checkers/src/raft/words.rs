@@ -90,6 +90,7 @@ impl Names {
         let deeds = [
             write
                 .truncate
+                .filter(|index| write.entries.last().is_none_or(|last| last.index >= *index))
                 .map(|index| format!("removes its entries from index {index} on")),
             (!parts.is_empty()).then(|| format!("writes {}", listed(&parts))),
             write

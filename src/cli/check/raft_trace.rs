@@ -7,10 +7,12 @@ use basics::{Context, Error, Named, Result};
 use checkers::raft::{Changes, Rule, Settings};
 use checkers::results::Report;
 use clap::Args;
+use faults::kinds::Kind;
 use serde_json::json;
+use strum::VariantArray;
 
 use super::CheckArgs;
-use crate::cli::{complain, print_json, print_verdict};
+use crate::cli::{complain, print_json, print_verdict, remark};
 use crate::exit::Exit;
 use crate::import::raft_trace;
 use crate::judge::checks::raft::{Rulings, located};
@@ -44,6 +46,10 @@ pub struct RaftTraceArgs {
 /// A run's folder brings the settings of its definition.
 fn settings(args: &CheckArgs) -> Result<Settings> {
     let plan = Plan::read(&args.file.join("plan.toml")).ok();
+    let destroys = |kind: &Kind| kind.loses_synced_data() || kind.empties_nodes();
+    let may_lose_data = plan
+        .as_ref()
+        .is_some_and(|plan| plan.faults.kinds.keys().any(destroys));
     let declared = plan
         .and_then(|plan| plan.system.definition().ok()?.raft.clone())
         .unwrap_or_default();
@@ -60,6 +66,16 @@ fn settings(args: &CheckArgs) -> Result<Settings> {
         .map(|name| Rule::parse("rule", name))
         .chain(declared.waive.into_iter().map(Ok))
         .collect::<Result<_>>()?;
+    if may_lose_data {
+        remark(
+            "this run may have destroyed data, so the rules of recovery are waived; `check` without --raft-trace knows when it did".to_owned(),
+        );
+        settings.waive.extend(
+            Rule::VARIANTS
+                .iter()
+                .filter(|rule| rule.rests_on_own_disk()),
+        );
+    }
     settings.shared_clock = typed.shared_clock;
     Ok(settings)
 }
@@ -78,12 +94,15 @@ pub(super) fn check(args: &CheckArgs) -> Result<Exit> {
     }
     let (broken, trace) = raft_trace::check(&files, &settings(args)?)?;
     let rulings = Rulings::new(broken, &[]);
-    let report = Report::new(
-        0,
-        0,
-        vec![rulings.check(std::slice::from_ref(&trace))],
-        None,
-    );
+    let mut check = rulings.check(std::slice::from_ref(&trace));
+    if rulings
+        .blamed
+        .first()
+        .is_some_and(|first| first.rule.is_harm() || first.rule.rests_on_own_disk())
+    {
+        check = check.with_hint("if these lines are from different tests, give each test a `group`, and delete the file before each run");
+    }
+    let report = Report::new(0, 0, vec![check], None);
     match args.output.json {
         true => print_json(&json!({
             "verdict": report.verdict,

@@ -1,5 +1,7 @@
 //! Judges the rules that the nodes' Raft traces broke.
 
+use std::collections::BTreeSet;
+
 use checkers::Verdict;
 use checkers::raft::{Cited, Rule, Violation};
 use checkers::results::{Check, Concern};
@@ -46,7 +48,7 @@ impl Rulings {
     }
 
     pub fn new(mut broken: Vec<BrokenRule>, faults: &[FaultSpan]) -> Self {
-        broken.sort_by_key(|broken| broken.violation.position);
+        broken.sort_by_key(|broken| (broken.violation.position, broken.violation.rule.is_harm()));
         let mut rulings = Rulings::default();
         // Raft promises nothing once synced data is gone. The clients' checks still judge the outcome.
         let mut harmed_by = None;
@@ -90,7 +92,20 @@ impl Rulings {
             Check::unknown(NAME, "the trace has the events of no rule")
                 .with_hint("begin with `role` and `apply`")
         } else {
-            Check::valid(NAME)
+            let mut check = Check::valid(NAME);
+            let broken = self.tolerated.iter().map(|(violation, _)| violation.rule);
+            let waived = BTreeSet::from_iter(broken.filter(|rule| {
+                traces
+                    .iter()
+                    .any(|trace| trace.summary.waived.contains(rule))
+            }));
+            check.reason = (!waived.is_empty()).then(|| {
+                format!(
+                    "waived rules were broken: {}",
+                    names(&Vec::from_iter(waived))
+                )
+            });
+            check
         };
         let mut others: IndexMap<(Rule, &str), &str> = IndexMap::new();
         let later = self
@@ -147,9 +162,12 @@ fn explanation<'a>(violation: &Violation, faults: &'a [FaultSpan]) -> Option<&'a
         .rfind(|fault| fault.effective != Some(false) && terms::explains(fault, &breach))
 }
 
+fn names(rules: &[Rule]) -> String {
+    Vec::from_iter(rules.iter().map(Rule::to_string)).join(", ")
+}
+
 /// Says which rules were checked, and which events would enable the others.
 fn coverage(RaftTrace { group, summary }: &RaftTrace) -> Vec<String> {
-    let names = |rules: &[Rule]| Vec::from_iter(rules.iter().map(Rule::to_string)).join(", ");
     let group = String::from_iter(group.iter().map(|group| format!(" in group {group}")));
     let mut lines = vec![format!(
         "{} of {}{group}",
@@ -162,17 +180,19 @@ fn coverage(RaftTrace { group, summary }: &RaftTrace) -> Vec<String> {
     for (label, rules) in [("checked", &summary.checked), ("waived", &summary.waived)] {
         lines.extend((!rules.is_empty()).then(|| format!("{label}: {}", names(rules))));
     }
-    let mut by_needs: IndexMap<&[String], Vec<Rule>> = IndexMap::new();
+    // Only the next event to add is named, so that a first trace gets no wall of text.
+    let mut by_need: IndexMap<&str, Vec<Rule>> = IndexMap::new();
     for unchecked in &summary.unchecked {
-        by_needs
-            .entry(&unchecked.needs)
+        by_need
+            .entry(unchecked.needs.first().map_or("", |need| need))
             .or_default()
             .push(unchecked.rule);
     }
-    by_needs.sort_by_cached_key(|needs, _| needs.len());
-    lines.extend(by_needs.iter().map(|(needs, rules)| {
-        format!("not checked: {} (needs {})", names(rules), needs.join(", "))
-    }));
+    lines.extend(
+        by_need
+            .iter()
+            .map(|(need, rules)| format!("not checked without {need}: {}", names(rules))),
+    );
     lines.extend(summary.remarks.clone());
     lines
 }

@@ -58,10 +58,12 @@ pub(super) fn of_trace(scene: &Scene<'_>) -> Vec<Finding> {
             at_ns: cited.time_ns.unwrap_or(0),
             text: raft::located(cited),
         });
-        let place = violation
-            .evidence
-            .last()
-            .map(|cited| format!(" Its last event is line {} of {}.", cited.line, cited.file));
+        let place = violation.evidence.last().map(|cited| {
+            format!(
+                " The last event above is line {} of {}.",
+                cited.line, cited.file
+            )
+        });
         let finding = Finding::at(
             scene,
             SymptomKind::BrokenInvariant,

@@ -197,8 +197,16 @@ impl Step<'_> {
             term,
             event: self.event.clone(),
         });
-        let other = (differ(first.hash, hash) || differ(first.term, term))
-            .then(|| (first.event.clone(), differ(first.term, term)));
+        let other = (differ(first.hash, hash) || differ(first.term, term)).then(|| {
+            let flaw = match differ(first.term, term) {
+                false => "with another hash",
+                true if hash.is_some() && hash == first.hash => {
+                    "with the same hash (is `term` that of the entry?)"
+                }
+                true => "",
+            };
+            (first.event.clone(), flaw)
+        });
         if applied.len() > ENTRIES_MAX
             && applied
                 .pop_first()
@@ -206,7 +214,7 @@ impl Step<'_> {
         {
             self.agreement.uncompared += 1;
         }
-        self.suspect(other.map(|(other, terms_differ)| {
+        self.suspect(other.map(|(other, flaw)| {
             let deed = match self.is_self(&other.node) {
                 true => format!("applied two different entries at index {index}"),
                 false => format!(
@@ -216,11 +224,7 @@ impl Step<'_> {
             };
             Suspicion::of(Rule::StateMachineSafety, deed)
                 .citing([&other])
-                .but(if terms_differ {
-                    ""
-                } else {
-                    "with another hash"
-                })
+                .but(flaw)
         }));
         if let Some(term) = term {
             self.compare_committed(EntryId { term, index });

@@ -4,7 +4,7 @@
 //! traced late, even after a change of role or members.
 
 use super::{Step, Suspicion};
-use crate::raft::event::{Id, Message, MessageType};
+use crate::raft::event::{Action, EntryId, Id, Message, MessageType};
 use crate::raft::node::{Heard, Leadership};
 use crate::raft::rule::Rule;
 use crate::raft::traced::Traced::{Boot, Entries, ReceiveAck, Synced};
@@ -134,6 +134,7 @@ impl Step<'_> {
             self.compare_commit(before + 1, index);
         }
         self.node.process.commit.raise(index, self.event);
+        self.node.committed.raise(index, self.event);
         self.node.committable = self.node.committable.max(index);
     }
 
@@ -190,6 +191,21 @@ impl Step<'_> {
         ))
     }
 
+    fn mismatch_with_last_request(&self, heard: &Heard, index: u64) -> Option<(EntryId, EntryId)> {
+        let Action::Receive(request) = &heard.request.as_ref()?.action else {
+            return None;
+        };
+        self.mismatch(
+            heard,
+            request
+                .named_entries()
+                .last()?
+                .index
+                .min(index)
+                .max(request.anchor?.index),
+        )
+    }
+
     /// Figure 2: a follower commits up to the leader's commit index, and no further than the last new entry.
     fn commit_without_word(&self, index: u64) -> Option<Suspicion> {
         let (process, nothing) = (&self.node.process, Heard::default());
@@ -202,6 +218,18 @@ impl Step<'_> {
             )
             .citing(&process.role_term.event)
             .citing(&heard.commit.event)
+        } else if let Some((own, theirs)) = self.mismatch_with_last_request(heard, index) {
+            Suspicion::of(
+                Rule::ConsistencyCheck,
+                "committed by a request that contradicts its log",
+            )
+            .needing(&[Boot, Entries])
+            .citing(&process.last_log_write)
+            .citing(&heard.request)
+            .but(format!(
+                "it has {own}, where the leader has term {}",
+                theirs.term
+            ))
         } else if own.is_none() && heard.log.last().index >= index {
             // It has received the entry, and may only trace its write late.
             return None;

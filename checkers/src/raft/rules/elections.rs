@@ -5,7 +5,7 @@ use crate::raft::event::{Id, Message, Role, Write};
 use crate::raft::log::TERMS_MAX;
 use crate::raft::node::{Leadership, Mark, Request, of_term};
 use crate::raft::rule::Rule;
-use crate::raft::traced::Traced::{Ballot, Boot, Entries, Synced};
+use crate::raft::traced::Traced::{self, Ballot, Boot, Synced};
 
 impl Step<'_> {
     pub(super) fn take_role(&mut self, role: Role, term: u64) {
@@ -30,8 +30,16 @@ impl Step<'_> {
         let is_alone = self
             .members()
             .is_none_or(|(members, _)| members.is_quorum(|voter| self.is_self(voter)));
+        let inherited = self
+            .node
+            .disk
+            .written
+            .log
+            .spans()
+            .iter()
+            .rfind(|span| span.term < term);
         *of_term(&mut self.node.process.leaderships, term, RECENT_TERMS_MAX) = Leadership {
-            elected: Mark::new(self.node.disk.written.log.last().index, self.event),
+            elected: Mark::new(inherited.map_or(0, |span| span.last), self.event),
             counts_own_vote: needs_own_vote && !is_alone,
             ..Leadership::default()
         };
@@ -228,7 +236,7 @@ impl Step<'_> {
                 .but(format!("the {what} is not synced")),
             // `boot` tells the term, and some write shows that writes are traced.
             false => suspicion
-                .needing(&[Boot, Ballot, Entries])
+                .needing(&[Boot, Ballot, Traced::Write])
                 .but(format!("it has not written the {what}")),
         }
     }
@@ -250,7 +258,9 @@ impl Step<'_> {
             true => suspicion
                 .also_needing(Synced)
                 .but(format!("its synced log ends at {}", disk.synced.log.last())),
-            false => suspicion.but(format!("its log ends at {}", disk.written.log.last())),
+            false => suspicion
+                .needing(&[Boot, Traced::Write])
+                .but(format!("its log ends at {}", disk.written.log.last())),
         })
     }
 

@@ -58,9 +58,9 @@ impl Step<'_> {
             _ if is_untold || self.node.process.tells_members => {
                 suspicion.also_needing(Traced::MembersEvent)
             }
-            Changes::OnAppend => suspicion.also_needing(Traced::Entries),
+            Changes::OnAppend => suspicion.also_needing(Traced::Write),
             Changes::OnApply => suspicion
-                .also_needing(Traced::Entries)
+                .also_needing(Traced::Write)
                 .also_needing(Traced::Apply),
         };
         match counted
@@ -86,7 +86,7 @@ impl Step<'_> {
         for members in write
             .entries
             .iter()
-            .chain(&write.snapshot)
+            .chain(write.snapshot.as_deref())
             .flat_map(|entry| &entry.members)
         {
             self.agreement.note_members(members);

@@ -50,7 +50,7 @@ impl Step<'_> {
             at_leader: process
                 .leading()
                 .filter(|_| uses_read_index)
-                .map(|_| (process.term.value, process.commit.clone())),
+                .map(|_| (process.term.value, self.node.committed.clone())),
         };
         if process.reads.len() >= READS_MAX {
             process.reads.retain(|_, read| {

@@ -348,7 +348,11 @@ impl Step<'_> {
             }));
         }
         self.suspect(self.unsynced_term(Rule::DurableVote, reply.term, "acknowledged entries"));
-        if !self.node.process.has_left(reply.term) {
+        // What a leader's snapshot covers is committed, so no quorum rests on this reply.
+        let offered = self.newest_leader().and_then(|heard| heard.snapshot);
+        if !self.node.process.has_left(reply.term)
+            && offered.is_none_or(|snapshot| snapshot.index < reply.matched)
+        {
             self.suspect(self.unmatched_ack(reply));
             self.suspect(self.unsynced_ack(reply.matched));
         }

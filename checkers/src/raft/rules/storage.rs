@@ -39,7 +39,7 @@ impl Step<'_> {
                 .lost_ballot(recovered)
                 .or_else(|| self.lost_entries(&state))
                 .filter(|_| was_followed);
-            self.suspect(loss.or_else(|| fallen_term(&self.node.voted_term, recovered.term?)));
+            self.suspect(loss.or_else(|| self.forgotten_vote(recovered)));
         }
         // A node that has lost its data is a new one. Its next mistakes would only repeat the finding.
         if is_fresh || !self.suspicions.is_empty() {
@@ -87,7 +87,21 @@ impl Step<'_> {
         Some(Suspicion::of(Rule::RecoverSynced, deed).citing(evidence))
     }
 
-    /// Thesis §3.8: so do the entries.
+    /// A vote that was sent had to be on disk, even if syncs are not traced.
+    fn forgotten_vote(&self, recovered: &Write) -> Option<Suspicion> {
+        let (voted, term) = (&self.node.voted_term, recovered.term?);
+        if voted.event.is_some() && voted.value == term && recovered.vote.is_none() {
+            let deed = format!("forgot in a restart that it had voted in term {term}");
+            return Some(
+                Suspicion::of(Rule::OneVotePerTerm, deed)
+                    .citing(&voted.event)
+                    .but("without that vote"),
+            );
+        }
+        fallen_term(voted, term)
+    }
+
+    /// Thesis §3.8: the entries survive too.
     fn lost_entries(&self, recovered: &Stored) -> Option<Suspicion> {
         let (last, evidence) = self.node.disk.promises.log.as_ref()?;
         let entry = self.node.disk.synced.log.get(*last)?;
@@ -105,7 +119,7 @@ impl Step<'_> {
     fn log_beside_snapshot(&self, recovered: &Write) -> Option<Suspicion> {
         let snapshot = recovered
             .snapshot
-            .as_ref()
+            .as_deref()
             .map_or_else(EntryId::default, Entry::id);
         let first = recovered.entries.first()?;
         let conflicts = |entry: &&Entry| {

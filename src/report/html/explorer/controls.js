@@ -120,7 +120,7 @@ const KEYS = {
 
 function onKey(event) {
   const fields = 'select, textarea, [type=search]';
-  const isTaken = event.target.matches(event.key.startsWith('Arrow') ? `${fields}, .scroll` : fields);
+  const isTaken = event.target.matches(event.key.startsWith('Arrow') ? `${fields}, .scroll, [type=radio]` : fields);
   if (isTaken || event.ctrlKey || event.metaKey || event.altKey || !KEYS[event.key]) return;
   event.preventDefault();
   KEYS[event.key]();

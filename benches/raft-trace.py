@@ -1,0 +1,131 @@
+#!/usr/bin/env python3
+"""Measures the check `raft`: its speed, what tracing costs a run, and how much sooner bugs are found."""
+
+import argparse
+import json
+import os
+import shutil
+import statistics
+import subprocess
+import tempfile
+import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+Json = dict[str, Any]
+NODES = ["n1", "n2", "n3"]
+
+
+def events(entries: int) -> Iterator[tuple[str, str]]:
+    """Yields what three nodes trace if each entry is replicated on its own."""
+    for node in NODES:
+        yield node, f'"boot","term":1,"vote":"n1","members":{{"voters":{json.dumps(NODES)}}}'
+    yield "n1", '"receive","kind":"vote_reply","peer":"n2","term":1,"granted":true'
+    yield "n1", '"role","role":"leader","term":1'
+    for index in range(1, entries + 1):
+        entry, previous = (f'"index":{at},"term":1' for at in (index, index - 1))
+        append = f'"kind":"append","term":1,"previous":{{{previous}}},"entries":[{{{entry}}}],"commit":{index - 1}'
+        reply = f'"kind":"append_reply","term":1,"matched":{index}'
+        store = [f'"write","entries":[{{{entry},"hash":{index}}}]', '"synced"']
+        yield from (("n1", event) for event in store)
+        for node in NODES[1:]:
+            yield "n1", f'"send","peer":"{node}",{append}'
+            yield from ((node, event) for event in [f'"receive","peer":"n1",{append}', *store])
+            yield node, f'"send","peer":"n1",{reply}'
+            yield "n1", f'"receive","peer":"{node}",{reply}'
+        for node in NODES if index > 1 else []:
+            yield node, f'"commit","index":{index - 1}'
+            yield node, f'"apply",{previous},"hash":{index - 1}'
+
+
+def speed(arguments: argparse.Namespace) -> None:
+    for entries in (150_000, 600_000):
+        with tempfile.TemporaryDirectory() as folder:
+            files = {node: Path(folder, f"{node}.jsonl").open("w") for node in NODES}  # noqa: SIM115
+            counts = dict.fromkeys(NODES, 0)
+            for node, event in events(entries):
+                counts[node] += 1
+                files[node].write(f'{{"node":"{node}","seq":{counts[node]},"event":{event}}}\n')
+            for file in files.values():
+                file.close()
+            trials = []
+            for _ in range(3):
+                began = time.monotonic()
+                command = [arguments.whitewater, "check", "--raft-trace", folder]
+                _, status, usage = os.wait4(subprocess.Popen(command, stdout=subprocess.DEVNULL).pid, 0)
+                if status != 0:
+                    raise SystemExit("the trace was not valid")
+                trials.append((time.monotonic() - began, usage.ru_maxrss >> 10))
+            (seconds, memory), count = min(trials), sum(counts.values())
+            print(f"{entries} entries, {count} events: {count / seconds:,.0f} a second, {memory} MiB")
+
+
+def ask(arguments: argparse.Namespace, command: str, subject: str, trace: str, *more: str | Path) -> Json:
+    """A subject is a definition, or a bug of raft-kv. Further options may follow it."""
+    name, *options = subject.split()
+    system = ["--system" if name == "raft-kv" or "/" in name else "--bug", name, *options]
+    words = [arguments.whitewater, command, *system, "--system-option", f"trace={trace}", "--json", "--quiet", *more]
+    answer: Json = json.loads(subprocess.run(words, capture_output=True, check=False).stdout)
+    if "error" in answer:
+        raise SystemExit(f"{subject}: {answer['error']}")
+    return answer
+
+
+def cost(arguments: argparse.Namespace) -> None:
+    for subject in arguments.subjects:
+        counts: dict[str, list[int]] = {"off": [], "on": []}
+        for trace in list(counts) * 3:
+            with tempfile.TemporaryDirectory() as store:
+                verdict = ask(arguments, "run", subject, trace, "--faults=none", "--time=4s", "--store", store)
+            if verdict["verdict"] != "valid":
+                raise SystemExit(f"{subject}: {verdict['reason']}")
+            counts[trace].append(verdict["operations"])
+        plain, traced = map(statistics.median, counts.values())
+        print(f"{subject}: {counts}, {1 - traced / plain:.0%} fewer operations", flush=True)
+
+
+def find(arguments: argparse.Namespace, subject: str, trace: str) -> Json:
+    """Gives the subject to a blind campaign, unless its result is stored. A miss counts as the whole time."""
+    name = subject.split()[0]
+    store = arguments.out / f"{Path(name).parent.name or name}-{trace}"
+    stored = store / "result.json"
+    if not stored.exists():
+        shutil.rmtree(store, ignore_errors=True)
+        began = time.time()
+        options = f"--time={arguments.seconds}s --seed=54 --rate=200 --jobs=1 --fail-fast --replays=0"
+        runs = ask(arguments, "campaign", subject, trace, *options.split(), "--store", store)["runs"]
+        result = {"seconds": arguments.seconds, "name": "missed"}
+        for run in [run for run in runs if run["verdict"] == "invalid"][:1]:
+            file = Path(run["folder"], "verdict.json")
+            diagnosis = json.loads(file.read_text())["diagnosis"]
+            found = diagnosis["invariant"]["name"] if diagnosis["invariant"] else diagnosis["symptom"]["kind"]
+            result = {"seconds": round(file.stat().st_mtime - began, 1), "name": found, "reason": run["reason"]}
+        stored.write_text(json.dumps(result))
+    return dict(json.loads(stored.read_text()))
+
+
+def finds(arguments: argparse.Namespace) -> None:
+    trials = [(subject, trace) for subject in arguments.subjects for trace in ("off", "on")]
+    with ThreadPoolExecutor(arguments.jobs) as pool:
+        results = list(pool.map(lambda trial: find(arguments, *trial), trials))
+    plain, traced = results[::2], results[1::2]
+    for subject, *both in zip(arguments.subjects, plain, traced, strict=True):
+        print(subject, *(f"{result['seconds']} s, {result['name']}" for result in both), sep=" | ")
+    for label, half in [("without a trace", plain), ("with it", traced)]:
+        count = sum(result["name"] != "missed" for result in half)
+        print(f"{label}: found {count} of {len(half)}, median {statistics.median(row['seconds'] for row in half)} s")
+
+
+if __name__ == "__main__":
+    steps = {"speed": speed, "cost": cost, "finds": finds}
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("step", choices=steps)
+    parser.add_argument("subjects", nargs="*", default=["raft-kv"], help="definitions, or bugs of raft-kv")
+    parser.add_argument("--whitewater", default="whitewater")
+    parser.add_argument("--out", type=Path, default=Path("target/raft-trace"), help="`finds` resumes from here")
+    parser.add_argument("--seconds", type=int, default=120, help="of each campaign")
+    parser.add_argument("--jobs", type=int, default=8, help="campaigns at once")
+    parsed = parser.parse_args()
+    steps[parsed.step](parsed)
