@@ -16,6 +16,23 @@ from typing import Any
 
 Json = dict[str, Any]
 NODES = ["n1", "n2", "n3"]
+# raft-kv's bugs in Raft's safety, by the options that a user who suspects their kind would give.
+# Its other bugs are in liveness, sessions, transactions and reported positions.
+ZOO = {
+    "": """forget-vote forget-term vote-without-log-check vote-log-length-only count-vote-twice ack-before-commit
+        apply-before-commit commit-past-match no-prev-term-check truncate-always keep-conflict duplicate-append
+        match-from-reply-order heartbeat-counts-as-match deposed-leader-appends snapshot-without-term
+        install-rolls-back skip-after-snapshot stale-read follower-read read-before-noop read-before-apply""",
+    "--workload kv": "quorum-minus-one commit-old-term replay-after-snapshot",
+    "--workload set": "snapshot-before-apply",
+    "--system-option reads=lease": "vote-while-led lease-too-long lease-survives-pause",
+    "--system-option reads=lease --profile clock": "lease-by-wall-clock",
+    "--system-option reads=lease --faults kill,partition,member-change": "lease-counts-learners",
+    "--profile disk": "skip-fsync fsync-after-reply ignore-fsync-error rename-without-dir-sync torn-accepted",
+    "--faults kill,partition,bit-flip": "ignore-crc truncate-on-bad-crc",
+    "--faults kill,partition,member-change": """non-voter-counted change-without-noop overlapping-changes
+        removed-leader-counts-itself""",
+}
 
 
 def events(entries: int) -> Iterator[tuple[str, str]]:
@@ -74,7 +91,7 @@ def ask(arguments: argparse.Namespace, command: str, subject: str, trace: str, *
 
 
 def cost(arguments: argparse.Namespace) -> None:
-    for subject in arguments.subjects:
+    for subject in arguments.subjects or ["raft-kv"]:
         counts: dict[str, list[int]] = {"off": [], "on": []}
         for trace in list(counts) * 3:
             with tempfile.TemporaryDirectory() as store:
@@ -107,11 +124,12 @@ def find(arguments: argparse.Namespace, subject: str, trace: str) -> Json:
 
 
 def finds(arguments: argparse.Namespace) -> None:
-    trials = [(subject, trace) for subject in arguments.subjects for trace in ("off", "on")]
+    subjects = arguments.subjects or [f"{bug} {options}" for options, bugs in ZOO.items() for bug in bugs.split()]
+    trials = [(subject, trace) for subject in subjects for trace in ("off", "on")]
     with ThreadPoolExecutor(arguments.jobs) as pool:
         results = list(pool.map(lambda trial: find(arguments, *trial), trials))
     plain, traced = results[::2], results[1::2]
-    for subject, *both in zip(arguments.subjects, plain, traced, strict=True):
+    for subject, *both in zip(subjects, plain, traced, strict=True):
         print(subject, *(f"{result['seconds']} s, {result['name']}" for result in both), sep=" | ")
     for label, half in [("without a trace", plain), ("with it", traced)]:
         count = sum(result["name"] != "missed" for result in half)
@@ -122,10 +140,10 @@ if __name__ == "__main__":
     steps = {"speed": speed, "cost": cost, "finds": finds}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("step", choices=steps)
-    parser.add_argument("subjects", nargs="*", default=["raft-kv"], help="definitions, or bugs of raft-kv")
+    parser.add_argument("subjects", nargs="*", help="definitions, or bugs of raft-kv")
     parser.add_argument("--whitewater", default="whitewater")
     parser.add_argument("--out", type=Path, default=Path("target/raft-trace"), help="`finds` resumes from here")
-    parser.add_argument("--seconds", type=int, default=120, help="of each campaign")
+    parser.add_argument("--seconds", type=int, default=90, help="of each campaign")
     parser.add_argument("--jobs", type=int, default=8, help="campaigns at once")
     parsed = parser.parse_args()
     steps[parsed.step](parsed)

@@ -318,8 +318,10 @@ impl<R: FnMut(&str)> Driver<R> {
                 }
             }
             // A read that a lease answers is traced before the lease is checked.
-if self.node.settings.reads == Reads::Lease || matches!(batch[0], Input::Time) { self.flush_trace(); }
-// Read the clock after the whole batch arrived: a lease valid now was valid then.
+            if self.node.settings.reads == Reads::Lease || matches!(batch[0], Input::Time) {
+                self.flush_trace();
+            }
+            // Read the clock after the whole batch arrived: a lease valid now was valid then.
             let now = now(self.started);
             self.node.replica.borrow_mut().tick(now);
             self.watch(Invariants::observe);
@@ -380,12 +382,12 @@ if self.node.settings.reads == Reads::Lease || matches!(batch[0], Input::Time) {
             self.send(actions.early);
             if !actions.writes.is_empty() {
                 self.flush_trace();
-self.storage.write(actions.writes)?;
+                self.storage.write(actions.writes)?;
                 self.node.replica.borrow_mut().raft_mut().trace_sync();
             }
             self.send(actions.messages);
             for (token, answer) in answers {
-self.flush_trace();
+                self.flush_trace();
                 if let Some(waiting) = self.waiting.remove(&token) {
                     let indexes = indexes.get(&token).copied().unwrap_or_default();
                     // The client may be gone.
@@ -413,7 +415,9 @@ self.flush_trace();
 
     #[track_caller]
     fn send(&mut self, messages: Vec<Message>) {
-if messages.is_empty() { return; }
+        if messages.is_empty() {
+            return;
+        }
         self.node
             .replica
             .borrow_mut()
