@@ -133,7 +133,8 @@ def finds(arguments: argparse.Namespace) -> None:
         print(subject, *(f"{result['seconds']} s, {result['name']}" for result in both), sep=" | ")
     for label, half in [("without a trace", plain), ("with it", traced)]:
         count = sum(result["name"] != "missed" for result in half)
-        print(f"{label}: found {count} of {len(half)}, median {statistics.median(row['seconds'] for row in half)} s")
+        median = statistics.median(result["seconds"] for result in half)
+        print(f"{label}: found {count} of {len(half)}, median {median:.1f} s")
 
 
 if __name__ == "__main__":

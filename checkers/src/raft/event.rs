@@ -102,6 +102,19 @@ pub(super) struct Message {
 }
 
 impl Message {
+    pub fn new(kind: MessageType, peer: Id, term: u64) -> Self {
+        Message {
+            kind,
+            peer,
+            term,
+            anchor: None,
+            entries: Vec::new(),
+            commit: 0,
+            granted: false,
+            matched: 0,
+        }
+    }
+
     /// Returns the entries that it says the sender has.
     pub fn named_entries(&self) -> impl Iterator<Item = EntryId> {
         let entries = self.entries.iter().map(Entry::id);

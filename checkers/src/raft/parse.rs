@@ -318,16 +318,12 @@ impl Fields {
     }
 
     fn message(&mut self) -> Result<Message, String> {
-        let mut message = Message {
-            kind: required(&mut self.kind, "kind")?,
-            peer: required(&mut self.peer, "peer")?,
-            term: required(&mut self.term, "term")?,
-            commit: self.commit.take().unwrap_or(0),
-            anchor: None,
-            entries: Vec::new(),
-            granted: false,
-            matched: 0,
-        };
+        let mut message = Message::new(
+            required(&mut self.kind, "kind")?,
+            required(&mut self.peer, "peer")?,
+            required(&mut self.term, "term")?,
+        );
+        message.commit = self.commit.take().unwrap_or(0);
         // Before the first entry, implementations use any term.
         let anchor = |entry: Entry| {
             if entry.index == 0 {

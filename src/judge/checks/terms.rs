@@ -1,12 +1,12 @@
 //! Checks the terms that nodes report or log: none decreases, and each has one leader and one vote
-//! of each node.
+//! of each node. The rules are those of a Raft trace. This decides which reports are certain enough for them.
 
 pub(crate) mod votes;
 
 use std::collections::BTreeMap;
 
 use checkers::Verdict;
-use checkers::raft::Rule;
+use checkers::raft::{Observation, Observer, Rule};
 use checkers::results::Check;
 use checkers::results::Concern;
 use faults::kinds::Kind;
@@ -18,7 +18,7 @@ use crate::judge::record::Record;
 use crate::notes::events::{LogEvents, Logged, Step, leaderships};
 use crate::notes::groups::{Group, Groups};
 use crate::notes::roles::{Role, RoleChange, Roles};
-use crate::units::{amount, seconds};
+use crate::units::seconds;
 
 pub(crate) const NAME: &str = "terms";
 
@@ -204,64 +204,59 @@ fn loading(record: &Record<'_>, roles: &Roles) -> Option<String> {
 
 /// Finds nodes whose term decreased.
 fn forgotten(said: &[Role]) -> Vec<Breach> {
-    // Per node: the persisted term, the last reported term, and when that was first reported.
-    let mut known: BTreeMap<&str, (u64, u64, u64)> = BTreeMap::new();
-    let mut findings = Vec::new();
-    for role in said {
-        let (kept, last, since_ns) = known.entry(&role.node).or_default();
-        if role.at_ns - *since_ns >= PERSISTED_AFTER_NS {
-            *kept = *last;
+    let (mut observer, mut findings) = (Observer::of(Rule::MonotonicTerms), Vec::new());
+    // Per node: the last reported term, and its first report.
+    let mut known: BTreeMap<&str, (u64, usize)> = BTreeMap::new();
+    for (number, role) in said.iter().enumerate() {
+        let (last, first) = known.entry(&role.node).or_default();
+        let since_ns = said[*first].at_ns;
+        if role.at_ns - since_ns >= PERSISTED_AFTER_NS {
+            observer.observe(*first, &role.node, Observation::Term(*last));
         }
-        let Some(term) = role.term.filter(|_| !may_be_loading(role)) else {
+        let Some(term) = role
+            .term
+            .filter(|term| term != last && !may_be_loading(role))
+        else {
             continue;
         };
-        if term < *kept {
-            let text = format!(
-                "{} forgot its term: it was in term {kept}, and in term {term} at {}",
-                role.node,
-                seconds(role.at_ns)
-            );
+        // A higher term is no promise yet.
+        if term < *last
+            && let Some(earlier) = observer.observe(number, &role.node, Observation::Term(term))
+        {
+            let kept = said[earlier].term.unwrap_or(0);
             findings.push(Breach {
                 rule: Rule::MonotonicTerms,
-                since_ns: *since_ns,
+                since_ns,
                 at_ns: role.at_ns,
                 term,
                 node: Some(role.node.clone()),
-                text,
+                text: format!(
+                    "{} forgot its term: it was in term {kept}, and in term {term} at {}",
+                    role.node,
+                    seconds(role.at_ns)
+                ),
             });
-            *kept = term;
         }
-        if term != *last {
-            (*last, *since_ns) = (term, role.at_ns);
-        }
+        (*last, *first) = (term, number);
     }
     findings
 }
 
 /// Finds terms with more than one leader.
 fn shared(said: &[Role]) -> Vec<Breach> {
-    let mut led: BTreeMap<u64, Vec<&Role>> = BTreeMap::new();
-    for role in said.iter().filter(|role| role.leads) {
-        let Some(term) = role.term else { continue };
-        let nodes = led.entry(term).or_default();
-        if nodes.iter().all(|it| it.node != role.node) {
-            nodes.push(role);
-        }
-    }
-    let shared = led.into_iter().filter(|(_, nodes)| nodes.len() > 1);
-    let shared = shared.map(|(term, nodes)| {
-        let count = amount(nodes.len() as u64, "leader");
-        let names: Vec<&str> = nodes.iter().map(|role| &*role.node).collect();
-        Breach {
+    let mut observer = Observer::of(Rule::OneLeaderPerTerm);
+    Vec::from_iter(said.iter().enumerate().filter_map(|(number, second)| {
+        let term = second.term.filter(|_| second.leads)?;
+        let first = &said[observer.observe(number, &second.node, Observation::Leads(term))?];
+        Some(Breach {
             rule: Rule::OneLeaderPerTerm,
-            since_ns: nodes[0].at_ns,
-            at_ns: nodes[1].at_ns,
+            since_ns: first.at_ns,
+            at_ns: second.at_ns,
             term,
             node: None,
-            text: format!("{count} in term {term}: {}", names.join(", ")),
-        }
-    });
-    shared.collect()
+            text: format!("2 leaders in term {term}: {}, {}", first.node, second.node),
+        })
+    }))
 }
 
 /// Finds an earlier leader with a higher term than the final leader of a majority.

@@ -94,6 +94,7 @@ impl Step<'_> {
             let deed = format!("forgot in a restart that it had voted in term {term}");
             return Some(
                 Suspicion::of(Rule::OneVotePerTerm, deed)
+                    .also_needing(Boot)
                     .citing(&voted.event)
                     .but("without that vote"),
             );

@@ -90,7 +90,7 @@ fn checking_goes_on_after_a_gap() {
     let rules = |steps| Vec::from_iter(check(&lines(steps)).0.iter().map(|found| found.rule));
     assert_eq!(rules("HEALTHY; [; c apply 1 hash=y"), [StateMachineSafety]);
     assert_eq!(
-        rules("HEALTHY; [; b boot term=1; b write term=0"),
+        rules("HEALTHY; [; b boot term=1 vote=a; b write term=0"),
         [MonotonicTerms]
     );
 }

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use checkers::raft::Rule;
+use checkers::raft::{Observation, Observer, Rule};
 use faults::kinds::{Kind, Processes};
 use faults::schedule::Event;
 use histories::FaultSpan;
@@ -56,10 +56,8 @@ pub(crate) fn second_votes(
         };
         step.logged.event == Event::Candidate && faults.iter().any(removes)
     };
-    let differ = |one: &Step, other: &Step| match (&one.logged.candidate, &other.logged.candidate) {
-        (Some(one), Some(other)) => one != other,
-        (None, None) => false,
-        _ => are_votes_for_others && ![one, other].iter().any(may_abstain),
+    let is_ballot = |step: &Step| {
+        step.logged.candidate.is_some() || are_votes_for_others && !may_abstain(&step)
     };
     let exits: Vec<_> = NodeExit::all(nemesis).collect();
     let is_certain = |first: &Step, second: &Step| {
@@ -73,12 +71,27 @@ pub(crate) fn second_votes(
         has_won || !(has_exited || is_stopped)
     };
     let second_vote = |((term, node), steps): (&(u64, &str), &Vec<&Step>)| {
-        let seconds_of = steps.iter().enumerate();
-        let pairs =
-            seconds_of.flat_map(|(at, it)| steps[..at].iter().map(move |first| (*first, *it)));
-        let pairs = pairs.filter(|(first, second)| differ(first, second));
+        // A crash may have undone any vote, so each is taken for the first in turn.
+        let pairs = (0..steps.len())
+            .filter(|start| is_ballot(steps[*start]))
+            .flat_map(|start| {
+                let mut observer = Observer::of(Rule::OneVotePerTerm);
+                let later = steps
+                    .iter()
+                    .enumerate()
+                    .skip(start)
+                    .filter(|(_, step)| is_ballot(step));
+                Vec::from_iter(later.filter_map(|(number, step)| {
+                    let vote = Observation::Vote(
+                        step.logged.candidate.as_deref().unwrap_or_default(),
+                        *term,
+                    );
+                    Some((steps[observer.observe(number, node, vote)?], *step))
+                }))
+            });
         let judged = pairs.map(|(first, second)| (is_certain(first, second), first, second));
-        let (is_certain, first, second) = judged.min_by_key(|(is_certain, ..)| !is_certain)?;
+        let (is_certain, first, second) =
+            judged.min_by_key(|(is_certain, _, second)| (!is_certain, second.at_ns))?;
         let (one, other) = (describe(first), describe(second));
         let breach = Breach {
             rule: Rule::OneVotePerTerm,
