@@ -99,7 +99,7 @@ def cost(arguments: argparse.Namespace) -> None:
             if verdict["verdict"] != "valid":
                 raise SystemExit(f"{subject}: {verdict['reason']}")
             counts[trace].append(verdict["operations"])
-        plain, traced = map(statistics.median, counts.values())
+        plain, traced = (statistics.median(trials) for trials in counts.values())
         print(f"{subject}: {counts}, {1 - traced / plain:.0%} fewer operations", flush=True)
 
 

@@ -54,8 +54,9 @@ pub(super) struct Node {
     pub won_term: Option<u64>,
     /// The highest index that it has had reason to commit. It may have stored that.
     pub committable: u64,
-    /// The highest index that it has committed in any start.
-    pub committed: Mark,
+    /// The highest index that it has shown to a client in any start. A leader that resumes its term
+    /// may know a lower commit index.
+    pub served: Mark,
     pub process: Process,
 }
 

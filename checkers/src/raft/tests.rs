@@ -170,6 +170,7 @@ const VIOLATIONS: &[(Rule, &str)] = &[
     (ReadIndex, "HEALTHY; a read id=7 read_index=true; a serve 1 id=7"),
     (ReadIndex, "HEALTHY; a read id=7 read_index=true; a receive append_reply b 1; a serve 0 id=7"),
     (ReadIndex, "HEALTHY; a write entries=2:1; REELECTED; a read id=7 read_index=true; a receive append_reply b 3; a serve 1 id=7"),
+    (ReadIndex, "HEALTHY; a serve 1; a boot term=1 vote=a entries=1:1; a role leader 1; a read id=7 read_index=true; a serve 0 id=7"),
     (RecoverSynced, "HEALTHY; b boot term=1 vote=a"),
     (RecoverSynced, "HEALTHY; b boot term=1 entries=1:1"),
     (RecoverSynced, "HEALTHY; b boot term=1 vote=a entries=1:1; b boot term=0 entries=1:1"),

@@ -134,7 +134,7 @@ impl Step<'_> {
             self.compare_commit(before + 1, index);
         }
         self.node.process.commit.raise(index, self.event);
-        self.node.committed.raise(index, self.event);
+
         self.node.committable = self.node.committable.max(index);
     }
 

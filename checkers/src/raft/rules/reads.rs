@@ -1,5 +1,7 @@
 //! Answers to clients (Raft §8, thesis §6.4).
 
+use std::cmp::max_by_key;
+
 use super::{Step, Suspicion};
 use crate::raft::event::Id;
 use crate::raft::node::{Mark, WaitingRead};
@@ -13,6 +15,7 @@ const ANSWERS_MAX: usize = 4096;
 
 impl Step<'_> {
     pub(super) fn serve_write(&mut self, index: u64) {
+        self.node.served.raise(index, self.event);
         self.suspect(self.uncommitted(
             Rule::AnswerCommitted,
             index,
@@ -47,10 +50,12 @@ impl Step<'_> {
                 .checked_sub(1)
                 .map(|last| answers[last].1.clone())
                 .unwrap_or_default(),
-            at_leader: process
-                .leading()
-                .filter(|_| uses_read_index)
-                .map(|_| (process.term.value, self.node.committed.clone())),
+            at_leader: process.leading().filter(|_| uses_read_index).map(|_| {
+                (
+                    process.term.value,
+                    max_by_key(&self.node.served, &process.commit, |mark| mark.value).clone(),
+                )
+            }),
         };
         if process.reads.len() >= READS_MAX {
             process.reads.retain(|_, read| {
@@ -61,6 +66,7 @@ impl Step<'_> {
     }
 
     pub(super) fn serve_read(&mut self, id: &Id, index: u64) {
+        self.node.served.raise(index, self.event);
         let Some(read) = self.node.process.reads.remove(id) else {
             return;
         };
