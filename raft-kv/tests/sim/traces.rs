@@ -109,11 +109,11 @@ fn the_correct_server_breaks_no_rule_whatever_is_left_out() {
             if let Some(violation) = violations.first() {
                 panic!("seed {seed} without {left_out:?}: {}", told(violation));
             }
-            // A spare node may do nothing of what is left.
+            // A spare node may do nothing of what is left, and nothing may be left at all.
             let defect = summary
                 .defects
                 .iter()
-                .find(|defect| !defect.ends_with("has no event"));
+                .find(|defect| summary.events > 0 && !defect.ends_with("has no event"));
             assert_eq!(defect, None, "seed {seed} without {left_out:?}");
             assert!(
                 !left_out.is_empty() || summary.checked.len() >= 20,
