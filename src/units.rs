@@ -27,6 +27,11 @@ pub(crate) fn seconds(time_ns: u64) -> String {
     format!("{:.2} s", time_ns as f64 / 1e9)
 }
 
+/// A time of a history, to the millisecond: `4.203 s`.
+pub(crate) fn precise_seconds(time_ns: u64) -> String {
+    format!("{:.3} s", time_ns as f64 / 1e9)
+}
+
 /// A length of time: `0.4 ms`, `35 ms`, `1.2 s`.
 pub(crate) fn span(ns: u64) -> String {
     match ns as f64 / 1e6 {

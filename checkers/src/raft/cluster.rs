@@ -12,7 +12,7 @@ use super::rule::Rule;
 use super::rules::{Agreement, Step, Suspicion};
 use super::traced::{Traced, TracedSet};
 use super::words::Names;
-use super::{Output, Settings, Source};
+use super::{Output, Source};
 
 const NODES_MAX: usize = 256;
 /// How many of the last events a violation keeps, and how many terms of each log.
@@ -99,12 +99,20 @@ impl Member {
 
     /// Names a violation that would count if this node had traced what the others do.
     pub fn doubt(&self, traced_by_any: TracedSet, waived: &BTreeSet<Rule>) -> Option<String> {
-        self.deferred.iter().filter(|(needs, finding)| traced_by_any.covers(*needs) && finding.rule().is_some_and(|rule| !waived.contains(&rule))).find_map(|(needs, finding)| {
-            let Finding::Violation(violation) = finding else { return None };
-            let missing = Traced::VARIANTS.iter().find(|kind| needs.has(**kind) && !self.node.traced.has(**kind))?;
-            let Cited { file, line, .. } = violation.evidence.last()?;
-            Some(format!("{file}:{line}: unlike other nodes, this one never traces {}. If it left none out, {}", <&str>::from(missing), violation.text))
-        })
+        let (needs, violation) = self.deferred.iter().find_map(|(needs, finding)| {
+            let Finding::Violation(violation) = finding else {
+                return None;
+            };
+            (traced_by_any.covers(*needs) && !waived.contains(&violation.rule))
+                .then_some((needs, violation))
+        })?;
+        let is_missing = |kind: &&Traced| needs.has(**kind) && !self.node.traced.has(**kind);
+        let missing: &str = Traced::VARIANTS.iter().find(is_missing)?.into();
+        let Cited { file, line, .. } = violation.evidence.last()?;
+        Some(format!(
+            "{file}:{line}: unlike other nodes, this one never traces {missing}. If it left none out, {}",
+            violation.text
+        ))
     }
 
     fn release(&mut self, output: &mut Output) {
@@ -220,7 +228,6 @@ impl Cluster {
         output: &mut Output,
     ) {
         let source = &sources[event.place.source];
-        let Settings { waive, .. } = &source.settings;
         for suspicion in suspicions {
             let (member, needs) = (&self.members[place], suspicion.needs);
             let is_repeated = suspicion
@@ -230,27 +237,30 @@ impl Cluster {
                     .deferred
                     .iter()
                     .any(|(lacked, finding)| *lacked == needs && finding.rule() == suspicion.rule);
-            let counts = member.node.traced.covers(needs)
-                && suspicion.rule.is_none_or(|rule| !waive.contains(&rule));
-            if !is_repeated {
-                let finding = match suspicion.rule {
-                    Some(rule) => Finding::Violation(self.violation(
-                        rule,
-                        suspicion,
-                        event,
-                        sources,
-                        output.events,
-                    )),
-                    None => Finding::Contradiction(source.at(
-                        event.place.line,
-                        format!("{} {}", self.names.of(&event.node), suspicion.deed),
-                    )),
-                };
-                self.members[place].deferred.push((needs, finding));
-                self.members[place].release(output);
+            if is_repeated {
+                continue;
             }
+            let counts = member.node.traced.covers(needs)
+                && suspicion
+                    .rule
+                    .is_none_or(|rule| !source.settings.waive.contains(&rule));
+            let finding = match suspicion.rule {
+                Some(rule) => Finding::Violation(self.violation(
+                    rule,
+                    suspicion,
+                    event,
+                    sources,
+                    output.events,
+                )),
+                None => Finding::Contradiction(source.at(
+                    event.place.line,
+                    format!("{} {}", self.names.of(&event.node), suspicion.deed),
+                )),
+            };
+            self.members[place].deferred.push((needs, finding));
+            self.members[place].release(output);
             // One event is one mistake, named by its first rule.
-            if counts && !is_repeated {
+            if counts {
                 break;
             }
         }

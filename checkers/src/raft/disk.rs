@@ -137,7 +137,7 @@ impl Write {
         self.truncate.is_some() || !self.entries.is_empty()
     }
 
-    /// Term, log and snapshot may be in three files, each of which is synced in order.
+    /// Term, log and snapshot may be stored separately, so an fsync covers only writes of the same kind.
     fn shares_file_with(&self, other: &Write) -> bool {
         self.term.is_some() && other.term.is_some() || self.changes_log() && other.changes_log()
     }

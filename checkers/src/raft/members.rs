@@ -22,7 +22,7 @@ fn majority(voters: &BTreeSet<Id>) -> usize {
 }
 
 impl Members {
-    /// Returns the sets of which a quorum needs a majority each.
+    /// Returns the voters, and in joint consensus the old voters. A quorum is a majority of both.
     pub fn voter_sets(&self) -> impl Iterator<Item = &BTreeSet<Id>> {
         [&self.voters, &self.outgoing]
             .into_iter()

@@ -295,7 +295,7 @@ impl Fields {
         }
         Ok(Write {
             term: self.term.take(),
-            // These are the usual spellings of "nobody".
+            // Implementations store "" or -1 when the node has not voted.
             vote: self
                 .vote
                 .take()

@@ -19,7 +19,7 @@ use crate::judge::checks::raft::{Rulings, located};
 use crate::plan::format::Plan;
 use crate::report::{html, text};
 use crate::terminal::{hanging, one_line};
-use crate::units::ms;
+use crate::units::{ms, precise_seconds};
 
 /// The options of `check` for Raft traces.
 #[derive(Debug, Clone, Default, Args)]
@@ -137,11 +137,8 @@ fn describe(report: &Report, rulings: &Rulings) -> String {
     let mut lines = text::headline(report, None);
     if let Some(first) = rulings.blamed.first() {
         for cited in &first.evidence {
-            let time = String::from_iter(
-                cited
-                    .time_ns
-                    .map(|time_ns| format!("{:.3} s  ", time_ns as f64 / 1e9)),
-            );
+            let time =
+                String::from_iter(cited.time_ns.map(|time_ns| precise_seconds(time_ns) + "  "));
             lines += &hanging(
                 &format!("  {time}"),
                 &one_line(&format!(

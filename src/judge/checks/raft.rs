@@ -9,8 +9,7 @@ use faults::kinds::Kind;
 use histories::{Event, FaultSpan};
 use indexmap::IndexMap;
 
-use super::terms::{self, Breach};
-use super::{Checker, Method, Scope};
+use super::{Checker, Method, Scope, terms};
 use crate::judge::record::Record;
 use crate::notes::Note;
 use crate::notes::raft::{BrokenRule, RaftTrace};
@@ -149,17 +148,14 @@ impl Rulings {
 /// Returns the fault after which a correct node could have done the same.
 fn explanation<'a>(violation: &Violation, faults: &'a [FaultSpan]) -> Option<&'a FaultSpan> {
     let rule = Some(violation.rule).filter(|rule| rule.rests_on_own_disk() || rule.is_harm())?;
-    let breach = Breach {
-        rule,
-        since_ns: violation.evidence.first()?.earliest_ns?,
-        at_ns: violation.time_ns()?,
-        term: 0,
-        node: rule.rests_on_own_disk().then(|| violation.node.clone()),
-        text: String::new(),
-    };
-    faults
-        .iter()
-        .rfind(|fault| fault.effective != Some(false) && terms::explains(fault, &breach))
+    let node = rule.rests_on_own_disk().then_some(&violation.node);
+    let (since_ns, at_ns) = (
+        violation.evidence.first()?.earliest_ns?,
+        violation.time_ns()?,
+    );
+    faults.iter().rfind(|fault| {
+        fault.effective != Some(false) && terms::may_destroy_data(fault, node, since_ns, at_ns)
+    })
 }
 
 fn names(rules: &[Rule]) -> String {

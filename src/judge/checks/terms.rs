@@ -149,16 +149,26 @@ pub(crate) fn breaches(roles: &Roles, steps: &[Step], recovered: bool) -> Vec<Br
 
 /// Returns whether this fault can have made a correct node lose synced data before the breach.
 pub(crate) fn explains(fault: &FaultSpan, breach: &Breach) -> bool {
+    may_destroy_data(fault, breach.node.as_ref(), breach.since_ns, breach.at_ns)
+}
+
+/// Returns whether a fault can have destroyed, by `at_ns`, what this node or any had synced at `since_ns`.
+pub(super) fn may_destroy_data(
+    fault: &FaultSpan,
+    node: Option<&String>,
+    since_ns: u64,
+    at_ns: u64,
+) -> bool {
     let kind: Option<Kind> = fault.kind.parse().ok();
     let began = fault.inject.map(|inject| fault.begin.unwrap_or(inject));
     let hits = |node: &String| fault.targets.iter().any(|it| **it == **node);
     // An emptied node is a new one, which must keep its own promises.
     let is_replaced = kind.is_some_and(Kind::empties_nodes)
-        && breach.node.is_some()
-        && fault.heal.is_none_or(|it| it.time_ns >= breach.since_ns);
+        && node.is_some()
+        && fault.heal.is_none_or(|it| it.time_ns >= since_ns);
     (kind.is_some_and(Kind::loses_synced_data) || is_replaced)
-        && began.is_some_and(|it| it.time_ns <= breach.at_ns)
-        && breach.node.as_ref().is_none_or(hits)
+        && began.is_some_and(|it| it.time_ns <= at_ns)
+        && node.is_none_or(hits)
 }
 
 /// A report of a node that contradicts an earlier one.

@@ -19,7 +19,7 @@ use crate::notes::Note;
 use crate::notes::incidents::NodeExit;
 use crate::symptom::{Invariant, Responder, SymptomKind};
 use crate::terminal::shortened;
-use crate::units::seconds;
+use crate::units::{precise_seconds, seconds};
 
 const LINES_MAX: usize = 10;
 const QUOTED_COLUMNS_MAX: usize = 48;
@@ -34,7 +34,7 @@ pub(crate) struct Line {
 impl Line {
     /// Returns its time, to the millisecond.
     pub fn time(&self) -> String {
-        format!("{:.3} s", self.at_ns as f64 / 1e9)
+        precise_seconds(self.at_ns)
     }
 }
 

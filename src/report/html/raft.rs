@@ -11,6 +11,7 @@ use maud::{Markup, html};
 use super::{badge, document, tables};
 use crate::judge::checks::raft::{Rulings, located};
 use crate::terminal::shortened;
+use crate::units::precise_seconds;
 
 const COLUMNS_MAX: usize = 20;
 const CELL_WIDTH: usize = 42;
@@ -38,10 +39,9 @@ pub(crate) fn page(title: &str, check: &Check, rulings: &Rulings) -> String {
 }
 
 fn moment(cited: &Cited) -> String {
-    cited.time_ns.map_or_else(
-        || format!("line {}", cited.line),
-        |time_ns| format!("{:.3} s", time_ns as f64 / 1e9),
-    )
+    cited
+        .time_ns
+        .map_or_else(|| format!("line {}", cited.line), precise_seconds)
 }
 
 pub(super) fn section(violation: &Violation) -> Markup {

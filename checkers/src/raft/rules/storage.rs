@@ -193,7 +193,7 @@ impl Step<'_> {
         if was_offered {
             return None;
         }
-        // Nobody sends a leader a snapshot.
+        // Only followers receive snapshots, so a leader's snapshot is its own.
         let unless_received: &[_] = match process.leading() {
             Some(_) => &[Boot, Entries],
             None => &[Boot, Entries, ReceiveAppend, ReceiveSnapshot],
