@@ -252,7 +252,7 @@ impl Raft {
                 round,
             } => match current {
                 true => self.on_append(from, previous, entries, commit, round),
-                false => self.refuse_append(from, previous.0, round),
+                false => self.refuse_append(from, previous.0),
             },
             Body::AppendReply { result, round } if current => {
                 self.on_append_reply(&from, result, round);
@@ -265,7 +265,7 @@ impl Raft {
                 round,
             } => match current {
                 true => self.on_install(from, last, offset, total, &bytes, round),
-                false => self.refuse_append(from, last.0, round),
+                false => self.refuse_append(from, last.0),
             },
             Body::InstallReply {
                 index,

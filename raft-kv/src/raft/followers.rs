@@ -67,7 +67,10 @@ impl Raft {
     }
 
     /// Rejects a leader of an earlier term. Only the term in the reply matters.
-    pub(super) fn refuse_append(&mut self, from: Name, refused: u64, round: u64) {
+    pub(super) fn refuse_append(&mut self, from: Name, refused: u64) {
+        // Rounds restart in each term. If the sender leads the current term too, its old round
+        // would confirm later reads.
+        let round = 0;
         let mismatch = Mismatch {
             refused,
             retry_from: refused,

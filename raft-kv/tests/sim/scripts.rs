@@ -184,3 +184,27 @@ fn a_lease_allows_reads_and_blocks_elections() {
     cluster.nodes[0].read(8).unwrap();
     assert_eq!(cluster.nodes[0].take_ready_reads().len(), 0);
 }
+
+/// A leader is elected again, and only then does a request of its earlier term reach a follower.
+#[test]
+fn the_refusal_of_an_old_request_confirms_no_read() {
+    let mut cluster = ScriptedCluster::new(3, &members(3, 0), Reads::ReadIndex, Bugs::default());
+    cluster.elect(0, &[1, 2]);
+    cluster.reach(0, &[1, 2], 2);
+    cluster.nodes[0].read(6).unwrap();
+    cluster.nodes[0].flush();
+    let delayed = cluster.nodes[0].take_actions().early;
+    cluster.reach(0, &[], 20);
+    assert_ne!(cluster.nodes[0].role(), Role::Leader);
+    cluster.elect(0, &[1, 2]);
+    cluster.reach(0, &[1, 2], 2);
+    for request in delayed {
+        cluster.nodes[1].receive(request);
+    }
+    cluster.reach(0, &[1, 2], 2);
+    cluster.nodes[0].read(7).unwrap();
+    cluster.replicate(0, &[]);
+    assert_eq!(cluster.nodes[0].take_ready_reads(), []);
+    cluster.reach(0, &[1], 2);
+    assert_eq!(cluster.nodes[0].take_ready_reads().len(), 1);
+}
