@@ -46,10 +46,13 @@ pub struct RaftTraceArgs {
 /// A run's folder brings the settings of its definition.
 fn settings(args: &CheckArgs) -> Result<Settings> {
     let plan = Plan::read(&args.file.join("plan.toml")).ok();
-    let destroys = |kind: &Kind| kind.loses_synced_data() || kind.empties_nodes();
-    let may_lose_data = plan
-        .as_ref()
-        .is_some_and(|plan| plan.faults.kinds.keys().any(destroys));
+    let destroys = |kind: Kind| kind.loses_synced_data() || kind.empties_nodes();
+    let may_lose_data = plan.as_ref().is_some_and(|plan| {
+        plan.schedule
+            .faults
+            .iter()
+            .any(|fault| destroys(fault.action.kind()))
+    });
     let declared = plan
         .and_then(|plan| plan.system.definition().ok()?.raft.clone())
         .unwrap_or_default();

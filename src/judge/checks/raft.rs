@@ -134,7 +134,13 @@ impl Rulings {
     /// Tells harm that has happened from a rule that only protects against it.
     pub fn gravity(&self, violation: &Violation) -> String {
         let rule = violation.rule;
-        match self.blamed.iter().find(|later| later.rule.is_harm()) {
+        let tolerated = self.tolerated.iter().map(|(tolerated, _)| tolerated);
+        match self
+            .blamed
+            .iter()
+            .chain(tolerated)
+            .find(|other| other.rule.is_harm())
+        {
             _ if rule.is_harm() => format!("This is harm that has happened (rule {rule})."),
             Some(harm) => format!(
                 "The rule {rule} is a safeguard. The trace also shows harm: {}.",
@@ -211,15 +217,17 @@ pub(crate) fn settles(nemesis: &[Event], group: Option<&str>, rule: Rule) -> boo
              group: own,
              summary,
          }| {
-            // A term that falls in a restart shows only against what was synced.
-            let needed = if rule == Rule::MonotonicTerms {
-                Rule::DurableVote
-            } else {
-                rule
+            let is_settled = match rule {
+                // A term that falls in a restart shows only against what was synced.
+                Rule::MonotonicTerms => {
+                    summary.defects.is_empty() && summary.checked.contains(&Rule::DurableVote)
+                }
+                // A log may show a vote or a leader that the trace has left out.
+                _ => BrokenRule::all(nemesis)
+                    .filter_map(|noted| noted.ok())
+                    .any(|broken| broken.violation.rule == rule),
             };
-            own.as_deref() == group
-                && (summary.waived.contains(&rule)
-                    || summary.defects.is_empty() && summary.checked.contains(&needed))
+            own.as_deref() == group && (summary.waived.contains(&rule) || is_settled)
         },
     )
 }

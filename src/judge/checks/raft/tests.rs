@@ -97,6 +97,29 @@ fn a_waiver_holds_for_log_lines_too() {
 }
 
 #[test]
+fn a_trace_that_leaves_out_a_leader_does_not_silence_the_logs() {
+    let logged = ["n1", "n2"]
+        .map(|node| format!("logged {{:node :{node} :event :leader :term 5 :age_ms 1}}\n"))
+        .concat();
+    let checked = steps("wait 0", "")
+        .replace(":one-leader-per-term", "")
+        .replace("log-matching", "one-leader-per-term");
+    assert_eq!(verdict(terms::NAME, &(logged + &checked)), Some(Invalid));
+}
+
+#[test]
+fn harm_that_is_waived_has_still_happened() {
+    let story = crate::judge::story::Story::run("raft-kv", "register", "", &[]);
+    let history = story.tell(&steps("durable-ack n1; leader-completeness? n2", ""));
+    let rulings = Rulings::of_run(&Vec::from_iter(history.events.nemesis()), &[]);
+    assert!(
+        rulings
+            .gravity(&rulings.blamed[0])
+            .contains("also shows harm")
+    );
+}
+
+#[test]
 fn the_manual_lists_each_rule_in_its_class() {
     let (harm, safeguards) = include_str!("../../../../docs/raft-rules.md")
         .split_once("## Safeguards")
