@@ -89,6 +89,8 @@ pub struct ClusterOptions {
     pub supervision: Supervision,
     /// Whether nodes in a sandbox resolve each other by name.
     pub names: Option<NameOptions>,
+    /// The ports on which each node in a sandbox listens at 127.0.0.1, for all hosts to reach.
+    pub localhost: BTreeMap<Name, Vec<u16>>,
     /// The programs that a fault can hit alone.
     pub programs: ProgramNames,
     /// An agent runs in plain mode, but as root it can still mount disks.
@@ -156,6 +158,9 @@ impl Cluster {
                 if let Some(names) = options.names {
                     // Most systems need no names. The faults that do are then unavailable.
                     network.name_nodes(names).or_warn("serve the nodes' names");
+                }
+                if !options.localhost.is_empty() {
+                    network.share_loopback(&options.localhost)?;
                 }
                 Some(network)
             }
@@ -299,6 +304,11 @@ impl Cluster {
         self.node(node).is_ok_and(stays)
     }
 
+    /// Returns how a node has exited on its own, if it has.
+    pub fn exit_of(&self, node: &str) -> Option<crate::NodeExit> {
+        self.node(node).ok()?.exit()
+    }
+
     /// Waits until a node is ready. Fails at once if it exits.
     pub fn await_ready(&self, node: &str, limit_ms: u64) -> Result<(), ClusterError> {
         let deadline = Instant::now() + Duration::from_millis(limit_ms);
@@ -359,6 +369,25 @@ impl Cluster {
             .ok_or_else(|| TargetError(format!("node {name} has no simulated disk")))
     }
 
+    /// Says where a node listens, if its port refuses connections.
+    fn other_addresses(&self, node: &Node, address: Ipv4Addr) -> Option<String> {
+        let (Readiness::TcpPort(port) | Readiness::Answer(port, _)) = node.spec.readiness else {
+            return None;
+        };
+        try_port(address, port).err()?;
+        let listeners = self.network.as_ref()?.listeners(&node.spec.name);
+        let listed = Vec::from_iter(listeners.iter().map(SocketAddr::to_string)).join(", ");
+        Some(
+            match listeners.iter().any(|listener| listener.ip().is_loopback()) {
+                _ if listed.is_empty() => "; it listens on no TCP port".to_owned(),
+                true => format!(
+                    "; it listens on {listed} (hint: name each node's ports on 127.0.0.1 in [localhost]; see `whitewater docs localhost`)"
+                ),
+                false => format!("; it listens on {listed}"),
+            },
+        )
+    }
+
     fn await_node(
         &self,
         node: &Node,
@@ -389,7 +418,10 @@ impl Cluster {
                     return Err(ClusterError::NotReady {
                         node: name.to_string(),
                         limit_ms,
-                        why: why.into(),
+                        why: format!(
+                            "{why}{}",
+                            self.other_addresses(node, address).unwrap_or_default()
+                        ),
                         tail: match last_exit {
                             Some(exit) => format!("; restarts did not help: {exit}"),
                             None => tail_text(&node.last_lines()),

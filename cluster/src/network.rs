@@ -5,6 +5,7 @@
 //! therefore silent, like a real one, and never reports "no route to host". The cables (veth pairs)
 //! end in the switch's own namespace. We hold namespaces only by file descriptors.
 
+use std::net::Ipv4Addr;
 use std::os::fd::OwnedFd;
 use std::sync::Arc;
 
@@ -15,7 +16,7 @@ use nix::errno::Errno;
 use serde::{Deserialize, Serialize};
 
 use crate::error::{ClusterError, SystemCall};
-use crate::switch::{CaptureSpec, LinkCounts, Order, Placed, Switch};
+use crate::switch::{CaptureSpec, LinkCounts, Loopback, Order, Placed, Switch};
 use bridge::Bridge;
 use links::Host;
 use parking_lot::Mutex;
@@ -32,6 +33,7 @@ pub(crate) mod connections;
 mod dns;
 pub(crate) mod entrance;
 pub(crate) mod links;
+mod localhost;
 mod names;
 pub(crate) mod namespace;
 mod naming;
@@ -67,6 +69,7 @@ pub struct Network {
     /// The current address of each host. `hosts` has the first.
     directory: names::Directory,
     naming: Option<naming::Naming>,
+    loopback: Loopback,
     fabric: Fabric,
     /// Whether the hosts segment their traffic in software.
     is_segmented: Mutex<bool>,
@@ -132,6 +135,7 @@ impl Network {
         Ok(Self {
             directory: names::directory(&hosts),
             naming: None,
+            loopback: Loopback::default(),
             hosts,
             fabric,
             is_segmented: Mutex::new(false),
@@ -157,6 +161,26 @@ impl Network {
                 .give()
                 .ok(),
         }
+    }
+
+    /// Returns how many bytes of payload each of these nodes has delivered to each, or `None` if the
+    /// back end is the bridge.
+    pub fn traffic(&self, nodes: &[Name]) -> Option<Vec<Vec<u64>>> {
+        let all = match &self.fabric {
+            Fabric::Switch(switch) => switch.traffic(),
+            Fabric::Bridge(_) => return None,
+            Fabric::Simulated => Order::Traffic.give().ok()?,
+        };
+        let ports: Vec<usize> = nodes
+            .iter()
+            .map(|node| self.port(node))
+            .collect::<Option<_>>()?;
+        Some(
+            ports
+                .iter()
+                .map(|from| ports.iter().map(|to| all[*from][*to]).collect())
+                .collect(),
+        )
     }
 
     /// Returns how many packets were lost because the switch fell behind, not through a fault.
@@ -265,7 +289,7 @@ impl faults::Network for Network {
         others: &[Name],
         ports: &[u16],
     ) -> Result<Value, TargetError> {
-        let (_, host) = self.fault_target(node)?;
+        let (at, host) = self.fault_target(node)?;
         let peers = others
             .iter()
             .map(|other| Ok(self.directory.lock()[self.fault_target(other)?.0].current))
@@ -274,7 +298,14 @@ impl faults::Network for Network {
             Fabric::Simulated => Request::Reset(node.into(), peers, ports.into()).ask(),
             _ => {
                 let host = Entrance::to(Arc::clone(&host.namespace));
-                let reset = host.run(|| connections::reset(&peers, ports, None));
+                let is_peer = |address: Ipv4Addr, port| {
+                    let behind = self
+                        .loopback
+                        .behind(at, port)
+                        .filter(|_| address.is_loopback());
+                    peers.contains(&behind.unwrap_or(address))
+                };
+                let reset = host.run(|| connections::reset_to(&is_peer, ports, None));
                 reset
                     .and_then(|outcome| outcome)
                     .map_err(basics::Error::from)

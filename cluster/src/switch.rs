@@ -27,6 +27,7 @@ use state::State;
 
 pub use capture::CaptureSpec;
 pub use link::LinkCounts;
+pub(crate) use loopback::Loopback;
 pub use rules::{Decision, LinkRule};
 pub(crate) use simulated::Order;
 pub use simulated::Simulated;
@@ -38,6 +39,7 @@ mod chance;
 mod forwarder;
 mod frame;
 mod link;
+mod loopback;
 mod ports;
 mod queue;
 mod ring;
@@ -108,6 +110,14 @@ impl Switch {
     ) {
         let translation = &mut self.shared.state.lock().translation;
         translation.set(port, first, current, is_outsider);
+    }
+
+    pub(crate) fn share_loopback(&self, loopback: Loopback) {
+        self.shared.state.lock().loopback = loopback;
+    }
+
+    pub(crate) fn traffic(&self) -> Vec<Vec<u64>> {
+        self.shared.state.lock().traffic.clone()
     }
 
     /// Returns the packet counters from one port to another.

@@ -1,6 +1,7 @@
 //! What hosts send each other, and the switch between them.
 
-use std::net::SocketAddrV4;
+use std::net::{Ipv4Addr, SocketAddrV4};
+use std::ops::Range;
 
 use basics::Result;
 use serde_json::Value;
@@ -59,6 +60,16 @@ pub trait Switch {
 
     /// Returns when the next packet that it holds is due.
     fn next_ns(&self) -> Option<u64>;
+
+    /// Returns the address of the other host to which a port on this host's loopback leads, if any.
+    fn behind_loopback(&self, _host: usize, _port: u16) -> Option<Ipv4Addr> {
+        None
+    }
+
+    /// Returns the TCP and UDP ports that this host chooses from. By default, those of Linux.
+    fn free_ports(&self, _host: usize) -> Option<Range<u16>> {
+        None
+    }
 
     /// Answers a [`Request::Switch`](crate::Request::Switch).
     fn answer(&mut self, request: Value, now_ns: u64) -> Result<Value>;

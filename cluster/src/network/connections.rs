@@ -83,12 +83,21 @@ pub(crate) fn reset(
     ports: &[u16],
     spared_port: Option<u16>,
 ) -> Result<u64, SystemCall> {
+    reset_to(&|address, _| peers.contains(&address), ports, spared_port)
+}
+
+/// Like [`reset`], for the peers that `is_peer` selects by address and port.
+pub(super) fn reset_to(
+    is_peer: &dyn Fn(Ipv4Addr, u16) -> bool,
+    ports: &[u16],
+    spared_port: Option<u16>,
+) -> Result<u64, SystemCall> {
     let kernel = open().call("open a socket to ask about sockets")?;
     let mut count = 0;
     for family in [libc::AF_INET, libc::AF_INET6] {
         let sockets = list(&kernel, family as u8).call("list TCP connections")?;
         let wanted = |id: &&SocketId| {
-            id.peer().is_some_and(|peer| peers.contains(&peer))
+            id.peer().is_some_and(|peer| is_peer(peer, id.port(2)))
                 && id.matches_ports(ports)
                 && spared_port != Some(id.port(0))
         };

@@ -6,7 +6,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use faults::Name;
+use faults::{CLIENTS, Name};
 use futures_util::TryStreamExt;
 use nix::errno::Errno;
 use nix::net::if_::if_nametoindex;
@@ -22,8 +22,9 @@ use tokio::time::sleep;
 
 use crate::error::{CallContext, ClusterError, SystemCall};
 use crate::network::entrance::Entrance;
-use crate::network::offload;
+use crate::network::{namespace, offload};
 use crate::switch::switch_interface;
+use crate::trace::OrWarn;
 
 /// The name of each host's only interface.
 const HOST_INTERFACE: &str = "eth0";
@@ -145,8 +146,6 @@ pub(crate) fn segment_on_hosts(hosts: &[Host]) -> Result<(), ClusterError> {
 /// A virtual cable has no speed limit, so TCP grows its window until the switch's buffer overflows.
 /// Without root that buffer is small. A limit on the window prevents the loss.
 pub(crate) fn fit_to_switch(hosts: &[Host], buffer_bytes: usize) -> Result<(), ClusterError> {
-    let segments =
-        (buffer_bytes / WINDOWS_PER_BUFFER / SEGMENT_BYTES).max(WINDOW_SEGMENTS_MIN) as u32;
     for host in hosts {
         Entrance::to(Arc::clone(&host.namespace)).run(|| {
             offload::switch_off(HOST_INTERFACE).call("switch off UDP segmentation offload")?;
@@ -157,13 +156,7 @@ pub(crate) fn fit_to_switch(hosts: &[Host], buffer_bytes: usize) -> Result<(), C
                 .pref_source(host.address)
                 .scope(RouteScope::Link)
                 .build();
-            route.attributes.push(RouteAttribute::Metrics(vec![
-                RouteMetric::Lock(1 << RTAX_CWND),
-                RouteMetric::Cwnd(segments),
-                // Newer kernels ignore that lock for the first connections to a peer, so the receive
-                // window is capped too. Autotuning can double it.
-                RouteMetric::Window(segments * PAYLOAD_BYTES / 2),
-            ]));
+            route.attributes.push(window_for(buffer_bytes));
             runtime()?.block_on(async {
                 let netlink = Netlink::open()?;
                 let set = netlink.handle.route().add(route).replace().execute().await;
@@ -172,6 +165,19 @@ pub(crate) fn fit_to_switch(hosts: &[Host], buffer_bytes: usize) -> Result<(), C
         })??;
     }
     Ok(())
+}
+
+/// Returns the limit on the TCP window of a route through the switch.
+pub(super) fn window_for(buffer_bytes: usize) -> RouteAttribute {
+    let segments =
+        (buffer_bytes / WINDOWS_PER_BUFFER / SEGMENT_BYTES).max(WINDOW_SEGMENTS_MIN) as u32;
+    RouteAttribute::Metrics(vec![
+        RouteMetric::Lock(1 << RTAX_CWND),
+        RouteMetric::Cwnd(segments),
+        // Newer kernels ignore that lock for the first connections to a peer, so the receive
+        // window is capped too. Autotuning can double it.
+        RouteMetric::Window(segments * PAYLOAD_BYTES / 2),
+    ])
 }
 
 /// Replaces the old address of a host by the one that it has now, and tells the other hosts. What
@@ -214,13 +220,13 @@ pub(crate) fn source_towards(peer: Ipv4Addr) -> std::io::Result<Ipv4Addr> {
 }
 
 /// A netlink socket of one network namespace.
-struct Netlink {
-    handle: Handle,
+pub(super) struct Netlink {
+    pub handle: Handle,
     connection: JoinHandle<()>,
 }
 
 impl Netlink {
-    fn open() -> Result<Self, ClusterError> {
+    pub fn open() -> Result<Self, ClusterError> {
         let (connection, handle, _) = new_connection().call("open a netlink socket")?;
         Ok(Self {
             handle,
@@ -250,6 +256,10 @@ impl Netlink {
         // This thread is in the host's namespace, so this finds the host's interface.
         let interface = if_nametoindex(HOST_INTERFACE).call("find a host's interface")?;
         self.up(LOOPBACK_INDEX).await?;
+        if *host.name == *CLIENTS && !exact::is_inside() {
+            // Clients that connect for each request would run out of ports within a minute.
+            namespace::set_ipv4("tcp_tw_reuse", "1").or_warn("reuse the clients' ports");
+        }
         self.handle
             .address()
             .add(interface, host.address.into(), PREFIX_BITS)
@@ -316,11 +326,11 @@ fn hardware_address(number: u8) -> [u8; 6] {
     [2, 0, 0, 0, 0, number]
 }
 
-fn runtime() -> Result<Runtime, ClusterError> {
+pub(super) fn runtime() -> Result<Runtime, ClusterError> {
     let runtime = Builder::new_current_thread().enable_all().build();
     Ok(runtime.call("start a runtime for netlink")?)
 }
 
-fn failed(action: String, error: rtnetlink::Error) -> ClusterError {
+pub(super) fn failed(action: String, error: rtnetlink::Error) -> ClusterError {
     ClusterError::Netlink { action, error }
 }

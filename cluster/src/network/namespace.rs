@@ -36,3 +36,9 @@ fn switch_ipv6_off() {
         fs::write(setting, "1").or_warn("switch IPv6 off");
     }
 }
+
+/// Changes a setting of `net.ipv4` in the calling thread's namespace.
+pub(super) fn set_ipv4(setting: &str, value: &str) -> Result<(), SystemCall> {
+    fs::write(format!("/proc/sys/net/ipv4/{setting}"), value)
+        .call(format!("set net/ipv4/{setting}"))
+}

@@ -132,7 +132,7 @@ impl Packet {
     }
 
     /// The payload of a whole TCP segment or UDP datagram.
-    fn payload(&self, frame: &[u8]) -> Option<Range<usize>> {
+    pub fn payload(&self, frame: &[u8]) -> Option<Range<usize>> {
         let bytes = &frame[self.segment.clone()];
         let header_bytes = match self.protocol {
             PROTOCOL_TCP => usize::from(bytes.get(12)? >> 4) * 4,

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::state::State;
-use super::{CaptureSpec, Placed, frame};
+use super::{CaptureSpec, Loopback, Placed, frame};
 
 /// What the methods of [`Switch`](super::Switch) do in an ordinary run.
 #[derive(Debug, Serialize, Deserialize)]
@@ -19,6 +19,8 @@ pub(crate) enum Order {
     Start(Vec<(String, u8, Ipv4Addr)>, u64, Option<CaptureSpec>),
     SetRules(Vec<Placed<usize>>),
     Translate(usize, Ipv4Addr, Ipv4Addr, Vec<bool>),
+    ShareLoopback(Loopback),
+    Traffic,
     Counts(usize, usize),
     RuleCounts(u64),
 }
@@ -48,7 +50,13 @@ fn into(arrived: &mut Vec<(usize, Packet)>) -> impl FnMut(usize, &[u8]) -> bool 
 
 impl exact::Switch for Simulated {
     fn offer(&mut self, port: usize, packet: &Packet, now_ns: u64) {
-        let to = self.ports.get(packet.to.ip()).filter(|to| **to != port);
+        let address = match *packet.to.ip() {
+            address if address.is_loopback() => self
+                .behind_loopback(port, packet.to.port())
+                .unwrap_or(address),
+            address => address,
+        };
+        let to = self.ports.get(&address).filter(|to| **to != port);
         if let (Some(state), Some(to)) = (&mut self.state, to) {
             let frame = frame::build(packet);
             state.offer((port, *to), &frame, now_ns, &mut into(&mut self.arrived));
@@ -64,6 +72,14 @@ impl exact::Switch for Simulated {
 
     fn next_ns(&self) -> Option<u64> {
         self.state.as_ref()?.table.next_release_ns()
+    }
+
+    fn behind_loopback(&self, host: usize, port: u16) -> Option<Ipv4Addr> {
+        self.state.as_ref()?.loopback.behind(host, port)
+    }
+
+    fn free_ports(&self, host: usize) -> Option<std::ops::Range<u16>> {
+        self.state.as_ref()?.loopback.ephemeral(host)
     }
 
     fn answer(&mut self, request: Value, now_ns: u64) -> Result<Value> {
@@ -82,6 +98,8 @@ impl exact::Switch for Simulated {
                 self.ports.insert(current, port);
                 state.translation.set(port, first, current, is_outsider);
             }
+            (Order::ShareLoopback(loopback), Some(state)) => state.loopback = loopback,
+            (Order::Traffic, Some(state)) => return Ok(json!(state.traffic)),
             (Order::Counts(from, to), Some(state)) => {
                 return Ok(json!(state.table.counts(from, to)));
             }

@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use super::Placed;
 use super::capture::{Capture, CaptureSpec, Interface};
+use super::frame::Packet;
 use super::link::Dropped;
+use super::loopback::Loopback;
 use super::rules::LinkRule;
 use super::table::{Output, Table};
 use super::translation::Translation;
@@ -17,6 +19,9 @@ pub(super) type Cables<'a> = &'a mut (dyn FnMut(usize, &[u8]) -> bool + 'a);
 pub(super) struct State {
     pub table: Table,
     pub translation: Translation,
+    pub loopback: Loopback,
+    /// The bytes of TCP and UDP payload that were delivered, by sending and receiving port.
+    pub traffic: Vec<Vec<u64>>,
     capture: Option<Capture>,
     /// The name and the number of each port.
     ports: Vec<(String, u8)>,
@@ -33,6 +38,8 @@ impl State {
         Ok(State {
             table: Table::new(ports.len()),
             translation: Translation::default(),
+            loopback: Loopback::default(),
+            traffic: vec![vec![0; ports.len()]; ports.len()],
             capture: capture.map(Capture::create).transpose()?,
             ports,
             seed,
@@ -43,9 +50,11 @@ impl State {
     fn open<'a>(&'a mut self, now_ns: u64, cables: Cables<'a>) -> (&'a mut Table, Sending<'a>) {
         let sending = Sending {
             cables,
+            traffic: &mut self.traffic,
             ports: &self.ports,
             capture: self.capture.as_mut(),
             translation: &mut self.translation,
+            loopback: &mut self.loopback,
             now_ns,
         };
         (&mut self.table, sending)
@@ -86,17 +95,24 @@ impl State {
 /// Sends frames to the cables, and to the capture if there is one.
 struct Sending<'a> {
     cables: Cables<'a>,
+    traffic: &'a mut [Vec<u64>],
     ports: &'a [(String, u8)],
     capture: Option<&'a mut Capture>,
     translation: &'a mut Translation,
+    loopback: &'a mut Loopback,
     now_ns: u64,
 }
 
 impl Output for Sending<'_> {
     fn send(&mut self, from: usize, to: usize, frame: &[u8]) -> bool {
-        let translated = self.translation.apply(from, to, frame);
+        let translated = self
+            .translation
+            .apply(from, to, frame)
+            .or_else(|| self.loopback.apply(from, to, frame));
         let frame = translated.as_deref().unwrap_or(frame);
         let found_room = (self.cables)(to, frame);
+        let payload = Packet::parse(frame).and_then(|packet| packet.payload(frame));
+        self.traffic[from][to] += payload.map_or(0, |bytes| bytes.len() as u64);
         if found_room && let Some(capture) = &mut self.capture {
             capture.add(Interface::Forwarded, self.now_ns, frame, "");
         }

@@ -133,6 +133,15 @@ impl Net {
         address.is_loopback() || self.plug(host).is_some_and(|it| it.address == address)
     }
 
+    /// Replaces a loopback address by that of the host to which it leads from this one.
+    fn locate(&self, host: usize, socket: SocketAddrV4) -> SocketAddrV4 {
+        let plug = self.plug(host).filter(|_| socket.ip().is_loopback());
+        plug.map_or(socket, |plug| {
+            let other = self.switch.behind_loopback(plug.port, socket.port());
+            SocketAddrV4::new(other.unwrap_or(plug.address), socket.port())
+        })
+    }
+
     pub fn next_ns(&self) -> Option<u64> {
         let flying = self.flying.keys().next().map(|(at_ns, _)| *at_ns);
         [flying, self.retry_ns, self.switch.next_ns()]
@@ -154,14 +163,15 @@ impl Net {
         while let Some(due) = self.flying.first_entry().filter(|it| it.key().0 <= now_ns) {
             let (host, packet) = due.remove();
             match self.plug(host).map(|it| it.port) {
-                Some(port) if !self.is_own(host, *packet.to.ip()) => {
+                Some(port) if !self.is_own(host, *self.locate(host, packet.to).ip()) => {
                     self.switch.offer(port, &packet, now_ns);
                 }
                 _ => self.arrive(host, packet, now_ns),
             }
         }
         for (port, packet) in self.switch.take(now_ns) {
-            let is_it = |it: &Plug| it.port == port && it.address == *packet.to.ip();
+            let to = *packet.to.ip();
+            let is_it = |plug: &Plug| plug.port == port && (plug.address == to || to.is_loopback());
             if let Some(host) = (0..self.hosts.len()).find(|it| self.plug(*it).is_some_and(is_it)) {
                 self.arrive(host, packet, now_ns);
             }
@@ -198,7 +208,8 @@ impl Net {
     pub fn reset(&mut self, host: usize, peers: &[Ipv4Addr], ports: &[u16], now_ns: u64) -> usize {
         let is_hit = |((of, local, remote), it): &(&Ends, &Connection)| {
             let has_port = [local, remote].iter().any(|it| ports.contains(&it.port()));
-            let is_chosen = peers.contains(remote.ip()) && (ports.is_empty() || has_port);
+            let is_chosen =
+                peers.contains(self.locate(host, *remote).ip()) && (ports.is_empty() || has_port);
             *of == host && is_chosen && it.tcp.is_open()
         };
         let hit = Vec::from_iter(
@@ -219,7 +230,7 @@ impl Net {
     }
 
     fn transmit(&mut self, (host, from, to): Ends, body: Body, now_ns: u64) {
-        let at_ns = if self.is_own(host, *to.ip()) {
+        let at_ns = if self.is_own(host, *self.locate(host, to).ip()) {
             now_ns + LOOPBACK_NS
         } else {
             let latency_ns =
@@ -235,6 +246,7 @@ impl Net {
 
     fn arrive(&mut self, host: usize, Packet { from, to, body }: Packet, now_ns: u64) {
         let ends = (host, to, from);
+        let (from, to) = (self.locate(host, from), self.locate(host, to));
         let segment = match body {
             Body::Udp(datagram) => {
                 self.messages.arrived_whole(from, to, &datagram, now_ns);

@@ -15,7 +15,7 @@ use crate::Body;
 use crate::engine::HOME;
 
 /// The ports that a host chooses from, as in Linux.
-const FREE_PORTS: Range<u32> = 32_768..61_000;
+const FREE_PORTS: Range<u16> = 32_768..61_000;
 
 /// What the kernel holds for a program to read. It doubles this, and every machine allows the result.
 const KERNEL_BUFFER_BYTES: usize = 106_496;
@@ -145,10 +145,14 @@ impl Net {
     }
 
     fn free_port(&mut self, host: usize) -> nix::Result<u16> {
-        for _ in FREE_PORTS {
+        let free = self
+            .plug(host)
+            .and_then(|plug| self.switch.free_ports(plug.port))
+            .unwrap_or(FREE_PORTS);
+        for _ in free.clone() {
             let chosen = &mut self.hosts[host].ports_chosen;
             *chosen += 1;
-            let port = (FREE_PORTS.start + *chosen % FREE_PORTS.len() as u32) as u16;
+            let port = free.start + (*chosen % free.len() as u32) as u16;
             let of_sockets = self
                 .sockets
                 .values()
@@ -317,8 +321,9 @@ impl Net {
             return;
         };
         let (written, is_full) = (tcp.write(bytes), tcp.room() == Some(0));
+        let (from, to) = (self.locate(ends.0, ends.1), self.locate(ends.0, ends.2));
         self.messages
-            .sent_up_to(ends.1, ends.2, written, bytes.len(), now_ns);
+            .sent_up_to(from, to, written, bytes.len(), now_ns);
         if is_full {
             self.sockets.entry(id).and_modify(|it| it.clog(copy));
         }
@@ -344,7 +349,8 @@ impl Net {
         }
         let to = to.or(self.socket(id)?.peer).ok_or(Errno::EDESTADDRREQ)?;
         let ends = self.route(id, to)?;
-        self.messages.sent_whole(ends.1, ends.2, &datagram, now_ns);
+        let (from, to) = (self.locate(ends.0, ends.1), self.locate(ends.0, ends.2));
+        self.messages.sent_whole(from, to, &datagram, now_ns);
         self.transmit(ends, Body::Udp(datagram), now_ns);
         Ok(())
     }
