@@ -49,6 +49,12 @@ pub trait Client: Send {
         Position::default()
     }
 
+    /// Returns the answer that decided the last operation, if the client reads answers by rules.
+    #[doc(hidden)]
+    fn last_answer(&self) -> Option<&crate::clients::generic::Response> {
+        None
+    }
+
     /// Pins the client to a node, or unpins it with `None`. With `stale`, the node serves reads
     /// from its local state. Returns false and changes nothing if the client cannot do this.
     fn keep_to(&mut self, _node: Option<&str>, _stale: bool) -> bool {

@@ -23,6 +23,8 @@
 #[doc(hidden)]
 pub mod etcd;
 #[doc(hidden)]
+pub mod generic;
+#[doc(hidden)]
 pub mod http;
 #[doc(hidden)]
 pub mod mysql;
@@ -41,7 +43,7 @@ pub mod zookeeper;
 
 registry::built_in![
     raft_kv::RaftKvOptions,
-    http::HttpOptions,
+    generic::Http,
     etcd::EtcdOptions,
     redis::RedisOptions,
     zookeeper::ZookeeperOptions,
@@ -49,6 +51,10 @@ registry::built_in![
     program::ProgramOptions,
     mysql::MysqlOptions,
     none::NoClient,
+    generic::Grpc,
+    generic::Lines,
+    generic::Resp,
+    generic::Command,
 ];
 
 mod complaints;
@@ -59,6 +65,7 @@ pub mod options;
 #[doc(hidden)]
 pub mod over_kv;
 mod position;
+mod process_group;
 pub mod protocol;
 mod registry;
 mod route;

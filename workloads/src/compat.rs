@@ -3,6 +3,7 @@
 #![allow(missing_docs, reason = "the successors have them")]
 
 pub(crate) mod clients;
+pub(crate) mod http;
 pub(crate) mod workloads;
 
 pub(crate) mod over_kv {

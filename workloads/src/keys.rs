@@ -101,6 +101,15 @@ impl KeyRing {
 /// The maximum number of slots in a ring.
 pub const SLOTS_MAX: u64 = 100_000;
 
+/// Returns a number above 0 that only this key of a ring has, for systems whose keys are integers.
+pub(crate) fn number_of(key: &Value) -> Option<i64> {
+    let (slot, generation) = key.as_text()?.strip_prefix('k')?.split_once('-')?;
+    let (slot, generation): (u32, u32) = (slot.parse().ok()?, generation.parse().ok()?);
+    // Cantor's pairing function needs no limit on either part.
+    let diagonal = i64::from(slot) + i64::from(generation);
+    Some(diagonal.checked_mul(diagonal + 1)? / 2 + i64::from(slot) + 1)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

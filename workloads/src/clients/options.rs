@@ -26,6 +26,8 @@ use crate::kinds::{self, WorkloadKind};
 pub struct ClientOptions {
     name: &'static str,
     protocol: Arc<dyn Protocol>,
+    /// The same options as a released type that has a successor.
+    twin: Option<Arc<dyn Protocol>>,
     /// The options as data, to compare them and to write those of a registered client.
     pub(super) table: Arc<Json>,
 }
@@ -57,10 +59,12 @@ impl<F: Fn(u32) -> Box<dyn Client> + Send + Sync> Factory for F {
 impl ClientOptions {
     /// Chooses the client with these options.
     pub fn new<P: Protocol + Serialize>(options: P) -> Self {
+        // Options that are no plain data become null, which fails when the plan is stored.
+        let table = Arc::new(serde_json::to_value(&options).unwrap_or_default());
         ClientOptions {
             name: P::name(),
-            // Options that are no plain data become null, which fails when the plan is stored.
-            table: Arc::new(serde_json::to_value(&options).unwrap_or_default()),
+            twin: super::http::HttpOptions::twin_of(P::name(), &table),
+            table,
             protocol: Arc::new(options),
         }
     }
@@ -72,7 +76,8 @@ impl ClientOptions {
 
     /// Returns the options if they are those of the client `P`.
     pub fn of<P: Protocol>(&self) -> Option<&P> {
-        (&*self.protocol as &dyn Any).downcast_ref()
+        let mut forms = [&self.protocol].into_iter().chain(&self.twin);
+        forms.find_map(|form| (&**form as &dyn Any).downcast_ref())
     }
 
     /// Returns how the client runs this workload, or `None` if it cannot.

@@ -11,6 +11,7 @@ use basics::Error;
 use checkers::analyses::Consistency;
 
 use super::complaints::Complaints;
+use super::generic::{Surroundings, Table};
 use super::login::Login;
 use super::sql::Script;
 use super::tls::Connector;
@@ -73,6 +74,12 @@ pub trait Protocol: Any + Debug + Send + Sync {
         None
     }
 
+    /// Returns the requests and rules, if the definition describes the client by those.
+    #[doc(hidden)]
+    fn generic(&self) -> Option<&Table> {
+        None
+    }
+
     /// Creates the client with this zero-based number. It is called on the thread that the clients
     /// run on, inside their network.
     fn client(&self, number: u32, setting: &Setting) -> Box<dyn Client>;
@@ -111,6 +118,9 @@ pub struct Setting {
     /// The folder for the logs of client programs.
     #[doc(hidden)]
     pub log_folder: PathBuf,
+    /// What the generic client needs to know of the system.
+    #[doc(hidden)]
+    pub surroundings: Surroundings,
 }
 
 impl Setting {
@@ -132,6 +142,7 @@ impl Setting {
             login: None,
             complaints: Complaints::default(),
             log_folder,
+            surroundings: Surroundings::default(),
         }
     }
 

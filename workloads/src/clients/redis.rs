@@ -22,7 +22,7 @@
 //! the errors that are definite failures.
 
 mod answer;
-mod resp;
+pub(super) mod resp;
 #[cfg(test)]
 mod tests;
 mod transaction;

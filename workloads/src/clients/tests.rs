@@ -68,6 +68,7 @@ fn client_of(
     timeout_ms: u64,
 ) -> Box<dyn Client> {
     let setting = Setting {
+        surroundings: Default::default(),
         seed: 1,
         nodes: nodes(addresses),
         workload: "register".into(),

@@ -103,6 +103,18 @@ impl Connector {
         Ok(Connector(Some(Arc::new(Tls { trust, connector }))))
     }
 
+    /// Returns a connector that offers HTTP/2 in the handshake, as gRPC servers require.
+    pub(crate) fn for_http2(&self) -> Self {
+        Connector(self.0.as_ref().map(|tls| {
+            let mut config = ClientConfig::clone(tls.connector.config());
+            config.alpn_protocols = vec![b"h2".to_vec()];
+            Arc::new(Tls {
+                trust: tls.trust.clone(),
+                connector: Arc::new(config).into(),
+            })
+        }))
+    }
+
     /// Connects, and shakes hands if the port speaks TLS. The caller limits the time.
     ///
     /// # Errors

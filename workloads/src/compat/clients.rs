@@ -58,7 +58,7 @@ basics::released! {
     pub struct Setting => protocol::Setting {
         seed: u64, nodes: Arc<[Node]>, workload: Arc<str>, timeout_ms: u64, complaints: Complaints,
         log_folder: PathBuf,
-    } and { connector: Default::default(), login: None }
+    } and { connector: Default::default(), login: None, surroundings: Default::default() }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -130,20 +130,8 @@ impl ClientOptions {
     }
 }
 
-fn as_texts(invalid: Invalid) -> (String, String) {
+pub(super) fn as_texts(invalid: Invalid) -> (String, String) {
     (invalid.field, invalid.error.to_string())
-}
-
-impl http::HttpOptions {
-    pub fn validate(&self) -> Result<(), (String, String)> {
-        Protocol::validate(self).map_err(as_texts)
-    }
-}
-
-impl http::Http {
-    pub fn new(client: u32, setting: &Setting, options: Arc<http::HttpOptions>) -> Self {
-        Self::of(client, &setting.clone().into(), options)
-    }
 }
 
 impl etcd::EtcdOptions {

@@ -14,6 +14,7 @@ use tokio::time::timeout;
 
 use super::ProgramOptions;
 use super::answer::Answer;
+use crate::clients::process_group::ProcessGroup;
 
 /// The size limit for a line.
 pub(super) const LINE_BYTES_MAX: u64 = 1 << 20;
@@ -65,9 +66,8 @@ impl fmt::Display for RequestError {
 /// A running program. Dropping it kills its process group.
 #[derive(Debug)]
 pub(super) struct Running {
+    _group: ProcessGroup,
     child: Child,
-    #[cfg(target_os = "linux")]
-    group: Option<i32>,
     /// `None` after `close`.
     stdin: Option<ChildStdin>,
     stdout: BufReader<ChildStdout>,
@@ -94,22 +94,17 @@ impl Running {
         if let Some(folder) = &options.folder {
             command.current_dir(folder);
         }
-        #[cfg(target_os = "linux")]
-        command.process_group(0);
-        let mut child = command
+        command
             .args(arguments)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
-            .stderr(stderr)
-            .kill_on_drop(true)
-            .spawn()
-            .map_err(refused)?;
+            .stderr(stderr);
+        let (mut child, group) = ProcessGroup::spawn(&mut command).map_err(refused)?;
         let (Some(stdin), Some(stdout)) = (child.stdin.take(), child.stdout.take()) else {
             return Err(RequestError::NotStarted("it has no pipes".to_owned()));
         };
         Ok(Running {
-            #[cfg(target_os = "linux")]
-            group: child.id().and_then(|pid| i32::try_from(pid).ok()),
+            _group: group,
             child,
             stdin: Some(stdin),
             stdout: BufReader::new(stdout),
@@ -219,18 +214,6 @@ impl Running {
         let words = String::from_utf8_lossy(&words);
         let last = words.lines().rev().find(|line| !line.trim().is_empty())?;
         Some(last.trim().to_owned())
-    }
-}
-
-#[cfg(target_os = "linux")]
-impl Drop for Running {
-    fn drop(&mut self) {
-        use nix::sys::signal::{Signal, killpg};
-        use nix::unistd::Pid;
-        // Kill the group to include the children of a shell or interpreter. It may already be gone.
-        if let Some(group) = self.group {
-            let _ = killpg(Pid::from_raw(group), Signal::SIGKILL);
-        }
     }
 }
 

@@ -7,7 +7,7 @@ const DEPTH_MAX: u32 = 8;
 
 /// An answer.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Resp {
+pub(crate) enum Resp {
     /// `+text`.
     Simple(String),
     /// `-CODE text`.
@@ -23,7 +23,7 @@ pub(super) enum Resp {
 }
 
 /// Encodes a command and its arguments.
-pub(super) fn command(parts: &[&str]) -> Vec<u8> {
+pub(crate) fn command(parts: &[&str]) -> Vec<u8> {
     let mut bytes = format!("*{}\r\n", parts.len()).into_bytes();
     for part in parts {
         bytes.extend_from_slice(format!("${}\r\n{part}\r\n", part.len()).as_bytes());
@@ -35,7 +35,7 @@ pub(super) fn command(parts: &[&str]) -> Vec<u8> {
 ///
 /// # Errors
 /// Fails on invalid RESP.
-pub(super) fn parse(bytes: &[u8]) -> Result<Option<(Resp, usize)>> {
+pub(crate) fn parse(bytes: &[u8]) -> Result<Option<(Resp, usize)>> {
     let mut reader = Reader { bytes, at: 0 };
     let answer = reader.answer(DEPTH_MAX)?;
     Ok(answer.map(|answer| (answer, reader.at)))

@@ -4,7 +4,7 @@ use histories::{Position, Value};
 use serde::{Deserialize, Serialize};
 
 use super::answer::Response;
-use super::options::{HttpOptions, Operation};
+use super::options::{Operation, Table};
 use super::steps;
 use crate::clients::log_position;
 use crate::operation::Invocation;
@@ -31,7 +31,7 @@ impl PositionSource {
     ) -> Option<u64> {
         match self {
             PositionSource::Pointer(pointer) => response.natural_at(pointer),
-            PositionSource::Pattern(pattern) => pattern.find(&response.text)?.parse().ok(),
+            PositionSource::Pattern(pattern) => response.find(pattern)?.parse().ok(),
             PositionSource::Header(name) => header(name)?.trim().parse().ok(),
         }
     }
@@ -39,7 +39,7 @@ impl PositionSource {
 
 /// Returns the position of a successful response, from the sources in the definition.
 pub(super) fn position<'a>(
-    options: &HttpOptions,
+    options: &Table,
     operation: &Operation,
     invocation: &Invocation,
     (response, result): (&'a Response, &Value),
@@ -89,14 +89,14 @@ mod tests {
         operation.as_object_mut().expect("an object").extend(fields);
         let mut options = common.clone();
         options["operations"] = json!({ f: operation });
-        let options: HttpOptions = serde_json::from_value(options).expect("options");
-        options.check().expect("valid options");
+        let options: Table = serde_json::from_value(options).expect("options");
+        options.check(&|_| None).expect("valid options");
         let reply = Reply::Answer {
             status: 200,
             location: None,
             body: body.to_owned().into(),
         };
-        let response = Response::of(&reply).expect("an answer");
+        let response = crate::clients::generic::transport::of_reply(reply).expect("an answer");
         let invocation = Invocation {
             f: f.into(),
             key: None,

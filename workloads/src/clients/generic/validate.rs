@@ -1,9 +1,12 @@
-//! Finds mistakes in `[client.http]`.
+//! Finds mistakes in the table of the generic client.
 
-use super::options::{Answer, HttpOptions, Meaning, Operation, Source};
+use serde::Serialize;
+use strum::VariantArray;
+
+use super::options::{Answer, Meaning, Operation, Source, Table};
 use super::position::{PositionSource, is_read};
-use super::request::validate_templates;
-use super::steps;
+use super::transport::Transport;
+use super::{Lookup, probe, request, steps};
 use crate::clients::protocol::Invalid;
 
 type Check = Result<(), Invalid>;
@@ -12,10 +15,13 @@ fn refuse(field: &str, why: impl std::fmt::Display) -> Check {
     Err(Invalid::new(field, why))
 }
 
-impl HttpOptions {
+impl Table {
+    /// Checks all that needs neither a file nor a node.
+    ///
+    /// # Errors
     /// Returns the first invalid field.
-    pub(super) fn check(&self) -> Check {
-        check_answers(&self.answers)?;
+    pub fn check(&self, of_node: Lookup<'_>) -> Check {
+        check_answers(self.transport, &self.answers)?;
         check_positions(self.position.as_ref(), self.as_of.as_ref())?;
         for (field, found, max) in [
             ("redirects_max", u64::from(self.redirects_max), 100),
@@ -27,38 +33,56 @@ impl HttpOptions {
         }
         if self.operations.is_empty() {
             let invalid = Invalid::new("operations", "expected at least one");
-            return Err(invalid.with_hint("`[client.http.operations.read]`"));
+            return Err(invalid.with_hint(format!("`[client.{}.operations.read]`", self.transport)));
         }
         self.operations.iter().try_for_each(|(name, operation)| {
             let checked = self.check_operation(name, operation);
             checked.map_err(|invalid| invalid.in_table(&format!("operations.{name}")))
+        })?;
+        self.check_requests(of_node)
+    }
+
+    pub(super) fn check_requests(&self, of_node: Lookup<'_>) -> Check {
+        check_fields(self.transport, self)?;
+        self.each_request(&mut |name, operation| {
+            check_fields(self.transport, operation)?;
+            request::sample(self.transport, name, operation, of_node).map(drop)
         })
     }
 
+    /// Checks each operation, also in its stale form. An error gets the path of that table.
+    pub(super) fn each_request(&self, check: &mut dyn FnMut(&str, &Operation) -> Check) -> Check {
+        for (name, operation) in &self.operations {
+            let placed = |invalid: Invalid| match name.as_str() {
+                probe::UNNAMED => invalid,
+                _ => invalid.in_table(&format!("operations.{name}")),
+            };
+            check(name, operation).map_err(placed)?;
+            if let Some(stale) = operation.in_stale_form() {
+                check(name, &stale).map_err(|invalid| placed(invalid.in_table("stale")))?;
+            }
+        }
+        Ok(())
+    }
+
     fn check_operation(&self, name: &str, operation: &Operation) -> Check {
-        check_request(operation)?;
-        check_answers(&operation.answers)?;
+        check_positions(operation.position.as_ref(), operation.as_of.as_ref())?;
+        check_answers(self.transport, &operation.answers)?;
         if name == "txn" {
             check_results(&operation.answers)?;
         }
         let mut answers = operation.answers.iter().chain(&self.answers);
         if !answers.any(|answer| answer.ok.is_some()) {
             let invalid = Invalid::new("answers", "no answer is a success");
-            return Err(invalid.with_hint("`answers = [{ status = 200, ok = \"nil\" }]`"));
+            return Err(invalid.with_hint("`answers = [{ matches = \"OK\", ok = \"nil\" }]`; `whitewater doctor --system` then shows the real answers"));
         }
-        validate_templates(name, operation)?;
-        self.check_after(name, operation)?;
-        let Some(stale) = operation.in_stale_form() else {
-            return Ok(());
-        };
-        if !is_read(name) {
+        if operation.stale.is_some() && !is_read(name) {
             return refuse(
                 "stale",
                 "only `read` and `get` can be answered from an older state",
             );
         }
-        let checked = check_request(&stale).and_then(|()| validate_templates(name, &stale));
-        checked.map_err(|invalid| invalid.in_table("stale"))
+        self.check_after(name, operation)
     }
 
     /// Checks an operation's `after` and `keep` fields.
@@ -76,19 +100,17 @@ impl HttpOptions {
     }
 }
 
-fn check_request(operation: &Operation) -> Check {
-    let Operation { method, path, .. } = operation;
-    if method.parse::<hyper::Method>().is_err() {
-        return refuse("method", format!("{method:?} is no HTTP method"));
-    }
-    if !path.starts_with('/') {
-        let why = format!("found {path:?}, expected a path that begins with a slash");
-        return refuse("path", why);
-    }
-    if operation.json.is_some() && operation.body.is_some() {
-        return refuse("body", "expected either `json` or `body`");
-    }
-    check_positions(operation.position.as_ref(), operation.as_of.as_ref())
+/// Refuses a field that only other transports use.
+fn check_fields(transport: Transport, table: &impl Serialize) -> Check {
+    let (given, own) = (serde_json::json!(table), transport.fields());
+    let mut all = Transport::VARIANTS.iter().flat_map(|other| other.fields());
+    all.find(|field| given.get(field).is_some() && !own.contains(field))
+        .map_or(Ok(()), |field| {
+            refuse(
+                field,
+                format!("{transport} does not use it, but `{}`", own.join("`, `")),
+            )
+        })
 }
 
 fn check_positions(position: Option<&PositionSource>, as_of: Option<&PositionSource>) -> Check {
@@ -126,7 +148,7 @@ fn check_results(answers: &[Answer]) -> Check {
     Ok(())
 }
 
-fn check_answers(answers: &[Answer]) -> Check {
+fn check_answers(transport: Transport, answers: &[Answer]) -> Check {
     for (at, answer) in answers.iter().enumerate() {
         let problem = |why: &str| refuse(&format!("answers.{at}"), why);
         if answer.ok.is_some() == answer.is.is_some() {
@@ -138,19 +160,28 @@ fn check_answers(answers: &[Answer]) -> Check {
         if answer.to.is_some() && answer.is != Some(Meaning::Redirect) {
             return problem("`to` is only for `is = \"redirect\"`");
         }
-        if !(100..=599).contains(&answer.status) {
-            return problem(&format!("{} is no HTTP status", answer.status));
+        if let Some(Err(why)) = answer
+            .status
+            .as_ref()
+            .map(|status| transport.check_status(status))
+        {
+            return problem(&why.to_string());
         }
-        let result = match &answer.ok {
-            Some(Source::Pointer(pointer) | Source::Base64(pointer)) => Some(pointer),
-            _ => None,
+        let tests_body = answer.pattern().is_some()
+            || answer.has.is_some()
+            || answer.lacks.is_some()
+            || !answer.equals.is_empty();
+        let takes_errors = match answer.ok {
+            Some(Source::Nil | Source::True | Source::False) => transport == Transport::Lines,
+            Some(_) => false,
+            None => answer.is != Some(Meaning::Info),
         };
-        let to = match &answer.to {
-            Some(Source::Pointer(pointer)) => Some(pointer),
-            _ => None,
-        };
-        let pointers = [result, to, answer.has.as_ref(), answer.lacks.as_ref()];
-        for pointer in pointers.into_iter().flatten() {
+        if takes_errors && answer.status.is_none() && !tests_body {
+            return problem(
+                "it would fit every answer, also a timeout inside the server: add `matches`, `equals` or a `status`",
+            );
+        }
+        for pointer in answer.pointers() {
             if !pointer.is_empty() && !pointer.starts_with('/') {
                 return problem(&format!(
                     "found {pointer:?}, expected a JSON pointer such as \"/value\""

@@ -7,8 +7,8 @@ use histories::{Position, Value};
 use serde_json::json;
 use tokio::net::TcpListener;
 
-use super::{Http, HttpOptions};
 use crate::client::Client;
+use crate::clients::http::{Http, HttpOptions};
 use crate::clients::scripted::{Act, Scripted, answer, http, redirect};
 use crate::clients::{Login, Node, Setting, protocol};
 use crate::operation::{Completion, Invocation, Outcome};
@@ -164,7 +164,7 @@ async fn a_refused_login_fails() {
             Default::default(),
         );
         setting.login = token.map(|it| Login::Token(it.into()));
-        let mut client = Http::of(0, &setting, options.clone());
+        let mut client = protocol::Protocol::client(&*options, 0, &setting);
         client.open(0);
         assert_eq!(
             client.invoke(&invocation("write", 3)).await.outcome,
@@ -200,8 +200,8 @@ async fn redirects_are_limited_and_go_only_to_nodes() {
     let mut both = client(&[first.address, second.address], NEVER_MS);
     let completion = both.invoke(&invocation("write", 3)).await;
     assert_eq!(short(&completion), "ok nil via n1 n2");
-    let mut alone = client(&[first.address], NEVER_MS);
-    let found = short(&alone.invoke(&read()).await);
+    let astray = Scripted::start([redirect(([127, 0, 0, 9], 9).into())]).await;
+    let found = short(&client(&[astray.address], NEVER_MS).invoke(&read()).await);
     assert!(found.contains("which is not a node"), "{found}");
 
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
@@ -290,4 +290,74 @@ async fn a_redirect_may_name_the_node_in_its_body() {
     let lost = Scripted::start([answer(421, "{}")]).await;
     let found = short(&client(&[lost.address], NEVER_MS).invoke(&read()).await);
     assert!(found.contains("which is not a node"), "{found}");
+}
+
+#[cfg(unix)]
+#[tokio::test]
+async fn a_command_is_judged_by_its_exit_code_and_both_outputs() {
+    for (script, expected) in [
+        ("echo noise >&2; cat", "ok 411"),
+        ("true", "ok nil"),
+        ("echo 7; exit 1", "info n1: unexpected exit code 1"),
+        ("echo busy >&2; exit 1", "fail"),
+        ("echo 7; kill -9 $$", "info n1: sh ended"),
+        ("no-such-program", "info n1: cannot run sh"),
+    ] {
+        let rules = json!([{ "matches": "^$", "ok": "nil" }, { "ok": "body" }, { "matches": "busy", "is": "fail" }]);
+        let operation = json!({ "command": ["sh", "-c", script], "send": "{session}{sequence}", "answers": rules });
+        let options: super::Command =
+            serde_json::from_value(json!({ "operations": { "read": operation } }))
+                .expect("options");
+        let nodes = [Node {
+            name: "n1".into(),
+            address: refusing().await,
+        }];
+        let setting =
+            protocol::Setting::new(1, nodes.into(), "register", NEVER_MS, Default::default());
+        let mut client = protocol::Protocol::client(&options, 0, &setting);
+        client.open(40);
+        let found = short(&client.invoke(&read()).await);
+        assert!(found.starts_with(expected), "{script}: {found}");
+        assert_eq!(
+            setting.complaints.first().is_some(),
+            script == "no-such-program"
+        );
+    }
+}
+
+#[tokio::test]
+async fn lines_count_only_once_the_answer_is_whole() {
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+    for (sent, expected) in [
+        ("VALUE\r\n12\r\nEND\r\n", "ok 12"),
+        ("VALUE\r\n1", "info n1: after"),
+    ] {
+        let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
+        let nodes = [Node {
+            name: "n1".into(),
+            address: listener.local_addr().expect("it is bound"),
+        }];
+        let server = tokio::spawn(async move {
+            let (mut stream, mut request) = (listener.accept().await?.0, [0; 7]);
+            stream.write_all(b"version 3\n> ").await?;
+            stream.read_exact(&mut request).await?;
+            stream.write_all(sent.as_bytes()).await.map(|()| request)
+        });
+        let operation =
+            json!({ "send": "get {key}", "answers": [{ "ok": { "pattern": "\\d+" } }] });
+        let options = json!({ "greeting": "> $", "newline": "\r\n", "until": "END\r\n", "operations": { "read": operation } });
+        let options: super::Lines = serde_json::from_value(options).expect("options");
+        let setting =
+            protocol::Setting::new(1, nodes.into(), "register", NEVER_MS, Default::default());
+        let found = short(
+            &protocol::Protocol::client(&options, 0, &setting)
+                .invoke(&read())
+                .await,
+        );
+        assert!(found.starts_with(expected), "{found}");
+        assert_eq!(
+            &server.await.expect("it ended").expect("it served"),
+            b"get k\r\n"
+        );
+    }
 }

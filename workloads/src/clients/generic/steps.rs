@@ -62,7 +62,7 @@ pub(super) fn samples(template: &Json) -> Result<Value> {
             .with_hint(format!("{STEPS:?}")));
     }
     let is_there = |name: &&str| forms.is_none_or(|forms| forms.contains_key(*name));
-    let step = |name: &str| Value::List(vec![name.into(), "key".into(), 1.into()]);
+    let step = |name: &str| Value::List(vec![name.into(), "k0-10".into(), 1.into()]);
     Ok(Value::List(
         known.into_iter().filter(is_there).map(step).collect(),
     ))

@@ -1,99 +1,84 @@
-//! The client that `[client.http]` configures.
+//! Performs operations by the requests and rules of a table.
 
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use checkers::analyses::Consistency;
+use basics::Result;
 use histories::{Position, Value};
 use tokio::time::Instant;
 
 use super::answer::{Expected, Reading, Response};
-use super::line::{Line, Request};
-use super::options::{Answer, HttpOptions, Meaning, NodeChoice, Operation, ResultKind};
+use super::hints::Hints;
+use super::options::{Answer, Meaning, NodeChoice, Operation, ResultKind, Status, Table};
 use super::position::{is_read, position};
-use super::request::request;
-use super::steps;
+use super::request::{IDENTITY, Placeholders, Request};
+use super::transport::{Caller, Transport, Unanswered};
+use super::{Surroundings, steps};
 use crate::client::Client;
-use crate::clients::protocol::{Invalid, Protocol, Setting};
+use crate::clients::protocol::Setting;
 use crate::clients::route::{Route, pause_if_failed};
-use crate::clients::{Complaints, Data, Login, Node};
-use crate::kinds::WorkloadKind;
+use crate::clients::{Complaints, Data};
 use crate::operation::{Completion, Invocation, Outcome};
 
-impl Protocol for HttpOptions {
-    fn name() -> &'static str {
-        "http"
-    }
-
-    fn performs(&self, workload: &WorkloadKind, f: &str) -> bool {
-        let can_encode = || f != "txn" || self.encodes_transactions_of(workload.data);
-        self.operations.contains_key(f) && can_encode()
-    }
-
-    fn promise(&self) -> Option<Consistency> {
-        None
-    }
-
-    fn validate(&self) -> Result<(), Invalid> {
-        self.check()
-    }
-
-    fn takes(&self, _login: &Login) -> bool {
-        true
-    }
-
-    fn client(&self, number: u32, setting: &Setting) -> Box<dyn Client> {
-        Box::new(Http::of(number, setting, Arc::new(self.clone())))
-    }
-}
-
-/// The last rule of a client that logs in. HTTP says that such a request was not applied.
-const REFUSED_LOGIN: Answer = Answer {
-    status: 401,
-    has: None,
-    lacks: None,
-    matches: None,
-    ok: None,
-    is: Some(Meaning::Fail),
-    to: None,
-};
-
-/// A generic HTTP client. An operation is one request, optionally preceded by a read. A request is
+/// The generic client. An operation is one request, optionally preceded by a read. A request is
 /// resent only after a redirect.
 #[derive(Debug)]
-pub struct Http {
-    options: Arc<HttpOptions>,
-    headers: Vec<(String, String)>,
+pub struct Generic {
+    options: Arc<Table>,
+    surroundings: Surroundings,
     data: Data,
-    /// Receives a complaint if the definition does not match the server's transaction responses.
+    /// Receives a complaint if the definition cannot work with this server.
     complaints: Complaints,
     /// Whether the client has ever parsed a read result in a transaction.
     has_read: bool,
     timeout: Duration,
     route: Route,
-    line: Line,
+    hints: Hints,
+    caller: Caller,
+    session: i64,
+    /// How many requests the session has made. One that is redirected counts once.
+    sequence: i64,
+    last_answer: Option<Response>,
     position: Position,
 }
 
-impl Http {
+impl Generic {
     /// Creates client number `client` of a run.
-    pub(crate) fn of(client: u32, setting: &Setting, mut options: Arc<HttpOptions>) -> Self {
-        let (seed, nodes) = (setting.seed, setting.nodes.clone());
-        if setting.login.is_some() {
-            Arc::make_mut(&mut options).answers.push(REFUSED_LOGIN);
+    pub(crate) fn of(client: u32, setting: &Setting, mut options: Table) -> Self {
+        if let Some(login) = &setting.login {
+            options
+                .headers
+                .insert("authorization".to_owned(), login.authorization());
+            // HTTP says that such a request was not applied.
+            let refused = Answer {
+                status: Some(Status::Number(401)),
+                is: Some(Meaning::Fail),
+                ..Answer::default()
+            };
+            options
+                .answers
+                .extend((options.transport == Transport::Http).then_some(refused));
         }
-        let login = setting.login.as_ref();
-        let login = login.map(|it| ("authorization".to_owned(), it.authorization()));
-        Http {
-            route: Route::new(seed, client, nodes, options.fail_pause_ms),
-            headers: options.headers.clone().into_iter().chain(login).collect(),
+        let (options, surroundings) = (Arc::new(options), setting.surroundings.clone());
+        Generic {
+            route: Route::new(
+                setting.seed,
+                client,
+                setting.nodes.clone(),
+                options.fail_pause_ms,
+            ),
+            hints: Hints::new(&setting.nodes, &surroundings),
+            caller: Caller::new(options.clone(), &setting.connector, &surroundings.methods),
             options,
+            surroundings,
             complaints: setting.complaints.clone(),
             has_read: false,
             data: setting.data(),
             timeout: Duration::from_millis(setting.timeout_ms),
-            line: Line::new(setting.connector.clone()),
+            session: 0,
+            sequence: 0,
+            last_answer: None,
             position: Position::default(),
         }
     }
@@ -107,17 +92,18 @@ impl Http {
             return completion(Outcome::Fail, Some(why), Vec::new());
         };
         let Some(first) = &operation.after else {
-            return self.ask(operation, invocation, &[], until).await.0;
+            return self.ask(operation, invocation, Vec::new(), until).await;
         };
         let read = Invocation {
             f: first.as_str().into(),
             key: invocation.key.clone(),
             value: Value::Nil,
         };
-        let (read_completion, response) = self
-            .ask(&options.operations[first], &read, &[], until)
+        let read_completion = self
+            .ask(&options.operations[first], &read, Vec::new(), until)
             .await;
-        let (Outcome::Ok(found), Some(response)) = (&read_completion.outcome, response) else {
+        let (Outcome::Ok(found), Some(response)) = (&read_completion.outcome, &self.last_answer)
+        else {
             // Only the read was sent, so nothing changed.
             let outcome = Outcome::Fail;
             return Completion {
@@ -136,33 +122,36 @@ impl Http {
             };
         }
         let kept = operation.keep.iter();
-        let kept: Vec<(String, Value)> = kept
-            .map(|(name, source)| (name.clone(), response.piece(source)))
+        let kept: Vec<(&str, Value)> = kept
+            .map(|(name, source)| (name.as_str(), response.piece(source)))
             .collect();
-        self.ask(operation, invocation, &kept, until).await.0
+        self.ask(operation, invocation, kept, until).await
     }
 
-    /// Sends one operation, and returns its completion and the response.
+    /// Sends one operation, with further values for its placeholders.
     async fn ask(
         &mut self,
         operation: &Operation,
         invocation: &Invocation,
-        kept: &[(String, Value)],
+        mut further: Vec<(&str, Value)>,
         until: Instant,
-    ) -> (Completion, Option<Response>) {
+    ) -> Completion {
         let options = self.options.clone();
-        let refused = |why: String| (completion(Outcome::Fail, Some(why), Vec::new()), None);
         let stale = match self.route.is_stale() {
             true => operation.in_stale_form(),
             false => None,
         };
         let (operation, is_stale) = (stale.as_ref().unwrap_or(operation), stale.is_some());
-        // If the request cannot be built, nothing is sent.
-        let request = match request(operation, &self.headers, invocation, kept) {
-            Ok(request) if !self.route.nodes().is_empty() => request,
-            Ok(_) => return refused("no nodes".to_owned()),
-            Err(why) => return refused(why.into()),
-        };
+        if self.route.nodes().is_empty() {
+            return completion(Outcome::Fail, Some("no nodes".to_owned()), Vec::new());
+        }
+        self.sequence += 1;
+        let identity = [
+            self.session,
+            self.sequence,
+            self.session << 32 | self.sequence,
+        ];
+        further.extend(IDENTITY.into_iter().zip(identity.map(Value::Int)));
         let first = self.first_node(operation.node.unwrap_or(options.node));
         let mut tried = Vec::new();
         let kind = operation.result;
@@ -170,10 +159,15 @@ impl Http {
             ("txn", Some(steps)) => Expected::Steps(steps, self.data),
             (f, _) => Expected::One(kind.unwrap_or_else(|| default_kind(f))),
         };
-        let sent = self.send(operation, (&request, expected), (first, until), &mut tried);
-        let (reading, response) = sent.await;
-        if let (Reading::Done(result), Some(response)) = (&reading, &response) {
-            let header = |name: &str| self.line.header(name);
+        let sent = self.send(
+            operation,
+            (invocation, &further, expected),
+            (first, until),
+            &mut tried,
+        );
+        let reading = sent.await;
+        if let (Reading::Done(result), Some(response)) = (&reading, &self.last_answer) {
+            let header = |name: &str| self.caller.http.header(name);
             let answered = (response, result);
             self.position = position(&options, operation, invocation, answered, header, is_stale);
         }
@@ -189,16 +183,21 @@ impl Http {
         let (outcome, why) = match reading {
             Reading::Done(value) => (Outcome::Ok(value), None),
             Reading::NotDone(why) => (Outcome::Fail, Some(why)),
-            Reading::Unknown(why) | Reading::Mismatch(why) => (Outcome::Info, Some(why)),
+            Reading::Unknown(why) | Reading::Unmatched(why) | Reading::Mismatch(why) => {
+                (Outcome::Info, Some(why))
+            }
             Reading::Redirect(_) => (Outcome::Fail, Some("redirected too often".to_owned())),
         };
         // A server that refuses credentials may give its reason in this header alone.
-        let challenge = response.as_ref().and(self.line.header("www-authenticate"));
+        let challenge = self
+            .last_answer
+            .as_ref()
+            .and(self.caller.http.header("www-authenticate"));
         let why = why.map(|why| match challenge {
             Some(challenge) => format!("{node}: {why}, with WWW-Authenticate: {challenge:.200}"),
             None => format!("{node}: {why}"),
         });
-        (completion(outcome, why, path), response)
+        completion(outcome, why, path)
     }
 
     /// Reports a response format that has never parsed. The definition is at fault, not the system.
@@ -214,59 +213,74 @@ impl Http {
     }
 
     /// Sends the request to node `first`, and follows redirects unless the client is pinned.
-    /// Returns the outcome and the response.
     async fn send(
         &mut self,
         operation: &Operation,
-        (request, expected): (&Request, Expected<'_>),
+        (invocation, further, expected): (&Invocation, &[(&str, Value)], Expected<'_>),
         (first, until): (usize, Instant),
         tried: &mut Vec<usize>,
-    ) -> (Reading, Option<Response>) {
+    ) -> Reading {
         let options = self.options.clone();
-        let mut place = first;
+        let (mut place, mut followed) = (first, None::<String>);
         for _ in 0..=options.redirects_max {
+            self.last_answer = None;
+            let request = match self.request(operation, invocation, further, place) {
+                Ok(request) => request,
+                Err(why) => return Reading::NotDone(why.into()),
+            };
             tried.push(place);
             let address = self.route.nodes()[place].address;
-            let reply = self.line.exchange(address, request, until).await;
-            let response = match Response::of(&reply) {
-                Ok(response) => response,
-                Err(reading) => return (reading, None),
+            let called = self.caller.call(address, &request, until).await;
+            if let Err(Unanswered::Mistaken(why)) = &called {
+                self.complaints
+                    .add(format!("the client {}: {why}", options.transport));
+            }
+            let response = match called {
+                Ok(response) => self.last_answer.insert(response),
+                Err(unanswered) => return unanswered.into(),
             };
-            let answers = operation.answers.iter().chain(&options.answers);
-            let reading = response.classify(answers, expected);
-            let Reading::Redirect(location) = &reading else {
-                return (reading, Some(response));
+            let reading =
+                response.classify(operation.answers.iter().chain(&options.answers), expected);
+            response.has_rule = !matches!(reading, Reading::Unmatched(_) | Reading::Mismatch(_));
+            if let (Reading::Done(_), Some(hint)) = (&reading, &followed) {
+                self.hints.learn(hint, place);
+            }
+            let Reading::Redirect(hint) = reading else {
+                return reading;
             };
-            let location = location.as_deref().unwrap_or("nowhere");
-            let why = match self.place_of(location) {
-                Some(next) if !self.route.is_pinned() => {
-                    place = next;
-                    continue;
+            let named = hint
+                .as_deref()
+                .filter(|hint| !hint.is_empty())
+                .unwrap_or("nowhere");
+            place = match hint.as_ref().and_then(|hint| self.hints.next(hint, tried)) {
+                Some(next) if !self.route.is_pinned() => next,
+                Some(_) => {
+                    return Reading::NotDone(format!(
+                        "redirected to {named}, which is not to be asked"
+                    ));
                 }
-                Some(_) => format!("redirected to {location}, which is not to be asked"),
-                None => format!("redirected to {location}, which is not a node"),
+                None => {
+                    return Reading::NotDone(format!("redirected to {named}, which is not a node"));
+                }
             };
-            return (Reading::NotDone(why), None);
+            followed = hint;
         }
-        (Reading::Redirect(None), None)
+        Reading::Redirect(None)
     }
 
-    /// Returns the index of the node that `location` gives by address, name or one-based number.
-    fn place_of(&self, location: &str) -> Option<usize> {
-        let rest = location.split_once("://").map_or(location, |it| it.1);
-        let host = rest.split('/').next()?;
-        let nodes = self.route.nodes();
-        let is_named = |node: &Node| {
-            let named = format!("{}:{}", node.name, node.address.port());
-            host == named || host == &*node.name || host.parse() == Ok(node.address)
-        };
-        let by_number = || {
-            host.parse()
-                .ok()
-                .and_then(|number: usize| number.checked_sub(1))
-        };
-        let place = nodes.iter().position(is_named).or_else(by_number);
-        place.filter(|place| *place < nodes.len())
+    /// Builds the request for the node at index `place`.
+    fn request(
+        &self,
+        operation: &Operation,
+        invocation: &Invocation,
+        further: &[(&str, Value)],
+        place: usize,
+    ) -> Result<Request> {
+        let of_node = |name: &str| self.surroundings.nodes.get(place)?.get(name).cloned();
+        let placeholders = Placeholders::of_node(&of_node).with(invocation, further)?;
+        let request =
+            placeholders.request(self.options.transport, operation, &self.options.headers);
+        request.map_err(|invalid| invalid.error)
     }
 
     fn first_node(&mut self, choice: NodeChoice) -> usize {
@@ -279,9 +293,11 @@ impl Http {
     }
 }
 
-impl Client for Http {
-    fn open(&mut self, _process: u64) {
-        self.line.close();
+impl Client for Generic {
+    fn open(&mut self, process: u64) {
+        // Servers often take 0 for no session.
+        (self.session, self.sequence) = (process.cast_signed() + 1, 0);
+        self.caller.close();
     }
 
     fn invoke<'a>(
@@ -298,6 +314,10 @@ impl Client for Http {
         self.position
     }
 
+    fn last_answer(&self) -> Option<&Response> {
+        self.last_answer.as_ref()
+    }
+
     fn keep_to(&mut self, node: Option<&str>, stale: bool) -> bool {
         let mut reads = self.options.operations.iter().filter(|(f, _)| is_read(f));
         let can = node.is_none() || !stale || reads.all(|(_, read)| read.stale.is_some());
@@ -306,7 +326,7 @@ impl Client for Http {
 }
 
 /// Looks up an invocation's operation. A `cas` that expects nil uses `cas-missing` if it exists.
-fn operation_of<'a>(options: &'a HttpOptions, invocation: &Invocation) -> Option<&'a Operation> {
+fn operation_of<'a>(options: &'a Table, invocation: &Invocation) -> Option<&'a Operation> {
     let expects_nothing = matches!(invocation.value.as_list(), Some([Value::Nil, _]));
     if &*invocation.f == "cas"
         && expects_nothing

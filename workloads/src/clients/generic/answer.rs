@@ -1,4 +1,4 @@
-//! Classifies HTTP responses. Does no I/O.
+//! Classifies responses. Does no I/O.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -7,9 +7,10 @@ use histories::Value;
 use hyper::StatusCode;
 use serde_json::Value as Json;
 
-use super::line::Reply;
-use super::options::{Answer, Meaning, ResultKind, Source};
+use super::options::{Answer, Meaning, ResultKind, Source, Status};
 use super::steps;
+use super::transport::{Transport, Unanswered};
+use crate::Pattern;
 use crate::clients::Data;
 
 /// What a response says about its request.
@@ -21,6 +22,8 @@ pub(super) enum Reading {
     NotDone(String),
     /// It may or may not take effect.
     Unknown(String),
+    /// Also unknown: no rule matches.
+    Unmatched(String),
     /// Also unknown: a rule matches, but the result is missing or has the wrong type.
     Mismatch(String),
     /// It had no effect on this node, which redirects to the given location, if any.
@@ -39,43 +42,134 @@ pub(super) enum Expected<'a> {
 /// How much of a response an error message quotes.
 const QUOTED_CHARS_MAX: usize = 200;
 
-/// A response that is not yet classified.
-pub(super) struct Response {
-    status: u16,
-    location: Option<String>,
-    pub text: String,
-    json: Option<Json>,
+impl From<Unanswered> for Reading {
+    fn from(unanswered: Unanswered) -> Self {
+        match unanswered {
+            Unanswered::NotSent(why) => Reading::NotDone(why.into()),
+            Unanswered::Lost(why) | Unanswered::Mistaken(why) => Reading::Unknown(why.into()),
+        }
+    }
+}
+
+/// A node's response, by any transport. It displays as its status and the start of its body.
+#[derive(Debug, Clone, Default)]
+pub struct Response {
+    pub(super) transport: Transport,
+    /// A line has none.
+    pub(super) status: Option<Status>,
+    /// Whether the status is not one of success.
+    pub(super) is_error: bool,
+    pub(super) location: Option<String>,
+    pub(super) text: String,
+    pub(super) json: Option<Json>,
+    /// A command's standard error. Only patterns see it.
+    pub(super) stderr: String,
+    /// Whether a rule has given it an outcome.
+    pub has_rule: bool,
+}
+
+impl std::fmt::Display for Response {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let quoted = |text: &str| {
+            String::from_iter(
+                basics::secrets::hide(text)
+                    .trim()
+                    .chars()
+                    .take(QUOTED_CHARS_MAX),
+            )
+        };
+        let text = quoted(&self.text);
+        // JSON is hard to read with its quotes escaped.
+        let is_plain = f.alternate() && self.json.as_ref().is_some_and(Json::is_object);
+        let shown = if is_plain {
+            text.replace(char::is_control, " ")
+        } else {
+            format!("{text:?}")
+        };
+        match (self.transport, &self.status) {
+            (Transport::Http, Some(Status::Number(code))) if text.is_empty() => {
+                let reason = StatusCode::from_u16(*code)
+                    .ok()
+                    .and_then(|status| status.canonical_reason());
+                write!(f, "answer {code} {}", reason.unwrap_or("without a body"))
+            }
+            (Transport::Command, Some(code)) => write!(f, "exit code {code}: {shown}"),
+            (_, Some(status)) => write!(f, "answer {status}: {shown}"),
+            (_, None) => write!(f, "answer {shown}"),
+        }?;
+        match quoted(&self.stderr) {
+            stderr if stderr.is_empty() => Ok(()),
+            stderr => write!(f, ", and on standard error {stderr:?}"),
+        }
+    }
+}
+
+impl Answer {
+    /// Returns all its JSON pointers.
+    pub(super) fn pointers(&self) -> impl Iterator<Item = &String> {
+        let of_sources = self
+            .ok
+            .iter()
+            .chain(&self.to)
+            .filter_map(|source| match source {
+                Source::Pointer(pointer) | Source::Base64(pointer) => Some(pointer),
+                _ => None,
+            });
+        of_sources
+            .chain(&self.has)
+            .chain(&self.lacks)
+            .chain(self.equals.keys())
+    }
+
+    /// Returns the pattern that a body must match. Without a status, that of the result will do.
+    pub(super) fn pattern(&self) -> Option<&Pattern> {
+        self.matches.as_ref().or(
+            match (&self.status, self.ok.as_ref().or(self.to.as_ref())) {
+                (None, Some(Source::Pattern(pattern))) => Some(pattern),
+                _ => None,
+            },
+        )
+    }
 }
 
 impl Response {
-    /// Returns the response, or the request's outcome if none arrived.
-    pub fn of(reply: &Reply) -> Result<Self, Reading> {
-        match reply {
-            Reply::NotSent(why) => Err(Reading::NotDone(why.clone())),
-            Reply::Lost(why) => Err(Reading::Unknown(why.clone())),
-            Reply::Answer {
-                status,
-                location,
-                body,
-            } => Ok(Response {
-                status: *status,
-                location: location.clone(),
-                text: String::from_utf8_lossy(body).into_owned(),
-                json: serde_json::from_slice(body).ok(),
-            }),
+    pub(super) fn of_text(transport: Transport, text: &str) -> Self {
+        Response {
+            transport,
+            text: text.to_owned(),
+            json: serde_json::from_str(text).ok(),
+            ..Response::default()
         }
+    }
+
+    pub(super) fn of_json(transport: Transport, json: Json) -> Self {
+        Response {
+            transport,
+            text: json.to_string(),
+            json: Some(json),
+            ..Response::default()
+        }
+    }
+
+    /// Searches the body, and then a command's standard error if it wrote any.
+    pub(super) fn find(&self, pattern: &Pattern) -> Option<&str> {
+        pattern.find(&self.text).or_else(|| {
+            pattern
+                .find(&self.stderr)
+                .filter(|_| !self.stderr.is_empty())
+        })
     }
 
     /// Classifies the response by the first matching rule. It is a definite failure only if the
     /// definition says so. An unrecognized response has an unknown outcome.
-    pub fn classify<'a>(
+    pub(super) fn classify<'a>(
         &self,
         answers: impl Iterator<Item = &'a Answer> + Clone,
         expected: Expected<'_>,
     ) -> Reading {
         let mut fitting = answers.clone().filter(|answer| self.fits(answer));
         let Some(answer) = fitting.next() else {
-            return Reading::Unknown(self.unexpected(&self.nearest(answers)));
+            return Reading::Unmatched(self.unexpected(&self.nearest(answers)));
         };
         match (&answer.ok, answer.is) {
             (Some(source), _) => {
@@ -86,7 +180,7 @@ impl Response {
                     Err(why) => mismatch(&format!("a rule fits, but not its result: {why}")),
                 }
             }
-            (None, Some(Meaning::Fail)) => Reading::NotDone(self.summary()),
+            (None, Some(Meaning::Fail)) => Reading::NotDone(self.to_string()),
             (None, Some(Meaning::Redirect)) => Reading::Redirect(match &answer.to {
                 Some(source) => match self.piece(source) {
                     Value::Nil => None,
@@ -95,12 +189,12 @@ impl Response {
                 },
                 None => self.location.clone(),
             }),
-            (None, Some(Meaning::Info) | None) => Reading::Unknown(self.summary()),
+            (None, Some(Meaning::Info) | None) => Reading::Unknown(self.to_string()),
         }
     }
 
     /// Returns the value at `source`, or nil if there is none. A JSON integer stays an integer.
-    pub fn piece(&self, source: &Source) -> Value {
+    pub(super) fn piece(&self, source: &Source) -> Value {
         let number = match source {
             Source::Pointer(pointer) => self.json.as_ref().and_then(|json| json.pointer(pointer)),
             _ => None,
@@ -112,7 +206,7 @@ impl Response {
     }
 
     /// Returns the non-negative integer at a JSON pointer.
-    pub fn natural_at(&self, pointer: &str) -> Option<u64> {
+    pub(super) fn natural_at(&self, pointer: &str) -> Option<u64> {
         match self.json.as_ref()?.pointer(pointer)? {
             Json::Number(number) => number.as_u64(),
             Json::String(text) => text.parse().ok(),
@@ -120,7 +214,8 @@ impl Response {
         }
     }
 
-    fn fits(&self, answer: &Answer) -> bool {
+    /// Returns whether it meets all conditions of a rule.
+    pub fn fits(&self, answer: &Answer) -> bool {
         self.unmet_condition(answer).is_none()
     }
 
@@ -132,8 +227,14 @@ impl Response {
         };
         let lacks =
             |pointer: &str| self.json.as_ref().is_some_and(Json::is_object) && !there(pointer);
-        if self.status != answer.status {
-            return Some((0, format!("status = {}", answer.status)));
+        match &answer.status {
+            Some(status) if answer.status != self.status => {
+                return Some((0, format!("status = {status}")));
+            }
+            None if self.is_error && answer.ok.is_some() => {
+                return Some((0, "no status, so it needs one of success".to_owned()));
+            }
+            _ => {}
         }
         if let Some(pointer) = answer.has.as_deref().filter(|pointer| !there(pointer)) {
             return Some((1, format!("has = {pointer:?}")));
@@ -141,9 +242,15 @@ impl Response {
         if let Some(pointer) = answer.lacks.as_deref().filter(|pointer| !lacks(pointer)) {
             return Some((2, format!("lacks = {pointer:?}")));
         }
-        let pattern = answer.matches.as_ref()?;
-        let is_there = pattern.regex().is_match(&self.text);
-        (!is_there).then(|| (3, format!("matches = {:?}", pattern.regex().as_str())))
+        for (pointer, wanted) in &answer.equals {
+            if self.json.as_ref().and_then(|json| json.pointer(pointer)) != Some(wanted) {
+                return Some((3, format!("equals = {{ {pointer:?} = {wanted} }}")));
+            }
+        }
+        let pattern = answer.pattern()?;
+        self.find(pattern)
+            .is_none()
+            .then(|| (4, format!("matches = {:?}", pattern.regex().as_str())))
     }
 
     /// Explains why the closest rule does not match.
@@ -177,8 +284,11 @@ impl Response {
             Source::Nil => Some(Value::Nil),
             Source::True => Some(true.into()),
             Source::False => Some(false.into()),
+            Source::Body if matches!(&self.status, Some(Status::Name(name)) if name == "nil") => {
+                Some(Value::Nil)
+            }
             Source::Body => of_text(&self.text, kind),
-            Source::Pattern(pattern) => of_text(pattern.find(&self.text)?, kind),
+            Source::Pattern(pattern) => of_text(self.find(pattern)?, kind),
             Source::Pointer(pointer) => of_json(at(pointer)?, kind),
             Source::Base64(pointer) => {
                 let bytes = STANDARD.decode(at(pointer)?.as_str()?).ok()?;
@@ -187,17 +297,8 @@ impl Response {
         }
     }
 
-    fn summary(&self) -> String {
-        let text: String = self.text.trim().chars().take(QUOTED_CHARS_MAX).collect();
-        let status = StatusCode::from_u16(self.status).ok();
-        match status.and_then(|status| status.canonical_reason()) {
-            Some(reason) if text.is_empty() => format!("answer {} {reason}", self.status),
-            _ => format!("answer {}: {text:?}", self.status),
-        }
-    }
-
     fn unexpected(&self, why: &str) -> String {
-        format!("unexpected {} ({why})", self.summary())
+        format!("unexpected {self} ({why})")
     }
 }
 
@@ -233,18 +334,22 @@ pub(super) fn number(text: &str) -> Option<Value> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::clients::generic::transport::of_reply;
+    use crate::clients::http::Reply;
     use serde_json::json;
 
     #[track_caller]
     fn check(answers: &Json, kind: ResultKind, reply: &Reply, expected: &str) {
         let answers: Vec<Answer> = serde_json::from_value(answers.clone()).expect("answers");
-        let response = Response::of(reply);
+        let response = of_reply(reply.clone()).map_err(Reading::from);
         let classify = |it: Response| it.classify(answers.iter(), Expected::One(kind));
         let reading = response.map_or_else(|reading| reading, classify);
         let found = match reading {
             Reading::Done(value) => format!("ok {value}"),
             Reading::NotDone(why) => format!("fail {why}"),
-            Reading::Unknown(why) | Reading::Mismatch(why) => format!("info {why}"),
+            Reading::Unknown(why) | Reading::Unmatched(why) | Reading::Mismatch(why) => {
+                format!("info {why}")
+            }
             Reading::Redirect(location) => format!("redirect {location:?}"),
         };
         assert!(

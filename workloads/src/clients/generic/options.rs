@@ -1,4 +1,4 @@
-//! The `[client.http]` table, which maps operations to requests and responses to outcomes.
+//! The table of the generic client, which maps operations to requests and responses to outcomes.
 
 use std::collections::BTreeMap;
 
@@ -6,16 +6,40 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::position::PositionSource;
+use super::transport::Transport;
 use crate::clients::Data;
 use crate::clients::route::FAIL_PAUSE_MS;
 use crate::pattern::Pattern;
 
-/// Options for the generic HTTP client. Each operation maps to a request.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+/// Options of the clients `http`, `grpc`, `lines`, `resp` and `command`. Each operation maps to a
+/// request.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-pub struct HttpOptions {
-    /// Headers of every request.
+#[non_exhaustive]
+pub struct Table {
+    /// The name of the table gives it.
+    #[serde(skip)]
+    pub transport: Transport,
+    /// For `grpc`: the `.proto` file. Without it, the server is asked by reflection.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub proto: Option<String>,
+    /// For `grpc`: folders with the files that it imports, besides its own and those above that.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub imports: Vec<String>,
+    /// For `lines`: what ends a request. Defaults to `"\n"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub newline: Option<String>,
+    /// For `lines`: a pattern that matches once an answer is complete. Defaults to the end of a line.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<Pattern>,
+    /// For `lines`: a pattern that matches once the server has greeted a new connection.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub greeting: Option<Pattern>,
+    /// For `command`: the folder in which it starts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub working_dir: Option<String>,
+    /// For `http` and `grpc`: headers of every request.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub headers: BTreeMap<String, String>,
     /// How to choose the node for a request.
@@ -45,26 +69,34 @@ pub struct HttpOptions {
 
 /// The request and response rules of one operation.
 ///
-/// `path`, `body` and the strings in `json` are templates with `{key}` and `{value}`. A `cas` also
+/// The texts of a request are templates with `{key}` and `{value}`. A `cas` also
 /// has `{old}` and `{new}`, and the `json` of a `txn` has `{steps}`. The form `{key.base64}` gives
 /// a value in base64. Values in a path are percent-encoded.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct Operation {
-    /// The method.
-    #[serde(default = "get")]
-    pub method: String,
-    /// Path and query.
-    pub path: String,
+    /// For `http`: the method, by default `GET`. For `grpc`: `Put`, `KV/Put` or `store.KV/Put`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub method: Option<String>,
+    /// For `http`: path and query.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub path: Option<String>,
+    /// For `resp`: the command and its arguments. For `command`: the program and its arguments.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub command: Vec<String>,
+    /// For `lines`: the request. For `command`: the standard input.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub send: Option<String>,
     /// Extra headers for this operation.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub headers: BTreeMap<String, String>,
-    /// The body as JSON. A string that is only a placeholder, such as `"{value}"`, becomes the
+    /// The body, message or line as JSON. A string that is only a placeholder, such as `"{value}"`, becomes the
     /// value itself: a number, a string, or null for nil. `"{value.text}"` is always a string.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub json: Option<Json>,
-    /// The body as text.
+    /// For `http`: the body as text.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub body: Option<String>,
     /// Overrides the shared `node` setting.
@@ -101,7 +133,17 @@ pub struct Operation {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
 pub struct StaleForm {
+    /// The method.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub method: Option<String>,
+    /// The command and its arguments.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub command: Vec<String>,
+    /// The line, or the standard input.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub send: Option<String>,
     /// Path and query.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub path: Option<String>,
@@ -117,20 +159,25 @@ pub struct StaleForm {
 }
 
 /// A rule that matches a response and gives its outcome.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct Answer {
-    /// The required status.
-    #[cfg_attr(feature = "schema", schemars(range(min = 100, max = 599)))]
-    pub status: u16,
+    /// The required status, such as `404`, `"NOT_FOUND"` or an exit code. Without it, a rule with
+    /// `ok` needs a status of success, and a rule with `is` takes any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub status: Option<Status>,
     /// A JSON pointer whose value must be present and not null.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub has: Option<String>,
     /// A JSON pointer whose value must be missing or null. The body must be a JSON object.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lacks: Option<String>,
-    /// A pattern that the body must match.
+    /// Values that the body must have, by JSON pointer: `{ "/success" = true }`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub equals: BTreeMap<String, Json>,
+    /// A pattern that the body must match, or a command's standard error.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub matches: Option<Pattern>,
     /// The operation took effect, and this is its result.
@@ -143,6 +190,27 @@ pub struct Answer {
     /// `Location` header.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub to: Option<Source>,
+}
+
+/// The status of a response.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[serde(untagged, expecting = "expected a status, as a number or a name")]
+#[non_exhaustive]
+pub enum Status {
+    /// An HTTP status or an exit code.
+    Number(u16),
+    /// A gRPC status, or the type of a RESP answer.
+    Name(String),
+}
+
+impl std::fmt::Display for Status {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Status::Number(number) => number.fmt(f),
+            Status::Name(name) => name.fmt(f),
+        }
+    }
 }
 
 /// The source of a result.
@@ -207,19 +275,19 @@ pub enum ResultKind {
     Truth,
 }
 
-fn get() -> String {
+pub(crate) fn get() -> String {
     "GET".to_owned()
 }
 
-fn redirects_max() -> u32 {
+pub(crate) fn redirects_max() -> u32 {
     3
 }
 
-fn fail_pause_ms() -> u64 {
+pub(crate) fn fail_pause_ms() -> u64 {
     FAIL_PAUSE_MS
 }
 
-impl HttpOptions {
+impl Table {
     /// Returns whether the `txn` template can encode transactions on this data type.
     pub(super) fn encodes_transactions_of(&self, data: Option<Data>) -> bool {
         let template = self.operations.get("txn").and_then(|txn| txn.json.as_ref());
@@ -231,6 +299,9 @@ impl Operation {
     /// Returns the operation with its `stale` overrides applied, if it has any.
     pub(super) fn in_stale_form(&self) -> Option<Operation> {
         let StaleForm {
+            method,
+            command,
+            send,
             path,
             headers,
             json,
@@ -238,11 +309,13 @@ impl Operation {
         } = self.stale.clone()?;
         let mut operation = self.clone();
         operation.headers.extend(headers);
-        if let Some(path) = path {
-            operation.path = path;
+        operation.method = method.or(operation.method);
+        operation.path = path.or(operation.path);
+        if !command.is_empty() {
+            operation.command = command;
         }
-        if json.is_some() || body.is_some() {
-            (operation.json, operation.body) = (json, body);
+        if json.is_some() || body.is_some() || send.is_some() {
+            (operation.json, operation.body, operation.send) = (json, body, send);
         }
         Some(operation)
     }
