@@ -11,6 +11,8 @@
 //! ```
 
 pub(crate) mod catalog;
+#[cfg(target_os = "linux")]
+pub(crate) mod examination;
 pub(crate) mod log_times;
 #[cfg(target_os = "linux")]
 mod masks;
@@ -31,6 +33,9 @@ pub(crate) const TESTS: &str = "tests";
 
 /// The file that lists the programs of a run.
 pub(crate) const PROGRAMS: &str = "programs.json";
+
+/// A mistake in the definition that only the running nodes could show. The run then exits with 2.
+pub(crate) const MISTAKE: &str = "mistake.txt";
 
 /// The folder of one run.
 #[derive(Debug, Clone, PartialEq, Eq)]

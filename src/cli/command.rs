@@ -66,8 +66,8 @@ pub enum Command {
     Systems(systems::SystemsArgs),
     /// Create a commented definition for a new system
     Init(init::InitOptions),
-    /// Say what this machine allows, and how to get the rest
-    Doctor(DoctorArgs),
+    /// Say what this machine allows, or try out a definition
+    Doctor(DoctorOptions),
     /// Clean up after killed runs: here, on hosts or in Docker
     Heal(HealArgs),
     /// Print a page of the manual, or list the pages
@@ -83,6 +83,37 @@ pub enum Command {
 // These two commands exist only on Linux, but their options are parsed everywhere.
 
 /// The options of `doctor`.
+#[derive(Debug, Clone, Args)]
+#[non_exhaustive]
+pub struct DoctorOptions {
+    /// Those for a machine.
+    #[command(flatten)]
+    pub args: DoctorArgs,
+    /// Those for a definition.
+    #[command(flatten)]
+    pub definition: ExaminedArgs,
+}
+
+/// The definition that `doctor` tries.
+#[derive(Debug, Clone, Default, Args)]
+#[non_exhaustive]
+pub struct ExaminedArgs {
+    /// Start this system's cluster and try each statement of its definition; exit with code 2 if
+    /// one does not hold (see `whitewater docs doctor`)
+    #[arg(long, value_name = "NAME|FILE", conflicts_with_all = ["hosts", "docker", "require"])]
+    pub system: Option<String>,
+    /// Set an option of that definition; may be repeated
+    #[arg(long, value_name = "NAME=VALUE", requires = "system")]
+    pub system_option: Vec<String>,
+    /// The nodes' program, in place of the definition's
+    #[arg(long, value_name = "PATH", requires = "system")]
+    pub binary: Option<String>,
+    /// Wait for a leader for five times this long [default: 3s]
+    #[arg(long, value_name = "TIME", requires = "system")]
+    pub election_timeout: Option<String>,
+}
+
+/// The options of `doctor` for a machine.
 #[derive(Debug, Clone, Args)]
 pub struct DoctorArgs {
     /// Print the findings as JSON

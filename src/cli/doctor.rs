@@ -1,10 +1,12 @@
 //! `whitewater doctor`: checks this machine's capabilities and explains how to enable missing ones.
 
+mod definition;
+
 use basics::{Context, Error, Result};
 use cluster::remote::HostFacts;
 use faults::Unavailable;
 
-use super::command::DoctorArgs;
+use super::command::{DoctorArgs, DoctorOptions};
 use super::{complain, interrupt, print, print_json};
 use crate::exit::Exit;
 use crate::plan::format::Plan;
@@ -12,7 +14,10 @@ use crate::plan::options::PlanArgs;
 
 /// Tests each capability and prints the results. A missing capability is not an error unless it was
 /// explicitly requested.
-pub fn doctor(args: &DoctorArgs) -> Result<Exit> {
+pub fn doctor(DoctorOptions { args, definition }: &DoctorOptions) -> Result<Exit> {
+    if let Some(system) = &definition.system {
+        return definition::examine(system, definition, args.json);
+    }
     if !args.hosts.is_empty() {
         return hosts(args);
     }

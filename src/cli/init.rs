@@ -1,6 +1,7 @@
 //! `whitewater init`: creates a commented system definition and, optionally, a client program.
 
 mod compose;
+mod procfile;
 
 use std::fs::File;
 use std::io::{BufRead, ErrorKind, IsTerminal, Write};
@@ -26,6 +27,29 @@ pub struct InitOptions {
     /// compose`)
     #[arg(long, value_name = "FILE", conflicts_with_all = ["command", "nodes"])]
     pub compose: Option<PathBuf>,
+    /// Describe the nodes of this Procfile, which meet on localhost (see `whitewater docs localhost`)
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["command", "nodes", "compose"])]
+    pub procfile: Option<PathBuf>,
+    /// The command that starts one node on localhost; give it once for each node
+    #[arg(long, value_name = "COMMAND", conflicts_with_all = ["command", "nodes", "compose", "procfile"])]
+    pub node: Vec<String>,
+    /// Describe requests by this transport, in place of HTTP (see `whitewater docs transports`)
+    #[arg(long, value_name = "NAME", conflicts_with = "client")]
+    pub transport: Option<InitTransport>,
+}
+
+/// The transports besides HTTP that `init` can describe.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+#[non_exhaustive]
+pub enum InitTransport {
+    /// gRPC, by a .proto file or by reflection
+    Grpc,
+    /// Lines of text over TCP
+    Lines,
+    /// Plain commands in the protocol of Redis
+    Resp,
+    /// The system's own command-line client
+    Command,
 }
 
 /// The options of any definition. On a terminal, `init` prompts for missing options.
@@ -67,15 +91,6 @@ pub enum InitClient {
     Program,
 }
 
-impl InitClient {
-    fn table(self) -> &'static str {
-        match self {
-            InitClient::Http => HTTP,
-            InitClient::Program => PROGRAM,
-        }
-    }
-}
-
 impl std::fmt::Display for InitClient {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
@@ -94,13 +109,13 @@ impl std::str::FromStr for InitClient {
 }
 
 const HEAD: &str = include_str!("init/head.toml");
+const START: &str = include_str!("init/start.toml");
+const MONITORING: &str = include_str!("init/monitoring.toml");
 const SINGLE_NODE: &str = "\
 [faults.exclude]
 partition = \"there is one node, so there is no link to cut\"
 
 ";
-const HTTP: &str = include_str!("init/http.toml");
-const PROGRAM: &str = include_str!("init/program.toml");
 const CLIENT: &str = include_str!("init/client.py");
 
 /// The placeholder command used if the user gives none.
@@ -114,14 +129,60 @@ struct Answers {
     nodes: u64,
     workload: String,
     client: InitClient,
+    transport: Option<InitTransport>,
+}
+
+impl Answers {
+    /// Returns the answers for nodes that a file or their own commands describe.
+    fn unasked(
+        InitOptions {
+            args, transport, ..
+        }: &InitOptions,
+        name: Option<String>,
+    ) -> Self {
+        Answers {
+            name: args
+                .name
+                .clone()
+                .or(name)
+                .unwrap_or_else(|| "mine".to_owned()),
+            command: String::new(),
+            port: args.port.unwrap_or_default(),
+            nodes: 0,
+            workload: args.workload.clone(),
+            client: args.client.unwrap_or(InitClient::Http),
+            transport: *transport,
+        }
+    }
+
+    fn client_table(&self) -> &'static str {
+        match (self.transport, self.client) {
+            (Some(InitTransport::Grpc), _) => include_str!("init/grpc.toml"),
+            (Some(InitTransport::Lines), _) => include_str!("init/lines.toml"),
+            (Some(InitTransport::Resp), _) => include_str!("init/resp.toml"),
+            (Some(InitTransport::Command), _) => include_str!("init/command.toml"),
+            (None, InitClient::Http) => include_str!("init/http.toml"),
+            (None, InitClient::Program) => include_str!("init/program.toml"),
+        }
+    }
+
+    /// Returns the whole definition, given the tables that start the nodes.
+    fn around(&self, start: &str) -> String {
+        let single_node = if self.nodes == 1 { SINGLE_NODE } else { "" };
+        let rest = [MONITORING, single_node, self.client_table()].concat();
+        filled(HEAD, self) + start + &filled(&rest, self)
+    }
 }
 
 /// Writes the files. On a terminal, prompts for missing options.
-pub fn init(InitOptions { args, compose }: &InitOptions) -> Result<Exit> {
-    if let Some(file) = compose {
-        return from_compose(args, file);
+pub fn init(options @ InitOptions { args, .. }: &InitOptions) -> Result<Exit> {
+    if let Some(file) = &options.compose {
+        return from_compose(options, file);
     }
-    let answers = ask(args).or_usage("failed to read an answer")?;
+    if options.procfile.is_some() || !options.node.is_empty() {
+        return from_commands(options);
+    }
+    let answers = ask(options).or_usage("failed to read an answer")?;
     let Some(words) = shlex::split(&answers.command).filter(|words| !words.is_empty()) else {
         let command = &answers.command;
         let why = format!("the command {command:?} is empty, or a quote in it is not closed");
@@ -131,42 +192,50 @@ pub fn init(InitOptions { args, compose }: &InitOptions) -> Result<Exit> {
     finish(args, &answers, text)
 }
 
-fn from_compose(args: &InitArgs, file: &Path) -> Result<Exit> {
+fn from_commands(options @ InitOptions { args, .. }: &InitOptions) -> Result<Exit> {
+    let commands = match &options.procfile {
+        Some(file) => procfile::Commands::read(file, &args.dir)?,
+        None => procfile::Commands::of(&options.node, Path::new("."), &args.dir)?,
+    };
+    let converted = commands.convert(args.port);
+    let answers = Answers {
+        nodes: converted.nodes as u64,
+        port: converted.client_port,
+        ..Answers::unasked(options, None)
+    };
+    remark(&converted.remarks);
+    finish(args, &answers, answers.around(&converted.text))
+}
+
+fn remark(remarks: &[String]) {
+    if !remarks.is_empty() {
+        print("Not carried over, or worth a look:\n");
+    }
+    for remark in remarks {
+        print(&hanging("  - ", &harmless(remark)));
+    }
+}
+
+fn from_compose(options @ InitOptions { args, .. }: &InitOptions, file: &Path) -> Result<Exit> {
     let read = compose::Compose::read(file)?;
     let project = String::from_iter(read.project.replace('_', "-").chars().take(32));
     let project = Some(project).filter(|it| !it.is_empty());
-    let answers = Answers {
-        name: args
-            .name
-            .clone()
-            .or(project)
-            .unwrap_or_else(|| "mine".to_owned()),
-        command: String::new(),
-        port: args.port.unwrap_or_default(),
-        nodes: 0,
-        workload: args.workload.clone(),
-        client: args.client.unwrap_or(InitClient::Http),
-    };
+    let answers = Answers::unasked(options, project);
     let converted = compose::convert(
         &read,
         &answers.name,
         &args.dir,
         args.port,
-        args.client.is_some(),
+        args.client.is_some() || options.transport.is_some(),
     );
     let mut converted =
         converted.map_err(|why| why.within(format_args!("cannot convert {}", file.display())))?;
     if !converted.has_client {
         converted
             .text
-            .push_str(&filled(answers.client.table(), &answers));
+            .push_str(&filled(answers.client_table(), &answers));
     }
-    if !converted.remarks.is_empty() {
-        print("Not carried over, or worth a look:\n");
-    }
-    for remark in &converted.remarks {
-        print(&hanging("  - ", &harmless(remark)));
-    }
+    remark(&Vec::from_iter(converted.remarks));
     finish(args, &answers, converted.text)
 }
 
@@ -185,7 +254,7 @@ fn finish(args: &InitArgs, answers: &Answers, text: String) -> Result<Exit> {
         false => format!("./{}", path.display()),
     };
     print(&format!(
-        "Look through what the comments say, then:\n  whitewater systems {shown}\n  whitewater run --system {shown}\n"
+        "Look through what the comments say, then:\n  whitewater doctor --system {shown}\n  whitewater run --system {shown}\n"
     ));
     Ok(Exit::Valid)
 }
@@ -215,7 +284,11 @@ fn write(files: &[(PathBuf, String)], overwrite: bool) -> Result<()> {
     Ok(())
 }
 
-fn ask(args: &InitArgs) -> std::io::Result<Answers> {
+fn ask(
+    InitOptions {
+        args, transport, ..
+    }: &InitOptions,
+) -> std::io::Result<Answers> {
     let name = args.name.clone();
     let name = name.map_or_else(|| prompt("What is the system's name?", "mine"), Ok)?;
     let command = args.command.clone();
@@ -233,6 +306,7 @@ fn ask(args: &InitArgs) -> std::io::Result<Answers> {
     };
     let client = match args.client {
         Some(client) => client,
+        None if transport.is_some() => InitClient::Http,
         None => prompt_parsed(
             "What do clients speak? (http, or program: one in any language)",
             InitClient::Http,
@@ -245,6 +319,7 @@ fn ask(args: &InitArgs) -> std::io::Result<Answers> {
         nodes,
         workload: args.workload.clone(),
         client,
+        transport: *transport,
     })
 }
 
@@ -276,12 +351,10 @@ fn prompt_parsed<T: std::str::FromStr + ToString + Copy>(
 }
 
 fn definition(answers: &Answers, words: &[String], dir: &Path) -> String {
-    let single_node = if answers.nodes == 1 { SINGLE_NODE } else { "" };
-    let client = answers.client.table();
-    let text = format!("{HEAD}{single_node}{client}").replace("MORE_PORTS", &more_ports(answers));
-    filled(&text, answers)
+    let start = filled(&START.replace("MORE_PORTS", &more_ports(answers)), answers)
         .replace("PROGRAM", &quoted(words[..1].iter(), dir))
-        .replace("ARGS", &quoted(words[1..].iter(), dir))
+        .replace("ARGS", &quoted(words[1..].iter(), dir));
+    answers.around(&start)
 }
 
 /// Returns a TOML line for each non-client port in the command, or an example if there are none.

@@ -123,7 +123,7 @@ released! {
         Maelstrom(it: Box<MaelstromArgs> as _), Demo(it: demo::DemoArgs), Serve(it: serve::ServeArgs),
         Zoo(it: ZooArgs as _), Known(it: KnownArgs as _), Systems(it: SystemsArgs as _),
         Init(it: InitArgs as _),
-        Doctor(it: DoctorArgs), Heal(it: HealArgs), Completions(it: manual::CompletionsArgs),
+        Doctor(it: DoctorArgs as _), Heal(it: HealArgs), Completions(it: manual::CompletionsArgs),
         Man(it: manual::ManArgs), RaftKv(it: raft_kv::cli::Args),
     }
 }
@@ -156,12 +156,35 @@ impl Released for InitArgs {
         Self::Successor {
             args: self,
             compose: None,
+            procfile: None,
+            node: Vec::new(),
+            transport: None,
         }
     }
 
     fn from_successor(new: Self::Successor) -> Result<Self, TooNew> {
-        new.compose
-            .map_or(Ok(new.args), |_| Err(TooNew("InitArgs")))
+        let is_old = new.compose.or(new.procfile).is_none()
+            && new.node.is_empty()
+            && new.transport.is_none();
+        is_old.then_some(new.args).ok_or(TooNew("InitArgs"))
+    }
+}
+
+impl Released for DoctorArgs {
+    type Successor = crate::cli::command::DoctorOptions;
+    type Error = TooNew;
+
+    fn into_successor(self) -> Self::Successor {
+        Self::Successor {
+            args: self,
+            definition: Default::default(),
+        }
+    }
+
+    fn from_successor(new: Self::Successor) -> Result<Self, TooNew> {
+        new.definition
+            .system
+            .map_or(Ok(new.args), |_| Err(TooNew("DoctorArgs")))
     }
 }
 

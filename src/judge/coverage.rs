@@ -44,7 +44,6 @@ pub fn coverage(history: &History) -> Vec<KindCoverage> {
     among(
         &history.operations(),
         &history.faults(),
-        &Roles::of(history),
         &Vec::from_iter(history.events.nemesis()),
     )
 }
@@ -52,7 +51,6 @@ pub fn coverage(history: &History) -> Vec<KindCoverage> {
 pub(super) fn among(
     operations: &Operations<'_>,
     faults: &[FaultSpan],
-    roles: &Roles,
     nemesis: &[Event],
 ) -> Vec<KindCoverage> {
     let tests_ns = TestEnded::spans_ns(nemesis);
@@ -60,7 +58,7 @@ pub(super) fn among(
     for fault in faults.iter().filter(|fault| fault.inject.is_some()) {
         kinds.entry(&fault.kind).or_default().push(fault);
     }
-    let changes_ns = roles.changes_ns();
+    let changes_ns = Roles::aimed_at(nemesis).changes_ns();
     let cover = |(kind, spans): (&str, Vec<&FaultSpan>)| {
         let effective: Vec<&FaultSpan> = spans
             .iter()

@@ -125,12 +125,7 @@ pub(crate) fn run_checks(
         report,
         accepted,
         elapsed_ms: ms(start.elapsed()),
-        coverage: coverage::among(
-            &record.operations,
-            &record.faults,
-            &record.roles,
-            &record.nemesis,
-        ),
+        coverage: coverage::among(&record.operations, &record.faults, &record.nemesis),
         messages: record.note().map(|Messages(counts)| counts),
     })
 }

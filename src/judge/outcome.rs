@@ -60,6 +60,7 @@ impl Outcome {
     pub fn exit(&self) -> Exit {
         match (self.verdict(), &self.failure) {
             (Verdict::Invalid, _) => Exit::Violation,
+            (_, Some(_)) if self.folder.path().join(crate::store::MISTAKE).exists() => Exit::Usage,
             (_, Some(_)) => Exit::NotRun,
             (verdict, None) => verdict.into(),
         }

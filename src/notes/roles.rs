@@ -26,6 +26,32 @@ impl Note for LeaderChange {
     const NAME: &str = "leader";
 }
 
+/// The note for a change of the main group's inferred leader. It is a guess, so it has a name of
+/// its own, and what reads the leaders for a verdict does not come across it.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct InferredLeader {
+    pub leader: Option<String>,
+    pub from: Clue,
+}
+
+impl Note for InferredLeader {
+    const NAME: &str = "inferred-leader";
+}
+
+/// What a leader is inferred from, the most reliable first.
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, strum::Display,
+)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Clue {
+    #[strum(to_string = "the logs")]
+    Log,
+    #[strum(to_string = "heartbeats")]
+    Heartbeats,
+    #[strum(to_string = "who accepts writes")]
+    Writes,
+}
+
 /// The note for a change in the role that a node reports.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -141,6 +167,21 @@ impl Roles {
     /// Reads the roles of the main group from nemesis events.
     pub fn among(events: &[Event]) -> Self {
         Roles::of_group(events, &Group::main(events))
+    }
+
+    /// Like [`Roles::among`], with inferred leaders. They tell what the faults aimed at and reached,
+    /// and must not be evidence of a violation.
+    pub(crate) fn aimed_at(events: &[Event]) -> Self {
+        let mut roles = Roles::among(events);
+        let inferred = InferredLeader::all(events).filter_map(|noted| {
+            Some(Leader {
+                at_ns: noted.time_ns,
+                node: noted.ok()?.leader,
+                term: None,
+            })
+        });
+        roles.leaders.extend(inferred);
+        roles
     }
 
     pub(crate) fn of_group(events: &[Event], group: &Group) -> Self {

@@ -35,7 +35,8 @@ const NOTHING: Lack = Lack {
 const OF_ALL: &[Lack] = &[
     Lack {
         field: "[roles]",
-        cost: "all scenarios, faults that aim at the leader, and the checks terms, failover and liveness",
+        cost: "the leader is only inferred, and the checks terms and liveness have no roles to go by",
+        states: &[State::ElectionFailed],
         is_lacking: |it| it.roles.is_none(),
         ..NOTHING
     },
@@ -153,7 +154,9 @@ const OF_ELECTING: &[Lack] = &[
 impl Lack {
     /// Returns what a definition lacks.
     pub fn all_of(definition: &Definition) -> impl Iterator<Item = &'static Lack> {
-        let of_electing = OF_ELECTING.iter().filter(|_| definition.has_elections());
+        let may_elect =
+            definition.has_elections() || definition.infers_leader() && definition.nodes >= 3;
+        let of_electing = OF_ELECTING.iter().filter(move |_| may_elect);
         let all = OF_ALL.iter().chain(of_electing);
         all.filter(|lack| (lack.is_lacking)(definition))
     }
@@ -213,7 +216,10 @@ mod tests {
 
     #[test]
     fn each_part_that_is_added_takes_away_its_lack() {
-        assert_eq!(lacks(""), [("[roles]", vec![]), ("[replicas]", vec![])]);
+        assert_eq!(
+            lacks("nodes = 1"),
+            [("[roles]", vec![]), ("[replicas]", vec![])]
+        );
         let mut tables = "roles.ask.http.path = '/'\nroles.leads.pointer = '/a'".to_owned();
         for (part, field, scenario) in [
             ("roles.term.pointer = '/b'", "roles.term", None),

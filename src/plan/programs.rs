@@ -81,6 +81,12 @@ pub fn find(definition: &Definition, given: Option<&Path>, here: &Path) -> Resul
         })?,
     };
     let version = match &program.version {
+        // A shell would tell its own. The run asks the program that the shell starts.
+        Some(Version { args, .. })
+            if is_shell(&path) && matches!(&args[..], [flag] if !flag.contains(['/', '.'])) =>
+        {
+            None
+        }
         Some(version) => Some(ask_version(definition, &path, version, here)?),
         None => None,
     };
@@ -89,6 +95,13 @@ pub fn find(definition: &Definition, given: Option<&Path>, here: &Path) -> Resul
         subcommand: None,
         version,
     })
+}
+
+/// Returns whether this program is there only to start another.
+pub(crate) fn is_shell(path: &Path) -> bool {
+    ["sh", "bash", "dash", "zsh", "busybox", "env"]
+        .iter()
+        .any(|name| path.ends_with(name))
 }
 
 /// Checks that the groups other than the main one have their programs, unless those are in images.

@@ -162,9 +162,11 @@ impl Plan {
     /// Returns why the plan cannot have scenarios at any of these sizes, regardless of timing.
     pub(crate) fn why_no_scenarios(&self, sizes: &[usize]) -> Option<NoScenarios> {
         let fits = |nodes: &usize| Scenario::ALL.iter().any(|it| self.can_play(*it, *nodes));
-        if !self.system.definition().is_ok_and(|it| it.roles.is_some()) {
-            Some(NoScenarios::NoRoles)
-        } else if !self.system.definition().is_ok_and(|it| it.has_elections()) {
+        if !self
+            .system
+            .definition()
+            .is_ok_and(|definition| definition.has_elections() || definition.infers_leader())
+        {
             Some(NoScenarios::NoElections)
         } else if self.faults.kinds.keys().any(|kind| kind.needs_versions()) {
             Some(NoScenarios::Upgrades)
@@ -179,13 +181,13 @@ impl Plan {
 
     /// Returns the options with which the plan would have scenarios all the same.
     pub(crate) fn way_to_scenarios(&self, why: NoScenarios) -> Option<String> {
-        use NoScenarios::{FewNodes, NoElections, NoRoles};
+        use NoScenarios::{FewNodes, NoElections};
         let main = self.system.definition().ok()?;
         let is_fit = |it: &Definition| {
             it.group != main.group && it.has_elections() && it.nodes >= NODES_MIN as u64
         };
         let group = main.each_group().into_iter().find(is_fit);
-        let group = group.filter(|_| matches!(why, NoRoles | NoElections | FewNodes));
+        let group = group.filter(|_| matches!(why, NoElections | FewNodes));
         let ways = [
             (why == FewNodes).then(|| format!("--nodes {NODES_MIN} plays them")),
             (group.and_then(|it| it.group))
@@ -198,8 +200,6 @@ impl Plan {
 /// Why a plan cannot have scenarios.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, strum::Display)]
 pub(crate) enum NoScenarios {
-    #[strum(to_string = "the system's definition has no [roles]")]
-    NoRoles,
     #[strum(to_string = "the system's definition says that it never elects a leader")]
     NoElections,
     #[strum(to_string = "upgrades are drawn at fixed times")]

@@ -29,6 +29,11 @@ impl Plan {
             _ => "the number of nodes",
         };
         self.bound_nodes(nodes, self.system.nodes.len() as u64)?;
+        for group in self.system.groups().unwrap_or_default() {
+            group.definition().map_or(Ok(()), |definition| {
+                definition.check_size(group.nodes.len())
+            })?;
+        }
         let tests = self.tests.clone().unwrap_or_default();
         for (field, value, range) in [
             ("duration_ms", self.duration_ms, 1..=7 * 24 * 3_600_000),

@@ -91,6 +91,11 @@ pub trait Backend: Sync {
         Entrance::plain()
     }
 
+    /// Returns the virtual network, if the nodes have one.
+    fn network(&self) -> Option<&cluster::network::Network> {
+        None
+    }
+
     /// Takes in when the run's time began.
     fn begin(&self, _zero: Instant) {}
 
@@ -110,6 +115,11 @@ pub trait Backend: Sync {
     /// Returns whether a node is known to have exited, with no restart to come.
     fn stays_down(&self, _node: &str) -> bool {
         false
+    }
+
+    /// Returns how a node has exited on its own, if that is known.
+    fn exit_of(&self, _node: &str) -> Option<cluster::NodeExit> {
+        None
     }
 
     /// Returns why the run cannot continue, such as a lost host.

@@ -392,6 +392,11 @@ impl ClientLoop {
         };
         if !is_read && outcome != Outcome::Ok {
             all.tally.note_failed(&completion);
+        } else if !is_read
+            && value != false.into()
+            && let Some(node) = &completion.node
+        {
+            all.tally.note_taken(node);
         }
         let recorded = Completion {
             process,

@@ -10,6 +10,7 @@ pub mod members;
 mod nodes;
 pub mod probe;
 mod steps;
+mod wrapped;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -26,6 +27,7 @@ use systems::definition::Definition;
 use systems::layout::Layout;
 use systems::{Captured, Place, Scope};
 use workloads::clients::Node;
+use workloads::clients::generic::Methods;
 use workloads::clients::options::ClientOptions;
 use workloads::clients::program::Probers;
 use workloads::clients::protocol::Setting;
@@ -41,6 +43,8 @@ pub struct System {
     pub is_main: bool,
     pub definition: Arc<Definition>,
     pub program: Found,
+    /// What `program` has started, if it is only a wrapper.
+    wrapped: Option<Found>,
     /// The named versions, oldest first. The first is `program`. Empty if the plan names none.
     versions: Vec<(String, Found)>,
     places: Vec<Place>,
@@ -62,6 +66,7 @@ pub struct System {
     /// The copies of the client program that answer probes.
     probers: Arc<Probers>,
     pub traced_roles: probe::TracedRoles,
+    grpc_methods: Methods,
 }
 
 impl System {
@@ -108,6 +113,8 @@ impl System {
             captured: None,
             lives: steps::Lives::default(),
             traced_roles: Arc::default(),
+            grpc_methods: Methods::default(),
+            wrapped: None,
             certificates: access::Certificates::default(),
             probers: load::probers(setting, client_nodes(&definition, &places)),
             definition,
@@ -161,6 +168,8 @@ impl System {
             captured: None,
             lives: steps::Lives::default(),
             traced_roles: Arc::default(),
+            grpc_methods: Methods::default(),
+            wrapped: None,
             certificates: access::Certificates::default(),
             probers: load::probers(setting, client_nodes(&definition, &places)),
             definition,
@@ -190,6 +199,37 @@ impl System {
             .filter(|_| self.groups.len() > 1)
     }
 
+    /// Returns whether its leader is inferred. Between two nodes, traffic has no centre.
+    pub fn infers_leader(&self) -> bool {
+        self.is_main && self.definition.infers_leader() && self.nodes_count() >= 3
+    }
+
+    /// Returns where clients and probes reach the named port of node `at`.
+    pub fn address(&self, port: &str, at: usize) -> SocketAddr {
+        (self.places[at].ip, self.definition.port_of(port, at)).into()
+    }
+
+    /// Returns where node `at` must accept connections to be ready. Port 0 stands for nowhere.
+    pub fn ready_address(&self, at: usize) -> SocketAddr {
+        match &self.definition.ready {
+            ready if ready.only_ask => (self.places[at].ip, 0).into(),
+            ready => self.address(&ready.port, at),
+        }
+    }
+
+    /// Returns the ports that each node has on the shared loopback. Empty if they have none.
+    pub fn localhost(&self) -> Vec<(Name, Vec<u16>)> {
+        let names = self.definition.localhost.keys();
+        let ports = (0..)
+            .map(|at| Vec::from_iter(names.clone().map(|name| self.definition.port_of(name, at))));
+        self.names()
+            .iter()
+            .cloned()
+            .zip(ports)
+            .filter(|(_, ports)| !ports.is_empty())
+            .collect()
+    }
+
     /// Returns the names of its nodes.
     pub fn names(&self) -> &[Name] {
         &self.plan.nodes
@@ -214,7 +254,7 @@ impl System {
             parts.map(|part| format!(" {part}")).collect::<String>()
         };
         match &self.versions[..] {
-            [] => text.push_str(&describe(&self.program)),
+            [] => text.push_str(&describe(self.wrapped.as_ref().unwrap_or(&self.program))),
             versions => {
                 let versions = versions.iter().map(|(name, found)| match &found.path {
                     Some(path) => format!("{name} ({})", path.display()),
@@ -228,7 +268,9 @@ impl System {
         if let Some(mix) = self.mix() {
             text.push_str(&format!(", {mix}"));
         }
-        if self.definition.roles.is_none() && self.is_main {
+        if self.infers_leader() {
+            text.push_str(": it has no [roles], so its leader is inferred");
+        } else if self.definition.roles.is_none() && self.is_main {
             text.push_str(": no leaders, so faults of the leader hit the first node drawn");
         }
         text
@@ -312,6 +354,11 @@ impl System {
         self.scope_of(at, &self.program)
     }
 
+    /// Returns the placeholder values for a request about node `at` to node `asked`.
+    pub fn scope_asking(&self, at: usize, asked: usize) -> Result<Scope> {
+        Ok(self.layout().asking(self.scope(at)?, asked))
+    }
+
     /// Returns the placeholder values for node `at`, while it runs this program.
     fn scope_of(&self, at: usize, program: &Found) -> Result<Scope> {
         let path = self.path_of(program);
@@ -387,14 +434,9 @@ impl System {
 }
 
 fn client_nodes(definition: &Definition, places: &[Place]) -> Arc<[Node]> {
-    let nodes = places.iter().map(|place| Node {
+    let nodes = places.iter().enumerate().map(|(at, place)| Node {
         name: place.name.as_str().into(),
-        address: SocketAddr::from((place.ip, definition.client_port())),
+        address: SocketAddr::from((place.ip, definition.port_of("client", at))),
     });
     nodes.collect()
-}
-
-/// Fills in the placeholders of texts from the definition.
-fn fill_all(scope: &Scope, words: &[String]) -> Result<Vec<String>> {
-    words.iter().map(|word| scope.expand(word)).collect()
 }

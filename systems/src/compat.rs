@@ -36,7 +36,7 @@ released! {
         events: new::Events::default(), image: None, copy: BTreeMap::new(),
         groups: BTreeMap::new(), client_group: None, group: None, tls: None, login: None,
         raft: None, failpoints: None, tests: new::Tests::default(), crashes: new::Crashes::default(),
-        documented: Vec::new(),
+        documented: Vec::new(), localhost: BTreeMap::new(),
     }
 }
 
@@ -90,7 +90,7 @@ released! {
     #[serde(try_from = "new::Ready", into = "new::Ready")]
     pub try struct Ready => new::Ready {
         port: String, ask: Option<Probe> as _, limit_ms: u64, recovery_limit_ms: Option<u64>,
-    }
+    } and { only_ask: false }
 }
 released! {
     #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -213,7 +213,13 @@ impl Definition {
             has_secrets || definition.login.is_some() || definition.tls_with(&defaults).is_some();
         definition.options.retain(|_, it| it.values.is_empty());
         (definition.roles).take_if(|it| matches!(it.ask, new::Probe::Sql(_)));
-        if is_guarded || !definition.groups.is_empty() || definition.image.is_some() {
+        let differs_by_node =
+            !definition.localhost.is_empty() || !definition.node.args_of_each.is_empty();
+        if is_guarded
+            || differs_by_node
+            || !definition.groups.is_empty()
+            || definition.image.is_some()
+        {
             return Err(Problem::new(TooNew("Definition").to_string()));
         }
         if !definition.readmits() {

@@ -7,6 +7,7 @@ pub(crate) mod failpoints;
 pub(crate) mod groups;
 pub(crate) mod members;
 pub(crate) mod options;
+pub(crate) mod ports;
 pub(crate) mod probe;
 pub(crate) mod raft;
 pub(crate) mod replicas;
@@ -24,6 +25,7 @@ pub use failpoints::{FailpointLibrary, FailpointRequests, Failpoints};
 use faults::kinds::Kind;
 pub use members::{MemberRequests, Members, RaftKvMembers};
 pub use options::{Piece, SystemOption};
+pub use ports::NodePorts;
 use probe::client;
 pub use probe::{HttpProbe, Probe, TcpProbe};
 pub use raft::Raft;
@@ -97,6 +99,10 @@ of_each_group {
     /// The ports of a node by name. Clients are served on `client`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub ports: BTreeMap<String, u16>,
+    /// Ports on 127.0.0.1 by name, which differ from node to node: the first node's, after which
+    /// they count up, or a list. Each leads to its node from every other, through the switch.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub localhost: BTreeMap<String, NodePorts>,
     /// Lists of nodes, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub lists: BTreeMap<String, List>,
@@ -139,7 +145,7 @@ of_each_group {
     /// The Raft trace that the nodes write. It stands in for `[roles]` and `[events]`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub raft: Option<Raft>,
-    /// How to find the leader. Unset for a leaderless system.
+    /// How to find the leader. Without it, the leader is inferred.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub roles: Option<Roles>,
     /// How to compare the nodes' states. Unset if nodes report no digest.
@@ -264,6 +270,9 @@ pub struct Node {
     /// Extra arguments for all other nodes (templates).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub args_of_others: Vec<String>,
+    /// Extra arguments for each node in turn (templates), if they follow no pattern.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub args_of_each: Vec<Vec<String>>,
     /// Extra arguments for the first start of the first node (templates). They create the cluster,
     /// and every later start joins it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -355,6 +364,9 @@ impl On {
 pub struct Ready {
     /// The port, by name, that must accept connections.
     pub port: String,
+    /// Whether to rely on `ask` alone, for a server that dies of a connection without a request.
+    #[serde(skip_serializing_if = "is_default")]
+    pub only_ask: bool,
     /// A probe that must also succeed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ask: Option<Probe>,
@@ -439,6 +451,7 @@ impl Default for Ready {
     fn default() -> Self {
         Ready {
             port: client(),
+            only_ask: false,
             ask: None,
             limit_ms: 15_000,
             recovery_limit_ms: None,
@@ -469,16 +482,6 @@ impl Definition {
     /// Returns whether a client can drive the system.
     pub fn has_client(&self) -> bool {
         self.client.of::<NoClient>().is_none()
-    }
-
-    /// Returns the client port.
-    pub fn client_port(&self) -> u16 {
-        self.port("client")
-    }
-
-    /// Returns the named port, or 0 if it is unknown. A validated definition uses only known ports.
-    pub fn port(&self, name: &str) -> u16 {
-        self.ports.get(name).copied().unwrap_or_default()
     }
 
     /// Returns the default workload.

@@ -1,11 +1,13 @@
 //! Fills in a definition's templates for the nodes of a run.
 
+mod calls;
 mod texts;
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
 use basics::Result;
+pub use calls::GrpcRequests;
 
 use crate::captured::{self, Captured};
 use crate::definition::{Definition, List};
@@ -72,6 +74,14 @@ impl<'a> Layout<'a> {
             // A list of captured values exists once all of them do.
             if items.is_ok() || self.captured.is_none() || !list.each.contains(captured::PREFIX) {
                 scope.set(format!("list.{name}"), items?);
+                scope.set_words(
+                    format!("list.{name}..."),
+                    self.entries(
+                        list,
+                        Some(at),
+                        &Vec::from_iter(list.each.split_whitespace()),
+                    )?,
+                );
             }
         }
         for (group, name, list) in self.lists_of_groups() {
@@ -82,11 +92,39 @@ impl<'a> Layout<'a> {
 
     /// Fills in a list, for the node at index `reader` or for one of another group.
     fn list(&self, list: &List, reader: Option<usize>) -> Result<String> {
-        let items: Vec<String> = (0..self.nodes.len())
-            .filter(|other| !list.others || Some(*other) != reader)
-            .map(|other| self.plain_scope(other).expand(&list.each))
-            .collect::<Result<_>>()?;
-        Ok(items.join(&list.separator))
+        Ok(self
+            .entries(list, reader, &[&list.each])?
+            .join(&list.separator))
+    }
+
+    /// Fills in these templates for each node of a list.
+    fn entries(
+        &self,
+        list: &List,
+        reader: Option<usize>,
+        templates: &[&str],
+    ) -> Result<Vec<String>> {
+        let mut entries = Vec::new();
+        for other in (0..self.nodes.len()).filter(|other| !list.others || Some(*other) != reader) {
+            entries.extend(self.plain_scope(other).expand_all(templates)?);
+        }
+        Ok(entries)
+    }
+
+    /// Adds `{asked.…}` to a node's scope, for a request about it to the node at index `asked`.
+    pub fn asking(&self, scope: Scope, asked: usize) -> Scope {
+        let mut scope = scope.asking(&self.nodes[asked]);
+        self.add_ports(&mut scope, "asked.", asked);
+        scope
+    }
+
+    fn add_ports(&self, scope: &mut Scope, prefix: &str, at: usize) {
+        for name in self.definition.port_names() {
+            scope.set(
+                format!("{prefix}port.{name}"),
+                self.definition.port_of(name, at).to_string(),
+            );
+        }
     }
 
     /// Returns every group's lists of all its nodes, each after its group and its name.
@@ -124,10 +162,8 @@ impl<'a> Layout<'a> {
             0 => &node.args_of_first,
             _ => &node.args_of_others,
         };
-        let templates = node.args.iter().chain(extra);
-        let mut args: Vec<String> = templates
-            .map(|template| scope.expand(template))
-            .collect::<Result<_>>()?;
+        let own = node.args_of_each.get(at).into_iter().flatten();
+        let mut args = scope.expand_all(node.args.iter().chain(own).chain(extra))?;
         let undeclared = self
             .options
             .iter()
@@ -151,7 +187,7 @@ impl<'a> Layout<'a> {
         let scope = self.scope(at)?;
         let args = self.definition.node.args_of_new_cluster.iter();
         let args = args.filter(|_| at == 0);
-        args.map(|template| scope.expand(template)).collect()
+        scope.expand_all(args)
     }
 
     /// Returns the extra arguments of a program version for the node at index `at`.
@@ -162,7 +198,7 @@ impl<'a> Layout<'a> {
         let scope = self.scope(at)?;
         let version = self.definition.versions.get(version);
         let args = version.iter().flat_map(|version| &version.args);
-        args.map(|template| scope.expand(template)).collect()
+        scope.expand_all(args)
     }
 
     /// Returns the scope without lists, which are built from it.
@@ -180,6 +216,10 @@ impl<'a> Layout<'a> {
         if let Some(node) = self.nodes.get(at) {
             scope.set("node.name".to_owned(), node.name.clone());
             scope.set("node.id".to_owned(), (at + 1).to_string());
+            scope.set("node.index".to_owned(), at.to_string());
+            scope.set("nodes".to_owned(), self.nodes.len().to_string());
+            self.add_ports(&mut scope, "", at);
+            self.add_ports(&mut scope, "first.", 0);
             scope.set("node.ip".to_owned(), node.ip.to_string());
             scope.set("node.host".to_owned(), self.host(node));
             self.add_captured(&mut scope, Some(&node.name));
@@ -214,11 +254,18 @@ impl<'a> Layout<'a> {
         let mut scope = Scope::of_folder(self.here);
         self.add_captured(&mut scope, None);
         scope.set_files(self.certificates, tls::OF_CLIENTS);
-        for (name, port) in &self.definition.ports {
-            scope.set(format!("port.{name}"), port.to_string());
-        }
+        self.add_ports(&mut scope, "", 0);
         for (group, of_group) in &self.definition.groups {
-            for (name, port) in &of_group.ports {
+            let of_first = of_group
+                .localhost
+                .iter()
+                .filter_map(|(name, ports)| Some((name, ports.of(0)?)));
+            for (name, port) in of_group
+                .ports
+                .iter()
+                .map(|(name, port)| (name, *port))
+                .chain(of_first)
+            {
                 scope.set(format!("group.{group}.port.{name}"), port.to_string());
             }
         }
@@ -257,6 +304,40 @@ mod tests {
             "--node n2 --cluster n1=10.77.0.1,n2=10.77.0.2 --client-port 8080 --peer-port 8081 \
              --data /run/n2/data --reads {lease}"
         );
+    }
+
+    #[test]
+    fn ports_differ_by_node_and_a_list_becomes_several_arguments() {
+        let text = "name = 'a'\nnodes = 2\nprogram.candidates = ['a']\n\
+            localhost = { client = 8001, peer = [12380, 22380] }\n\
+            lists.peers.each = '--peer {option.host}:{port.peer}'\noptions.host.default = 'a b'\n\
+            node.args = ['{node.index}/{nodes}', '{port.client}', '{first.port.client}', '{list.peers...}']\n\
+            node.args_of_each = [[], ['second']]";
+        let (definition, places) = (Definition::parse(text).expect("valid"), places());
+        let layout = Layout {
+            nodes: &places,
+            ..Layout::sample(&definition)
+        };
+        let expected = [
+            "1/2",
+            "8002",
+            "8001",
+            "--peer",
+            "a b:12380",
+            "--peer",
+            "a b:22380",
+            "second",
+        ];
+        assert_eq!(layout.args(1).expect("valid"), expected);
+        for (old, new, why) in [
+            (", 22380", "", "`localhost.peer`: it is for 1 nodes"),
+            ("22380", "8002", "8002 is the port of client"),
+            ("nodes = 2", "nodes = 3", "`node.args_of_each`"),
+            ("nodes = 2", "nodes = 2\nports.peer = 1", "`ports.peer`"),
+        ] {
+            let problem = Definition::parse(&text.replace(old, new)).expect_err(why);
+            assert!(problem.message.contains(why), "{problem}");
+        }
     }
 
     #[test]

@@ -115,6 +115,22 @@ pub(crate) fn invalid(field: impl Into<String>, message: impl Into<String>) -> I
     }
 }
 
+/// Places the mistake of a client or probe, whose fields are those of `table`.
+pub(crate) fn below(table: &str, mistake: workloads::clients::protocol::Invalid) -> Invalid {
+    invalid(format!("{table}.{}", mistake.field), mistake.error)
+}
+
+impl Invalid {
+    /// Returns the problem with its field, and with its line in `text`.
+    pub fn located(self, text: &str) -> Problem {
+        Problem {
+            line: line_of_field(text, &self.field),
+            message: format!("`{}`: {}", self.field, self.problem.message),
+            ..self.problem
+        }
+    }
+}
+
 /// Parses TOML. Errors give the line, the field and a suggested correction.
 ///
 /// # Errors

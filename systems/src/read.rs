@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use workloads::clients::generic::Methods;
 use workloads::clients::options::ClientOptions;
 
 use crate::definition::{Definition, Group};
 use crate::layout::Layout;
-use crate::parse::{self, Problem, invalid, line_of_field};
+use crate::parse::{self, Problem, below, invalid};
 
 impl Definition {
     /// Reads and validates a definition file.
@@ -22,10 +23,42 @@ impl Definition {
             ))
             .in_file(file, None)
         })?;
-        Definition::parse(&text).map_err(|problem| {
+        let read = Definition::parse(&text).and_then(|definition| {
+            let file = std::path::absolute(file).unwrap_or_default();
+            definition.check_protos(file.parent().unwrap_or(&file), &text)?;
+            Ok(definition)
+        });
+        read.map_err(|problem| {
             let line = problem.line;
             problem.in_file(file, line)
         })
+    }
+
+    /// Checks the gRPC requests against their `.proto` files. A run does so again with its options.
+    fn check_protos(&self, here: &Path, text: &str) -> Result<(), Problem> {
+        let mut depends_on_run = ["{option.", "{captured."]
+            .iter()
+            .flat_map(|start| self.fields_with(start));
+        if depends_on_run.any(|field| field.ends_with(".proto") || field.contains("grpc.imports."))
+        {
+            return Ok(());
+        }
+        for group in self
+            .choose(&BTreeMap::new())
+            .map_err(|invalid| invalid.located(text))?
+            .each_group()
+        {
+            for requests in (Layout {
+                here,
+                ..Layout::sample(&group)
+            })
+            .grpc_requests(&group.client)?
+            {
+                let checked = Methods::default().check_file(&requests.table);
+                checked.map_err(|mistake| below(&requests.field, mistake).located(text))?;
+            }
+        }
+        Ok(())
     }
 
     /// Parses and validates a definition.
@@ -48,12 +81,7 @@ impl Definition {
             )),
             None => definition.validate(),
         };
-        checked.map_err(|invalid| {
-            let mut problem = invalid.problem;
-            problem.line = line_of_field(text, &invalid.field);
-            problem.message = format!("`{}`: {}", invalid.field, problem.message);
-            problem
-        })?;
+        checked.map_err(|invalid| invalid.located(text))?;
         Ok(definition)
     }
 

@@ -26,14 +26,15 @@ pub struct Place {
 /// | placeholder | value |
 /// |---|---|
 /// | `{node.name}`, `{node.id}`, `{node.ip}` | the node's name, one-based number and address |
+/// | `{node.index}`, `{nodes}` | the node's zero-based number, and how many there are |
 /// | `{first.name}`, `{first.ip}` | the first node's name and address |
 /// | `{node.host}`, `{first.host}` | the name where names resolve, and otherwise the address |
 /// | `{captured.NAME}` | a value that a step of `[start]` has captured |
 /// | `{folder}`, `{data}` | the node's folder, and the data folder inside it |
 /// | `{here}` | the folder of the definition file |
 /// | `{program}`, `{program.folder}` | the node's program and its folder, for auxiliary commands |
-/// | `{port.NAME}` | a port of `[ports]` |
-/// | `{list.NAME}` | a list of `[lists]` |
+/// | `{port.NAME}` | a port of `[ports]` or `[localhost]`; also after `first.` and `asked.` |
+/// | `{list.NAME}`, `{list.NAME...}` | a list of `[lists]`, as one argument or as several |
 /// | `{asked.name}`, `{asked.ip}` | the node that receives a request about another node |
 /// | `{member.id}` | the id that the system gave a member, in the request that removes it |
 /// | `{failpoint.name}`, `{failpoint.actions}` | a failpoint and what it is to do, in requests about it |
@@ -44,6 +45,8 @@ pub struct Place {
 #[derive(Debug, Clone)]
 pub struct Scope {
     known: BTreeMap<String, String>,
+    /// What a placeholder stands for as a whole argument, if that is several.
+    words: BTreeMap<String, Vec<String>>,
 }
 
 impl Scope {
@@ -52,6 +55,7 @@ impl Scope {
         let here = ("here".to_owned(), here.display().to_string());
         Scope {
             known: BTreeMap::from([here]),
+            words: BTreeMap::new(),
         }
     }
 
@@ -96,6 +100,7 @@ impl Scope {
         let escaped = |(name, value): (&String, &String)| (name.clone(), regex::escape(value));
         let escaped = Scope {
             known: self.known.iter().map(escaped).collect(),
+            words: BTreeMap::new(),
         };
         Pattern::try_from(escaped.expand(template)?).map_err(Error::usage)
     }
@@ -106,6 +111,34 @@ impl Scope {
 
     pub(crate) fn set(&mut self, name: String, value: String) {
         self.known.insert(name, value);
+    }
+
+    pub(crate) fn set_words(&mut self, name: String, words: Vec<String>) {
+        self.set(name.clone(), words.join(" "));
+        self.words.insert(format!("{{{name}}}"), words);
+    }
+
+    /// Returns the value of each placeholder.
+    pub fn values(&self) -> &BTreeMap<String, String> {
+        &self.known
+    }
+
+    /// Fills in the arguments of a command. One that is only `{list.NAME...}` becomes several.
+    ///
+    /// # Errors
+    /// Fails like [`Scope::expand`].
+    pub fn expand_all(
+        &self,
+        templates: impl IntoIterator<Item: AsRef<str>>,
+    ) -> Result<Vec<String>> {
+        let mut filled = Vec::new();
+        for template in templates {
+            match self.words.get(template.as_ref()) {
+                Some(words) => filled.extend_from_slice(words),
+                None => filled.push(self.expand(template.as_ref())?),
+            }
+        }
+        Ok(filled)
     }
 
     /// Replaces the placeholders in `template` with their values.
@@ -146,7 +179,12 @@ mod tests {
     #[test]
     fn an_unknown_placeholder_gets_a_suggestion() {
         let known = [("node.name".to_owned(), "n1".to_owned())].into();
-        let problem = Scope { known }.expand("{nod.name}").expect_err("unknown");
+        let problem = Scope {
+            known,
+            words: BTreeMap::new(),
+        }
+        .expand("{nod.name}")
+        .expect_err("unknown");
         let problem = problem.to_string();
         assert!(problem.contains("did you mean {node.name}?"), "{problem}");
     }
@@ -154,7 +192,10 @@ mod tests {
     #[test]
     fn values_in_a_pattern_match_literally() {
         let known = [("node.ip".to_owned(), "10.0.0.1".to_owned())].into();
-        let scope = Scope { known };
+        let scope = Scope {
+            known,
+            words: BTreeMap::new(),
+        };
         let pattern = scope.regex(r"^\w+={node.ip}\b").expect("valid");
         assert!(pattern.regex().is_match("n1=10.0.0.1"));
         assert!(!pattern.regex().is_match("n1=10x0.0.1"));

@@ -15,7 +15,7 @@ use crate::definition::roles::Test;
 use crate::definition::versions::{is_version_name, version_numbers};
 use crate::definition::{Definition, Ready};
 use crate::layout::Layout;
-use crate::parse::{Invalid, Problem, invalid};
+use crate::parse::{Invalid, Problem, below, invalid};
 use crate::scope::{Place, Scope};
 
 type Check = Result<(), Invalid>;
@@ -102,7 +102,7 @@ impl Definition {
         let client = &self.client;
         let table = format!("client.{}", client.name());
         let checked = client.validate();
-        checked.map_err(|it| invalid(format!("{table}.{}", it.field), it.error))?;
+        checked.map_err(|mistake| below(&table, mistake))?;
         for (at, name) in self.workloads.iter().enumerate() {
             let workload = workloads::kinds::find(name);
             if let Some(workload) = workload.filter(|it| client.support(it).is_none()) {
@@ -177,28 +177,22 @@ impl Definition {
     }
 
     fn validate_ports(&self) -> Check {
-        if self.has_clients() && !self.ports.contains_key("client") {
+        if self.has_clients() && self.validate_port("ports", "client").is_err() {
             return Err(invalid(
                 "ports",
                 "expected a port `client`, where clients are served (hint: `client = 8080`)",
             ));
         }
-        let mut taken: BTreeMap<u16, &str> = BTreeMap::new();
-        for (name, port) in &self.ports {
-            let field = format!("ports.{name}");
-            if *port == 0 {
-                return Err(invalid(field, "found 0, expected 1 to 65535"));
-            }
-            if let Some(other) = taken.insert(*port, name) {
-                return Err(invalid(
-                    field,
-                    format!("{port} is the port of {other} already"),
-                ));
-            }
-        }
+        let sizes = self.vary.nodes.iter().chain([&self.nodes]);
+        sizes
+            .filter(|nodes| **nodes <= 31)
+            .try_for_each(|nodes| self.validate_size(*nodes as usize))?;
         // A worker may listen on no port.
-        if !self.ports.is_empty() || self.ready.port != Ready::default().port {
+        if self.port_names().next().is_some() || self.ready.port != Ready::default().port {
             self.validate_port("ready.port", &self.ready.port)?;
+        }
+        if self.ready.only_ask && self.ready.ask.is_none() {
+            return Err(invalid("ready.only_ask", "it needs `ask`"));
         }
         if !(1..=3_600_000).contains(&self.ready.limit_ms) {
             let found = self.ready.limit_ms;
@@ -215,13 +209,12 @@ impl Definition {
     }
 
     pub(crate) fn validate_port(&self, field: &str, name: &str) -> Check {
-        if self.ports.contains_key(name) {
+        if self.port_names().any(|known| known == name) {
             return Ok(());
         }
-        let known: Vec<&str> = self.ports.keys().map(String::as_str).collect();
         Err(Invalid {
             field: field.to_owned(),
-            problem: Problem::unknown("port", name, known),
+            problem: Problem::unknown("port", name, self.port_names()),
         })
     }
 
@@ -263,6 +256,11 @@ impl Definition {
             for (at, template) in templates.iter().enumerate() {
                 fill(&format!("{field}.{at}"), template)?;
             }
+        }
+        for (at, templates) in node.args_of_each.iter().enumerate() {
+            templates
+                .iter()
+                .try_for_each(|template| fill(&format!("node.args_of_each.{at}"), template))?;
         }
         for (name, version) in &self.versions {
             for (at, template) in version.args.iter().enumerate() {
@@ -323,7 +321,11 @@ impl Definition {
         for (at, file) in self.logs.files.iter().enumerate() {
             fill(&format!("logs.files.{at}"), file)?;
         }
-        self.validate_administration(&scope, &nodes[1])?;
+        self.validate_administration(&scope, &layout.asking(scope.clone(), 1))?;
+        if let Some(table) = self.client.generic().filter(|_| self.has_clients()) {
+            let checked = table.check(&|name| scope.values().get(name).cloned());
+            checked.map_err(|mistake| below(&format!("client.{}", table.transport), mistake))?;
+        }
         let prepare = self.prepare.iter().map(|step| &step.command);
         let beside = self.beside.iter().map(|step| &step.command);
         for (field, commands) in [
@@ -382,6 +384,19 @@ impl Definition {
             Probe::Tcp(tcp) => {
                 self.validate_port(&format!("{field}.tcp.port"), &tcp.port)?;
                 fill(&format!("{field}.tcp.send"), &tcp.send)
+            }
+            Probe::Grpc(_) | Probe::Lines(_) | Probe::Resp(_) => {
+                probe.call().map_or(Ok(()), |(transport, call)| {
+                    let field = format!("{field}.{transport}");
+                    self.validate_port(&format!("{field}.port"), &call.port)?;
+                    let known = |name: &str| {
+                        fill(&field, &format!("{{{name}}}"))
+                            .ok()
+                            .map(|()| String::new())
+                    };
+                    call.check(transport, &known)
+                        .map_err(|mistake| below(&field, mistake))
+                })
             }
             Probe::RaftTrace {} if field == "roles.ask" && self.is_traced() => Ok(()),
             Probe::RaftTrace {} => Err(invalid(

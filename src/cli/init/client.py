@@ -13,6 +13,7 @@ import http.client
 import json
 import sys
 import urllib.parse
+from typing import Any
 
 
 class Fail(Exception):
@@ -23,12 +24,34 @@ class Info(Exception):
     """The outcome is unknown. Not for a missing key. Do not retry: that would be a second operation."""
 
 
+class Route:
+    """Stays with a node while it serves, and then tries the next."""
+
+    def __init__(self, opened: dict[str, Any]) -> None:
+        self.nodes: list[dict[str, str]] = opened["nodes"]
+        self.home: int = opened["client"] % len(self.nodes)
+        self.current = self.home
+
+    def choose(self, asked: dict[str, Any]) -> dict[str, str]:
+        if asked.get("node"):
+            return next(node for node in self.nodes if node["name"] == asked["node"])
+        # Followers and isolated nodes must be asked too.
+        return self.nodes[self.home if asked["id"] % 5 == 0 else self.current]
+
+    def record(self, node: dict[str, str], has_served: bool) -> None:
+        self.current = (self.nodes.index(node) + (not has_served)) % len(self.nodes)
+
+
 class Client:
-    def __init__(self, opened):
-        # Clients spread over the nodes, so that all of them are asked, followers and isolated ones too.
-        nodes = opened["nodes"]
-        self.node = nodes[opened["client"] % len(nodes)]
-        self.timeout_s = opened["timeout_ms"] / 1000
+    def __init__(self, node, timeout_ms):
+        self.node = node
+        self.timeout_s = timeout_ms / 1000
+
+    def probe(self, words: list[str]) -> Any:
+        """Answers a probe of the definition, such as `ask = { client = ["/status"] }`."""
+        status, answer = self.request("GET", words[0])
+        self.expect(status, answer)
+        return answer
 
     def operate(self, f, key, value):
         """Does one operation (`whitewater docs workloads`) and returns its result."""
@@ -81,23 +104,29 @@ class Client:
 
 
 def main():
-    client = None
+    route, timeout_ms = None, 0
     for line in sys.stdin:
         asked = json.loads(line)
         if asked["type"] == "close":
             return
         answer = {"type": "ok", "id": asked["id"]}
         if asked["type"] == "open":
-            # Sent at the start and after each unknown outcome: reset all state.
-            client = Client(asked)
+            # Sent at the start and after each unknown outcome: drop any connection that you keep.
+            route, timeout_ms = route or Route(asked), asked["timeout_ms"]
+            answer["can"] = ["node", "probe"]
         else:
+            client = Client(route.choose(asked), asked.get("timeout_ms", timeout_ms))
             try:
-                answer["value"] = client.operate(asked["f"], asked["key"], asked["value"])
+                if asked["type"] == "probe":
+                    answer["value"] = client.probe(asked["ask"])
+                else:
+                    answer["value"] = client.operate(asked["f"], asked["key"], asked["value"])
             except Fail as fail:
                 answer.update(type="fail", error=str(fail))
             except Info as info:
                 answer.update(type="info", error=str(info))
             answer["node"] = client.node["name"]
+            route.record(client.node, answer["type"] == "ok")
         print(json.dumps(answer), flush=True)
 
 

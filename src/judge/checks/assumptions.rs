@@ -53,12 +53,7 @@ fn of_tests(record: &Record<'_>, kinds: &[String]) -> Check {
     if !drivers::have_judged(&record.nemesis) {
         problems.push("no test passed, and no assertion was reached".to_owned());
     }
-    let coverage = coverage::among(
-        &record.operations,
-        &record.faults,
-        &record.roles,
-        &record.nemesis,
-    );
+    let coverage = coverage::among(&record.operations, &record.faults, &record.nemesis);
     let is_exercised = |kind: &&String| {
         coverage
             .iter()

@@ -7,6 +7,7 @@ use histories::FaultSpan;
 
 use super::{Checker, Method, Obligation, Scope};
 use crate::judge::record::Record;
+use crate::notes::roles::{InferredLeader, Roles};
 use crate::notes::setup::Failover;
 use crate::units::{amount, span};
 
@@ -14,7 +15,7 @@ pub(crate) const NAME: &str = "failover";
 
 pub(super) const CHECK: Checker = Checker {
     name: NAME,
-    applies: |record| record.has::<Failover>(),
+    applies: |record| record.has::<Failover>() || record.has::<InferredLeader>(),
     concern: None,
     discharges: Some(Obligation::Failover),
     scope: Scope::WholeRun,
@@ -27,6 +28,15 @@ const MEANT_MIN_NS: u64 = 1_000_000_000;
 /// Returns `unknown` if a fault took the leader away and no failover was seen in the whole run.
 /// Returns `None` for a run that has no fault to force one.
 fn failover(record: &Record<'_>) -> Option<Check> {
+    if let Some(InferredLeader { from, .. }) = record.note() {
+        // Without a change, the system may have no leader at all.
+        let changes = Roles::aimed_at(&record.nemesis).changes_ns().len() as u64;
+        let detail = format!(
+            "{} of leader, inferred from {from}",
+            amount(changes, "change")
+        );
+        return (changes > 0).then(|| Check::valid(NAME).with_details(vec![detail]));
+    }
     let (roles, faults) = (&record.roles, &record.faults);
     let led: Vec<_> = roles
         .leaders

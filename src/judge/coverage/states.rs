@@ -115,7 +115,7 @@ impl Facts {
         Facts {
             faults: history.faults(),
             nodes: run.map_or_else(Vec::new, |it| Group::main(&nemesis).among(&it.nodes)),
-            roles: Roles::among(&nemesis),
+            roles: Roles::aimed_at(&nemesis),
             steps: Step::all(&nemesis),
             calls: history.operations().iter().filter_map(Call::of).collect(),
             election_ns: election_ms.saturating_mul(1_000_000),

@@ -9,7 +9,7 @@ use super::roles;
 use super::scale::in_ms;
 use crate::notes::ending::{Replicas, Settled};
 use crate::notes::incidents::NodeExit;
-use crate::notes::roles::{Leader, Roles};
+use crate::notes::roles::{InferredLeader, Leader, Roles};
 use crate::notes::{Note, Noted};
 
 /// The history data shown on the page.
@@ -23,6 +23,8 @@ pub(super) struct Facts {
     /// What another tool's nemesis did, and when. Such events do not say when a fault ends.
     pub foreign_faults: Vec<(u64, String)>,
     pub leaders: Vec<Leader>,
+    /// What the page calls them, which says so if they are inferred.
+    pub leader_title: &'static str,
     pub exits: Vec<Exit>,
     pub end_ns: u64,
     /// The number of clients, if the history records it.
@@ -75,7 +77,8 @@ impl Facts {
                 .partition_point(|it| rest.is_none_or(|rest| it.invoked.index < rest)),
             foreign_faults: foreign.map(|it| (it.time_ns, told(it))).collect(),
             bands: faults.iter().filter_map(Band::new).collect(),
-            leaders: roles::leaders(&Roles::among(&nemesis), &faults),
+            leaders: roles::leaders(&Roles::aimed_at(&nemesis), &faults),
+            leader_title: InferredLeader::last(&nemesis).map_or("leader", |_| "inferred leader"),
             operations,
             faults,
             exits: NodeExit::all(&nemesis).map(exit).collect(),

@@ -236,7 +236,7 @@ pub(super) fn leaders(facts: &Facts) -> Markup {
             p.muted { "No leader was recorded." }
         } @else {
             table.narrow {
-                thead { tr { th.number { "from (ms)" } th { "leader" } th.number { "term" } } }
+                thead { tr { th.number { "from (ms)" } th { (facts.leader_title) } th.number { "term" } } }
                 tbody {
                     @for leader in facts.leaders.iter().take(ROWS_MAX) {
                         tr {

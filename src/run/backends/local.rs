@@ -49,7 +49,7 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
         Some(subnet) => Addresses::plan_in(mode, subnet.first_bytes, &plan.system.nodes),
         None => Addresses::plan(mode, &plan.system.nodes),
     }?;
-    let groups = groups::of(plan, folder, |it, setting| {
+    let mut groups = groups::of(plan, folder, |it, setting| {
         System::local(it, setting, folder, &addresses)
     })?;
     let (system, served) = groups::main_and_served(&groups)?;
@@ -89,6 +89,7 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
     options.programs = groups.iter().flat_map(System::program_names).collect();
     options.supervision = groups::supervision(&groups, exits);
     options.names = groups::names(&groups, folder);
+    options.localhost = groups.iter().flat_map(System::localhost).collect();
     options.joining = system.joining()?;
     options.ordered_disks = plan.disk == DiskKind::Ordered;
     let mut cluster = Cluster::build(spec, options).or_failed("failed to start the cluster")?;
@@ -106,8 +107,14 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
         cluster.set_versions(&versions, &on_start)?;
     }
     cluster.interfaces = super::interfaces(system, cluster.control_entrance(), folder)?;
+    let load = served.load(plan, folder)?;
+    for group in &mut groups {
+        let first = group.place(0).name.clone();
+        group.look_behind_wrapper(|| cluster.node_pids(&first).unwrap_or_default())?;
+    }
+    groups::list_programs(&groups, folder)?;
     Ok(Started {
-        load: served.load(plan, folder)?,
+        load,
         groups,
         backend: Box::new(Local {
             cluster,
@@ -129,6 +136,10 @@ impl Backend for Local {
         self.cluster.control_entrance()
     }
 
+    fn network(&self) -> Option<&Network> {
+        self.cluster.packet_network()
+    }
+
     fn must_recover(&self) -> bool {
         true
     }
@@ -139,6 +150,10 @@ impl Backend for Local {
 
     fn stays_down(&self, node: &str) -> bool {
         self.cluster.stays_down(node)
+    }
+
+    fn exit_of(&self, node: &str) -> Option<cluster::NodeExit> {
+        self.cluster.exit_of(node)
     }
 
     fn lost(&self) -> Option<Error> {

@@ -53,6 +53,8 @@ pub struct Tally {
     refusals: Mutex<Errors>,
     /// How many updates each node was lately asked for in vain.
     failed: Mutex<BTreeMap<Arc<str>, u64>>,
+    /// The node that took the last update, and how many it has taken in a row.
+    streak: Mutex<(Arc<str>, u64)>,
 }
 
 impl Tally {
@@ -68,6 +70,18 @@ impl Tally {
 
     pub(super) fn note_refusal(&self, error: Option<Arc<str>>) {
         self.refusals.lock().add(error);
+    }
+
+    /// Counts an update that this node took.
+    pub fn note_taken(&self, node: &Arc<str>) {
+        match &mut *self.streak.lock() {
+            (last, count) if last == node => *count += 1,
+            streak => *streak = (node.clone(), 1),
+        }
+    }
+
+    pub fn streak(&self) -> (Arc<str>, u64) {
+        self.streak.lock().clone()
     }
 
     /// Counts an update that did not succeed, for each node on its way.

@@ -2,6 +2,7 @@
 
 mod beginning;
 mod checkpoint;
+mod doctor;
 mod ending;
 mod injection;
 mod notes;
@@ -29,6 +30,7 @@ use crate::notes::incidents::Disturbance;
 use crate::notice::{Failure, Notice, Notifier};
 use crate::plan::format::Plan;
 use crate::run::backends::{self, Backend, Setup, Started};
+use crate::run::clients::tally::Tally;
 use crate::run::clients::{Clients, Milestones};
 use crate::run::clock::Clock;
 use crate::run::drivers::quiet::Quiet;
@@ -42,7 +44,7 @@ use crate::run::monitors::starts::Starts;
 use crate::run::pace::Pace;
 use crate::run::phase::{Phase, Signal};
 use crate::run::system::System;
-use crate::store::{RunFolder, TESTS};
+use crate::store::{RunFolder, TESTS, examination};
 use crate::units::ms;
 
 /// The polling interval for a stop request.
@@ -84,6 +86,7 @@ fn start_run_and_stop(
     notifier: &Notifier,
 ) -> Result<Notice, Failure> {
     let begun = Instant::now();
+    setup::require_own_loopback(plan, mode)?;
     let (starter, exits) = (backends::of(plan), &Exits::default());
     let logs = Keeper::start(plan, folder, starter.has_definition, exits.excuses.clone())?;
     tracing::info!(backend = starter.name, ?mode, "starting the nodes");
@@ -103,6 +106,7 @@ fn start_run_and_stop(
     let (available, unavailable) = setup::split_by_availability(plan, backend.target())?;
     for Group { system, .. } in &groups {
         setup::require_tools(plan, system)?;
+        setup::require_methods(system, &*backend, folder)?;
         logs.add_files(system, folder);
         logs.share_roles(system);
         notifier.phase(system.describe());
@@ -113,6 +117,15 @@ fn start_run_and_stop(
             hosts: plan.system.hosts.len() as u64,
             image: plan.system.docker.clone(),
             unavailable,
+        });
+    }
+    if examination::is_asked_for(folder) {
+        let findings = doctor::examine(plan, folder, &*backend, &groups, &load, &logs)?;
+        examination::write(folder, &findings)?;
+        backend.stop()?;
+        return Ok(Notice::Finished {
+            stopped: false,
+            events: 0,
         });
     }
     for group in &groups {
@@ -247,6 +260,31 @@ impl<'a> Group<'a> {
         Ok(Group { system, leaders })
     }
 
+    /// Returns whether its leader is polled or inferred.
+    fn is_watched(&self) -> bool {
+        self.roles().is_some() || self.system.infers_leader()
+    }
+
+    /// Follows its leader on the calling thread until the run is over.
+    fn watch(
+        &self,
+        plan: &Plan,
+        backend: &dyn Backend,
+        signal: &Signal,
+        tally: &Tally,
+        on_change: &dyn Fn(Change<'_>),
+    ) -> Result<()> {
+        if self.system.infers_leader() {
+            let traffic = || backend.network()?.traffic(self.system.names());
+            self.leaders.infer(plan, signal, &traffic, tally, on_change);
+            return Ok(());
+        }
+        backend.control_entrance().enter().map_err(Error::failed)?;
+        let election_ms = plan.faults.scenarios.as_ref().and(plan.election_ms());
+        self.leaders
+            .watch(signal, election_ms, Pace::of(plan), on_change)
+    }
+
     fn roles(&self) -> Option<&systems::definition::Roles> {
         self.system.definition.roles.as_ref()
     }
@@ -286,10 +324,11 @@ impl Run<'_> {
                 self.clients.run(&milestones)
             })?;
             self.await_clients(&clients_ready, &clients)?;
-            for group in self.groups.iter().filter(|it| it.roles().is_some()) {
+            for group in self.groups.iter().filter(|group| group.is_watched()) {
                 spawn(scope, "leaders", || self.watch_leaders(group))?;
             }
             self.await_service(before)?;
+            self.await_inference();
             let drivers = self.begin_tests()?;
             // Two versions of a program need not compute the same digest.
             let has_versions = self.available.iter().any(|kind| kind.needs_versions());
@@ -358,15 +397,17 @@ impl Run<'_> {
 
     /// Records the changes of leader and roles until the run is over.
     fn watch_leaders(&self, group: &Group<'_>) {
-        let entered = self.backend.control_entrance().enter();
-        let watched = entered.map_err(Error::failed).and_then(|()| {
-            (group.leaders).watch(&self.signal, self.election_ms(), self.pace, &|change| {
-                match change {
-                    Change::Leader(leader) => self.note_leader(group, leader),
-                    Change::Role(node, answer, text) => self.note_role(group, node, answer, text),
-                }
-            })
-        });
+        let watched = group.watch(
+            self.plan,
+            self.backend,
+            &self.signal,
+            &self.clients.tally,
+            &|change| match change {
+                Change::Leader(leader) => self.note_leader(group, leader),
+                Change::Role(node, answer, text) => self.note_role(group, node, answer, text),
+                Change::Inferred(inferred) => self.note(inferred),
+            },
+        );
         // If the leader is unknown, the schedule's node order picks the fault targets.
         if let Err(error) = watched {
             tracing::warn!(%error, "cannot watch the leader");

@@ -1,4 +1,7 @@
-//! Tracks the cluster's leader from the roles that the nodes report.
+//! Tracks the cluster's leader from the roles that the nodes report, or else by inference.
+
+mod heartbeats;
+mod inference;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -8,6 +11,7 @@ use parking_lot::Mutex;
 use systems::definition::Status;
 use workloads::clients::Node;
 
+use crate::notes::roles::InferredLeader;
 use crate::run::pace::Pace;
 use crate::run::phase::{Phase, Signal};
 use crate::run::system::probe::{RoleProbe, Silence, runtime};
@@ -29,7 +33,7 @@ const COMMIT_REPORT_INTERVAL: Duration = Duration::from_secs(1);
 /// The role that a node reports, or why it does not answer.
 pub type Answer = Result<Status, Silence>;
 
-/// Polls the nodes' roles, and knows the leader. Without probes it knows none.
+/// Polls the nodes' roles, and knows the leader. Without probes it can only infer one.
 #[derive(Debug)]
 pub struct LeaderMonitor {
     nodes: Arc<[Node]>,
@@ -56,6 +60,8 @@ struct Seen {
     polls: u64,
     /// For each node, the poll since which it has claimed to lead, or 0 if it does not.
     claims: Vec<u64>,
+    /// The index of a node whose logged election the inference has not taken in yet.
+    logged_winner: Option<usize>,
 }
 
 /// A leader, with its term where the system has terms.
@@ -231,6 +237,8 @@ pub enum Change<'a> {
     Leader(Option<&'a Leader>),
     /// A node's answer changed, or it stopped answering. With the answer's text.
     Role(&'a Node, &'a Answer, &'a str),
+    /// The inferred leader changed or was lost.
+    Inferred(InferredLeader),
 }
 
 /// The last reported answer of each node, with its time.

@@ -1,6 +1,6 @@
 //! Checks that every node serves again after healing, using the definition's readiness check.
 
-use std::net::{SocketAddr, TcpStream};
+use std::net::TcpStream;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -41,12 +41,11 @@ fn ask(system: &System, at: usize, is_last: bool) -> Option<Unready> {
 
 /// Returns the error if node `at` does not serve.
 fn problem(system: &System, at: usize, patience_ms: u64) -> Option<String> {
-    let port = system.definition.port(&system.definition.ready.port);
-    let address = SocketAddr::from((system.place(at).ip, port));
+    let address = system.ready_address(at);
     let limit = Duration::from_millis(CONNECT_LIMIT_MS.max(patience_ms));
     let connect = || TcpStream::connect_timeout(&address, limit);
     // A worker has no port.
-    match (port > 0).then(connect).transpose() {
+    match (address.port() > 0).then(connect).transpose() {
         Ok(_) => system.check_ready(at, patience_ms).err().map(String::from),
         Err(error) => Some(format!("{address}: {error}")),
     }

@@ -85,8 +85,15 @@ impl System {
                     .insert(place.ip.into(), self.scope(at)?.expand(name)?);
             }
         }
-        let numbers =
-            |names: &Vec<String>| names.iter().map(|it| self.definition.port(it)).collect();
+        let numbers = |names: &Vec<String>| {
+            (0..self.places.len())
+                .flat_map(|at| {
+                    names
+                        .iter()
+                        .map(move |name| self.definition.port_of(name, at))
+                })
+                .collect()
+        };
         trust.ports = tls.ports.as_ref().map(numbers);
         Connector::new(trust).map_err(|why| why.within("[tls]"))
     }

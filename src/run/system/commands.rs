@@ -40,7 +40,7 @@ impl Command {
         let for_target = |target| {
             let scope = system.scope(target)?;
             let probes = nodes.clone().map(|asked| {
-                let scope = scope.clone().asking(system.place(asked));
+                let scope = system.layout().asking(scope.clone(), asked);
                 Ok(NodeProbe::about(&probe, system, asked, &scope)?.within(command.limit_ms))
             });
             probes.collect()

@@ -47,12 +47,17 @@ pub fn of(
             (group.issue_certificates(folder)).map_err(|why| group.problem(why))?;
         group.captured = Some(captured.clone());
     }
+    list_programs(&groups, folder)?;
+    Ok(groups)
+}
+
+pub fn list_programs(groups: &[System], folder: &RunFolder) -> Result<()> {
     let programs = Vec::from_iter(groups.iter().flat_map(|it| &it.programs));
     let list = serde_json::to_vec_pretty(&programs).map_err(Error::failed)?;
     folder
         .write(crate::store::PROGRAMS, &list)
-        .map_err(Error::failed)?;
-    Ok(groups)
+        .map(drop)
+        .map_err(Error::failed)
 }
 
 /// Returns the main group, and the one that the clients talk to.
@@ -103,6 +108,15 @@ pub fn names(groups: &[System], folder: &RunFolder) -> Option<NameOptions> {
         cause: format!("the definition relies on a node's address, in `{field}`"),
         remedy: "write {node.host} and {first.host}, and listen on that name or on 0.0.0.0".into(),
     });
+    if groups
+        .iter()
+        .any(|group| !group.definition.localhost.is_empty())
+    {
+        names.fixed = Some(Unavailable {
+            cause: "the nodes of [localhost] know each other by port".into(),
+            remedy: "use [ports] and {node.host}".into(),
+        });
+    }
     groups.iter().all(|it| it.has_names).then_some(names)
 }
 

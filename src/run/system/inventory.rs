@@ -12,11 +12,11 @@ use std::process::Command;
 use basics::Result;
 use cluster::programs::is_program;
 use serde::Serialize;
-use systems::definition::{Members, Probe};
+use systems::definition::Probe;
 use systems::version_numbers;
 use workloads::Pattern;
 
-use super::{System, fill_all};
+use super::System;
 use crate::plan::programs::{self, Found};
 
 /// Programs that come with a server, and tell their version.
@@ -43,12 +43,23 @@ const INTERPRETERS: [&str; 4] = ["bash", "java", "node", "python3"];
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(super) struct Used {
     /// Its path. For nodes on hosts or in containers, the name that is looked up there.
-    path: String,
+    pub path: String,
     version: Option<String>,
     /// The tables of the definition that run it.
     used_by: BTreeSet<&'static str>,
     /// Whether it belongs to the system, but not to the nodes' installation of it.
     differs: bool,
+}
+
+impl Used {
+    pub(super) fn by_node(path: &Path, version: Option<String>) -> Self {
+        Used {
+            path: path.display().to_string(),
+            version,
+            used_by: ["node"].into(),
+            differs: false,
+        }
+    }
 }
 
 /// Says which programs are not of the nodes' installation, if any.
@@ -65,11 +76,9 @@ pub(super) fn mix(programs: &[Used]) -> Option<String> {
 impl System {
     /// Returns every program that the definition runs, the nodes' own first.
     pub(super) fn inventory(&self) -> Result<Vec<Used>> {
-        let own = self.own_programs().map(|found| Used {
-            path: self.path_of(found).display().to_string(),
-            version: (found.version.clone()).or_else(|| version_of(found.path.as_ref()?)),
-            used_by: ["node"].into(),
-            differs: false,
+        let own = self.own_programs().map(|found| {
+            let version = (found.version.clone()).or_else(|| version_of(found.path.as_ref()?));
+            Used::by_node(&self.path_of(found), version)
         });
         let mut programs: Vec<Used> = own.collect();
         for (table, words) in self.command_lines()? {
@@ -120,31 +129,19 @@ impl System {
         let steps = || definition.start.all_steps().map(|(.., step)| step);
         templates.extend(steps().map(|it| ("start", &it.command)));
         templates.extend((definition.commands.values()).map(|it| ("commands", &it.command)));
-        let mut probes = vec![
-            ("ready", definition.ready.ask.as_ref()),
-            ("roles", definition.roles.as_ref().map(|it| &it.ask)),
-            ("replicas", definition.replicas.as_ref().map(|it| &it.ask)),
-        ];
-        if let Some(Members::Requests(it)) = &definition.members {
-            probes.extend([&it.add, &it.remove, &it.list].map(|it| ("members", Some(it))));
-            probes.push(("members", it.learner.as_ref()));
-        }
-        let commands = definition.commands.values();
-        probes.extend(commands.map(|it| ("commands", it.ask.as_ref())));
-        probes.extend(steps().map(|it| ("start", it.ask.as_ref())));
-        for (table, probe) in probes {
-            if let Some(Probe::Command(words)) = probe {
+        for (table, _, probe) in definition.probes() {
+            if let Probe::Command(words) = probe {
                 templates.push((table, words));
             }
         }
         let mut lines = Vec::new();
         for program in self.own_programs() {
-            let scope = self.scope_of(0, program)?.asking(&self.places[0]);
-            let scope = scope.of_member("1");
+            let scope = self.layout().asking(self.scope_of(0, program)?, 0);
+            let scope = scope.of_member("1").of_failpoint("name", "off");
             // Only what runs beside a node changes with its version.
             let is_first = std::ptr::eq(program, &self.program);
             for (table, words) in templates.iter().filter(|it| is_first || it.0 == "beside") {
-                lines.push((*table, fill_all(&scope, words)?));
+                lines.push((*table, scope.expand_all(*words)?));
             }
         }
         let node = self.path_of(&self.program).display().to_string();
@@ -241,15 +238,17 @@ fn name_of(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
 }
 
-fn is_same_file(one: &Path, other: &Path) -> bool {
+pub(super) fn is_same_file(one: &Path, other: &Path) -> bool {
     let [one, other] = [one, other].map(|path| path.canonicalize().ok());
     one.is_some() && one == other
 }
 
 /// Asks a program for its version, if it is a known one. A script of the same name is not.
-fn version_of(path: &Path) -> Option<String> {
+pub(super) fn version_of(path: &Path) -> Option<String> {
     let name = name_of(path.to_str()?);
-    if !TOOLS.contains(&name) && !INTERPRETERS.contains(&name) {
+    // A running `python3` is `python3.11`.
+    let stem = name.split('.').next()?;
+    if !TOOLS.contains(&name) && !INTERPRETERS.contains(&stem) {
         return None;
     }
     let mut magic = [0; 4];

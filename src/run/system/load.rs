@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use basics::Result;
 use workloads::clients::Node;
+use workloads::clients::generic::Surroundings;
 use workloads::clients::none::NoClient;
 use workloads::clients::program::Probers;
 use workloads::clients::protocol::Setting;
@@ -40,6 +41,22 @@ impl System {
             .collect()
     }
 
+    fn surroundings(&self) -> Result<Surroundings> {
+        let values = |at| {
+            Ok(self
+                .scope(at)?
+                .with_certificates_in(&self.certificates.folder)
+                .values()
+                .clone())
+        };
+        let uses = |placeholder| !self.definition.fields_with(placeholder).is_empty();
+        let mut surroundings = Surroundings::default();
+        surroundings.nodes = (0..self.nodes_count()).map(values).collect::<Result<_>>()?;
+        surroundings.counts_from_zero = uses("{node.index}") && !uses("{node.id}");
+        surroundings.methods = self.grpc_methods.clone();
+        Ok(surroundings)
+    }
+
     /// Returns the plan's workload with this system's clients.
     pub fn load(&self, plan: &Plan, folder: &RunFolder) -> Result<Load> {
         let workload = match plan.has_only_tests() {
@@ -53,6 +70,7 @@ impl System {
         setting.complaints = complaints.clone();
         setting.connector = self.connector().map_err(|why| self.problem(why))?;
         setting.login = self.login().map_err(|why| self.problem(why))?;
+        setting.surroundings = self.surroundings()?;
         let factory = match plan.has_only_tests() {
             true => Box::new(|_: u32| Box::new(NoClient::default()) as Box<dyn Client>),
             false => self

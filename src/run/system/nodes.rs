@@ -12,8 +12,8 @@ use faults::Name;
 use systems::Place;
 use systems::definition::Step;
 
+use super::System;
 use super::probe::NodeProbe;
-use super::{System, fill_all};
 use crate::plan::programs::Found;
 
 impl System {
@@ -43,7 +43,7 @@ impl System {
             main.args.extend(args.into_iter().map(Into::into));
         }
         let prepare = self.as_user(self.steps(&self.definition.prepare, at, &self.program)?)?;
-        let port = self.definition.port(&self.definition.ready.port);
+        let port = self.ready_address(at).port();
         // Only a probe that needs captured values has its mistakes found later.
         let waiting = self.definition.fields_with("{captured.");
         if let Some(ask) = &self.definition.ready.ask
@@ -99,7 +99,7 @@ impl System {
                 true => Ipv4Addr::UNSPECIFIED,
                 false => self.places[at].ip,
             };
-            let address = format!("{ip}:{}", self.definition.port(port));
+            let address = format!("{ip}:{}", self.definition.port_of(port, at));
             main.env.push(("GOFAIL_HTTP".into(), address.into()));
         }
         for (name, value) in &self.definition.node.env {
@@ -161,7 +161,7 @@ impl System {
         };
         let of_node = |(at, place): (usize, &Place)| {
             let mut joining = Joining::default();
-            let args = fill_all(&self.scope(at)?, &args)?;
+            let args = self.scope(at)?.expand_all(&args)?;
             joining.args = args.into_iter().map(Into::into).collect();
             joining.files = self.files(at)?;
             Ok((place.name.as_str().into(), joining))
@@ -201,7 +201,7 @@ impl System {
         let scope = self.scope_of(at, own)?;
         let steps = steps.iter().filter(|step| step.on.has(at));
         let commands = steps.map(|step| {
-            let words = fill_all(&scope, &step.command)?;
+            let words = scope.expand_all(&step.command)?;
             let (program, args) =
                 (words.split_first()).ok_or_else(|| Error::usage("there is no command"))?;
             let mut command = NodeCommand::own(args.iter().map(Into::into));

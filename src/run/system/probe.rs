@@ -1,4 +1,4 @@
-//! Probes nodes by HTTP, TCP, SQL, a command or the client program.
+//! Probes nodes by HTTP, gRPC, lines, RESP, TCP, SQL, a command or the client program.
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
@@ -17,12 +17,13 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::process::Command;
 use tokio::runtime::{Builder, Runtime};
 use tokio::time::{Instant, timeout_at};
+use workloads::clients::generic::Question;
 use workloads::clients::http::{Line, Reply, Request};
 use workloads::clients::program::{Probers, ProgramOptions};
 use workloads::clients::protocol::Asker;
 use workloads::clients::tls::Connector;
 
-use super::{System, fill_all};
+use super::System;
 
 /// How long a node is given to answer, in milliseconds.
 const ANSWER_LIMIT_MS: u64 = 300;
@@ -32,6 +33,8 @@ const COMMAND_LIMIT_MS: u64 = 2_000;
 const CLIENT_LIMIT_MS: u64 = 500;
 /// The time limit for a role over TLS. Each poll waits this long for a node that is paused.
 const SECURE_ROLE_LIMIT_MS: u64 = 700;
+/// How long a node may take to describe its gRPC services.
+const REFLECTION_LIMIT: Duration = Duration::from_secs(10);
 /// How much of an answer is read.
 const ANSWER_BYTES_MAX: u64 = 1 << 20;
 /// How much of a refusal an error quotes.
@@ -55,6 +58,8 @@ enum Query {
     Http(Connector, SocketAddr, Box<(HttpProbe, Request)>),
     Tcp(Connector, SocketAddr, String),
     Sql(Connector, SocketAddr, Arc<dyn Asker>, String),
+    /// A request by gRPC, lines or RESP.
+    Call(Connector, SocketAddr, Box<Question>),
     /// A command on this machine, with its own `PATH` if it has one.
     Command(Vec<String>, Option<OsString>),
     /// A command that runs in the node's container.
@@ -69,6 +74,7 @@ impl Query {
     fn is_secure(&self) -> bool {
         match self {
             Query::Http(connector, address, _)
+            | Query::Call(connector, address, _)
             | Query::Tcp(connector, address, _)
             | Query::Sql(connector, address, ..) => connector.is_secure(*address),
             _ => false,
@@ -136,6 +142,25 @@ async fn traced_role(roles: &TracedRoles, node: &str, address: SocketAddr) -> Re
 }
 
 impl System {
+    /// Returns the first mistake in the gRPC requests, which only a running node may be able to show.
+    /// Call it on a thread whose network reaches the nodes.
+    pub fn grpc_mistake(&self) -> Result<Option<Error>> {
+        for requests in self.layout().grpc_requests(&self.plan.client()?)? {
+            let (connector, address) = (self.connector()?, self.address(&requests.port, 0));
+            let checked = self.grpc_methods.check_at(
+                &requests.table,
+                &connector,
+                address,
+                Instant::now() + REFLECTION_LIMIT,
+            );
+            if let Err(mistake) = runtime()?.block_on(checked) {
+                let place = format!("`{}.{}`", requests.field, mistake.field);
+                return Ok(Some(self.problem(mistake.error.within(place))));
+            }
+        }
+        Ok(None)
+    }
+
     /// Returns each node's role probe. Empty for a leaderless system.
     pub fn role_probes(&self) -> Result<Vec<RoleProbe>> {
         let Some(roles) = &self.definition.roles else {
@@ -164,10 +189,7 @@ impl NodeProbe {
 
     /// Creates a probe of node `at`, with placeholders filled in from `scope`.
     pub fn about(probe: &Probe, system: &System, at: usize, scope: &Scope) -> Result<Self> {
-        let address = |port: &str| {
-            let port = system.definition.port(port);
-            SocketAddr::from((system.place(at).ip, port))
-        };
+        let address = |port: &str| system.address(port, at);
         let query = match probe {
             Probe::Http(http) => {
                 let method = http.method.parse();
@@ -198,12 +220,12 @@ impl NodeProbe {
             }
             Probe::Command(words) => {
                 if let Some(shell) = system.shell(at) {
-                    Query::Remote(shell.clone(), fill_all(scope, words)?)
+                    Query::Remote(shell.clone(), scope.expand_all(words)?)
                 } else {
                     let scope = scope
                         .clone()
                         .with_certificates_in(&system.certificates.folder);
-                    let mut words = fill_all(&scope, words)?;
+                    let mut words = scope.expand_all(words)?;
                     if let Some(program) = words.first_mut() {
                         *program = system.program_named(program).display().to_string();
                     }
@@ -214,14 +236,26 @@ impl NodeProbe {
                 let program = system.client()?.of::<ProgramOptions>().cloned();
                 let program = program.ok_or_else(|| Error::usage("the client is no program"))?;
                 let (probers, node) = (system.probers.clone(), system.place(at).name.clone());
-                Query::Client(probers, program.into(), node, fill_all(scope, words)?)
+                Query::Client(probers, program.into(), node, scope.expand_all(words)?)
             }
             Probe::RaftTrace {} => Query::RaftTrace(
                 system.traced_roles.clone(),
                 system.place(at).name.clone(),
-                address(&system.definition.ready.port),
+                system.ready_address(at),
             ),
-            other => return Err(Error::failed(format!("cannot ask by {other:?}"))),
+            other => {
+                let request @ (_, call) = other
+                    .call()
+                    .ok_or_else(|| Error::failed(format!("cannot ask by {other:?}")))?;
+                let table = system.layout().table_of(request, &system.plan.client()?)?;
+                let question = Question::new(
+                    call,
+                    table,
+                    &|name| scope.values().get(name).cloned(),
+                    &system.grpc_methods,
+                )?;
+                Query::Call(system.connector()?, address(&call.port), question.into())
+            }
         };
         let limit_ms = match query {
             _ if query.is_secure() => COMMAND_LIMIT_MS,
@@ -297,6 +331,9 @@ impl NodeProbe {
                     }
                     Reply::NotSent(why) | Reply::Lost(why) => Err(Error::failed(why)),
                 }
+            }
+            Query::Call(connector, address, question) => {
+                question.ask(connector, *address, until).await
             }
             Query::Sql(_, address, asker, query) => timeout_at(until, asker.ask(*address, query))
                 .await

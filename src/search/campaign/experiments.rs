@@ -111,6 +111,11 @@ impl Experiments {
             remarks.push(format!("no scenarios: {why}{hint}"));
             wanted.clear();
         }
+        if !wanted.is_empty() && base.system.definition()?.infers_leader() {
+            remarks.push(
+                "the definition has no [roles], so faults aim at an inferred leader".to_owned(),
+            );
+        }
         Ok(Experiments {
             decks: Decks::new(base.seed),
             base,
@@ -252,7 +257,7 @@ impl Experiments {
             ),
             None => {
                 self.plays = Plays::default();
-                "no scenarios: no failover was seen, so the election timeout is not known (hint: --election-timeout)"
+                "no scenarios: no failover was seen, so the election timeout is not known (hint: --election-timeout, or `timing.election_ms = 0` for a system without elections)"
                     .to_owned()
             }
         });

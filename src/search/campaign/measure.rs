@@ -25,6 +25,8 @@ const MEASURING_TIMING: Timing = Timing {
 /// Enough to keep a cluster busy. Under a heavy load, nodes and polls are late.
 const RATE_PER_S: u64 = 100;
 const FAILOVERS_PER_RUN: u64 = 4;
+/// The wait if the system may have no leader at all. Its runs also have only two failovers.
+const INFERRING_WAIT_MS: u64 = 15_000;
 /// With this many failovers, the measuring runs still under way are not awaited.
 const FAILOVERS_ENOUGH: usize = 12;
 /// Measuring fails once this many runs have shown no failover.
@@ -50,10 +52,16 @@ pub(super) fn plan(mut plan: Plan, keeps_rate: bool) -> Result<Option<Plan>, Pla
         }),
     ];
     let has = |kind: Kind| plan.faults.kinds.contains_key(&kind);
-    let Some(action) = ways.iter().find(|it| has(it.kind())) else {
+    let possible = Vec::from_iter(ways.into_iter().filter(|way| has(way.kind())));
+    let (Some(best), Some(surest)) = (possible.first(), possible.last()) else {
         return Ok(None);
     };
-    plan.faults.kinds = BTreeMap::from([(action.kind(), 1)]);
+    let (actions, wait_ms) = match plan.system.definition()?.infers_leader() {
+        // Simple servers block on a peer that is silent, and elect only if it refuses connections.
+        true => (vec![surest, best], INFERRING_WAIT_MS),
+        false => (vec![best; FAILOVERS_PER_RUN as usize], WAIT_MS),
+    };
+    plan.faults.kinds = actions.iter().map(|action| (action.kind(), 1)).collect();
     let among = BTreeSet::from([Scenario::Failover]);
     plan.faults.scenarios = Some(ScenarioPlan::new(among, MEASURING_TIMING));
     (plan.duration_ms, plan.check.keep_going) = (MEASURING_TIMING.election_ms, true);
@@ -64,7 +72,9 @@ pub(super) fn plan(mut plan: Plan, keeps_rate: bool) -> Result<Option<Plan>, Pla
     }
     // This makes one scene. The scenario's own faults follow each other too closely to be timed.
     plan::draw(&mut plan)?;
-    let failovers = (1..=FAILOVERS_PER_RUN).map(|id| failover(id, action.clone()));
+    let failovers = (1..)
+        .zip(actions)
+        .map(|(id, action)| failover(id, action.clone(), wait_ms));
     plan.schedule = Schedule::new(failovers.collect());
     plan.schedule
         .complete_in(plan.seed, &plan.system.fault_groups());
@@ -73,9 +83,9 @@ pub(super) fn plan(mut plan: Plan, keeps_rate: bool) -> Result<Option<Plan>, Pla
 }
 
 /// Takes the leader from a settled cluster, until there is another.
-fn failover(id: u64, action: Action) -> Planned {
-    let within = |condition| Condition::Within(Box::new(condition), WAIT_MS / FAILOVERS_PER_RUN);
-    let mut planned = Planned::new(id, 0, WAIT_MS, action, Vec::new());
+fn failover(id: u64, action: Action, wait_ms: u64) -> Planned {
+    let within = |condition| Condition::Within(Box::new(condition), wait_ms / FAILOVERS_PER_RUN);
+    let mut planned = Planned::new(id, 0, wait_ms, action, Vec::new());
     planned.until = vec![Condition::Leaders(1)];
     planned.after = Vec::from_iter((id > 1).then(|| Condition::Ended(id - 1)));
     planned.after.extend([
@@ -107,7 +117,10 @@ impl Measurement {
     pub fn add(&mut self, history: Option<&History>, start_ms: u64) {
         (self.under_way, self.ended) = (self.under_way - 1, self.ended + 1);
         if let Some(history) = history {
-            let (roles, faults) = (Roles::of(history), history.faults());
+            let (roles, faults) = (
+                Roles::aimed_at(&Vec::from_iter(history.events.nemesis())),
+                history.faults(),
+            );
             let timeouts = faults.iter().filter_map(|it| timeout_ms(&roles, it));
             self.timeouts_ms.extend(timeouts);
             self.start_ms = self.start_ms.into_iter().chain([start_ms]).min();

@@ -36,10 +36,10 @@ pub(super) fn faults(plan: &Plan) -> Vec<String> {
 
 pub(super) fn has_roles(plan: &Plan) -> bool {
     plan.maelstrom.is_none()
-        && plan
-            .system
-            .definition()
-            .is_ok_and(|definition| definition.roles.is_some())
+        && plan.system.definition().is_ok_and(|definition| {
+            definition.roles.is_some()
+                || definition.infers_leader() && plan.system.main_count() >= 3
+        })
 }
 
 /// Returns whether a fault hits only the node that leads when it begins.
@@ -80,6 +80,14 @@ fn first_node(fault: &Planned, plan: &Plan) -> String {
         |place: usize| plan.schedule.faults[place].order.first() == fault.order.first();
     match alias(fault, plan) {
         Some(("logger", _)) | None => "one node".to_owned(),
+        Some(("leader", None))
+            if plan
+                .system
+                .definition()
+                .is_ok_and(|definition| definition.infers_leader()) =>
+        {
+            "the inferred leader".to_owned()
+        }
         Some(("leader", None)) => "the leader".to_owned(),
         Some((_, None)) => "a follower".to_owned(),
         Some(("leader", Some(place))) => format!("the node that led at ({})", place + 1),

@@ -76,6 +76,8 @@ impl Original {
             .iter()
             .find(|it| matches!(it.process, histories::Process::Client(_)));
         let (start_ns, shown_ns) = (first.map_or(0, |it| it.time_ns), scene.time_ns());
+        let aimed_at =
+            crate::notes::roles::Roles::aimed_at(&Vec::from_iter(history.events.nemesis()));
         let story = scene.faults_of_story();
         let played = history.faults().into_iter().filter_map(|fault| {
             let begin_ns = fault
@@ -91,10 +93,7 @@ impl Original {
                     .saturating_sub(begin_ns)
                     / 1_000_000
                     + 1,
-                leader: scene
-                    .roles
-                    .leader_at(begin_ns)
-                    .and_then(|it| it.node.clone()),
+                leader: aimed_at.leader_at(begin_ns).and_then(|it| it.node.clone()),
             };
             Some((fault.id, played))
         });

@@ -3,6 +3,9 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use workloads::clients::generic::{Call, Transport};
+
+use super::{Definition, Members};
 
 /// A request to one node, sent from a host that reaches every node despite partitions.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,6 +27,78 @@ pub enum Probe {
     /// The node's `role`, `term` and `commit` as JSON, from its Raft trace. It fails while the port
     /// of `[ready]` is closed.
     RaftTrace {},
+    /// A gRPC call. The response is its message as JSON.
+    Grpc(Box<Call>),
+    /// A line of text. The response is one line, or what arrives until `until` matches.
+    Lines(Box<Call>),
+    /// A command in the protocol of Redis. The response is its string, or else JSON.
+    Resp(Box<Call>),
+}
+
+impl Probe {
+    /// Returns the request, if a transport of the generic client carries it.
+    pub fn call(&self) -> Option<(Transport, &Call)> {
+        match self {
+            Probe::Grpc(call) => Some((Transport::Grpc, call)),
+            Probe::Lines(call) => Some((Transport::Lines, call)),
+            Probe::Resp(call) => Some((Transport::Resp, call)),
+            _ => None,
+        }
+    }
+}
+
+impl Definition {
+    /// Returns every probe, after its table and its field there.
+    pub fn probes(&self) -> Vec<(&'static str, String, &Probe)> {
+        let mut probes = vec![
+            ("ready", "ask".to_owned(), self.ready.ask.as_ref()),
+            (
+                "roles",
+                "ask".to_owned(),
+                self.roles.as_ref().map(|roles| &roles.ask),
+            ),
+            (
+                "replicas",
+                "ask".to_owned(),
+                self.replicas.as_ref().map(|replicas| &replicas.ask),
+            ),
+        ];
+        if let Some(Members::Requests(requests)) = &self.members {
+            let named = [
+                ("add", Some(&requests.add)),
+                ("remove", Some(&requests.remove)),
+                ("list", Some(&requests.list)),
+                ("learner", requests.learner.as_ref()),
+            ];
+            probes
+                .extend(named.map(|(name, probe)| ("members", format!("requests.{name}"), probe)));
+        }
+        if let Some(points) = &self.failpoints {
+            let named = [
+                ("list", &points.list),
+                ("arm", &points.arm),
+                ("disarm", &points.disarm),
+            ];
+            probes
+                .extend(named.map(|(name, probe)| ("failpoints", name.to_owned(), probe.as_ref())));
+        }
+        probes.extend(
+            self.commands
+                .iter()
+                .map(|(name, command)| ("commands", format!("{name}.ask"), command.ask.as_ref())),
+        );
+        probes.extend(self.start.all_steps().map(|(moment, at, step)| {
+            (
+                "start",
+                format!("{}.{at}.ask", moment.name()),
+                step.ask.as_ref(),
+            )
+        }));
+        probes
+            .into_iter()
+            .filter_map(|(table, field, probe)| Some((table, field, probe?)))
+            .collect()
+    }
 }
 
 /// An HTTP probe.

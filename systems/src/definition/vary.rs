@@ -70,6 +70,11 @@ impl Definition {
         self.roles.is_some() && self.timing.election_ms != Some(Setting::Fixed(0))
     }
 
+    /// Returns whether a run must find the leader, if there is one, without asking the nodes.
+    pub fn infers_leader(&self) -> bool {
+        self.roles.is_none() && self.timing.election_ms != Some(Setting::Fixed(0))
+    }
+
     /// Returns the system's timing with these options. `election_ms` overrides the definition.
     /// Returns `None` if neither gives an election timeout.
     ///
@@ -89,7 +94,8 @@ impl Definition {
         let start_ms = read(&self.timing.start_ms)?;
         let snapshot_writes = read(&self.timing.snapshot_writes)?.filter(|writes| *writes > 0);
         let own_ms = read(&self.timing.election_ms)?;
-        let election_ms = election_ms.or(own_ms.filter(|it| *it > 0 || self.has_elections()));
+        let election_ms = election_ms
+            .or(own_ms.filter(|it| *it > 0 || self.has_elections() || self.infers_leader()));
         Ok(election_ms.map(|election_ms| Timing {
             election_ms,
             start_ms: start_ms.unwrap_or(election_ms.saturating_mul(START_ELECTIONS)),

@@ -12,6 +12,7 @@ use std::sync::LazyLock;
 use basics::{Error, Result};
 use regex::Regex;
 use serde_json::Value as Json;
+use workloads::clients::generic::Transport;
 use workloads::clients::options::ClientOptions;
 
 use super::Layout;
@@ -68,6 +69,7 @@ impl Kind {
             | ["copy", _]
             | ["tests", "env", _]
             | ["node", "working_dir"]
+            | ["node", "args_of_each", ..]
             | ["node", "args" | "args_of_first" | "args_of_others", _]
             | ["node", "args_of_new_cluster" | "env" | "pass_option", _]
             | ["start", _, _, "command", _]
@@ -91,16 +93,28 @@ impl Kind {
                 ["command" | "client", _]
                 | ["http", "path" | "body" | "headers", ..]
                 | ["tcp", "send"]
+                | ["grpc" | "lines" | "resp", "json" | "send" | "command", ..]
                 | ["sql"] => Kind::Template,
+                ["grpc", "proto"] => Kind::Setting,
                 _ => Kind::Literal,
             },
-            ["client", "http", "operations", _, "stale", request @ ..]
-            | ["client", "http", "operations", _, request @ ..] => match request {
-                ["path" | "body" | "json", ..] => Kind::Template,
-                ["headers", _] => Kind::Setting,
-                _ => Kind::Literal,
-            },
-            ["client", "http", "headers", _]
+            ["client", client, "operations", _, "stale", request @ ..]
+            | ["client", client, "operations", _, request @ ..]
+                if client.parse::<Transport>().is_ok() =>
+            {
+                match request {
+                    ["path" | "body" | "json" | "send" | "command", ..] => Kind::Template,
+                    ["headers", _] => Kind::Setting,
+                    _ => Kind::Literal,
+                }
+            }
+            [
+                "client",
+                "http" | "grpc",
+                "headers" | "proto" | "imports",
+                ..,
+            ]
+            | ["client", "command", "working_dir"]
             | ["login", _]
             | [
                 "tls",
@@ -258,7 +272,7 @@ fn expand(json: &mut Json, path: &[&str], scope: &Scope) -> Result<(), Invalid> 
                 let path = [path, &[key]].concat();
                 if !matches!(
                     path[..],
-                    ["client", "http", "operations", "txn", "json", .., "{steps}"]
+                    ["client", _, "operations", "txn", "json", .., "{steps}"]
                 ) {
                     let checked = scope.refuse_placeholders(key, Kind::Literal);
                     checked.map_err(|why| at(&path, why))?;

@@ -3,7 +3,7 @@
 use super::Check;
 use crate::definition::{Definition, Failpoints, FaultCommand, MemberRequests, Members};
 use crate::parse::invalid;
-use crate::scope::{Place, Scope};
+use crate::scope::Scope;
 
 /// Returns a check that a field's template can be filled in.
 fn filler(scope: &Scope) -> impl Fn(&str, &str) -> Check {
@@ -14,9 +14,8 @@ fn filler(scope: &Scope) -> impl Fn(&str, &str) -> Check {
 }
 
 impl Definition {
-    /// `own` is the scope of a node, and `asked` another node that receives a request about it.
-    pub(super) fn validate_administration(&self, own: &Scope, asked: &Place) -> Check {
-        let scope = &own.clone().asking(asked);
+    /// `own` is the scope of a node, and `scope` that of a request about it to another node.
+    pub(super) fn validate_administration(&self, own: &Scope, scope: &Scope) -> Check {
         for (name, command) in &self.commands {
             self.validate_command(&format!("commands.{name}"), command, scope)?;
         }

@@ -15,6 +15,8 @@ use crate::units::ms;
 const POLL_MS: u64 = 2;
 /// The clients' error is shown after this long, while the wait goes on.
 const NOTICE_MS: u64 = 2_000;
+/// How long the first fault waits for an inferred leader. The system may have none.
+const INFERENCE_LIMIT: Duration = Duration::from_secs(3);
 /// A client startup that takes this long is reported.
 const CLIENTS_SLOW_MS: u64 = 1_000;
 
@@ -86,6 +88,20 @@ impl Run<'_> {
         replicas.try_for_each(|(probes, before)| self.await_replication(probes, before))
     }
 
+    /// Waits until faults can aim at an inferred leader.
+    pub(super) fn await_inference(&self) {
+        let inferring = self
+            .main()
+            .filter(|group| group.system.infers_leader() && !self.plan.schedule.faults.is_empty());
+        let begun = Instant::now();
+        while inferring.is_some_and(|group| group.leaders.leader().is_none()) && !self.is_over() {
+            if begun.elapsed() >= INFERENCE_LIMIT {
+                return self.notifier.phase("no leader could be inferred yet, so faults of the leader hit the first node drawn");
+            }
+            thread::sleep(self.pace.stretch(Duration::from_millis(POLL_MS)));
+        }
+    }
+
     fn await_replication(&self, probes: &Probes<'_>, before: Vec<State>) -> Result<()> {
         let limit_ms = self.settle_ms(probes).max(RECOVERY_LIMIT_MIN_MS);
         let idle = probes.await_replication(before, limit_ms, &|| self.is_over())?;
@@ -110,7 +126,8 @@ impl Run<'_> {
                 return self.clients.tally.refusal().map_or(Ok(()), |error| {
                     let hint = format!(
                         "no update succeeded in {limit_ms} ms without a fault; check the client's \
-                         options, or wait longer with --recovery-limit"
+                         options, or wait longer with --recovery-limit; `whitewater doctor --system` tries \
+                         a definition step by step"
                     );
                     Err(Error::failed(error)
                         .within("the cluster never served")
@@ -134,7 +151,11 @@ impl Run<'_> {
     /// A cluster with a leader should serve at once. Any other may still be electing one, as after
     /// a fault.
     fn service_limit_ms(&self) -> u64 {
-        let patience_ms = match self.groups.iter().all(|it| it.leaders.leader().is_some()) {
+        let patience_ms = match self
+            .groups
+            .iter()
+            .all(|group| group.roles().and(group.leaders.leader()).is_some())
+        {
             true => self.plan.faults.recovery_limit_ms.max(self.start_took_ms),
             false => self.recovery_limit_ms(),
         };

@@ -57,7 +57,7 @@ impl Run<'_> {
                 let mut led = self
                     .groups
                     .iter()
-                    .filter(|it| it.roles().is_some())
+                    .filter(|group| group.is_watched())
                     .peekable();
                 led.peek().is_some() && led.all(|it| it.leaders.all_follow())
             },

@@ -131,8 +131,15 @@ impl Run<'_> {
             Vec::from_iter(self.groups.iter().map(monitor)),
             self.signal.clone(),
         );
+        let inferring = self.main().filter(|group| {
+            group.system.infers_leader() && group.system.definition.shows(Event::Leader)
+        });
+        let inferring = inferring.map(|group| group.leaders.clone());
         self.logs.follower.tell(move |logged| {
             logged.record(&recorder);
+            if let (Event::Leader, Some(leaders)) = (logged.event, &inferring) {
+                leaders.has_logged_win(&logged.node);
+            }
             // A leader that hands over as the nodes stop is no change of the run.
             if let (Event::Leader, Some(term)) = (logged.event, logged.term)
                 && signal.phase() < Phase::Over

@@ -66,12 +66,18 @@ impl Run<'_> {
 
     /// Describes the leader. Returns `None` for a leaderless system.
     fn leader(&self) -> Option<String> {
-        let leader = self
-            .main()
-            .filter(|it| it.roles().is_some())?
-            .leaders
-            .leader();
-        Some(leader.map_or_else(|| "none".to_owned(), |leader| leader.to_string()))
+        let group = self.main().filter(|group| group.is_watched())?;
+        let label = if group.system.infers_leader() {
+            " (inferred)"
+        } else {
+            ""
+        };
+        Some(
+            group
+                .leaders
+                .leader()
+                .map_or_else(|| "none".to_owned(), |leader| format!("{leader}{label}")),
+        )
     }
 }
 

@@ -13,7 +13,7 @@ use crate::run::backends::Backend;
 use crate::run::clock::Clock;
 use crate::run::monitors::leader::LeaderMonitor;
 use crate::run::system::System;
-use crate::store::RunFolder;
+use crate::store::{MISTAKE, RunFolder};
 
 /// Waits for the first leader, unless the system has none or its definition allows it to lack one.
 pub(super) fn find_leader(
@@ -106,6 +106,39 @@ pub(super) fn require_tools(plan: &Plan, system: &System) -> Result<(), Failure>
          beside --binary, or name the other faults with --faults)",
         system.definition.name
     ))))
+}
+
+/// Without a sandbox, the nodes of runs side by side would answer each other's clients.
+pub(super) fn require_own_loopback(plan: &Plan, mode: cluster::Mode) -> Result<(), Failure> {
+    if mode == cluster::Mode::Sandbox
+        || plan
+            .system
+            .definitions()
+            .iter()
+            .all(|group| group.localhost.is_empty())
+    {
+        return Ok(());
+    }
+    Err(Failure::unavailable(
+        "a definition with [localhost] runs only in the sandbox, not with --plain, --hosts or \
+         --docker (hint: `whitewater doctor` says whether this machine allows one)"
+            .to_owned(),
+    ))
+}
+
+/// Refuses gRPC requests that the nodes' services do not have.
+pub(super) fn require_methods(
+    system: &System,
+    backend: &dyn Backend,
+    folder: &RunFolder,
+) -> Result<()> {
+    let Some(mistake) = backend.control_entrance().run(|| system.grpc_mistake())?? else {
+        return Ok(());
+    };
+    folder
+        .write(MISTAKE, mistake.to_string().as_bytes())
+        .map_err(Error::failed)?;
+    Err(mistake)
 }
 
 /// Starts recording the history, with timestamps from `clock`.

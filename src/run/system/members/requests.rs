@@ -35,7 +35,7 @@ struct Member {
 
 impl Member {
     fn new(requests: &MemberRequests, system: &System, at: usize) -> Result<Self> {
-        let own = system.scope(at)?.asking(system.place(at));
+        let own = system.scope_asking(at, at)?;
         let pattern = |text: &Option<String>| text.as_ref().map(|it| own.regex(it)).transpose();
         Ok(Member {
             name: system.place(at).name.clone(),
@@ -152,8 +152,7 @@ impl Interface for Requests {
 
     async fn send(&self, asked: usize, change: &Change) -> Result<Attempt> {
         let node = &self.nodes[change.node];
-        let scope = self.system.scope(change.node)?;
-        let scope = scope.asking(self.system.place(asked));
+        let scope = self.system.scope_asking(change.node, asked)?;
         let Some(ids) = &node.ids else {
             return self.post(asked, change, &scope).await;
         };

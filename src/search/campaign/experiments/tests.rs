@@ -219,7 +219,7 @@ fn scenarios_that_cannot_be_played_are_refused() {
             "needs partition, delay, rate-limit",
         ),
         ("--scenarios rival-changes --nodes 3", "4 to 5 nodes"),
-        ("--scenarios all --system mariadb", "no [roles]"),
+        ("--scenarios all --system mariadb", "never elects"),
         ("--scenarios all --system postgresql", "never elects"),
         ("--scenarios all --fault-interval 1s", "fixed times"),
         ("--election-timeout 1ms", "expected 10ms to"),

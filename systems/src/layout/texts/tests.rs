@@ -30,7 +30,7 @@ does = "transfer"
 ask = { http = { path = "/", body = "a" } }
 "#;
 
-const CLIENTS: [&str; 4] = [
+const CLIENTS: [&str; 8] = [
     r#"[client.http]
 headers = { authorization = "a" }
 position = { header = "a" }
@@ -41,6 +41,15 @@ read = { path = "/", headers = { a = "a" }, stale = { path = "/", body = "a", he
 write = { path = "/", body = "a" }
 cas = { path = "/", json = { a = ["a"] }, after = "read", keep = { version = { pointer = "/a" } } }
 "#,
+    "[client.grpc]\nproto = 'a'\nimports = ['a']\nanswers = [{ equals = { '/a' = 'a' }, ok = 'nil' }]\n\
+     operations = { read.method = 'a', write = { method = 'a', json.a = 'a' } }\n\
+     [ready.ask.grpc]\nmethod = 'a'\nproto = 'a'\njson.a = 'a'",
+    "[client.lines]\nnewline = 'a'\nanswers = [{ ok = 'body' }]\n\
+     operations = { read.send = 'a', write.json = 'a' }\n[ready.ask.lines]\nsend = 'a'",
+    "[client.resp]\nanswers = [{ status = 'nil', ok = 'nil' }]\n\
+     operations = { read.command = ['a'], write.command = ['a'] }\n[ready.ask.resp]\ncommand = ['a']",
+    "[client.command]\nworking_dir = 'a'\nanswers = [{ ok = 'nil' }]\n\
+     operations = { read.command = ['a'], write = { command = ['a'], send = 'a' } }",
     "[client.program]\ncommand = [\"a\"]\nfolder = \"a\"",
     "[client.postgres]\npassword = \"a\"\ndialect = { session = [\"a\"] }",
     "[client.mysql]\npassword = \"a\"\ndialect = { session = [\"a\"] }",
@@ -48,7 +57,7 @@ cas = { path = "/", json = { a = ["a"] }, after = "read", keep = { version = { p
 
 /// Returns the JSON pointer of every string.
 fn strings(json: &Json, at: &str) -> Vec<String> {
-    let below = |step: &str, item| strings(item, &format!("{at}/{step}"));
+    let below = |step: &str, item| strings(item, &format!("{at}/{}", step.replace('/', "~1")));
     match json {
         Json::String(_) => vec![at.to_owned()],
         Json::Array(items) => (items.iter().enumerate())
@@ -84,7 +93,10 @@ fn every_string_expands_its_placeholders_or_refuses_them() {
             // Only a field that looks up its placeholders can tell that this one is unknown.
             let is_accepted = with(&json, &pointer, "{option.no-such}").is_some();
             assert_eq!(is_accepted, is_prose, "{pointer}");
+            // A request is filled in for the node that gets it.
+            let is_request = pointer.contains("/operations/") && !pointer.contains("/headers/");
             if pointer.starts_with("/client/")
+                && !is_request
                 && let Some(definition) = with(&json, &pointer, "{port.client}")
             {
                 let client = Layout::sample(&definition).client(&definition.client);

@@ -1,0 +1,247 @@
+//! The steps of `doctor --system`, which tries each statement of a definition on its cluster.
+
+mod answers;
+mod failures;
+mod operations;
+mod probes;
+mod quorum;
+mod session;
+
+use std::thread;
+use std::time::{Duration, Instant};
+
+use basics::{Error, Result};
+use faults::schedule::Event;
+use session::Session;
+
+use super::{Group, OverOnDrop, spawn};
+use crate::interrupt::STOP_FILE;
+use crate::plan::format::Plan;
+use crate::run::backends::Backend;
+use crate::run::clients::load::Load;
+use crate::run::clients::tally::Tally;
+use crate::run::monitors::logs::Keeper;
+use crate::run::phase::Signal;
+use crate::store::RunFolder;
+use crate::store::examination::Finding;
+
+/// The shortest wait for a leader.
+const ELECTION_LIMIT_MS: u64 = 15_000;
+/// The wait for a write to reach all nodes, and for a new leader to be noticed.
+const SETTLE_LIMIT: Duration = Duration::from_secs(3);
+const RETRY_PAUSE: Duration = Duration::from_millis(50);
+
+struct Doctor<'a> {
+    plan: &'a Plan,
+    folder: &'a RunFolder,
+    backend: &'a dyn Backend,
+    groups: &'a [Group<'a>],
+    main: &'a Group<'a>,
+    /// The group that the clients talk to.
+    served: &'a Group<'a>,
+}
+
+/// Returns the findings in the order in which one would mend them.
+pub(super) fn examine(
+    plan: &Plan,
+    folder: &RunFolder,
+    backend: &dyn Backend,
+    groups: &[Group<'_>],
+    load: &Load,
+    logs: &Keeper,
+) -> Result<Vec<Finding>> {
+    let main = groups.iter().find(|group| group.system.is_main);
+    let served = groups
+        .iter()
+        .find(|group| group.system.definition.has_clients());
+    let (main, served) = main
+        .zip(served)
+        .ok_or_else(|| Error::usage("there is no definition to examine"))?;
+    let doctor = Doctor {
+        plan,
+        folder,
+        backend,
+        groups,
+        main,
+        served,
+    };
+    let (signal, tally, begun) = (Signal::default(), Tally::default(), Instant::now());
+    let mut findings = thread::scope(|scope| {
+        let _over = OverOnDrop(&signal);
+        for group in groups.iter().filter(|group| group.is_watched()) {
+            spawn(scope, "leaders", || {
+                group.watch(plan, backend, &signal, &tally, &|_| {})
+            })?;
+        }
+        backend
+            .clients_entrance()
+            .run(|| doctor.try_all(Session::open(load, &tally)?))?
+    })?;
+    let logged = logs.finish(begun);
+    for (group, searched) in groups.iter().filter_map(|group| {
+        Some((
+            group,
+            logged
+                .events
+                .iter()
+                .find(|searched| searched.group.as_deref() == group.system.group())?,
+        ))
+    }) {
+        findings.extend(group.system.definition.events.shown().map(|event| {
+            let statement = group.named(&format!(
+                "`events.{}` matches a line of the logs",
+                event.name()
+            ));
+            match (searched.unmatched.contains(&event), event) {
+                (false, _) => Finding::unless(statement, []),
+                (true, Event::Leader | Event::Candidate | Event::Vote)
+                    if group.system.nodes_count() > 1 =>
+                {
+                    Finding::unless(
+                        statement,
+                        [
+                            "no line matched: the pattern is wrong, or the node buffers its output"
+                                .to_owned(),
+                        ],
+                    )
+                }
+                (true, _) => {
+                    Finding::open(statement, "no line matched, but it need not have happened")
+                }
+            }
+        }));
+    }
+    match load.complaints.first() {
+        Some(complaint) => Err(Error::usage(complaint)),
+        None if doctor.is_stopped() => Err(Error::failed("the examination was interrupted")),
+        None => Ok(findings),
+    }
+}
+
+impl Doctor<'_> {
+    fn try_all(&self, mut session: Option<Session<'_>>) -> Result<Vec<Finding>> {
+        let mut findings = vec![Finding::unless("every node starts and is ready", [])];
+        findings.extend(self.unnamed_ports());
+        match &mut session {
+            Some(session) => findings.extend(self.try_operations(session)),
+            None => findings.push(Finding::open(
+                "a write is read back",
+                "not tried: it needs the workload `register` or `kv`",
+            )),
+        }
+        if let Some(exit) = self.exit_among(&self.plan.system.nodes) {
+            let hint = "if a connection without a request has killed it, set `ask` and `only_ask = true` in [ready]";
+            findings[0] = Finding::unless(
+                "every node starts and keeps running",
+                [exit, hint.to_owned()],
+            );
+        }
+        let has_served = session
+            .as_ref()
+            .is_none_or(|session| session.written.is_some());
+        for group in self.groups {
+            let patience = if has_served {
+                self.election_limit()
+            } else {
+                Duration::ZERO
+            };
+            findings.extend(
+                self.backend
+                    .control_entrance()
+                    .run(|| self.try_probes(group, patience))??,
+            );
+        }
+        if has_served {
+            findings.extend(
+                session
+                    .as_mut()
+                    .map(|session| self.try_without_quorum(session))
+                    .transpose()?
+                    .flatten(),
+            );
+            findings.extend(self.try_failures(&mut session)?);
+            // They come last, since a transfer would pass for a failover.
+            findings.extend(self.try_commands());
+        } else {
+            findings.push(Finding::open(
+                "a failover is seen, and a node restarts",
+                "not tried: no write was read back",
+            ));
+        }
+        findings.extend(session.and_then(|session| session.answers.finding()));
+        Ok(findings)
+    }
+
+    /// Lists the ports that peers cannot reach, though they may expect to.
+    fn unnamed_ports(&self) -> Option<Finding> {
+        let system = self.main.system;
+        let (definition, first) = (&system.definition, &system.names()[0]);
+        let mut listeners = self.backend.network()?.listeners(first);
+        listeners.retain(|listener| {
+            let is_named = definition
+                .port_names()
+                .any(|name| definition.port(name) == listener.port());
+            !is_named
+                && (listener.ip().is_loopback()
+                    || listener.ip().is_unspecified() && !definition.localhost.is_empty())
+        });
+        let listed = Vec::from_iter(listeners.iter().map(ToString::to_string)).join(", ");
+        let why = format!(
+            "{first} also listens on {listed}; if its peers look for it there on 127.0.0.1, name the port in [localhost]"
+        );
+        (!listed.is_empty()).then(|| Finding::open("the definition names every port", why))
+    }
+
+    /// Describes the exit of a node that stays down.
+    fn exit_among(&self, nodes: &[faults::Name]) -> Option<String> {
+        Some(
+            self.backend
+                .exit_of(nodes.iter().find(|node| self.backend.stays_down(node))?)?
+                .to_string(),
+        )
+    }
+
+    /// Returns whether the other nodes could replace a leader.
+    fn elects(&self) -> bool {
+        let system = self.main.system;
+        system.infers_leader() || system.definition.has_elections() && system.nodes_count() >= 3
+    }
+
+    fn election_limit(&self) -> Duration {
+        let ready = &self.main.system.definition.ready;
+        Duration::from_millis(
+            ELECTION_LIMIT_MS
+                .max(self.plan.elections_ms())
+                .max(ready.recovery_limit_ms.unwrap_or(0)),
+        )
+    }
+
+    fn is_stopped(&self) -> bool {
+        self.folder.path().join(STOP_FILE).exists()
+    }
+
+    /// Repeats an attempt until it succeeds or the limit has passed. Returns the last result.
+    fn within<T, E>(
+        &self,
+        limit: Duration,
+        mut attempt: impl FnMut() -> Result<T, E>,
+    ) -> Result<T, E> {
+        let begun = Instant::now();
+        loop {
+            let result = attempt();
+            if result.is_ok() || begun.elapsed() >= limit || self.is_stopped() {
+                return result;
+            }
+            thread::sleep(RETRY_PAUSE);
+        }
+    }
+}
+
+impl Group<'_> {
+    /// Puts the group before a statement, if the system has several.
+    fn named(&self, statement: &str) -> String {
+        self.system.group().map_or(statement.to_owned(), |group| {
+            format!("group {group}: {statement}")
+        })
+    }
+}

@@ -1,0 +1,143 @@
+//! Tries a definition's probes and commands.
+
+use std::time::Duration;
+
+use basics::Result;
+use systems::definition::{Members, Probe, Roles};
+
+use super::{Doctor, Group, SETTLE_LIMIT};
+use crate::run::system::probe::{NodeProbe, quoted};
+use crate::store::examination::Finding;
+use crate::units::ms;
+
+impl Doctor<'_> {
+    /// Waits up to `patience` for a leader. Call it on a thread whose network reaches the nodes.
+    pub(super) fn try_probes(&self, group: &Group<'_>, patience: Duration) -> Result<Vec<Finding>> {
+        let (system, definition) = (group.system, &group.system.definition);
+        let mut findings = Vec::new();
+        // `lacks` names a field that finds nothing in a node's answer.
+        let mut on_each = |statement: &str,
+                           probe: &Probe,
+                           lacks: &dyn Fn(&str) -> Option<String>|
+         -> Result<()> {
+            let probes = (0..system.nodes_count())
+                .map(|at| NodeProbe::about(probe, system, at, &system.scope_asking(at, at)?));
+            let probes = probes.collect::<Result<Vec<_>>>()?;
+            let mut is_blank = false;
+            let asked = self.within(SETTLE_LIMIT, || {
+                probes
+                    .iter()
+                    .zip(system.names())
+                    .try_for_each(|(probe, node)| {
+                        let answer = probe
+                            .clone()
+                            .at_least(ms(SETTLE_LIMIT))
+                            .ask_blocking()
+                            .map_err(|why| format!("{node}: {why}"))?;
+                        is_blank = answer.trim().is_empty();
+                        lacks(&answer).map_or(Ok(()), |field| {
+                            Err(format!("{node}: {field} is not in {}", quoted(&answer)))
+                        })
+                    })
+            });
+            findings.push(match asked {
+                Err(why) if is_blank => Finding::open(
+                    group.named(statement),
+                    why + "; it may need more writes first",
+                ),
+                asked => Finding::unless(group.named(statement), asked.err()),
+            });
+            Ok(())
+        };
+        if let Some(replicas) = &definition.replicas {
+            on_each(
+                "`[replicas]` finds each node's digest",
+                &replicas.ask,
+                &|answer| {
+                    let lacks_position =
+                        replicas.position.is_some() && replicas.position_in(answer).is_none();
+                    let lacked = replicas.digest_in(answer).is_none().then_some("`digest`");
+                    lacked
+                        .or(lacks_position.then_some("`position`"))
+                        .map(String::from)
+                },
+            )?;
+        }
+        if let Some(Members::Requests(requests)) = &definition.members {
+            let patterns = (0..system.nodes_count())
+                .map(|at| system.scope_asking(at, at)?.regex(&requests.is_member));
+            let patterns = patterns.collect::<Result<Vec<_>>>()?;
+            on_each("`[members]` lists every node", &requests.list, &|answer| {
+                patterns
+                    .iter()
+                    .find(|pattern| !pattern.regex().is_match(answer))
+                    .map(|pattern| format!("`{pattern}`"))
+            })?;
+        }
+        if definition.members.is_some() {
+            findings.push(Finding::open(
+                group.named("a member is removed and added"),
+                "not tried: the faults member-change and replace do that",
+            ));
+        }
+        if let Some(roles) = &definition.roles {
+            let problem = self.within(patience, || roles_agree(group, roles)).err();
+            findings.push(Finding::unless(
+                group.named("`[roles]` finds one leader"),
+                problem.into_iter().flatten(),
+            ));
+        }
+        Ok(findings)
+    }
+
+    /// Runs each command on a follower.
+    pub(super) fn try_commands(&self) -> Vec<Finding> {
+        let Ok(commands) = self.backend.target().commands() else {
+            return Vec::new();
+        };
+        let run = |name: &String| {
+            let ran = self.within(SETTLE_LIMIT, || {
+                let (nodes, leader) = (
+                    self.main.system.names(),
+                    self.main.leaders.leader().map(|leader| leader.node),
+                );
+                let target = nodes
+                    .iter()
+                    .find(|node| leader.as_ref() != Some(node))
+                    .unwrap_or(&nodes[0]);
+                commands.begin(target, name, leader.as_deref())?.finish()
+            });
+            Finding::unless(
+                format!("`commands.{name}` succeeds"),
+                ran.err().map(|why| why.to_string()),
+            )
+        };
+        commands.names().iter().map(run).collect()
+    }
+}
+
+/// Fails with the problem and each node's answer.
+fn roles_agree(group: &Group<'_>, roles: &Roles) -> Result<(), Vec<String>> {
+    let runtime = crate::run::system::probe::runtime().map_err(|why| vec![why.into()])?;
+    let (mut statuses, mut answers) = (Vec::new(), Vec::new());
+    for (probe, node) in group.leaders.probes.iter().zip(group.system.names()) {
+        let (status, answer) = runtime.block_on(probe.answer());
+        statuses.push(status.map_err(|silence| vec![format!("{node}: {}", silence.why)])?);
+        answers.push(format!("{node} answers {}", quoted(&answer)));
+    }
+    // Some systems tell a term only as the leader, and a leader only as a follower.
+    let problem = match statuses.iter().filter(|status| status.leads).count() {
+        leaders @ (0 | 2..) => format!("`leads` holds for {leaders} nodes"),
+        1 if roles.term.is_some() && statuses.iter().all(|status| status.term.is_none()) => {
+            "`term` finds no number".into()
+        }
+        1 if roles.commit.is_some() && statuses.iter().all(|status| status.commit.is_none()) => {
+            "`commit` finds no number".into()
+        }
+        1 if roles.follows.is_some() && statuses.iter().all(|status| status.follows.is_none()) => {
+            "`follows` finds nothing".into()
+        }
+        1 => return Ok(()),
+    };
+    Err([vec![problem], answers].concat())
+}

@@ -1,0 +1,107 @@
+//! Infers the leader of nodes that cannot be asked for their role.
+
+use std::thread;
+use std::time::{Duration, Instant};
+
+use super::heartbeats::Heartbeats;
+use super::{Change, Leader, LeaderMonitor, POLL_MS_MIN};
+use crate::notes::roles::{Clue, InferredLeader};
+use crate::plan::format::Plan;
+use crate::run::clients::tally::Tally;
+use crate::run::pace::Pace;
+use crate::run::phase::{Phase, Signal};
+
+/// A leader that shows no sign of life for this long, and for an election timeout, is lost.
+const SILENCE_MIN: Duration = Duration::from_millis(1_500);
+/// Clients keep asking all nodes. So one that takes this many updates in a row is the only one that does.
+const STREAK_MIN: u64 = 10;
+
+impl LeaderMonitor {
+    /// Takes in that a node logged its election, for [`LeaderMonitor::infer`].
+    pub fn has_logged_win(&self, node: &str) {
+        if let Some(at) = self.index_of(node) {
+            self.seen.lock().logged_winner = Some(at);
+        }
+    }
+
+    fn index_of(&self, node: &str) -> Option<usize> {
+        self.nodes.iter().position(|known| *known.name == *node)
+    }
+
+    /// Infers the leader until the run is over, from the best clue that has named one so far.
+    /// `traffic` returns the bytes that the nodes have sent each other, if those can be seen.
+    pub fn infer(
+        &self,
+        plan: &Plan,
+        signal: &Signal,
+        traffic: &dyn Fn() -> Option<Vec<Vec<u64>>>,
+        tally: &Tally,
+        on_change: &dyn Fn(Change<'_>),
+    ) {
+        let pause = Pace::of(plan).stretch(Duration::from_millis(POLL_MS_MIN));
+        let election = plan
+            .election_ms()
+            .map_or(SILENCE_MIN, Duration::from_millis);
+        let nodes = 0..self.nodes.len();
+        let (mut heartbeats, mut streak, mut written) =
+            (Heartbeats::new(nodes.len()), tally.streak(), None);
+        let (mut leader, mut best) = (None, Clue::Writes);
+        while signal.phase() != Phase::Over {
+            let now = Instant::now();
+            if let Some(traffic) = traffic() {
+                heartbeats.observe(&traffic, leader, now);
+            }
+            let has_written = std::mem::replace(&mut streak, tally.streak()) != streak;
+            let writer = self
+                .index_of(&streak.0)
+                .filter(|_| has_written && streak.1 >= STREAK_MIN);
+            written = writer.map(|_| now).or(written);
+            let mut seen = self.seen.lock();
+            let clues = [
+                (Clue::Log, seen.logged_winner.take()),
+                (Clue::Heartbeats, heartbeats.leader()),
+                (Clue::Writes, writer),
+            ];
+            let named = clues
+                .into_iter()
+                .find_map(|(clue, node)| Some((clue, node.filter(|_| clue <= best)?)));
+            let before = leader;
+            if let Some((clue, node)) = named {
+                (best, leader) = (clue, Some(node));
+            }
+            let is_within =
+                |time: Option<Instant>, limit| time.is_some_and(|time| now - time < limit);
+            let is_lost = |node: &mut usize| match best {
+                // It would not log its return.
+                Clue::Log => false,
+                Clue::Heartbeats => !is_within(heartbeats.heard[*node], election.max(SILENCE_MIN)),
+                Clue::Writes => !is_within(written, election.max(SILENCE_MIN)),
+            };
+            if let Some(lost) = leader.take_if(is_lost) {
+                heartbeats.forget(lost);
+            }
+            let claims =
+                |node: &usize| leader == Some(*node) || heartbeats.follows(*node) == Some(*node);
+            seen.leading = nodes.clone().filter(claims).count() as u64;
+            seen.all_follow = leader.is_some()
+                && match heartbeats.heard.iter().any(Option::is_some) {
+                    true => nodes.clone().all(|node| {
+                        heartbeats.follows(node) == leader
+                            && is_within(heartbeats.heard[node], election)
+                    }),
+                    false => has_written,
+                };
+            if leader != before || matches!(named, Some((Clue::Log, _))) {
+                let node = leader.map(|at| self.nodes[at].name.clone());
+                on_change(Change::Inferred(InferredLeader {
+                    leader: node.as_deref().map(String::from),
+                    from: best,
+                }));
+                seen.changes += u64::from(leader.is_some() && seen.led.replace(now).is_some());
+                seen.leader = node.map(|node| Leader { node, term: None });
+            }
+            drop(seen);
+            thread::sleep(pause);
+        }
+    }
+}
