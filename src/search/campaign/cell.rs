@@ -1,13 +1,14 @@
 //! A cell: one combination of system, workload and options in a campaign.
 
-use std::io::Read;
+mod version;
+
+use version::version;
 
 use super::budget::OVERHEAD_MS;
 use super::measure::Measurement;
 use super::{CellSummary, Experiments};
 use crate::plan::PlanError;
 use crate::plan::format::Plan;
-use crate::plan::programs;
 use crate::search::runner::Finished;
 
 /// The source of a cell's plans.
@@ -86,25 +87,4 @@ impl Cell {
         plan.system.label = Some(self.summary.version.clone());
         Ok(plan)
     }
-}
-
-/// Returns the version that the program reports and a checksum of its file, since nightly builds
-/// often report the same version.
-fn version(plan: &Plan) -> Option<String> {
-    let system = Some(&plan.system).filter(|it| it.is_here())?;
-    let definition = system.definition().ok()?;
-    let found = programs::find(&definition, system.binary.as_deref(), system.here()).ok()?;
-    let Some(path) = found.path else {
-        return found.version;
-    };
-    let mut file = std::fs::File::open(path).ok()?;
-    let (mut checksum, mut block) = (crc32fast::Hasher::new(), vec![0; 1 << 16]);
-    while let length @ 1.. = file.read(&mut block).ok()? {
-        checksum.update(&block[..length]);
-    }
-    Some(format!(
-        "{}{:08x}",
-        found.version.map(|it| it + "+").unwrap_or_default(),
-        checksum.finalize()
-    ))
 }

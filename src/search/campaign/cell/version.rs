@@ -1,0 +1,98 @@
+//! Tells one build of a system from another.
+
+use std::fs::{self, File};
+use std::io::Read;
+use std::path::{Path, PathBuf};
+
+use crate::plan::format::Plan;
+use crate::plan::programs;
+
+/// A larger file is no wrapper script.
+const SCRIPT_BYTES_MAX: u64 = 1 << 16;
+
+/// Returns the version that the program reports and a checksum of its files, since nightly builds
+/// often report the same version.
+pub(super) fn version(plan: &Plan) -> Option<String> {
+    let system = Some(&plan.system).filter(|system| system.is_here())?;
+    let definition = system.definition().ok()?;
+    let found = programs::find(&definition, system.binary.as_deref(), system.here()).ok()?;
+    let Some(path) = found.path else {
+        return found.version;
+    };
+    let (mut checksum, mut block) = (crc32fast::Hasher::new(), vec![0; 1 << 16]);
+    for path in files(&path, &definition.node.args, system.here()) {
+        let mut file = File::open(path).ok()?;
+        while let length @ 1.. = file.read(&mut block).ok()? {
+            checksum.update(&block[..length]);
+        }
+    }
+    let reported = found
+        .version
+        .map(|version| version + "+")
+        .unwrap_or_default();
+    Some(format!("{reported}{:08x}", checksum.finalize()))
+}
+
+/// Returns the program, and what it runs if it is a shell, a script or an interpreter. Those stay
+/// the same from build to build.
+fn files(program: &Path, args: &[String], here: &Path) -> Vec<PathBuf> {
+    let is_small = program
+        .metadata()
+        .is_ok_and(|file| file.len() <= SCRIPT_BYTES_MAX);
+    let script = is_small
+        .then(|| fs::read_to_string(program).ok())
+        .flatten()
+        .filter(|text| text.starts_with("#!"));
+    let is_wrapper = script.is_some() || programs::is_shell(program);
+    let texts = args.iter().chain(&script);
+    let words = texts.flat_map(|text| {
+        text.split(|letter: char| letter.is_whitespace() || "\"';&|()=:".contains(letter))
+    });
+    let named = words.filter_map(|word| match word.strip_prefix("{here}/") {
+        Some(name) => Some(here.join(name)),
+        None if !is_wrapper || word.is_empty() || word.contains('*') => None,
+        None => cluster::programs::find(word).or_else(|| {
+            // As in "$(dirname "$0")/server".
+            let beside = program.with_file_name(word.split_once('/')?.1);
+            cluster::programs::is_program(&beside).then_some(beside)
+        }),
+    });
+    let mut files =
+        Vec::from_iter(named.filter(|path| path.is_file() && !programs::is_shell(path)));
+    if files.is_empty() || !programs::is_shell(program) {
+        files.insert(0, program.to_owned());
+    }
+    files
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use std::os::unix::fs::PermissionsExt;
+
+    use super::*;
+
+    #[test]
+    fn the_files_of_a_build_include_what_a_wrapper_starts() {
+        let folder = tempfile::tempdir().unwrap();
+        let [server, script] = [
+            ("server", "binary"),
+            ("start", "#!/bin/sh\nexec \"$(dirname \"$0\")/server\""),
+        ]
+        .map(|(name, text)| {
+            let path = folder.path().join(name);
+            fs::write(&path, text).unwrap();
+            fs::set_permissions(&path, PermissionsExt::from_mode(0o755)).unwrap();
+            path
+        });
+        let of = |program: &Path, args: &str| files(program, &[args.to_owned()], folder.path());
+        assert_eq!(
+            of(
+                Path::new("/bin/sh"),
+                "-c exec {here}/server $(({node.id} - 1))"
+            ),
+            of(&server, "env")
+        );
+        assert!(of(&script, "").contains(&server));
+        assert!(of(Path::new("/usr/bin/python3"), "{here}/server").contains(&server));
+    }
+}
