@@ -45,11 +45,12 @@ if [ "${#wanted[@]}" -gt 0 ]; then
 fi
 # The tests start hundreds of Python nodes, and a version manager's shim takes ten times as long to start as Python.
 PATH=$(dirname "$(command -v cargo)"):$(python3 -c 'import os, sys; print(os.path.dirname(sys.executable))'):$PATH
-# The SDK for assertions, for nodes in Python.
+# The SDK for assertions and gRPC, for nodes in Python.
 export PYTHONPATH=$PWD/target/python-sdk
-if [ ! -d "$PYTHONPATH/antithesis" ]; then
+if [ ! -d "$PYTHONPATH/grpc_reflection" ]; then
   python3 -m venv target/python-pip
-  target/python-pip/bin/pip install --quiet --disable-pip-version-check --target "$PYTHONPATH" antithesis==0.4.0
+  target/python-pip/bin/pip install --quiet --disable-pip-version-check --upgrade --target "$PYTHONPATH" \
+    antithesis==0.4.0 grpcio==1.76.0 grpcio-tools==1.76.0 grpcio-reflection==1.76.0
 fi
 
 # Readable for the ordinary user.

@@ -37,6 +37,7 @@ mod library;
 mod life;
 mod limits;
 mod linux_guarantees;
+mod localhost;
 mod long;
 mod maelstrom;
 mod maelstrom_solutions;
