@@ -153,3 +153,44 @@ fn built_in_systems_offer_a_registered_workload_that_their_client_can_run() {
     let systems = ["raft-kv", "etcd", "mariadb", "redis"];
     assert_eq!(systems.map(offers), [true, true, false, false]);
 }
+
+#[test]
+fn a_registered_client_keeps_a_name_that_a_later_release_built_in() {
+    #[derive(Debug, Serialize, Deserialize)]
+    struct Named<const AT: usize> {
+        working_dir: String,
+    }
+    impl<const AT: usize> Protocol for Named<AT> {
+        fn name() -> &'static str {
+            ["command", "none"][AT]
+        }
+
+        fn performs(&self, workload: &WorkloadKind, _f: &str) -> bool {
+            workload.name == "register"
+        }
+
+        fn promise(&self) -> Option<Consistency> {
+            None
+        }
+
+        fn client(&self, _number: u32, _setting: &Setting) -> Box<dyn Client> {
+            unreachable!("nothing runs")
+        }
+    }
+    assert!(clients::register::<Named<1>>().is_err());
+    clients::register::<Named<0>>().expect("it was free");
+    let text = DEFINITION.replace("parrot]\nword", "command]\nworking_dir");
+    let definition = Definition::parse(&text).expect("valid");
+    assert_eq!(
+        definition
+            .client
+            .of::<Named<0>>()
+            .expect("ours")
+            .working_dir,
+        "hello"
+    );
+    let stored = toml::to_string(&definition).expect("plain data");
+    assert_eq!(Definition::parse(&stored), Ok(definition));
+    // The built-in client would fill it in.
+    assert!(Definition::parse(&text.replace("hello", "{here}")).is_err());
+}

@@ -41,6 +41,7 @@ pub mod redis;
 #[doc(hidden)]
 pub mod zookeeper;
 
+// A new client comes last, so that its name is not reserved.
 registry::built_in![
     raft_kv::RaftKvOptions,
     generic::Http,

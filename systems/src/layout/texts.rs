@@ -56,6 +56,10 @@ enum Kind {
 impl Kind {
     fn of(path: &[&str]) -> Kind {
         match path {
+            // It may share its name with a built-in client, whose fields mean something else.
+            ["client", client, fields @ ..] if ClientOptions::is_registered(client) => {
+                Kind::of(&[&["client", ""], fields].concat())
+            }
             ["program", "candidates", _]
             | ["versions", _, "candidates" | "args", _]
             | ["lists", _, "each"]

@@ -67,7 +67,12 @@ type Reader = fn(Json) -> serde_json::Result<ClientOptions>;
 
 static REGISTERED: RwLock<Vec<(&str, Reader)>> = RwLock::new(Vec::new());
 
-/// Adds a client to this process. A definition can then choose it with `[client.NAME]`.
+/// How many clients were built in when [`register`] was released. A program may have taken the name of
+/// any later one.
+const RESERVED_COUNT: usize = 9;
+
+/// Adds a client to this process. A definition can then choose it with `[client.NAME]`. It takes the
+/// place of a built-in `grpc`, `lines`, `resp` or `command`, and of any client that a later release adds.
 ///
 /// Call it at the start of `main`: a run starts the program again inside its sandbox.
 ///
@@ -75,7 +80,10 @@ static REGISTERED: RwLock<Vec<(&str, Reader)>> = RwLock::new(Vec::new());
 /// Fails if the name is taken, or is not 1 to 32 letters, digits or dashes.
 pub fn register<P: Protocol + Serialize + DeserializeOwned>() -> Result<()> {
     let mut registered = REGISTERED.write();
-    check_new_name("client", P::name(), &names(&registered))?;
+    let mut taken = ClientOptions::built_in();
+    taken.truncate(RESERVED_COUNT);
+    taken.extend(registered.iter().map(|(name, _)| name));
+    check_new_name("client", P::name(), &taken)?;
     registered.push((P::name(), |table| {
         P::deserialize(table).map(ClientOptions::new)
     }));
@@ -84,11 +92,18 @@ pub fn register<P: Protocol + Serialize + DeserializeOwned>() -> Result<()> {
 
 fn names(registered: &[(&'static str, Reader)]) -> Vec<&'static str> {
     let mut names = ClientOptions::built_in();
+    names.retain(|name| registered.iter().all(|(own, _)| own != name));
     names.extend(registered.iter().map(|(name, _)| name));
     names
 }
 
 impl ClientOptions {
+    /// Returns whether this program has a client of its own under this name.
+    #[doc(hidden)]
+    pub fn is_registered(name: &str) -> bool {
+        REGISTERED.read().iter().any(|(own, _)| *own == name)
+    }
+
     pub(super) fn write<S: Serializer>(
         &self,
         table: &impl Serialize,
