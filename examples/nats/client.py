@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A client of NATS' key-value store for Whitewater: JSON lines on standard input and output.
 
-    client.py create ADDRESS READS    makes the bucket; READS: leader, or direct, by any replica
+    client.py create ADDRESS READS N  makes the bucket on N nodes; READS: leader, or direct, by any replica
     client.py lead ADDRESS NODE       makes the node the bucket's leader (from 2.11 on)
     client.py register CAS            does the workloads register, with CAS: on or off, and set
 """
@@ -27,6 +27,7 @@ BUCKET = "register"
 STREAM, SUBJECTS = f"KV_{BUCKET}", f"$KV.{BUCKET}"
 # The NATS error code for a missing message, as opposed to a missing stream.
 NO_MESSAGE = 10037
+MOST_REPLICAS = 5
 
 
 class Fail(Exception):
@@ -110,16 +111,16 @@ class Client:
             raise Fail(repr(error))
 
 
-async def create(address, reads):
+async def create(address: str, reads: str, nodes: str = "3") -> None:
     connection = await nats.connect(address)
-    config = KeyValueConfig(BUCKET, replicas=3, direct=reads == "direct")
-    limit = time.monotonic() + 10
+    config = KeyValueConfig(BUCKET, replicas=min(int(nodes), MOST_REPLICAS), direct=reads == "direct")
+    limit = time.monotonic() + 40
     while True:
         try:
             await connection.jetstream().create_key_value(config)
             break
         except APIError:
-            # Three replicas are refused until the servers have heard of each other.
+            # The replicas are refused until the servers have heard of each other.
             if time.monotonic() > limit:
                 raise
             await asyncio.sleep(0.1)
