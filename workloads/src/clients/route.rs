@@ -27,6 +27,8 @@ pub(crate) struct Route {
     home: usize,
     /// The node that answered last, or the next after one that did not.
     preferred: usize,
+    /// Where the current attempt began, before any redirect.
+    asked: usize,
     /// The pinned node, and whether it may serve reads from its local state.
     pinned: Option<(usize, bool)>,
     stream: Stream,
@@ -41,6 +43,7 @@ impl Route {
             nodes,
             home,
             preferred: home,
+            asked: home,
             pinned: None,
             stream: Stream::new(seed, Purpose::Client, ROUTES_STREAM | client),
             fail_pause_ms,
@@ -90,15 +93,20 @@ impl Route {
             true => self.home,
             false => self.preferred(),
         };
+        self.asked = place;
         Some((place, self.nodes.get(place)?.clone()))
     }
 
     /// Records whether the node at index `place` answered.
     pub fn record_result(&mut self, place: usize, answered: bool) {
+        let after = |place: usize| (place + 1).checked_rem(self.nodes.len()).unwrap_or(0);
+        // All nodes may redirect to one that never answers. The liveness check needs each asked.
         self.preferred = match answered {
             true => place,
-            false => (place + 1).checked_rem(self.nodes.len()).unwrap_or(0),
+            false if after(self.asked) == place => after(place),
+            false => after(self.asked),
         };
+        self.asked = self.preferred;
     }
 
     /// Completes an operation on the node at index `place`, after a delay if it failed.
@@ -127,4 +135,23 @@ pub(crate) async fn pause_if_failed(completion: Completion, pause_ms: u64) -> Co
         sleep(Duration::from_millis(pause_ms)).await;
     }
     completion
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_node_is_asked_although_all_redirect_to_a_silent_one() {
+        let node = |number| Node {
+            name: format!("n{number}").into(),
+            address: ([127, 0, 0, 1], number).into(),
+        };
+        let mut route = Route::new(1, 0, (1..=5).map(node).collect(), 0);
+        let asked = [(); 5].map(|()| {
+            route.record_result(2, false);
+            route.preferred()
+        });
+        assert_eq!(asked, [1, 3, 4, 0, 1]);
+    }
 }
