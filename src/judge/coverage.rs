@@ -7,6 +7,7 @@ mod states;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use faults::kinds::Kind;
 use histories::{Event, FaultSpan, History, Operations};
 use serde::Serialize;
 
@@ -122,7 +123,9 @@ fn overlapped_tests(spans: &[&FaultSpan], tests_ns: &[Range<u64>]) -> u64 {
 /// Merges the spans into sorted, disjoint index ranges.
 fn merged(spans: &[&FaultSpan]) -> Vec<(u64, u64)> {
     let range = |span: &&FaultSpan| {
-        let inject = span.inject?.index;
+        // A command has done its work when it counts as injected.
+        let running = span.begin.filter(|_| &*span.kind == Kind::Command.name());
+        let inject = running.unwrap_or(span.inject?).index;
         Some((inject, span.heal.map_or(u64::MAX, |heal| heal.index)))
     };
     let mut ranges: Vec<(u64, u64)> = spans.iter().filter_map(range).collect();
@@ -243,6 +246,13 @@ mod tests {
             "1 kill inject yes; 1 kill heal yes; 3 invoke; 3 ok",
             "kill 1 1 0 0",
         );
+    }
+
+    #[test]
+    fn an_operation_overlaps_a_command_that_still_runs() {
+        let rows = "1 command begin no; 1 invoke; 1 ok; 1 command inject yes; 1 command heal yes";
+        check(rows, "command 1 1 1 0");
+        check(&rows.replace("command", "kill"), "kill 1 1 0 0");
     }
 
     #[test]
