@@ -1,12 +1,15 @@
 """The file of a mutant, and how its edits change a source file."""
 
 import json
+import os
 import re
+import zlib
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 import tomllib
+from marks import marked
 
 HERE = Path(__file__).resolve().parent
 HALVES = ("tuning", "judging")
@@ -28,7 +31,7 @@ class Edit:
     replace: str
 
     def apply(self, source: str) -> str:
-        """Replaces the one match in the function. White space in `find` matches any white space."""
+        """Replaces the one match in the function, and marks it. White space in `find` matches any white space."""
         pattern = re.compile(r"\s+".join(map(re.escape, self.find.split())))
         matches = [
             match for start, end in extents(source, self.function) for match in pattern.finditer(source, start, end)
@@ -38,7 +41,15 @@ class Edit:
                 f"{self.find!r} occurs {len(matches)} times in {self.function} of {self.file}, and must occur once "
                 "(hint: if the source has changed, anchor the edit anew and prove the mutant again)"
             )
-        return source[: matches[0].start()] + self.replace + source[matches[0].end() :]
+        start, end = matches[0].span()
+        mutated = source[:start] + self.replace + source[end:]
+        # An edit may begin with text that only anchors it.
+        unchanged = os.path.commonprefix([source[start:end], self.replace])
+        flag = f"MUTATED_{zlib.crc32(repr(self).encode())}"
+        with_mark = marked(mutated, Path(self.file).suffix, start + len(unchanged), flag)
+        if with_mark is None:
+            raise Failure(f"the edit of {self.function} in {self.file} does not parse, or is not inside a statement")
+        return with_mark
 
 
 def extents(source: str, name: str) -> list[tuple[int, int]]:

@@ -11,6 +11,7 @@ from functools import partial
 from pathlib import Path
 
 import tomllib
+from marks import MARK
 from mutant import HERE, Edit, Failure
 
 GALLERY = HERE.parent
@@ -100,7 +101,7 @@ def build(name: str, library: str, edits: tuple[Edit, ...]) -> Server:
     gallery, folder = GALLERY / library, TARGET / name
     files = sorted(path for path in gallery.iterdir() if path.is_file())
     sources = [path for path in files if path.suffix not in (".md", ".toml") or path.name == "Cargo.toml"]
-    server = Server(folder, checksum(repr(edits).encode(), *(path.read_bytes() for path in sources)))
+    server = Server(folder, checksum(repr((edits, MARK)).encode(), *(path.read_bytes() for path in sources)))
     stamp = folder / "checksum"
     if stamp.exists() and stamp.read_text() == server.checksum:
         shutil.copy(gallery / "system.toml", folder)

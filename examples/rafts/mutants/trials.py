@@ -10,6 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from marks import has_run
 from mutant import Failure, Mutant
 from servers import Server
 
@@ -23,6 +24,7 @@ class Outcome(str, Enum):
     FOUND = "found"
     MISSED = "missed"
     NEEDS_NO_FAULT = "fails without a fault"
+    NOT_REACHED = "mutated line never ran"
     ORIGINAL_FAILS = "original fails"
     ORIGINAL_UNDECIDED = "original undecided"
 
@@ -69,7 +71,7 @@ class Trial:
         for seed in range(self.seed, self.seed + TRIES):
             verdict = run(self.server, seed)
             if verdict["verdict"] == "invalid":
-                return confirm(verdict, time.time() - began, partial(run, self.original, seed))
+                return confirm(Path(verdict["folder"]), time.time() - began, partial(run, self.original, seed))
         return Result(Outcome.MISSED, round(time.time() - began), reason=verdict["reason"] or "")
 
     def campaign(self, options: list[str]) -> Result:
@@ -98,15 +100,18 @@ class Trial:
             # As in a campaign, a run passes if all that it lacks is the effect of some kind of fault.
             return run | {"verdict": "valid"} if run["verdict"] == "unknown" and run.get("lacking") else run
 
-        return confirm(json.loads(first.read_text()), first.stat().st_mtime - began, replay)
+        return confirm(first.parent, first.stat().st_mtime - began, replay)
 
 
-def confirm(verdict: Json, seconds: float, run_original: Callable[[], Json]) -> Result:
-    """A violation is the mutant's only if the unmodified server passes the same plan."""
+def confirm(folder: Path, seconds: float, run_original: Callable[[], Json]) -> Result:
+    """A violation is the mutant's only if a mutated line ran, and the unmodified server passes the same plan."""
+    verdict = json.loads((folder / "verdict.json").read_text())
     failed = [check for check in verdict["checks"] if check["verdict"] == "invalid"]
     leading = [check["name"] for check in failed if check["reason"] == verdict["reason"]]
     check = ", ".join(dict.fromkeys(leading + [check["name"] for check in failed]))
     cause = verdict["causes"][0]["name"] if verdict.get("causes") else ""
+    if not has_run(folder):
+        return Result(Outcome.NOT_REACHED, round(seconds), check, cause, verdict["reason"])
     for _ in range(TRIES):
         original = run_original()
         if original["verdict"] == "valid":
