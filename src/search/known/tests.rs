@@ -33,7 +33,8 @@ fn every_behaviour_has_a_valid_plan_and_known_checks() {
             .map(|one| one.to_string())
             .collect();
         checks.extend(criteria.model.map(|_| "linearizability".to_owned()));
-        let of_runs = "replicas digests nodes recovery raft terms durability";
+        let of_runs =
+            "replicas digests nodes recovery raft terms durability liveness positions node-exits";
         checks.extend(of_runs.split(' ').map(str::to_owned));
         let is_there = known.check.is_empty() || checks.contains(&known.check);
         assert!(is_there, "{name}: {} of {checks:?}", known.check);
