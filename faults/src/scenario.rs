@@ -8,6 +8,7 @@ mod draw;
 mod elections;
 mod failpoints;
 mod files;
+mod holders;
 mod logs;
 mod members;
 mod moves;
@@ -44,6 +45,34 @@ pub struct Timing {
     /// After how many writes a node takes a snapshot, if that is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub snapshot_writes: Option<u64>,
+}
+
+/// The most by which a campaign multiplies the waits of a scenario that misses its state.
+#[doc(hidden)]
+pub const PATIENCE_MAX: u64 = 4;
+/// From this many writes on, making a node lag is most of what a scenario costs.
+#[doc(hidden)]
+pub const COSTLY_LAG_WRITES: u64 = 1_500;
+/// No scenario waits for more writes.
+const LAG_WRITES_MAX: u64 = 25_000;
+
+impl Timing {
+    /// Returns how many writes a node must miss to need a snapshot, or `None` if that is unknown or
+    /// too many. A `patience` above 1 says that the definition's figures did not suffice.
+    #[doc(hidden)]
+    pub fn lag_writes(self, trailing_writes: Option<u64>, patience: u64) -> Option<u64> {
+        // A snapshot may come late, and many systems keep the log since the one before.
+        let between = self.snapshot_writes.map(|count| count.saturating_mul(2));
+        let declared = between
+            .into_iter()
+            .chain(trailing_writes)
+            .reduce(u64::saturating_add);
+        let guessed = (patience > 1).then(|| COSTLY_LAG_WRITES * patience * patience / 4);
+        let within_reach = declared.filter(|count| *count <= LAG_WRITES_MAX);
+        within_reach
+            .map(|count| (count * patience).min(LAG_WRITES_MAX))
+            .max(guessed)
+    }
 }
 
 /// A scenario's requirements and the function that writes its script.
@@ -209,11 +238,11 @@ scenarios! {
     /// The transfer of a snapshot is interrupted.
     CutSnapshot = "cut-snapshot", snapshots::cut_snapshot,
         with [Kill, Partition] and [], nodes 3..=ANY, weight 3,
-        load Writes, aim SnapshotInterrupted;
+        load Snapshots, aim SnapshotInterrupted;
     /// A follower installs a snapshot, crashes, and then leads.
     CrashAfterSnapshot = "crash-after-snapshot", snapshots::crash_after_snapshot,
         with [Kill, PowerLoss] and [], nodes 3..=ANY, weight 4,
-        load Writes, aim SnapshotInstalled;
+        load Snapshots, aim SnapshotInstalled;
     /// The leader's disk is slow, its power fails, and the followers that have its entries stay away.
     SlowLeaderDisk = "slow-leader-disk", disks::slow_leader_disk,
         with [SlowFsync] and [PowerLoss, Partition], nodes 3..=ANY, weight 2,
@@ -225,7 +254,7 @@ scenarios! {
     /// A follower crashes at file operations while it recovers and receives a snapshot.
     CrashInCatchUp = "crash-in-catch-up", files::crash_in_catch_up,
         with [CrashPoint] and [Kill], nodes 3..=ANY, weight 4,
-        load Writes, aim CrashedAtOperation;
+        load Snapshots, aim CrashedAtOperation;
     /// Nodes crash while they save terms and votes, and the old leader while it rejoins.
     CrashInElection = "crash-in-election", files::crash_in_election,
         with [CrashPoint] and [Kill], nodes 3..=ANY, weight 2,
@@ -269,7 +298,7 @@ scenarios! {
     /// A follower receives snapshot after snapshot, and crashes one sync later each time.
     CrashInSnapshot = "crash-in-snapshot", files::crash_in_snapshot,
         with [CrashPoint] and [Kill], nodes 3..=ANY, weight 3,
-        load Writes, aim CrashedAtOperation;
+        load Snapshots, aim CrashedAtOperation;
     /// Nodes crash or sleep at failpoints while they serve and take snapshots.
     FailpointInService = "failpoint-in-service", failpoints::in_service,
         with [Failpoint] and [], nodes 3..=ANY, weight 12,
@@ -277,11 +306,27 @@ scenarios! {
     /// The same while a follower receives a snapshot.
     FailpointInCatchUp = "failpoint-in-catch-up", failpoints::in_catch_up,
         with [Failpoint] and [Partition], nodes 3..=ANY, weight 6,
-        load Writes, aim FailpointFired;
+        load Snapshots, aim FailpointFired;
     /// The same during an election, and while the old leader rejoins.
     FailpointInElection = "failpoint-in-election", failpoints::in_election,
         with [Failpoint] and [Partition], nodes 3..=ANY, weight 6,
         load Any, aim FailpointFired;
+    /// A leader is cut off with no write pending, and is asked only to read.
+    ReadOnlyLeader = "read-only-leader", reads::read_only_leader,
+        with [Partition] and [], nodes 3..=ANY, weight 3,
+        load Reads, aim OldLeaderAsked;
+    /// A node crashes, and is then the only one within reach that has the last committed writes.
+    SoleHolder = "sole-holder", holders::sole_holder,
+        with [Kill, PowerLoss] and [Partition], nodes 3..=ANY, weight 4,
+        load Writes, aim SoleHolderRestarted;
+    /// A majority stays connected, and other nodes reach a part of it, or reach it one way.
+    PartialPartition = "partial-partition", elections::partial_partition,
+        with [Partition] and [], nodes 3..=ANY, weight 2,
+        load Any, aim FaultTookEffect;
+    /// A node crashes in a compaction or the like, and runs it again later.
+    CrashInCommand = "crash-in-command", commands::crash_in_command,
+        with [CrashPoint] and [Command], nodes 3..=ANY, weight 3,
+        load Log, aim CommandRan;
 }
 
 impl Scenario {
@@ -331,6 +376,15 @@ impl Scenario {
     /// The state that it is after.
     pub fn aim(self) -> State {
         self.pattern().aim
+    }
+
+    /// The state without which it gets nowhere. Mostly that is its aim.
+    #[doc(hidden)]
+    pub fn first_state(self) -> State {
+        match self.load() {
+            Load::Snapshots => State::SnapshotInstalled,
+            _ => self.aim(),
+        }
     }
 
     /// Returns whether it damages files. A correct node may refuse to start on those, so it ends a run.

@@ -70,6 +70,19 @@ pub struct Planned {
     pub order: Vec<Name>,
     /// Its group, and how far it reaches.
     pub reach: Reach,
+    /// The only operations that the nodes behind a partition are asked for while it lasts.
+    pub targets_get: Option<Operations>,
+}
+
+/// One half of a workload.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Operations {
+    /// Those that change nothing.
+    Reads,
+    /// All others.
+    Updates,
 }
 
 /// All validation errors of a schedule.
@@ -210,6 +223,22 @@ impl Schedule {
             if let Some((field, why)) = fault.problem() {
                 problem(field, why);
             }
+            // Otherwise a target could stay the leader, and no update would reach it.
+            let has_two_sides = match &planned.action {
+                Action::Partition(cut) => {
+                    cut.shape.has_far_side()
+                        && cut.peers.has_nodes()
+                        && cut.ports.is_empty()
+                        && cut.flap_period_ms == 0
+                }
+                _ => false,
+            };
+            if planned.targets_get.is_some() && !has_two_sides {
+                problem(
+                    "targets_get",
+                    "it needs a steady partition of the nodes into two separate sides".to_owned(),
+                );
+            }
             let mut order = planned.order.clone();
             order.retain(|name| !is_alias(name));
             let own = planned.reach.own(groups).map_or(&[][..], |it| &it.nodes);
@@ -251,6 +280,7 @@ impl Planned {
             action,
             order,
             reach: Reach::default(),
+            targets_get: None,
         }
     }
 

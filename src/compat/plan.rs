@@ -47,11 +47,11 @@ fn released_plan(
     whole(on_whole_nodes(plan))
 }
 
-/// Lets drawn faults hit whole nodes, since a released fault cannot name a program.
+/// Lets drawn faults hit whole nodes, since a released fault can name neither a program nor operations.
 fn on_whole_nodes(mut plan: format::Plan) -> format::Plan {
     let is_drawn = !plan.faults.explicit;
     for fault in plan.schedule.faults.iter_mut().filter(|_| is_drawn) {
-        fault.reach.program = None;
+        (fault.reach.program, fault.targets_get) = (None, None);
     }
     plan
 }
@@ -156,7 +156,7 @@ pub mod at_root {
         pub try struct ScenarioPlan => scenarios::ScenarioPlan {
             among: BTreeSet<Scenario> as _, timing: Timing, scenes: Vec<Scene> as _,
         }
-        and { events: Vec::new(), points: Vec::new(), commands: Vec::new(), failpoints: Vec::new(), required: false }
+        and { events: Vec::new(), points: Vec::new(), commands: Vec::new(), failpoints: Vec::new(), patience: BTreeMap::new(), required: false }
     }
 
     macro_rules! defaults {

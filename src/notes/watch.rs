@@ -11,6 +11,9 @@ pub(crate) struct Liveness {
     /// Whether the limit rests on a usual election timeout, since the system's is not known.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_assumed: bool,
+    /// Whether it also holds under partial partitions, since the system has pre-vote and check-quorum.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub covers_partial_partitions: bool,
 }
 
 impl Note for Liveness {

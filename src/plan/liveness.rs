@@ -13,14 +13,25 @@ impl Plan {
         limit_ms.is_some_and(|it| it > 0) && !self.has_only_tests()
     }
 
+    /// Returns whether that limit also holds under partial partitions.
+    pub(crate) fn survives_partial_partitions(&self) -> bool {
+        let definition = self.system.definition();
+        definition.is_ok_and(|definition| {
+            definition.has_clients() && definition.survives_partial_partitions(&self.system.options)
+        })
+    }
+
     /// Returns the default limit, if the definition shows that any majority can elect a leader.
     pub(crate) fn default_liveness_limit_ms(&self, definition: &Definition) -> Option<u64> {
-        let roles = definition.roles.as_ref()?;
         // Only Raft and its kin keep their terms, or have both terms and a commit index.
-        let is_raft = roles.term_is_kept || roles.term.is_some() && roles.commit.is_some();
+        let has_terms = definition.roles.as_ref().is_some_and(|roles| {
+            roles.term_is_kept || roles.term.is_some() && roles.commit.is_some()
+        });
+        let is_raft = has_terms && definition.has_elections()
+            || definition.survives_partial_partitions(&self.system.options);
         let election_ms = self.election_ms().unwrap_or(USUAL_MS);
         // Otherwise the clients also wait for a group that has its own pace.
-        (is_raft && definition.has_elections() && definition.has_clients())
+        (is_raft && definition.has_clients())
             .then(|| faults::liveness::limit_ms(election_ms, self.system.main_count()))
     }
 }

@@ -278,13 +278,18 @@ fn schedule_inputs(plan: &Plan) -> impl PartialEq + use<> {
         plan.system.group.clone(),
         plan.system.versions.len(),
         plan.faults.clone(),
+        plan.schedule
+            .faults
+            .iter()
+            .any(|fault| fault.targets_get.is_some())
+            && plan.steers_clients(),
     )
 }
 
 /// Generates the plan's schedule. Skips fault kinds that need more nodes, unless the user requested
 /// them.
 pub(crate) fn draw(plan: &mut Plan) -> Result<(), PlanError> {
-    let (ways, judges_liveness) = (plan.ways_to_fail_over(), plan.judges_liveness());
+    let (ways, undrawn) = (plan.ways_to_fail_over(), plan.clone());
     let groups = plan.system.fault_groups();
     let main = groups.iter().find(|it| it.is_main);
     plan.schedule = loop {
@@ -294,7 +299,7 @@ pub(crate) fn draw(plan: &mut Plan) -> Result<(), PlanError> {
         let mut draw = Draw::new(plan.seed, &kinds, nodes, plan.duration_ms, rhythm);
         draw.groups = &groups;
         let mut drawn = match &mut plan.faults.scenarios {
-            Some(scenarios) => scenarios.draw(&draw, plan.faults.required, judges_liveness),
+            Some(scenarios) => scenarios.draw(&draw, &undrawn),
             None => Schedule::draw_with_failover(&draw, ways),
         };
         if let (Ok(schedule), true) = (&mut drawn, is_upgraded) {

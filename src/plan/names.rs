@@ -78,6 +78,17 @@ pub(super) fn validate_names(plan: &Plan, origin: Origin) -> Result<(), PlanErro
         Some(_) => u64::MAX,
         None => plan.duration_ms,
     };
+    let steered = plan
+        .schedule
+        .faults
+        .iter()
+        .position(|fault| fault.targets_get.is_some());
+    if let Some(entry) = steered.filter(|_| !plan.steers_clients()) {
+        let error = PlanError::new(format!(
+            "schedule[{entry}].targets_get: this run cannot choose the node of an operation"
+        ));
+        return Err(error.with_hint("it needs a built-in client that asks any node, no groups, and no workload of locks or watches"));
+    }
     plan.schedule
         .validate_in(&plan.system.fault_groups(), end_ms)
         .map_err(|error| PlanError::new(error.to_string()))

@@ -1,14 +1,15 @@
 //! The scenarios of a plan and the system timing they assume.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use faults::kinds::{CrashKind, Family, Kind, Point};
-use faults::scenario::{Offer, Scenario, Scene, Staging};
-use faults::schedule::{Draw, Event, Schedule};
+use faults::scenario::{Offer, Scenario, Scene, Staging, State};
+use faults::schedule::{Draw, DrawError, Event, Schedule};
 use faults::{Profile, Timing};
 use serde::{Deserialize, Serialize};
 use systems::definition::{Definition, Faults};
+use workloads::kinds::Draws;
 
 use super::format::Plan;
 use super::origin;
@@ -42,6 +43,9 @@ pub struct ScenarioPlan {
     /// The failpoints to arm, the most wanted first. A campaign learns them too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub failpoints: Vec<String>,
+    /// By what factor to wait longer for each state. A campaign raises it for those that it misses.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) patience: BTreeMap<State, u64>,
     /// The system's commands.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub commands: Vec<Offer>,
@@ -59,6 +63,7 @@ impl ScenarioPlan {
             events: Vec::new(),
             points: Vec::new(),
             failpoints: Vec::new(),
+            patience: BTreeMap::new(),
             commands: Vec::new(),
             scenes: Vec::new(),
         }
@@ -77,14 +82,13 @@ impl ScenarioPlan {
         }
     }
 
-    pub(super) fn draw(
-        &mut self,
-        draw: &Draw<'_>,
-        every_kind: bool,
-        judges_liveness: bool,
-    ) -> Result<Schedule, faults::schedule::DrawError> {
-        let mut staging = Staging::new(&self.among, self.timing, every_kind);
-        staging.judges_liveness = judges_liveness;
+    pub(super) fn draw(&mut self, draw: &Draw<'_>, plan: &Plan) -> Result<Schedule, DrawError> {
+        let mut staging = Staging::new(&self.among, self.timing, plan.faults.required);
+        staging.judges_liveness = plan.judges_liveness();
+        staging.judges_partial_partitions = plan.survives_partial_partitions();
+        staging.steers_clients = plan.steers_clients();
+        staging.trailing_writes = plan.trailing_writes();
+        staging.patience = &self.patience;
         staging.events = &self.events;
         staging.points = &self.points;
         staging.failpoints = &self.failpoints;
@@ -132,6 +136,35 @@ impl Plan {
                     .any(|kind| left.contains_key(kind) && scenario.uses(*kind));
             scenario.uses(kind) && (is_void || !scenario.fits(&left, self.system.main_count()))
         })
+    }
+
+    pub(crate) fn trailing_writes(&self) -> Option<u64> {
+        self.system
+            .definition()
+            .ok()?
+            .trailing_writes(&self.system.options)
+            .ok()?
+    }
+
+    /// Returns whether each operation stands alone. One of a lock or a watch continues an earlier one.
+    pub(crate) fn has_independent_operations(&self) -> bool {
+        let workload = workloads::kinds::find(&self.workload.name);
+        let is_independent =
+            workload.is_some_and(|workload| !matches!(workload.draws, Draws::Generator { .. }));
+        is_independent && self.maelstrom.is_none() && !self.has_only_tests()
+    }
+
+    /// Returns whether the run can choose the node of each operation, as `targets_get` needs.
+    pub(super) fn steers_clients(&self) -> bool {
+        self.has_independent_operations()
+            && self
+                .system
+                .client()
+                .is_ok_and(|client| client.asks_any_node())
+            && self
+                .system
+                .definition()
+                .is_ok_and(|definition| definition.groups.is_empty())
     }
 
     /// Returns how drawn crash points may crash a node.

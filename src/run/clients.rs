@@ -4,6 +4,7 @@ mod arrivals;
 mod back_off;
 pub mod final_reads;
 pub mod load;
+pub mod sides;
 pub mod tally;
 #[cfg(test)]
 mod tests;
@@ -15,6 +16,7 @@ use std::time::Duration;
 use basics::{Context as _, Error, Result};
 use futures_util::future::join_all;
 use histories::{Completion, Invocation, Outcome, RecordError, Recorder};
+use parking_lot::Mutex;
 use tokio::task::LocalSet;
 use tokio::time::Instant;
 use workloads::{Client, Context, Generator};
@@ -26,6 +28,7 @@ use arrivals::{Arrivals, Polls};
 use back_off::BackOff;
 use final_reads::{ATTEMPTS_MAX, Doubt, Doubts, FinalReads};
 use load::Load;
+use sides::{Sides, Turns};
 use tally::Tally;
 
 /// How often an idle client checks for final reads.
@@ -53,6 +56,12 @@ pub struct Clients<'a> {
     pub disturbed: AtomicBool,
     /// Whether they begin no operation, so that the replicas can be compared.
     is_held: AtomicBool,
+    /// How many generated operations are in flight.
+    pub in_flight: AtomicU64,
+    /// The partition that says where operations go, if one is in force.
+    pub sides: Mutex<Option<Sides>>,
+    /// Reads of retired keys, to be made beside the generated operations.
+    pub rereads: Mutex<Vec<workloads::Invocation>>,
     /// The keys whose state may differ between nodes.
     pub doubts: Doubts,
     /// The key of the first update that took effect.
@@ -92,6 +101,9 @@ impl<'a> Clients<'a> {
             tally: Tally::default(),
             disturbed: AtomicBool::default(),
             is_held: AtomicBool::default(),
+            in_flight: AtomicU64::default(),
+            sides: Mutex::default(),
+            rereads: Mutex::default(),
             doubts: Doubts::default(),
             first_key: OnceLock::new(),
             final_reads: FinalReads::default(),
@@ -182,6 +194,7 @@ struct ClientLoop {
     is_done_reading: bool,
     /// How long it waited after its last final read.
     pause_ms: u64,
+    turns: Turns,
 }
 
 impl ClientLoop {
@@ -205,6 +218,7 @@ impl ClientLoop {
             is_resting: false,
             is_done_reading: false,
             pause_ms: 0,
+            turns: Turns::default(),
         }
     }
 
@@ -222,6 +236,11 @@ impl ClientLoop {
         loop {
             match all.signal.phase() {
                 Phase::Main | Phase::Heal | Phase::Recover => {
+                    let reread = all.rereads.lock().pop();
+                    if let Some(read) = reread {
+                        self.operate(all, &read).await?;
+                        continue;
+                    }
                     if let Some(arrivals) = &mut arrivals
                         && !arrivals
                             .wait(&all.signal, &all.polls, &mut *self.client)
@@ -244,7 +263,7 @@ impl ClientLoop {
                     };
                     let recovering = all.signal.phase() == Phase::Recover;
                     let begun = Instant::now();
-                    let outcome = self.operate(all, &invocation).await?.outcome;
+                    let outcome = self.operate_on_a_side(all, &invocation).await?;
                     if recovering
                         && matches!(outcome, workloads::Outcome::Ok(_))
                         && !all.load.workload.is_read(&invocation)
@@ -360,6 +379,33 @@ impl ClientLoop {
         let has = |f: &str| !all.load.lacking.contains(&f) && self.client.has(f);
         let mut drawn = drawn.filter(|drawn| has(&drawn.f));
         drawn.next()
+    }
+
+    /// Runs a generated operation, at the node that a partition's `targets_get` asks for, if any.
+    async fn operate_on_a_side(
+        &mut self,
+        all: &Clients<'_>,
+        invocation: &workloads::Invocation,
+    ) -> Result<workloads::Outcome, RecordError> {
+        let choose = |sides: &Sides| {
+            self.turns.choose(
+                sides,
+                self.context.client,
+                all.load.workload.is_read(invocation),
+            )
+        };
+        let choice = all.sides.lock().as_ref().and_then(choose);
+        let choice = choice.filter(|choice| self.client.keep_to(Some(&choice.node), false));
+        all.in_flight.fetch_add(1, Ordering::Relaxed);
+        let outcome = self.operate(all, invocation).await?.outcome;
+        all.in_flight.fetch_sub(1, Ordering::Relaxed);
+        if let Some(choice) = choice {
+            self.client.keep_to(None, false);
+            if !matches!(outcome, workloads::Outcome::Ok(_)) {
+                self.turns.move_on(&choice);
+            }
+        }
+        Ok(outcome)
     }
 
     /// Runs one operation and records its invocation and completion. An unknown outcome retires the

@@ -5,6 +5,7 @@ mod budget;
 mod cell;
 mod crash_points;
 mod decks;
+mod efforts;
 mod experiments;
 mod failure;
 pub(crate) mod file;

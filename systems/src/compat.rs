@@ -37,6 +37,7 @@ released! {
         groups: BTreeMap::new(), client_group: None, group: None, tls: None, login: None,
         raft: None, failpoints: None, tests: new::Tests::default(), crashes: new::Crashes::default(),
         documented: Vec::new(), localhost: BTreeMap::new(),
+        snapshots: new::Snapshots::default(), liveness: new::Liveness::default(),
     }
 }
 

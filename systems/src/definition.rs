@@ -5,6 +5,7 @@ pub(crate) mod commands;
 pub(crate) mod events;
 pub(crate) mod failpoints;
 pub(crate) mod groups;
+pub(crate) mod liveness;
 pub(crate) mod members;
 pub(crate) mod options;
 pub(crate) mod ports;
@@ -23,6 +24,7 @@ pub use commands::FaultCommand;
 pub use events::{Events, Patterns, Told};
 pub use failpoints::{FailpointLibrary, FailpointRequests, Failpoints};
 use faults::kinds::Kind;
+pub use liveness::Liveness;
 pub use members::{MemberRequests, Members, RaftKvMembers};
 pub use options::{Piece, SystemOption};
 pub use ports::NodePorts;
@@ -33,7 +35,7 @@ pub use replicas::Replicas;
 pub use roles::{Extract, Roles, Status, Test};
 use serde::{Deserialize, Serialize};
 pub use start::{Moment, Restart, RestartWhen, Start, StartStep};
-pub use vary::{Setting, Times, Vary};
+pub use vary::{Setting, Snapshots, Times, Vary};
 pub use versions::{ProgramVersion, is_version_name, version_numbers};
 use workloads::Pattern;
 use workloads::clients::none::NoClient;
@@ -163,6 +165,12 @@ of_each_group {
     /// The system's timing parameters.
     #[serde(default, skip_serializing_if = "is_default")]
     pub timing: Times,
+    /// When a node that lags needs a snapshot.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub snapshots: Snapshots,
+    /// What the system promises about progress.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub liveness: Liveness,
 }
 }
 

@@ -57,6 +57,7 @@ impl Definition {
             validate_test("roles.leads", &roles.leads)?;
         }
         self.events.validate()?;
+        self.validate_liveness()?;
         self.validate_variations()
     }
 
@@ -68,6 +69,8 @@ impl Definition {
         };
         self.timing_with(&BTreeMap::new(), None)
             .map_err(|problem| invalid_field("timing", problem))?;
+        self.trailing_writes(&BTreeMap::new())
+            .map_err(|problem| invalid_field("snapshots.trailing_writes", problem))?;
         if let Some(found) = self
             .vary
             .nodes
@@ -91,6 +94,7 @@ impl Definition {
             for value in values {
                 let options = BTreeMap::from([(name.clone(), value.clone())]);
                 self.timing_with(&options, None)
+                    .and(self.trailing_writes(&options))
                     .map_err(|problem| invalid_field(&field, problem))?;
             }
         }

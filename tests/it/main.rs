@@ -56,6 +56,7 @@ mod released;
 mod replicas;
 mod report;
 mod runs;
+mod scenarios;
 mod schema;
 mod serve;
 mod sql;

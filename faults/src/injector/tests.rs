@@ -43,6 +43,7 @@ fn planned(id: u64, action: Action, cluster: &Fake) -> Planned {
         action,
         order: cluster.nodes(),
         reach: Default::default(),
+        targets_get: None,
     }
 }
 

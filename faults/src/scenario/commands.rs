@@ -8,7 +8,8 @@ use super::members::remove_voter;
 use super::script::{Begun, Script};
 use super::{Scenario, State};
 use crate::aim::{Direction, Peers, Role, Shape};
-use crate::kinds::{Action, Command, Kind};
+use crate::kinds::{Action, Command, Kind, Moment};
+use crate::target::FileOperation::{Create, Fsync, Rename};
 use crate::target::{Name, Purpose};
 
 const TRANSFER: &[Purpose] = &[Purpose::Transfer];
@@ -78,6 +79,15 @@ impl<'a> Script<'a> {
         self.begin(Action::Command(command), first)
     }
 
+    /// Runs a command, and gives it time to finish.
+    fn complete(&mut self, offer: &Offer, target: Role, first: &[Name]) {
+        let wait_ms = self.time_ms(1.0..=1.0).clamp(500, 2_000);
+        let command = self.command(offer, target, first, wait_ms);
+        // A fault counts only if an operation overlaps it.
+        self.writes(1..=1);
+        self.end(command);
+    }
+
     /// Asks that this node become the leader, and goes on at once.
     fn transfer(&mut self, heir: &Name) -> Vec<Begun> {
         let offers = self.commands_for(TRANSFER).into_iter();
@@ -95,11 +105,7 @@ impl<'a> Script<'a> {
                 // It may be a transfer, which changes nothing if the leader is its target.
                 _ => Role::Leader,
             };
-            let wait_ms = self.time_ms(1.0..=1.0).clamp(500, 2_000);
-            let command = self.command(offer, target, &[], wait_ms);
-            // A fault counts only if an operation overlaps it.
-            self.writes(1..=1);
-            self.end(command);
+            self.complete(offer, target, &[]);
         }
         offers.iter().any(|it| it.does == Some(Purpose::Snapshot))
     }
@@ -200,5 +206,38 @@ pub(super) fn forced_snapshot(script: &mut Script<'_>, by: Kind) {
     }
     if script.has(Kind::Partition) {
         script.make_leader(lagging);
+    }
+}
+
+/// An interrupted command leaves files behind, for the next start and for its next run.
+pub(super) fn crash_in_command(script: &mut Script<'_>, _: Kind) {
+    let node = &script.aliases()[1..2];
+    let mut offers = Vec::from_iter(
+        script
+            .commands
+            .iter()
+            .filter(|offer| offer.does != Some(Purpose::Transfer)),
+    );
+    script.draws.stream.shuffle(&mut offers);
+    offers.truncate(COMMANDS_MAX);
+    for offer in &offers {
+        script.writes(10..=50);
+        let (operation, nth) = script.pick([(Rename, 1), (Rename, 1), (Create, 1), (Fsync, 3)]);
+        let mut crash = script.blind_crash(operation, nth);
+        // The temporary file is complete then, and so most easily taken for the real one.
+        if operation == Rename && script.one_in(2) {
+            crash.moment = Moment::Before;
+        }
+        let armed = script.arm(crash, &node[0], 1.0);
+        let command = script.command(offer, Role::One, node, 1);
+        script.await_ends(&[armed]);
+        script.end(command);
+        script.all_follow();
+    }
+    // What one command has removed since, another may bring back from an old file.
+    offers.sort_by_key(|offer| offer.does.is_none());
+    for offer in offers {
+        script.writes(10..=50);
+        script.complete(offer, Role::One, node);
     }
 }

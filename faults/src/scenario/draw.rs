@@ -1,12 +1,12 @@
 //! Drawing a schedule of scenarios from a seed.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use seeds::{Purpose, Stream};
 use serde::{Deserialize, Serialize};
 
 use super::script::Script;
-use super::{Offer, Scenario, Timing};
+use super::{Offer, Scenario, State, Timing};
 use crate::kinds::common::Draws;
 use crate::kinds::{Kind, Point};
 use crate::schedule::{Draw, DrawError, Event, FAULTS_MAX, Schedule};
@@ -26,6 +26,14 @@ pub struct Staging<'a> {
     pub every_kind: bool,
     /// Whether a majority that does not serve is a violation, and so worth a long wait.
     pub judges_liveness: bool,
+    /// Whether that also holds while other nodes reach a part of the majority.
+    pub judges_partial_partitions: bool,
+    /// Whether faults may say which operations their targets get.
+    pub steers_clients: bool,
+    /// How many writes from before its last snapshot a node keeps in its log, if that is known.
+    pub trailing_writes: Option<u64>,
+    /// By what factor scenarios wait longer for the [first state](Scenario::first_state) that they need.
+    pub patience: &'a BTreeMap<State, u64>,
     /// The events that the nodes log. Scenarios guess at the moments of the others.
     pub events: &'a [Event],
     /// The points to crash at, the most wanted first. Without any, scenarios go by operation alone.
@@ -44,6 +52,10 @@ impl<'a> Staging<'a> {
             timing,
             every_kind,
             judges_liveness: true,
+            judges_partial_partitions: false,
+            steers_clients: false,
+            trailing_writes: None,
+            patience: const { &BTreeMap::new() },
             events: &[],
             points: &[],
             failpoints: &[],
@@ -124,7 +136,9 @@ fn play(script: &mut Script<'_>, scenario: Scenario, kind: Kind) -> Scene {
     {
         script.any(background);
     }
+    script.scenario = Some(scenario);
     (scenario.pattern().write)(script, kind);
+    script.scenario = None;
     script.end_all();
     script.settle();
     Scene {

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use super::script::Script;
-use crate::aim::{Direction, Role, Shape};
+use crate::aim::{Direction, Peers, Role, Shape};
 use crate::kinds::{Action, Kind, Loss, Reorder};
 use crate::schedule::Event;
 
@@ -81,6 +81,30 @@ pub(super) fn split_vote(script: &mut Script<'_>, _: Kind) {
         script.end(halves);
         script.sleep(2.0..=3.0);
     }
+}
+
+/// The cases for which pre-vote and check-quorum exist.
+pub(super) fn partial_partition(script: &mut Script<'_>, _: Kind) {
+    let nodes = script.aliases();
+    match script.number(0..=2) {
+        // The leader is heard, but hears nothing.
+        0 => drop(script.cut_only(Shape::One, Direction::In, Peers::Nodes, &nodes)),
+        // A follower hears no leader, and asks for votes again and again.
+        1 => drop(script.cut_only(Shape::One, Direction::In, Peers::Nodes, &nodes[1..])),
+        // The leader reaches one follower, which the others need for a majority.
+        _ => {
+            script.cut(Shape::Bridge, &nodes);
+            for node in &nodes[1..script.minority()] {
+                script.isolate(node);
+            }
+        }
+    }
+    script.sleep(2.0..=3.0);
+    match script.staging.judges_partial_partitions {
+        true => script.must_serve(),
+        false => script.may_serve(),
+    }
+    script.serve();
 }
 
 pub(super) fn restart_in_election(script: &mut Script<'_>, by: Kind) {

@@ -7,9 +7,9 @@
 use std::collections::BTreeMap;
 use std::slice;
 
-use super::Scenario;
 use super::script::{Begun, Script};
 use super::snapshots::return_for_snapshot;
+use super::{COSTLY_LAG_WRITES, Scenario};
 use crate::aim::Role;
 use crate::kinds::{Action, CrashKind, CrashPoint, Kind, Moment, Point};
 use crate::schedule::{Alias, Event};
@@ -65,7 +65,7 @@ impl Script<'_> {
     }
 
     /// Returns a crash at the nth such operation on any file.
-    fn blind_crash(&mut self, operation: FileOperation, nth: u64) -> CrashPoint {
+    pub(super) fn blind_crash(&mut self, operation: FileOperation, nth: u64) -> CrashPoint {
         let crash = self.pick([CrashKind::Kill, CrashKind::PowerLoss, CrashKind::PowerLoss]);
         let moment = self.pick([Moment::Before, Moment::After]);
         let point = Point::new(crash, moment, FileAccess::new(operation, "*"));
@@ -76,7 +76,7 @@ impl Script<'_> {
     }
 
     /// Returns a crash at one of the next few steps that make something durable.
-    fn early_crash(&mut self) -> CrashPoint {
+    pub(super) fn early_crash(&mut self) -> CrashPoint {
         let (operation, nth) = (self.pick([Write, Fsync, Fsync]), self.number(1..=4));
         self.blind_crash(operation, nth)
     }
@@ -98,7 +98,7 @@ impl Script<'_> {
     }
 
     /// Arms a crash on a node for this many election timeouts. The node restarts at once.
-    fn arm(&mut self, crash: CrashPoint, node: &Name, timeouts: f64) -> Begun {
+    pub(super) fn arm(&mut self, crash: CrashPoint, node: &Name, timeouts: f64) -> Begun {
         let armed = self.begin(Action::CrashPoint(crash), slice::from_ref(node));
         self.end_when_fired(armed, timeouts);
         armed
@@ -122,6 +122,16 @@ impl Script<'_> {
         }
     }
 
+    /// Like `show`, or else tests what the node makes of the next writes. `nodes` are all of them.
+    fn test_recovery(&mut self, node: &Name, nodes: &[Name]) {
+        if self.has(Kind::Partition) && self.has(Kind::Kill) && self.one_in(3) {
+            self.all_follow();
+            self.restart_as_sole_holder(Kind::Kill, node, nodes);
+        } else {
+            self.show(node);
+        }
+    }
+
     /// A kill or a partition, for a scenario that has kills.
     fn outage(&mut self) -> Kind {
         match self.has(Kind::Partition) {
@@ -137,7 +147,7 @@ pub(super) fn crash_in_service(script: &mut Script<'_>, _: Kind) {
     let victims = &nodes[script.pick([0, 1])..];
     let armed = script.arm_due(Scenario::CrashInService, 2, victims);
     script.await_ends(&armed);
-    script.show(&victims[0]);
+    script.test_recovery(&victims[0], &nodes);
 }
 
 pub(super) fn crash_in_catch_up(script: &mut Script<'_>, _: Kind) {
@@ -151,16 +161,23 @@ pub(super) fn crash_in_catch_up(script: &mut Script<'_>, _: Kind) {
     armed.push(script.arm(early, &victims[0], 5.0));
     script.end_each(away);
     script.await_ends(&armed);
-    script.show(&victims[0]);
+    script.test_recovery(&victims[0], &nodes);
 }
 
 /// A received snapshot takes several syncs: of its file, of the folder, of the log. The disk is in
 /// another state after each, and no kind of operation tells these apart from other work.
 pub(super) fn crash_in_snapshot(script: &mut Script<'_>, _: Kind) {
-    let victim = &script.aliases()[1];
-    let by = script.outage();
+    let nodes = script.aliases();
+    let (victim, by) = (&nodes[1], script.outage());
+    // Until a snapshot is durable, a crash makes the leader send it again. So one lag may do for all.
+    let is_cheap = script
+        .lag_writes()
+        .is_some_and(|writes| writes < COSTLY_LAG_WRITES);
+    let mut slow = None;
     for nth in 1..=SNAPSHOT_SYNCS {
-        let slow = return_for_snapshot(script, by, victim);
+        if nth == 1 || is_cheap {
+            slow = return_for_snapshot(script, by, victim);
+        }
         script.logs(Event::SnapshotBegun, None);
         let crash = CrashPoint {
             moment: Moment::After,
@@ -168,10 +185,12 @@ pub(super) fn crash_in_snapshot(script: &mut Script<'_>, _: Kind) {
         };
         let armed = script.arm(crash, victim, 2.0);
         script.await_ends(&[armed]);
-        script.end_each(slow);
-        script.all_follow();
+        if nth == SNAPSHOT_SYNCS || is_cheap {
+            script.end_each(slow);
+            script.all_follow();
+        }
     }
-    script.show(victim);
+    script.test_recovery(victim, &nodes);
 }
 
 pub(super) fn crash_in_election(script: &mut Script<'_>, _: Kind) {
@@ -195,7 +214,7 @@ pub(super) fn crash_in_election(script: &mut Script<'_>, _: Kind) {
     armed.extend(crashes.map(|crash| script.arm(crash, &nodes[0], 2.0)));
     script.end(out);
     script.await_ends(&armed);
-    script.show(&nodes[0]);
+    script.test_recovery(&nodes[0], &nodes);
 }
 
 pub(super) fn crash_together(script: &mut Script<'_>, _: Kind) {

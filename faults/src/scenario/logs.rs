@@ -5,12 +5,16 @@ use std::slice;
 use super::script::Script;
 use crate::aim::{Direction, Peers, Role, Shape};
 use crate::kinds::{Action, Kind, RateLimit};
+use crate::schedule::Operations;
 
 pub(super) fn deposed_leader(script: &mut Script<'_>, _: Kind) {
     let nodes = script.aliases();
     let shape = script.leaders_side();
     let direction = script.pick([Direction::Both, Direction::Both, Direction::Out]);
     let isolation = script.cut_only(shape, direction, Peers::Nodes, &nodes[..1]);
+    // No read keeps a client waiting there, so more entries are stranded.
+    let only = script.one_in(4).then_some(Operations::Updates);
+    script.ask_only(isolation, only);
     script.elected();
     script.serve();
     if shape == Shape::One && script.has(Kind::Kill) && script.one_in(2) {

@@ -5,15 +5,32 @@ use std::slice;
 use super::script::{CLIENTS_LIMIT_MS, Script};
 use crate::aim::{Direction, Peers, Role, Shape};
 use crate::kinds::{Action, ClockDrift, ClockFreeze, ClockJump, Kind};
-use crate::target::Clock;
+use crate::schedule::Operations;
+use crate::target::{Clock, Name};
 
 const HOUR_MS: i64 = 3_600_000;
+
+/// Cuts the leader off, and in half of the scenes asks it only to read.
+fn cut_off(script: &mut Script<'_>, leader: &Name) {
+    let side = script.leaders_side();
+    let cut = script.cut(side, slice::from_ref(leader));
+    let only = script.pick([None, Some(Operations::Reads)]);
+    script.ask_only(cut, only);
+}
+
+/// A server may queue reads behind a write. One that cannot commit then hides all stale reads.
+pub(super) fn read_only_leader(script: &mut Script<'_>, _: Kind) {
+    let (side, nodes) = (script.leaders_side(), script.aliases());
+    let cut = script.cut(side, &nodes[..1]);
+    script.ask_only(cut, Some(Operations::Reads));
+    script.elected();
+    script.serve();
+}
 
 pub(super) fn paused_leader(script: &mut Script<'_>, _: Kind) {
     let old = &script.aliases()[0];
     // Before the pause, since a paused node is not known as the leader.
-    let side = script.leaders_side();
-    script.cut(side, slice::from_ref(old));
+    cut_off(script, old);
     let paused = script.take_out(Kind::Pause, old);
     script.elected();
     script.serve();
@@ -68,13 +85,12 @@ pub(super) fn slow_clock(script: &mut Script<'_>, how: Kind) {
         }),
         _ => Action::ClockFreeze(ClockFreeze { target, clock }),
     };
-    let side = script.leaders_side();
     if script.one_in(2) {
         script.begin(action, &nodes[..1]);
         script.serve();
-        script.cut(side, &nodes[..1]);
+        cut_off(script, &nodes[0]);
     } else {
-        script.cut(side, &nodes[..1]);
+        cut_off(script, &nodes[0]);
         script.begin(action, &nodes[..1]);
     }
     script.elected();

@@ -6,12 +6,12 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use super::files::Points;
-use super::{Offer, Staging, Timing};
+use super::{Load, Offer, Scenario, Staging, Timing};
 use crate::aim::{Direction, Peers, Role, Shape};
 use crate::kinds::common::{Draws, cards};
 use crate::kinds::{Action, Kind, Point};
 use crate::liveness;
-use crate::schedule::{Alias, Condition, Event, Planned};
+use crate::schedule::{Alias, Condition, Event, Operations, Planned};
 use crate::target::Name;
 
 /// Time for a step itself, such as a change of members. It only keeps `for` from ending a fault early.
@@ -26,6 +26,9 @@ const DISK_UNIT_MS_MIN: f64 = 400.0;
 const CATCHING_UP_MS: (u64, u64) = (250, 700);
 /// Guesses at the writes after which a log is compacted, for a definition that does not say.
 const COMPACTION_WRITES: [u64; 3] = [300, 1_500, 3_000];
+/// The writes a second that a scenario counts on while it makes a node lag, and the fewest that it waits for.
+const USUAL_WRITES_PER_S: u64 = 800;
+const SLOWEST_WRITES_PER_S: u64 = 150;
 
 /// A fault that a script has begun.
 #[derive(Debug, Clone, Copy)]
@@ -41,8 +44,9 @@ pub(super) struct Script<'a> {
     /// How long the script takes on a cluster that reacts promptly.
     pub expected_ms: u64,
     timing: Timing,
-    judges_liveness: bool,
-    events: &'a [Event],
+    pub staging: Staging<'a>,
+    /// The scenario whose own steps are being written.
+    pub scenario: Option<Scenario>,
     /// `expected_ms` when the cluster was last whole.
     settled_ms: u64,
     /// How long it takes at most.
@@ -64,8 +68,8 @@ impl<'a> Script<'a> {
             failpoints: Points::new(staging.failpoints),
             expected_ms: 0,
             timing: staging.timing,
-            judges_liveness: staging.judges_liveness,
-            events: staging.events,
+            staging: *staging,
+            scenario: None,
             settled_ms: 0,
             limit_ms: 0,
             pending: Vec::new(),
@@ -96,6 +100,11 @@ impl<'a> Script<'a> {
         Begun(place)
     }
 
+    /// Lets the nodes behind a partition get only these operations, if the clients can do that.
+    pub fn ask_only(&mut self, Begun(place): Begun, operations: Option<Operations>) {
+        self.faults[place].targets_get = operations.filter(|_| self.staging.steers_clients);
+    }
+
     pub fn end(&mut self, Begun(place): Begun) {
         let Some(began_ms) = self.open.remove(&place) else {
             return;
@@ -114,7 +123,7 @@ impl<'a> Script<'a> {
     /// many election timeouts and a start.
     pub fn end_when_fired(&mut self, Begun(place): Begun, timeouts: f64) {
         self.open.remove(&place);
-        let for_ms = self.disk_ms(timeouts) + self.timing.start_ms;
+        let for_ms = (self.disk_ms(timeouts) + self.timing.start_ms) * self.patience();
         let planned = &mut self.faults[place];
         (planned.until, planned.for_ms) = (vec![Condition::Fired(planned.id)], for_ms);
     }
@@ -171,7 +180,7 @@ impl<'a> Script<'a> {
 
     /// Returns whether the nodes log this event.
     pub fn shows(&self, event: Event) -> bool {
-        self.events.contains(&event)
+        self.staging.events.contains(&event)
     }
 
     /// Returns how many nodes the cluster can spare.
@@ -225,7 +234,15 @@ impl<'a> Script<'a> {
         self.limit_ms += time_ms;
     }
 
+    fn patience(&self) -> u64 {
+        let learned = self
+            .scenario
+            .and_then(|scenario| self.staging.patience.get(&scenario.first_state()));
+        learned.map_or(1, |factor| (*factor).clamp(1, super::PATIENCE_MAX))
+    }
+
     fn wait(&mut self, condition: Condition, expected_ms: u64, limit_ms: u64) {
+        let limit_ms = limit_ms * self.patience();
         self.pending
             .push(Condition::Within(Box::new(condition), limit_ms));
         self.expected_ms += expected_ms;
@@ -250,13 +267,17 @@ impl<'a> Script<'a> {
         self.wait(writes, self.ms(0.4), self.ms(2.0) + CLIENTS_LIMIT_MS);
     }
 
+    /// Waits for a write of a majority that need not serve. Perhaps only the next step helps it.
+    pub fn may_serve(&mut self) {
+        let limit_ms = self.ms(ELECTION_TIMEOUTS_MAX) + self.timing.start_ms + CLIENTS_LIMIT_MS;
+        self.wait(Condition::Writes(1), self.ms(0.5), limit_ms);
+    }
+
     /// Waits for a write, for so long that a majority that makes none fails the liveness check.
     pub fn must_serve(&mut self) {
         let (timing, nodes) = (self.timing, self.draws.nodes.len());
-        if !self.judges_liveness {
-            // Not every majority of such a system can serve, and only the next step may help it.
-            let limit_ms = self.ms(ELECTION_TIMEOUTS_MAX) + timing.start_ms + CLIENTS_LIMIT_MS;
-            return self.wait(Condition::Writes(1), self.ms(0.5), limit_ms);
+        if !self.staging.judges_liveness {
+            return self.may_serve();
         }
         // Peers that could not connect back off for about as long as that lasted.
         let back_off_ms = 2 * (self.expected_ms - self.settled_ms);
@@ -279,15 +300,33 @@ impl<'a> Script<'a> {
         self.shows(event)
     }
 
+    /// Returns how many writes a node must miss to need a snapshot, if that is known.
+    pub fn lag_writes(&self) -> Option<u64> {
+        let patience = if self.sends_snapshots() {
+            self.patience()
+        } else {
+            1
+        };
+        self.timing
+            .lag_writes(self.staging.trailing_writes, patience)
+    }
+
+    fn sends_snapshots(&self) -> bool {
+        self.scenario
+            .is_some_and(|scenario| scenario.load() == Load::Snapshots)
+    }
+
     /// Waits until the nodes have dropped the entries that their logs now end with.
     pub fn compaction(&mut self) {
-        // A node keeps some entries from before its snapshot, often as many as lie between two.
-        let writes = match self.timing.snapshot_writes {
-            Some(count) => count.saturating_mul(2),
-            None => self.pick(COMPACTION_WRITES),
-        };
-        let limit_ms = self.ms(8.0).max(4 * CLIENTS_LIMIT_MS);
-        self.wait(Condition::Writes(writes), self.ms(3.0), limit_ms);
+        let known = self.lag_writes();
+        let writes = known.unwrap_or_else(|| self.pick(COMPACTION_WRITES));
+        // Other scenarios take a snapshot if it comes cheaply, and can do without.
+        let needed = known.filter(|_| self.sends_snapshots()).unwrap_or(0);
+        let expected_ms = self.ms(3.0).max(needed * 1_000 / USUAL_WRITES_PER_S);
+        // Patience has raised the count already.
+        let slowest_ms = needed * 1_000 / SLOWEST_WRITES_PER_S / self.patience();
+        let limit_ms = self.ms(8.0).max(4 * CLIENTS_LIMIT_MS).max(slowest_ms);
+        self.wait(Condition::Writes(writes), expected_ms, limit_ms);
         if !self.snapshot_now() {
             self.logs(Event::SnapshotTaken, None);
         }

@@ -70,9 +70,13 @@ pub(super) fn crash_after_snapshot(script: &mut Script<'_>, by: Kind) {
         true => (&nodes[0], Kind::Partition),
         false => (&nodes[1], by),
     };
-    return_for_snapshot(script, away_by, receiver);
+    let slow = return_for_snapshot(script, away_by, receiver);
     if !script.logs(Event::SnapshotInstalled, Some(receiver)) {
         script.sleep(0.5..=2.5);
+    }
+    if script.has(Kind::Partition) && away_by == by && script.one_in(2) {
+        script.end_each(slow);
+        return script.restart_as_sole_holder(by, receiver, &nodes);
     }
     // A restart repairs what is wrong only in memory, so some scenes have none.
     match script.number(0..=4) {

@@ -53,6 +53,8 @@ pub enum State {
     CommandRan,
     /// A node crashed or slept at a failpoint.
     FailpointFired,
+    /// An update succeeded while only restarted nodes were within reach of those that had the one before.
+    SoleHolderRestarted,
 }
 by_name!(State, "state");
 
@@ -71,5 +73,7 @@ pub enum Load {
     Reads,
     /// Many clients that write as fast as they can.
     Dense,
+    /// So many writes that a node that is away needs a snapshot.
+    Snapshots,
 }
 by_name!(Load, "load");

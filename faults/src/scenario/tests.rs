@@ -41,7 +41,7 @@ fn drawn(
     let mut staging = Staging::new(scenarios, timing, seed % 2 == 1 && kinds.len() < 5);
     let does = |name: &str| Offer::new(name, name.parse().ok().filter(|_| !seed.is_multiple_of(3)));
     let commands = ["defrag", "snapshot", "transfer"].map(does);
-    staging.commands = &commands;
+    (staging.commands, staging.steers_clients) = (&commands, true);
     if seed % 4 < 2 {
         staging.events = Event::ALL;
     }
@@ -412,5 +412,55 @@ fn a_transfer_is_the_declared_command_or_else_each_that_may_be_one() {
             other => panic!("{other:?}"),
         });
         assert_eq!(String::from_iter(BTreeSet::from_iter(names)), expected);
+    }
+}
+
+#[test]
+fn a_node_lags_for_as_long_as_the_trailing_log_and_the_patience_need() {
+    let (kinds, nodes) = (BTreeMap::from([(Kill, 1)]), Fake::new(3).nodes());
+    let draw = Draw::new(1, &kinds, &nodes, 1, Rhythm::default());
+    let scenarios = BTreeSet::from([Scenario::CrashAfterSnapshot]);
+    for (trailing, patience, writes, limit_ms) in [
+        (None, 1, 200, 4_000),
+        (Some(5_800), 1, 6_000, 40_000),
+        (None, 2, 1_500, 10_000),
+        (None, 4, 6_000, 40_000),
+    ] {
+        let patience = BTreeMap::from([(State::SnapshotInstalled, patience)]);
+        let mut staging = Staging::new(&scenarios, TIMING, false);
+        (staging.trailing_writes, staging.patience) = (trailing, &patience);
+        let (schedule, _) = Schedule::draw_scenarios(&draw, &staging).expect("a schedule");
+        let expected = Condition::Within(Box::new(Condition::Writes(writes)), limit_ms);
+        assert_eq!(schedule.faults[0].until, [expected]);
+    }
+}
+
+#[test]
+fn a_sole_holder_returns_to_a_majority_whose_other_nodes_missed_its_writes() {
+    let kinds = BTreeMap::from([(Kill, 1), (Partition, 1)]);
+    for (count, seed) in (3..=7).flat_map(|count| (0..6).map(move |seed| (count, seed))) {
+        let (mut schedule, scenes) = drawn(
+            seed,
+            &[Scenario::SoleHolder],
+            &kinds,
+            &Fake::new(count).nodes(),
+            TIMING,
+        );
+        schedule
+            .faults
+            .retain(|fault| fault.id < scenes[1].first_fault);
+        let is_cut = |fault: &&crate::schedule::Planned| fault.action.kind() == Partition;
+        let faults = Vec::from_iter(schedule.faults.iter().skip_while(|fault| !is_cut(fault)));
+        let parts = faults.chunk_by(|one, next| is_cut(one) == is_cut(next));
+        let minority = (count - 1) / 2;
+        assert!(
+            parts
+                .map(<[_]>::len)
+                .eq([minority, count - 2 * minority, minority])
+        );
+        assert_eq!(
+            BTreeSet::from_iter(faults.iter().map(|fault| &fault.order[0])).len(),
+            count
+        );
     }
 }

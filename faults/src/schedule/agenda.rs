@@ -301,6 +301,7 @@ mod tests {
             action: Action::Kill(Kill::default()),
             order: Vec::new(),
             reach: Default::default(),
+            targets_get: None,
         }
     }
 

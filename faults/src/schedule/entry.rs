@@ -3,7 +3,7 @@
 use basics::{Error, Result};
 use serde::{Deserialize, Serialize};
 
-use super::{Condition, Planned};
+use super::{Condition, Operations, Planned};
 use crate::aim::Reach;
 use crate::kinds::Action;
 use crate::target::Name;
@@ -30,6 +30,8 @@ pub(super) struct Entry {
     with: Option<OneOrMore>,
     whole_group: Option<bool>,
     program: Option<Name>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    targets_get: Option<Operations>,
     #[serde(flatten)]
     action: Action,
     #[serde(default)]
@@ -104,6 +106,7 @@ impl TryFrom<Entry> for Planned {
             until: until.map_err(with_context)?,
             action: entry.action,
             order: entry.order,
+            targets_get: entry.targets_get,
             reach: Reach {
                 group: entry.group,
                 with: entry
@@ -162,6 +165,7 @@ impl From<Planned> for Entry {
             program: planned.reach.program,
             action: planned.action,
             order: planned.order,
+            targets_get: planned.targets_get,
         }
     }
 }

@@ -170,6 +170,7 @@ fn a_schedule_is_written_as_tables_and_read_back() {
         }),
         order: vec!["n2".into(), "n1".into()],
         reach: Default::default(),
+        targets_get: None,
     };
     assert_eq!(
         read,
@@ -287,6 +288,7 @@ fn check_edit(edit: impl Fn(&mut Planned), expected: &str) {
         action: action.clone(),
         order: nodes(3),
         reach: Default::default(),
+        targets_get: None,
     };
     let mut schedule = Schedule {
         faults: vec![entry(1), entry(2)],
@@ -379,6 +381,7 @@ fn validation_refuses_what_would_do_nothing() {
             action,
             order: nodes(count),
             reach: Default::default(),
+            targets_get: None,
         };
         let error = Schedule {
             faults: vec![planned],

@@ -50,6 +50,7 @@ struct Wait {
     was_asked: bool,
     /// Whether it lasted to the end of its window.
     is_open: bool,
+    is_partial: bool,
 }
 
 fn liveness(record: &Record<'_>) -> Option<Check> {
@@ -58,7 +59,7 @@ fn liveness(record: &Record<'_>) -> Option<Check> {
         return Some(Check::unknown(NAME, "its notes are malformed"));
     };
     let (nodes, Liveness { limit_ms, .. }) = (&served_nodes(record)?, &noted);
-    let windows = troubles::windows_of(record, nodes);
+    let windows = troubles::windows_of(record, nodes, noted.covers_partial_partitions);
     let outages = steps.chunk_by(|one, next| one.1.since_ms == next.1.since_ms);
     let waits = outages.clone().flat_map(|steps| {
         (windows.iter()).filter_map(|window| Wait::of(steps, window, nodes, *limit_ms))
@@ -118,6 +119,7 @@ impl Wait {
         Some(Wait {
             was_asked: !is_asked_late.contains(&false) && nodes.iter().all(|it| it.1 >= ASKED_MIN),
             is_open: within.end - to_ms <= STEP_MAX_MS || steps.last()?.0 > to_ms,
+            is_partial: window.is_partial,
             nodes,
             time_ms: from_ms..to_ms,
             stall,
@@ -127,8 +129,12 @@ impl Wait {
     /// Judges a wait that took longer than the limit.
     fn judge(&self, record: &Record<'_>, noted: &Liveness) -> Check {
         let names = Vec::from_iter(self.nodes.iter().map(|(node, _)| &**node)).join(", ");
+        let state = match self.is_partial {
+            true => "up and connected under a partial partition",
+            false => "up, connected and undisturbed",
+        };
         let found = format!(
-            "the majority {names} was up, connected and undisturbed from {} to {}, but no update \
+            "the majority {names} was {state} from {} to {}, but no update \
              succeeded in these {} (limit {})",
             time(self.time_ms.start),
             time(self.time_ms.end),
@@ -181,7 +187,10 @@ impl Wait {
             let updates = amount(*count, "update");
             format!("{node} was asked for {updates}, and at last {state}{term}")
         });
-        faults.chain(nodes).collect()
+        let promise = self
+            .is_partial
+            .then(|| "[liveness] of the definition promises pre-vote and check-quorum".to_owned());
+        faults.chain(promise).chain(nodes).collect()
     }
 }
 

@@ -56,7 +56,11 @@ impl Aims {
             }
         }
         for lack in definition.iter().flat_map(|it| Lack::all_of(it)) {
-            for aim in aims.scenes.iter().map(|it| it.0.aim()) {
+            for aim in aims
+                .scenes
+                .iter()
+                .flat_map(|(scenario, _)| [scenario.aim(), scenario.first_state()])
+            {
                 if lack.states.contains(&aim) && !aims.states.contains_key(&aim) {
                     aims.unshown.insert(aim, lack.field.to_owned());
                 }

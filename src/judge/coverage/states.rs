@@ -201,6 +201,9 @@ impl Part<'_> {
             }
             State::TransferAsked => any(&|it| self.facts.transfers.contains(&it.span.id)),
             State::CommandRan => effect(Kind::Command),
+            State::SoleHolderRestarted => {
+                any(&|blow| self.restarted_sole_holder(blow) == Some(true))
+            }
             // The tests ask for a history of each new state.
             _ => false,
         }
@@ -266,6 +269,33 @@ impl Part<'_> {
         let is_down = |node: &String| self.holds(at_ns, |it| it.ends(node));
         self.facts.nodes.iter().all(is_down)
             && self.updates(at_ns..u64::MAX, Outcome::Ok).next().is_some()
+    }
+
+    /// Compares the nodes within reach at the last update before a crash, and at the first after it.
+    fn restarted_sole_holder(&self, crash: &Blow<'_>) -> Option<bool> {
+        let has_crashed = |blow: &Blow<'_>, node: &str| {
+            blow.ends(node)
+                || blow.kind == Kind::CrashPoint && blow.took_effect() && blow.aims_at(node)
+        };
+        let nodes = &self.facts.nodes;
+        nodes.iter().find(|node| has_crashed(crash, node))?;
+        let Range { start, end } = crash.during_ns;
+        let before = self
+            .updates(0..start, Outcome::Ok)
+            .filter(|call| call.to_ns < start)
+            .last()?;
+        let after = self.updates(end..u64::MAX, Outcome::Ok).next()?;
+        let within_reach = nodes.iter().filter(|node| !self.is_away(node, after.to_ns));
+        let (lagging, holders): (Vec<_>, Vec<_>) =
+            within_reach.partition(|node| self.is_away(node, before.from_ns));
+        let has_restarted = |node: &&String| {
+            let mut between = self
+                .blows
+                .iter()
+                .filter(|blow| (start..after.to_ns).contains(&blow.during_ns.start));
+            between.any(|blow| has_crashed(blow, node))
+        };
+        Some(!lagging.is_empty() && holders.iter().all(has_restarted))
     }
 
     fn writes_stranded(&self) -> bool {

@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use faults::kinds::Kind;
-use faults::scenario::{Load, Scenario, State};
+use faults::scenario::{Load, PATIENCE_MAX, Scenario, State};
 use faults::schedule::Schedule;
 use faults::{Profile, Timing};
 
 use super::crash_points::CrashPoints;
 use super::decks::Decks;
+use super::efforts::Efforts;
 use super::plays::{self, Plays};
 use super::rare::Rare;
 use super::untried::THIN_PERCENT;
@@ -50,6 +51,7 @@ pub struct Experiments {
     /// Empty if the campaign has no scenarios.
     plays: Plays,
     played: BTreeSet<Scenario>,
+    efforts: Efforts,
     crash_points: CrashPoints,
     /// The sums of all runs so far.
     pub(super) inside: Inside,
@@ -90,6 +92,18 @@ impl Experiments {
         let mut base = Plan::make(&args, run_time_ms, fresh_seed)?;
         base.schedule = Schedule::default();
         let mut sizes = settings::sizes(&base, &*base.system.definition()?, typed);
+        // Faults that were asked for may need several nodes.
+        let mut kinds = base.faults.kinds.keys().copied();
+        let suits_one = match base.faults.required {
+            true => kinds.all(crashes_a_node),
+            false => {
+                kinds.any(crashes_a_node)
+                    && base.faults.must_have.iter().copied().all(crashes_a_node)
+            }
+        };
+        if !suits_one && sizes.iter().any(|nodes| *nodes > 1) {
+            sizes.retain(|nodes| *nodes > 1);
+        }
         let named = asked.as_deref().map_or(Ok(None), scenarios::named)?;
         let mut wanted = named
             .clone()
@@ -124,6 +138,7 @@ impl Experiments {
             sizes,
             runs: 0,
             played: BTreeSet::new(),
+            efforts: Efforts::default(),
             crash_points: CrashPoints::default(),
             inside: Inside::default(),
             rare: Rare::default(),
@@ -135,8 +150,33 @@ impl Experiments {
     }
 
     /// Returns campaign-wide remarks for the summary.
-    pub(super) fn remarks(&self) -> &[String] {
-        &self.remarks
+    pub(super) fn remarks(&self) -> Vec<String> {
+        let hopeless = self.hopeless_states().into_iter().filter_map(|state| {
+            let scenarios = self.plays.scenarios().filter(|scenario| scenario.first_state() == state && self.can_play(*scenario));
+            let names = Some(Vec::from_iter(scenarios.map(Scenario::name)).join(", ")).filter(|names| !names.is_empty())?;
+            Some(match self.efforts.has_given_up(state) {
+                true => format!("given up: {names}; no run reached {state}, even with waits {PATIENCE_MAX} times as long"),
+                false => format!("rarely played: {names}; the definition tells of no snapshots (hint: events.snapshot_installed, timing.snapshot_writes)"),
+            })
+        });
+        self.remarks.iter().cloned().chain(hopeless).collect()
+    }
+
+    /// Returns the states that the system probably cannot reach.
+    fn hopeless_states(&self) -> BTreeSet<State> {
+        let has_snapshots = self
+            .base
+            .system
+            .definition()
+            .is_ok_and(|definition| definition.tells_of_snapshots());
+        let given_up = State::ALL
+            .iter()
+            .copied()
+            .filter(|state| self.efforts.has_given_up(*state));
+        let is_wanted = has_snapshots || !self.named().is_empty();
+        given_up
+            .chain((!is_wanted).then_some(State::SnapshotInstalled))
+            .collect()
     }
 
     /// Returns the length of the shortest run.
@@ -170,7 +210,17 @@ impl Experiments {
             ..self.base.clone()
         };
         if self.is_untimed() {
-            match measure::plan(plan.clone(), self.typed.rate.is_some())? {
+            // An option with one listed value has it in every later run, and may set the timeout.
+            let (mut usual, mut definition) = (
+                plan.clone(),
+                Arc::unwrap_or_clone(plan.system.definition()?),
+            );
+            definition
+                .vary
+                .options
+                .retain(|_, values| values.len() == 1);
+            settings::vary_options(&mut usual, &definition, &mut self.decks, |_, _| 0);
+            match measure::plan(usual, self.typed.rate.is_some())? {
                 Some(mut measuring) => {
                     self.drop_unused_disks(&mut measuring);
                     return Ok(measuring);
@@ -236,7 +286,20 @@ impl Experiments {
     /// Records which scenes of a run reached their state, where the definition can show that.
     pub(super) fn learn_aims(&mut self, run: &RunSummary, plan: &Arc<Plan>) {
         self.rare.learn(&run.inside, plan);
+        let patience = |state| {
+            plan.faults
+                .scenarios
+                .as_ref()
+                .and_then(|drawn| drawn.patience.get(&state).copied())
+                .unwrap_or(1)
+        };
         for (scenario, has_reached) in run.scenes() {
+            let first = scenario.first_state();
+            if run.states.contains_key(&first) {
+                self.efforts.reach(first, patience(first));
+            } else if run.is_valid() && !run.unshown.contains_key(&first) {
+                self.efforts.miss(first, patience(first));
+            }
             if !run.unshown.contains_key(&scenario.aim()) {
                 self.plays.learn(scenario, has_reached, plan);
             }
@@ -281,7 +344,11 @@ impl Experiments {
             plan.system.set_nodes(Some(nodes as u64));
         }
         let urgent = self.is_for_failpoints().then_some(State::FailpointFired);
-        let mut due = self.plays.due(plan, urgent, &mut self.decks.stream);
+        let hopeless = self.hopeless_states();
+        let is_hopeless = |scenario: Scenario| hopeless.contains(&scenario.first_state());
+        let mut due = self
+            .plays
+            .due(plan, urgent, is_hopeless, &mut self.decks.stream);
         let met = |option: &str, value: &str| self.plays.have_met(&due, option, value);
         settings::vary_options(plan, &definition, &mut self.decks, met);
         // Unlike scenarios, timed faults cannot do with a few election timeouts.
@@ -307,6 +374,12 @@ impl Experiments {
                 load,
                 election_ms,
                 snapshot_writes: timing.and_then(|it| it.snapshot_writes),
+                lag_writes: timing.and_then(|timing| {
+                    timing.lag_writes(
+                        plan.trailing_writes(),
+                        self.efforts.patience(State::SnapshotInstalled),
+                    )
+                }),
             };
             settings::vary_load(&mut plan.workload, needs, &self.typed, &mut self.decks);
         }
@@ -332,6 +405,14 @@ impl Experiments {
                 if aims.contains(&State::FailpointFired) {
                     scenarios.failpoints = self.inside.due_failpoints(plan.seed);
                 }
+                let firsts = scenarios
+                    .among
+                    .iter()
+                    .map(|scenario| scenario.first_state());
+                scenarios.patience = firsts
+                    .map(|state| (state, self.efforts.patience(state)))
+                    .filter(|(_, factor)| *factor > 1)
+                    .collect();
                 plan.faults.scenarios = Some(scenarios);
             }
             None => {
@@ -374,6 +455,11 @@ impl Experiments {
         // Unconstrained bit flips corrupt a majority, which no system survives.
         if self.plays.scenarios().any(Scenario::is_last) && cards.len() > 1 {
             cards.retain(|kind| !kind.damage_lasts());
+        }
+        // A single node is tested by what it recovers. The larger clusters get the other faults.
+        let has_larger = self.sizes.iter().any(|nodes| *nodes > 1);
+        if plan.system.nodes.len() == 1 && has_larger {
+            cards.retain(|kind| crashes_a_node(*kind));
         }
         if self.is_for_failpoints() {
             cards.retain(|kind| kind.needs_failpoints());
@@ -418,6 +504,17 @@ impl Experiments {
             plan.faults.kinds.retain(|kind, _| !kind.needs_disk());
         }
     }
+}
+
+fn crashes_a_node(kind: Kind) -> bool {
+    [
+        Kind::Kill,
+        Kind::PowerLoss,
+        Kind::CrashPoint,
+        Kind::TornWrite,
+        Kind::Failpoint,
+    ]
+    .contains(&kind)
 }
 
 /// Returns a plan with the settings, kinds and scenarios of another, and without a schedule.

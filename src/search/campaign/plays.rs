@@ -11,6 +11,9 @@ use crate::plan::format::Plan;
 
 /// How many scenarios a run draws from.
 const SCENARIOS_PER_RUN: usize = 5;
+/// A scenario that is unlikely to get anywhere is played this many times less often. A long campaign
+/// thus still corrects that guess.
+const HOPELESS_FACTOR: u64 = 8;
 
 /// The record of each scenario that a campaign may play.
 #[derive(Debug, Default)]
@@ -72,12 +75,21 @@ impl Plays {
 
     /// Returns the scenario that is most behind its share, then the next ones with the same load.
     /// If any is after the state `urgent`, the others wait.
-    pub fn due(&self, plan: &Plan, urgent: Option<State>, stream: &mut Stream) -> Vec<Scenario> {
+    pub fn due(
+        &self,
+        plan: &Plan,
+        urgent: Option<State>,
+        is_hopeless: impl Fn(Scenario) -> bool,
+        stream: &mut Stream,
+    ) -> Vec<Scenario> {
         let mut turns = Vec::new();
         for scenario in plan.fitting_scenarios() {
             if let Some(record) = self.0.get(&scenario) {
-                // A miss counts half. A state that is out of reach so costs at most twice its share.
-                let plays = record.drawn * 1_000 - record.missed.min(record.drawn) * 500;
+                // A miss counts half, so a state that is hard to reach gets up to twice its share.
+                let plays = match is_hopeless(scenario) {
+                    true => (record.drawn * 1_000 + 200) * HOPELESS_FACTOR,
+                    false => record.drawn * 1_000 - record.missed.min(record.drawn) * 500,
+                };
                 let turn = plays + 100 + stream.below(200);
                 turns.push((turn / weight(scenario, plan), scenario));
             }
@@ -90,7 +102,10 @@ impl Plays {
             due.retain(|it| Some(it.aim()) == urgent);
         }
         let load = load_of(&due);
-        due.retain(|it| it.load() == load);
+        let is_their_turn = due.first().is_some_and(|first| is_hopeless(*first));
+        due.retain(|scenario| {
+            scenario.load() == load && (is_their_turn || !is_hopeless(*scenario))
+        });
         due.truncate(SCENARIOS_PER_RUN);
         // A run has room for damage only once, at its end, so every run gets it.
         [due, last].concat()

@@ -382,7 +382,7 @@ impl Campaign {
             let untried = match &cell.experiments {
                 Some(experiments) => {
                     for remark in experiments.remarks() {
-                        summary.remarks.push(summary.about(name, remark));
+                        summary.remarks.push(summary.about(name, &remark));
                     }
                     experiments.untried(is_out_of_time)
                 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use faults::scenario::Load;
+use faults::scenario::{COSTLY_LAG_WRITES, Load};
 use systems::definition::{Definition, Setting};
 use workloads::Workload;
 
@@ -22,6 +22,8 @@ pub(super) struct Needs {
     pub load: Load,
     pub election_ms: u64,
     pub snapshot_writes: Option<u64>,
+    /// How many writes a node must miss to need a snapshot.
+    pub lag_writes: Option<u64>,
 }
 
 /// The values among which the settings of a load vary.
@@ -69,6 +71,18 @@ impl Needs {
                 ..any
             },
             Load::Writes => writes(vec![writing.unwrap_or(most).clamp(least, most)]),
+            Load::Snapshots if self.lag_writes >= Some(COSTLY_LAG_WRITES) => Cards {
+                // Systems batch what many clients write.
+                clients: &[50],
+                keys: &[100],
+                read_percent: &[Some(5)],
+                value_bytes: &[0],
+                ..writes(vec![0])
+            },
+            Load::Snapshots => {
+                let rate = self.lag_writes.map(|count| count * 600 / self.election_ms);
+                writes(vec![rate.unwrap_or(most).clamp(least, most)])
+            }
             Load::Log => Cards {
                 // No long entry would pass the narrow links of `figure-8` in time.
                 value_bytes: &[0, 100],
@@ -112,6 +126,12 @@ pub(super) fn vary_options(
         return;
     }
     let typed = plan.system.options.clone();
+    // A typed heartbeat above all that are listed may not fit the listed election timeouts.
+    let number = |text: &String| text.parse::<u64>().ok();
+    let may_be_slowed = typed.iter().any(|(name, value)| {
+        let listed = definition.vary.options.get(name);
+        listed.is_some_and(|listed| listed.iter().all(|own| number(own) < number(value)))
+    });
     for (name, values) in &definition.vary.options {
         // An option that is not declared is for the usual main group.
         if !definition.options.contains_key(name)
@@ -121,6 +141,7 @@ pub(super) fn vary_options(
         }
         // Scenarios stretch with the election timeout, so a longer one is mostly slower.
         let rivals = match &definition.timing.election_ms {
+            Some(Setting::Option { option, .. }) if option == name && may_be_slowed => continue,
             Some(Setting::Option { option, .. }) if option == name => &[],
             _ => &values[..],
         };
@@ -149,7 +170,7 @@ pub(super) fn space_snapshots(
         let listed = definition.vary.options.get(option).into_iter().flatten();
         let intervals = listed.filter_map(|it| it.parse::<u64>().ok().filter(|it| *it > 0));
         let needed = match load {
-            Load::Writes => intervals.min(),
+            Load::Writes | Load::Snapshots => intervals.min(),
             Load::Log => intervals.max(),
             _ => None,
         };

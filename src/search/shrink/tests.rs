@@ -110,7 +110,15 @@ fn a_lucky_step_is_undone() {
 
 #[test]
 fn an_early_scenario_is_tried_alone() {
-    let original = original(&["--scenarios", "all", "--time", "6s"], 1);
+    let original = original(
+        &[
+            "--scenarios",
+            "failover",
+            "--election-timeout=2s",
+            "--time=60s",
+        ],
+        1,
+    );
     let scenes = original.plan.scenes();
     assert!(scenes.len() > 2);
     let mut fails = |plan: &Plan| Some(ids(plan).contains(&1));

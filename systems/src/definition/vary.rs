@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 
 use faults::Timing;
+use faults::schedule::Event;
+use faults::target::Purpose;
 use serde::{Deserialize, Serialize};
 
 use super::Definition;
@@ -26,6 +28,17 @@ pub struct Times {
     /// The number of writes between snapshots.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot_writes: Option<Setting>,
+}
+
+/// The `[snapshots]` table.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
+pub struct Snapshots {
+    /// How many writes from before its last snapshot a node keeps in its log.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub trailing_writes: Option<Setting>,
 }
 
 /// A number that is fixed, or that an option of the system sets.
@@ -103,6 +116,36 @@ impl Definition {
         }))
     }
 
+    /// Returns whether any field shows that the system takes snapshots.
+    pub fn tells_of_snapshots(&self) -> bool {
+        let events = [
+            Event::SnapshotTaken,
+            Event::SnapshotBegun,
+            Event::SnapshotInstalled,
+        ];
+        self.timing.snapshot_writes.is_some()
+            || self.snapshots.trailing_writes.is_some()
+            || events.into_iter().any(|event| self.shows(event))
+            || self
+                .commands
+                .values()
+                .any(|command| command.does == Some(Purpose::Snapshot))
+    }
+
+    /// Returns `snapshots.trailing_writes` with these options.
+    ///
+    /// # Errors
+    /// Fails if it names an option that is unknown or not a number.
+    pub fn trailing_writes(
+        &self,
+        options: &BTreeMap<String, String>,
+    ) -> Result<Option<u64>, Problem> {
+        let setting = self.snapshots.trailing_writes.as_ref();
+        setting
+            .map(|setting| self.number(setting, options))
+            .transpose()
+    }
+
     fn number(
         &self,
         setting: &Setting,
@@ -116,7 +159,7 @@ impl Definition {
         match options.get(name).or(declared) {
             Some(text) => text.parse().map_err(|_| {
                 Problem::new(format!(
-                    "the option {name} is {text:?}, and [timing] needs a whole number"
+                    "the option {name} is {text:?}, and the definition needs a whole number"
                 ))
             }),
             None => default.ok_or_else(|| self.unknown_option(name)),
@@ -151,9 +194,17 @@ mod tests {
     #[test]
     fn mistakes_are_refused_with_their_field() {
         let (option, nodes) = ("{ option = \"election-timeout\" }", "nodes = [3, 3, 5]");
+        let (fixed, _) = ETCD
+            .split_once("[liveness]")
+            .expect("it comes before [vary]");
         for (right, wrong, expected) in [
             (option, "{ option = \"election-timout\" }", "did you mean"),
             (option, "\"1s\"", "expected a whole number"),
+            (
+                "= 5000",
+                "= { option = 'kept' }",
+                "`snapshots.trailing_writes`",
+            ),
             (nodes, "nodes = [0]", "`vary.nodes`"),
             (nodes, "options.ticks = [\"1\"]", "`vary.options.ticks`"),
             (nodes, "options.election-timeout = []", "at least one value"),
@@ -163,7 +214,7 @@ mod tests {
                 "needs a whole number",
             ),
         ] {
-            let text = ETCD
+            let text = format!("{fixed}[vary]\n{nodes}")
                 .replace(right, wrong)
                 .replace("pass_option", "# pass_option");
             let error = Definition::parse(&text).expect_err(wrong).to_string();

@@ -120,6 +120,10 @@ impl Protocol for EtcdOptions {
         )
     }
 
+    fn asks_any_node(&self) -> bool {
+        true
+    }
+
     /// A node's local state may be stale, but it is always a state that once existed.
     fn promise(&self) -> Option<Consistency> {
         Some(match self.serializable {

@@ -98,6 +98,15 @@ impl<const TRANSPORT: usize> Protocol for Over<TRANSPORT> {
         self.0.transport.fields().contains(&"headers")
     }
 
+    fn asks_any_node(&self) -> bool {
+        let mut choices = self
+            .0
+            .operations
+            .values()
+            .map(|operation| operation.node.unwrap_or(self.0.node));
+        choices.all(|choice| choice == options::NodeChoice::Any)
+    }
+
     fn generic(&self) -> Option<&Table> {
         Some(&self.0)
     }

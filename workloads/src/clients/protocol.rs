@@ -74,6 +74,13 @@ pub trait Protocol: Any + Debug + Send + Sync {
         None
     }
 
+    /// Returns whether any node may be asked for any operation. A replica of a primary may not: its
+    /// answers are stale by design.
+    #[doc(hidden)]
+    fn asks_any_node(&self) -> bool {
+        false
+    }
+
     /// Returns the requests and rules, if the definition describes the client by those.
     #[doc(hidden)]
     fn generic(&self) -> Option<&Table> {

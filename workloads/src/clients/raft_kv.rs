@@ -97,6 +97,10 @@ impl Protocol for RaftKvOptions {
         matches!(workload.data, Some(Register | Kv | Lists | Registers))
     }
 
+    fn asks_any_node(&self) -> bool {
+        true
+    }
+
     fn promise(&self) -> Option<Consistency> {
         None
     }

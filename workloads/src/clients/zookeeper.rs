@@ -91,6 +91,11 @@ impl Protocol for ZookeeperOptions {
         }
     }
 
+    /// A read at a chosen node always syncs first.
+    fn asks_any_node(&self) -> bool {
+        self.sync
+    }
+
     fn promise(&self) -> Option<Consistency> {
         None
     }

@@ -148,3 +148,37 @@ fn an_assumed_election_timeout_counts_only_if_a_failover_shows_it() {
         assert_eq!(judged(":is_assumed true", &steps), expected, "{what}");
     }
 }
+
+#[test]
+fn pre_vote_and_check_quorum_cover_cut_links_but_no_sick_node() {
+    let deaf = fault(1, "partition :n3", ":cut [[:n1 :n3] [:n2 :n3]]");
+    for (faults, expected) in [
+        (deaf.clone(), Invalid),
+        (
+            fault(1, "partition :n3", ":cut [[:n3 :n1] [:n1 :n3]]"),
+            Invalid,
+        ),
+        (
+            fault(1, "partition :n3", &format!("{AWAY} :flap_period_ms 9")),
+            Valid,
+        ),
+        (
+            deaf.clone() + &fault(2, "partition :n1", ":cut [[:n1 :n2]]"),
+            Valid,
+        ),
+        (deaf.clone() + &fault(2, "slow-fsync :n3", ""), Valid),
+        (past("member-change :n2", "", 100) + &deaf, Valid),
+        // It may lead, out of the clients' reach.
+        (
+            fault(1, "partition :n3", ":cut [[:n3 :n1] [:clients :n3]]"),
+            Valid,
+        ),
+    ] {
+        let steps = [&*faults, &outage(12, BOTH, 0)];
+        assert_eq!(
+            judged(":covers_partial_partitions true", &steps),
+            expected,
+            "{faults}"
+        );
+    }
+}

@@ -18,7 +18,11 @@ use crate::notes::watch::{Checkpoint, Outage};
 const ROLE_LAG_MS: u64 = 1_000;
 
 /// Returns the times in which some of these nodes had to serve.
-pub(super) fn windows_of(record: &Record<'_>, nodes: &[String]) -> Vec<Window> {
+pub(super) fn windows_of(
+    record: &Record<'_>,
+    nodes: &[String],
+    covers_partial: bool,
+) -> Vec<Window> {
     let passed = record.notes::<Checkpoint>();
     let passed = passed.filter(|it| it.note.as_ref().is_ok_and(|it| it.problem.is_none()));
     let mut troubles = Troubles {
@@ -35,7 +39,12 @@ pub(super) fn windows_of(record: &Record<'_>, nodes: &[String]) -> Vec<Window> {
         let node = exit.ok().map(|it| it.node).unwrap_or_default();
         troubles.add_restart(&node, at_ms, at_ms);
     }
-    windows(nodes.len(), &troubles.found, &troubles.checkpoints_ms)
+    windows(
+        nodes.len(),
+        &troubles.found,
+        &troubles.checkpoints_ms,
+        covers_partial,
+    )
 }
 
 /// The parameters that limit a fault of the network to some links and ports.

@@ -3,7 +3,7 @@
 //! It promises that only to a majority that hears nothing from the other nodes. A node that is
 //! heard but cannot hear may depose every leader, or stay the leader without a majority. PreVote and
 //! CheckQuorum mend that (Howard and Abraham, "Raft does not Guarantee Liveness in the face of
-//! Network Faults"), but a correct system need not have them.
+//! Network Faults"), but a correct system need not have them. Its definition may say that it does.
 
 use std::ops::Range;
 
@@ -36,11 +36,18 @@ pub(super) enum Effect {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Window {
     pub nodes: Vec<usize>,
+    /// Whether they hear other nodes, and so need PreVote and CheckQuorum.
+    pub is_partial: bool,
     pub time_ms: Range<u64>,
 }
 
 /// Returns the windows in their order. At each of `checkpoints_ms`, all nodes were in contact.
-pub(super) fn windows(count: usize, troubles: &[Trouble], checkpoints_ms: &[u64]) -> Vec<Window> {
+pub(super) fn windows(
+    count: usize,
+    troubles: &[Trouble],
+    checkpoints_ms: &[u64],
+    covers_partial: bool,
+) -> Vec<Window> {
     let back_offs = back_offs(count, troubles, checkpoints_ms);
     let all = troubles.iter().chain(&back_offs);
     let edges = all
@@ -56,12 +63,20 @@ pub(super) fn windows(count: usize, troubles: &[Trouble], checkpoints_ms: &[u64]
             links.count(trouble, change);
         }
         let to_ms = edges.peek().map_or(u64::MAX, |(at_ms, ..)| *at_ms);
-        match (links.majority(), windows.last_mut()) {
-            (Some(nodes), Some(last)) if (&last.nodes, last.time_ms.end) == (&nodes, from_ms) => {
+        let undisturbed = links.majority();
+        let is_partial = undisturbed.is_none();
+        let majority =
+            undisturbed.or_else(|| covers_partial.then(|| links.connected_majority())?);
+        match (majority, windows.last_mut()) {
+            (Some(nodes), Some(last))
+                if (&last.nodes, last.is_partial, last.time_ms.end)
+                    == (&nodes, is_partial, from_ms) =>
+            {
                 last.time_ms.end = to_ms;
             }
             (Some(nodes), _) => windows.push(Window {
                 nodes,
+                is_partial,
                 time_ms: from_ms..to_ms,
             }),
             (None, _) => {}
@@ -134,12 +149,43 @@ impl Links {
         }
     }
 
+    fn is_clear(&self, from: usize, to: usize) -> bool {
+        self.cuts[from][to] + self.noises[from][to] == 0
+    }
+
+    /// Returns a majority with clear links among its nodes, whatever else it hears. Any node that it
+    /// hears could lead, so that node must reach the clients, and each of its links must be clear or cut.
+    /// The search is greedy. Among many nodes it may miss one, which is then not judged.
+    fn connected_majority(&self) -> Option<Vec<usize>> {
+        let clients = self.cuts.len() - 1;
+        let are_linked = |one, other| self.is_clear(one, other) && self.is_clear(other, one);
+        let is_steady = |from: usize, to: usize| self.cuts[from][to] > 0 || self.is_clear(from, to);
+        let could_serve = |node| {
+            are_linked(node, clients)
+                && (0..clients).all(|peer| is_steady(node, peer) && is_steady(peer, node))
+        };
+        let grown_from = |first: usize| {
+            let mut nodes = Vec::new();
+            for next in (first..clients).chain(0..first) {
+                if nodes.iter().all(|node| are_linked(*node, next)) {
+                    nodes.push(next);
+                }
+            }
+            nodes.sort_unstable();
+            nodes
+        };
+        (0..clients).map(grown_from).find(|nodes| {
+            let mut heard =
+                (0..clients).filter(|from| nodes.iter().any(|to| self.cuts[*from][*to] == 0));
+            self.changes_of_members == 0 && nodes.len() > clients / 2 && heard.all(could_serve)
+        })
+    }
+
     /// Returns the majority that hears only itself, and whose links to itself and the clients are
     /// clear. Two majorities share a node, so there is at most one.
     fn majority(&self) -> Option<Vec<usize>> {
         let clients = self.cuts.len() - 1;
         let heard_by = |to| Vec::from_iter((0..clients).filter(|from| self.cuts[*from][to] == 0));
-        let is_clear = |from: usize, to: usize| self.cuts[from][to] + self.noises[from][to] == 0;
         let least = match self.changes_of_members {
             0 => clients / 2 + 1,
             _ => clients,
@@ -148,8 +194,8 @@ impl Links {
             let is_sound = |&node: &usize| {
                 let mut senders = nodes.iter().chain([&clients]);
                 heard_by(node) == *nodes
-                    && is_clear(node, clients)
-                    && senders.all(|from| is_clear(*from, node))
+                    && self.is_clear(node, clients)
+                    && senders.all(|from| self.is_clear(*from, node))
             };
             nodes.len() >= least && nodes.iter().all(is_sound)
         })
@@ -190,7 +236,7 @@ mod tests {
             let expected = Vec::from_iter((0..1 << count).map(set).filter(is_promised));
             let troubled = |link: &Link| Some(trouble(&[*link], 0..u64::MAX, state(*link)?));
             let troubles = Vec::from_iter(varied.iter().filter_map(troubled));
-            let found = windows(count, &troubles, &[]).into_iter();
+            let found = windows(count, &troubles, &[], false).into_iter();
             let found = Vec::from_iter(found.map(|it| it.nodes));
             assert_eq!(found, expected, "{troubles:?}");
             promised += expected.len();
@@ -212,7 +258,7 @@ mod tests {
         let starts = |breaks: &[(u64, u64)], checkpoints: &[u64]| {
             let broken = |(from, to): &(u64, u64)| trouble(&[(0, 1)], *from..*to, Effect::Break);
             let troubles = Vec::from_iter(breaks.iter().map(broken));
-            let windows = windows(3, &troubles, checkpoints);
+            let windows = windows(3, &troubles, checkpoints, false);
             Vec::from_iter(windows.iter().map(|it| it.time_ms.start))
         };
         assert_eq!(starts(&[(10, 14)], &[]), [0, 18]);
@@ -233,7 +279,7 @@ mod tests {
             trouble(&away, 15..30, Effect::Cut),
         ];
         let found = |troubles: &[Trouble]| {
-            let windows = windows(3, troubles, &[]).into_iter();
+            let windows = windows(3, troubles, &[], false).into_iter();
             Vec::from_iter(windows.map(|it| (it.nodes.len(), it.time_ms)))
         };
         let last = (3, 30..u64::MAX);

@@ -127,6 +127,10 @@ const HISTORIES: &[(State, &str)] = &[
         State::NodeReplaced,
         "+1 replace n1 | :effective true => +1 replace n1; -1 replace",
     ),
+    (
+        State::SoleHolderRestarted,
+        "+1 pause n3; n1 write 1; +2 kill n2 => +2 pause n2; +3 pause n1; -2 kill; -1 pause; n2 write 2 => n2 read nil",
+    ),
     (State::TransferAsked, "+7 command n2 => +8 command n2"),
     (
         State::CommandRan,

@@ -3,6 +3,7 @@
 //!
 //! It asks what the ending asks. On a problem it only ends the run, and the ending judges it.
 
+use std::collections::HashSet;
 use std::time::{Duration, Instant};
 
 use basics::{Error, Result};
@@ -19,6 +20,8 @@ use crate::units::ms;
 const POLL: Duration = Duration::from_millis(2);
 /// How long the next scenario waits for the clients to be at work again.
 const RESUME_LIMIT_MS: u64 = 1_000;
+/// How many retired keys a checkpoint reads, the newest first.
+const REREADS_MAX: usize = 200;
 
 impl Run<'_> {
     /// Examines the cluster, and ends the faults if it is not whole.
@@ -65,6 +68,7 @@ impl Run<'_> {
         if unready?.iter().any(Option::is_some) {
             return Ok(Some(Problem::Nodes));
         }
+        self.read_retired_keys();
         // Tests cannot be held, so the replicas would never stand still.
         if probes.is_empty() || self.plan.tests.is_some() {
             return Ok(None);
@@ -87,6 +91,32 @@ impl Run<'_> {
             decides: true,
         });
         Ok(Some(Problem::Replicas))
+    }
+
+    /// Nothing else reads them before the end of the run, so a loss would show long after its cause.
+    fn read_retired_keys(&self) {
+        let (load, rereads) = (&self.clients.load, &self.clients.rereads);
+        if !self.plan.has_independent_operations() || !load.workload.has_pure_reads() {
+            return;
+        }
+        let current: HashSet<_> = (0..load.keys.slots())
+            .map(|slot| load.keys.look(slot))
+            .collect();
+        let mut reads = load.workload.final_reads(&load.keys);
+        reads.retain(|read| read.key.as_ref().is_some_and(|key| !current.contains(key)));
+        *rereads.lock() = reads.into_iter().take(REREADS_MAX).rev().collect();
+        self.wait_briefly_until(RESUME_LIMIT_MS, || rereads.lock().is_empty());
+        // The final reads take those that are left.
+        rereads.lock().clear();
+    }
+
+    /// Waits for something that takes the clients about one operation.
+    pub(super) fn wait_briefly_until(&self, limit_ms: u64, is_done: impl Fn() -> bool) {
+        let limit_ms = limit_ms.min(self.plan.workload.timeout_ms);
+        let begun = Instant::now();
+        while !is_done() && ms(begun.elapsed()) < limit_ms && !self.is_over() {
+            std::thread::sleep(POLL);
+        }
     }
 
     /// Waits until one more update has succeeded, and returns how long that took.

@@ -12,6 +12,7 @@ use histories::{Fault, FaultPhase};
 use super::{Group, Run};
 use crate::notes::files::FileOperations;
 use crate::notice::Notice;
+use crate::run::clients::sides::Sides;
 use crate::run::monitors::disks;
 use crate::run::monitors::replicas::Probes;
 use crate::run::nemesis::{self, Nemesis};
@@ -68,11 +69,15 @@ impl Run<'_> {
                 self.logs.follower.update(sightings);
             },
             checkpoint: &|is_healed| self.pass_checkpoint(is_healed, probes),
-            record: &|fault| self.record(&fault),
+            record: &|fault| {
+                self.record(&fault);
+                self.steer_clients(&fault);
+            },
         };
         // No fault can hit what the nodes did to set up their cluster.
         disks::take_census(nemesis.target);
         let never_begun = nemesis::follow(&nemesis, injector);
+        *self.clients.sides.lock() = None;
         if let Some(census) = disks::take_census(nemesis.target) {
             self.note(FileOperations(census));
         }
@@ -85,6 +90,54 @@ impl Run<'_> {
         } else {
             never_begun.iter().for_each(|fault| self.record(fault));
         }
+    }
+
+    /// Follows a partition's `targets_get`. The clients stand still until the links are cut, so that
+    /// no other operation is pending at its targets then.
+    fn steer_clients(&self, fault: &Fault) {
+        let planned = self
+            .plan
+            .schedule
+            .faults
+            .iter()
+            .find(|planned| planned.id == fault.id);
+        let Some((targets_get, for_ms)) =
+            planned.and_then(|planned| Some((planned.targets_get?, planned.for_ms)))
+        else {
+            return;
+        };
+        match fault.phase {
+            FaultPhase::Begin => {
+                self.clients.hold(true);
+                // The fault's own time is running already.
+                self.wait_briefly_until(for_ms / 4, || {
+                    self.clients.in_flight.load(Ordering::Relaxed) == 0
+                });
+                return;
+            }
+            FaultPhase::Inject => {
+                let (targets, others) = self
+                    .plan
+                    .system
+                    .nodes
+                    .iter()
+                    .cloned()
+                    .partition(|node| fault.targets.contains(node));
+                *self.clients.sides.lock() = Some(Sides {
+                    fault: fault.id,
+                    targets,
+                    targets_get,
+                    others,
+                });
+            }
+            _ => drop(
+                self.clients
+                    .sides
+                    .lock()
+                    .take_if(|sides| sides.fault == fault.id),
+            ),
+        }
+        self.clients.hold(false);
     }
 
     /// Returns what the faults of a group can wait for.

@@ -85,6 +85,7 @@ impl Run<'_> {
         Some(Liveness {
             limit_ms: typed.or(default).filter(|it| *it > 0)?,
             is_assumed: typed.is_none() && self.plan.election_ms().is_none(),
+            covers_partial_partitions: self.plan.survives_partial_partitions(),
         })
     }
 

@@ -81,7 +81,7 @@ fn a_run_has_the_load_that_its_scenarios_need() {
         let (load, interval) = (&plan.workload, &plan.system.options["snapshot-entries"]);
         match Vec::from_iter(loads)[..] {
             [] | [Load::Any] => {}
-            [Load::Writes] => assert!(load.rate_per_s >= 150 && interval == "20"),
+            [Load::Writes | Load::Snapshots] => assert!(load.rate_per_s >= 150 && interval == "20"),
             [Load::Log] => assert!(load.rate_per_s >= 150 && interval == "100000"),
             [Load::Reads] => assert!(load.clients >= 20 && load.keys <= 4),
             [Load::Dense] => assert_eq!((load.clients, load.rate_per_s), (50, 0)),
@@ -294,4 +294,80 @@ fn a_scenario_waits_long_for_a_majority_only_if_liveness_is_judged() {
         plan.schedule.faults.iter().map(|it| it.for_ms).max()
     };
     assert!(longest_ms("--liveness-limit none") < longest_ms(""));
+}
+
+#[test]
+fn a_missed_state_gets_more_writes_until_it_is_reached_or_given_up() {
+    for enough in [1, 2, 4, 8] {
+        let mut experiments =
+            experiments("--scenarios cut-snapshot,failover --nodes 3").expect("options");
+        let mut tried = Vec::new();
+        for seed in 0..40 {
+            let plan = Arc::new(experiments.next(seed, u64::MAX).expect("a plan"));
+            let drawn = plan.faults.scenarios.as_ref().expect("scenarios");
+            let scenario = drawn.scenes[0].scenario;
+            let patience = *drawn.patience.values().next().unwrap_or(&1);
+            tried.extend((scenario == Scenario::CutSnapshot).then_some(patience));
+            let has_reached = scenario == Scenario::Failover || patience >= enough;
+            let run = RunSummary {
+                verdict: checkers::Verdict::Valid,
+                scenarios: vec![scenario],
+                reached: vec![has_reached],
+                states: has_reached
+                    .then_some((scenario.first_state(), 1))
+                    .into_iter()
+                    .collect(),
+                ..RunSummary::default()
+            };
+            experiments.learn_aims(&run, &plan);
+        }
+        let remarks = experiments.remarks().concat();
+        if enough <= PATIENCE_MAX {
+            assert!(
+                tried.len() > 12 && tried.ends_with(&[enough]) && remarks.is_empty(),
+                "{tried:?}"
+            );
+        } else {
+            assert_eq!(tried, [1, 1, 2, 2, 4, 4, 4, 4]);
+            assert!(
+                remarks.starts_with("given up: cut-snapshot; no run reached snapshot-installed")
+            );
+        }
+    }
+}
+
+#[test]
+fn a_system_that_tells_of_no_snapshots_does_not_begin_with_them() {
+    let options = concat!(
+        "--election-timeout 300ms --system ",
+        env!("CARGO_MANIFEST_DIR"),
+        "/examples/etcd.toml"
+    );
+    let has_snapshots = |plan: &Plan| {
+        plan.scenes()
+            .iter()
+            .any(|scene| scene.scenario.load() == Load::Snapshots)
+    };
+    let first = plans(options, 100).iter().position(has_snapshots);
+    assert!(first > Some(10), "{first:?}");
+    assert!(
+        experiments(options)
+            .expect("options")
+            .remarks()
+            .concat()
+            .contains("rarely played: cut-snapshot")
+    );
+}
+
+#[test]
+fn a_single_node_of_etcd_only_crashes_and_a_typed_heartbeat_keeps_its_timeout() {
+    let mut single = plans("--system etcd", 18);
+    single.retain(|plan| plan.system.nodes.len() == 1);
+    assert!(single.len() == 3 && single.iter().flat_map(kinds).all(crashes_a_node));
+    for plan in plans(
+        "--system etcd --faults partition --system-option heartbeat-interval=200",
+        12,
+    ) {
+        assert!(plan.system.nodes.len() > 1 && plan.election_ms() == Some(1_000));
+    }
 }

@@ -1,0 +1,78 @@
+//! What a system promises about progress, beyond plain Raft.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::Definition;
+use crate::parse::{Invalid, Problem};
+
+/// The `[liveness]` table.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
+pub struct Liveness {
+    /// Whether the nodes use both. A connected majority must then also serve under a partial partition.
+    pub pre_vote_and_check_quorum: bool,
+    /// The values that options must have for that, such as `{ pre-vote = "on" }`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub when: BTreeMap<String, String>,
+}
+
+impl Definition {
+    /// Returns whether the system must serve under partial partitions, with these options.
+    pub fn survives_partial_partitions(&self, options: &BTreeMap<String, String>) -> bool {
+        let holds = |(name, wanted): (&String, _)| {
+            self.option_value(name, options).or(options.get(name)) == Some(wanted)
+        };
+        self.liveness.pre_vote_and_check_quorum && self.liveness.when.iter().all(holds)
+    }
+
+    /// A typo in `when` would switch the promise off without a word.
+    pub(crate) fn validate_liveness(&self) -> Result<(), Invalid> {
+        for (name, value) in &self.liveness.when {
+            let declared = self
+                .options
+                .get(name)
+                .into_iter()
+                .flat_map(|option| option.values.keys().chain([&option.default]));
+            let known =
+                Vec::from_iter(declared.chain(self.vary.options.get(name).into_iter().flatten()));
+            let problem = match known[..] {
+                [] => self.unknown_option(name),
+                _ if known.contains(&value) => continue,
+                _ => Problem::new(format!(
+                    "{value:?} is not the default of {name}, nor one of its `values`, nor listed in [vary.options]"
+                )),
+            };
+            let field = format!("liveness.when.{name}");
+            return Err(Invalid { field, problem });
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ETCD: &str = include_str!("../../etcd.toml");
+
+    #[test]
+    fn the_promise_follows_its_options_and_a_typo_is_refused() {
+        let etcd = Definition::parse(ETCD).expect("a definition");
+        for value in [None, Some("false"), Some("true")] {
+            let options = BTreeMap::from_iter(value.map(|value| ("pre-vote".into(), value.into())));
+            assert_eq!(
+                etcd.survives_partial_partitions(&options),
+                value == Some("true")
+            );
+        }
+        for wrong in ["{ prevote = \"true\" }", "{ pre-vote = \"on\" }"] {
+            let error = Definition::parse(&ETCD.replace("{ pre-vote = \"true\" }", wrong))
+                .expect_err(wrong);
+            assert!(error.to_string().contains("`liveness.when.pre"), "{error}");
+        }
+    }
+}

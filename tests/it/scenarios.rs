@@ -1,0 +1,143 @@
+//! What scenarios rest on: the operations of each side, reads between them, and promised progress.
+
+use std::fs;
+use std::path::Path;
+
+use histories::{History, Outcome};
+
+use crate::support::{Output, cluster_lock, has_namespaces, only_run, run_in, store, text};
+
+fn run(store: &Path, options: &str, schedule: &str) -> Output {
+    let file = store.join("schedule.toml");
+    let mut args = Vec::from_iter(options.split(' '));
+    if !schedule.is_empty() {
+        fs::write(&file, format!("[[schedule]]\n{schedule}")).unwrap();
+        args.extend(["--schedule", text(&file)]);
+    }
+    run_in(store, &args)
+}
+
+fn history(store: &Path) -> History {
+    histories::read_file(&only_run(store).join("history.jsonl"), None).unwrap()
+}
+
+#[test]
+fn an_isolated_leader_gets_only_reads_and_has_no_update_pending() {
+    if !has_namespaces() {
+        return;
+    }
+    let (_lock, store) = (cluster_lock(), store());
+    let schedule = "after = '20 ok writes'\nfault = 'partition'\nshape = 'leader-alone'\ntargets_get = 'reads'\nfor = '4s'";
+    run(
+        store.path(),
+        "--nodes 3 --time 6s --rate 100 --clients 10",
+        schedule,
+    )
+    .expect(0);
+    let history = history(store.path());
+    let fault = &history.faults()[0];
+    let (from_ns, to_ns) = (fault.inject.unwrap().time_ns, fault.heal.unwrap().time_ns);
+    let (mut reads_at_target, mut updates_elsewhere) = (0, 0);
+    for operation in history.operations().iter() {
+        if operation.invoked.time_ns > to_ns
+            || operation.ended.is_some_and(|end| end.time_ns < from_ns)
+        {
+            continue;
+        }
+        let is_at_target = operation
+            .path
+            .iter()
+            .chain(&operation.node)
+            .any(|node| fault.targets.contains(node));
+        if &*operation.f == "read" {
+            reads_at_target += u64::from(is_at_target);
+        } else {
+            assert!(!is_at_target, "{operation:?}");
+            updates_elsewhere += u64::from(operation.outcome == Outcome::Ok);
+        }
+    }
+    assert!(reads_at_target > 0 && updates_elsewhere > 0);
+}
+
+#[test]
+fn operations_that_cannot_be_steered_are_refused() {
+    for (options, fault, expected) in [
+        ("--nodes 3", "'kill'", "two separate sides"),
+        (
+            "--nodes 3",
+            "'partition'\nshape = 'bridge'",
+            "two separate sides",
+        ),
+        ("--system redis", "'partition'", "cannot choose the node"),
+        (
+            "--system etcd --workload watch",
+            "'partition'",
+            "cannot choose the node",
+        ),
+    ] {
+        let schedule = format!("at = '1s'\nfor = '1s'\ntargets_get = 'reads'\nfault = {fault}");
+        run(store().path(), options, &schedule)
+            .expect(2)
+            .says(&["schedule[0].targets_get", expected]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn sole_holders_keep_their_writes_and_retired_keys_are_read_between_scenarios() {
+    if !has_namespaces() {
+        return;
+    }
+    let (_lock, store) = (cluster_lock(), store());
+    let options = "--nodes 3 --scenarios sole-holder --faults kill,partition --time 5s --rate 50 --keys 2 --ops-per-key 8 --seed 1";
+    let output = run(store.path(), options, "")
+        .expect(0)
+        .says(&["scenarios reached their state"]);
+    let history = history(store.path());
+    let faults = history.faults();
+    let is_none_reached = output
+        .stdout
+        .lines()
+        .any(|line| line.trim().starts_with("0 of "));
+    assert!(!is_none_reached, "{output}");
+    let last_fault_ns = faults.last().unwrap().inject.unwrap().time_ns;
+    let operations = history.operations();
+    let of_first_key = operations.iter().filter(|operation| {
+        operation.key == Some("k0-0".into()) && operation.invoked.time_ns < last_fault_ns
+    });
+    assert!(of_first_key.count() > 8);
+}
+
+/// In real time, a stall of the machine would start an election, and so end the outage.
+#[test]
+#[cfg(target_arch = "x86_64")]
+#[ignore = "slow"]
+fn a_promise_of_check_quorum_is_held_against_a_leader_that_hears_nothing() {
+    if !has_namespaces() {
+        return;
+    }
+    let _lock = cluster_lock();
+    let schedule = "after = '20 ok writes'\nfault = 'partition'\nshape = 'leader-alone'\ndirection = 'in'\nfor = '11s'";
+    // This bug also switches check-quorum off.
+    for (bug, code) in [(" --bug stale-read", 1), ("", 0)] {
+        let store = store();
+        let file = store.path().join("promising.toml");
+        let promise = "\n[liveness]\npre_vote_and_check_quorum = true\n";
+        fs::write(
+            &file,
+            [include_str!("../../systems/raft-kv.toml"), promise].concat(),
+        )
+        .unwrap();
+        let options = format!(
+            "--system {} --nodes 3 --deterministic --seed 1 --time 13s --rate 30 --timeout 500ms --liveness-limit 6s --system-option transport=udp{bug}",
+            text(&file)
+        );
+        let output = run(store.path(), &options, schedule).expect(code);
+        if code == 1 {
+            output.says(&[
+                "connected under a partial partition",
+                "promises pre-vote and check-quorum",
+            ]);
+        }
+    }
+}
