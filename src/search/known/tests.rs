@@ -23,6 +23,9 @@ fn every_behaviour_has_a_valid_plan_and_known_checks() {
         let plan = plan::of_options(&typed, schedule, None, 1);
         let plan = plan.unwrap_or_else(|why| panic!("{name}: {why}"));
         assert_eq!(plan.system.name, known.system, "{name}");
+        let mut kinds = plan.schedule.faults.iter().map(|fault| fault.action.kind());
+        let needs_disks = kinds.any(faults::kinds::Kind::needs_disk);
+        assert!(plan.disk_faults || !needs_disks, "{name}");
         assert!(!known.install().is_empty() && known.runs > 0, "{name}");
         let is_packed = Package::of(&known.options).is_some();
         assert_eq!(is_packed, known.options.contains("/.cache/"), "{name}");
