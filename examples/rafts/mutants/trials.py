@@ -71,7 +71,8 @@ class Trial:
         for seed in range(self.seed, self.seed + TRIES):
             verdict = run(self.server, seed)
             if verdict["verdict"] == "invalid":
-                return confirm(Path(verdict["folder"]), time.time() - began, partial(run, self.original, seed))
+                folder = Path(verdict["run"]["folder"])
+                return confirm(folder, time.time() - began, partial(run, self.original, seed))
         return Result(Outcome.MISSED, round(time.time() - began), reason=verdict["reason"] or "")
 
     def campaign(self, options: list[str]) -> Result:
