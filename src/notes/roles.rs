@@ -254,6 +254,8 @@ impl Roles {
             leading.retain(|other| other.node != role.node);
             if role.leads {
                 leading.push(role);
+                // A node that repeats its claim begins no new period.
+                leading.sort_by_key(|role| (role.term, &role.node));
             }
             let nodes: Vec<String> = leading.iter().map(|role| role.to_string()).collect();
             let continues = is_open && rivals.last().is_some_and(|last| last.nodes == nodes);

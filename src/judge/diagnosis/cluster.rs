@@ -134,7 +134,7 @@ pub(super) fn nodes_down(scene: &Scene<'_>) -> Vec<Finding> {
     let down = nodes.problems.iter().filter(|(node, _)| !is_damaged(node));
     Vec::from_iter(down.filter_map(|(node, why)| {
         let text = format!(
-            "every fault is healed, and {node} does not serve: {}",
+            "{node} still does not serve, though no fault is left: {}",
             why.as_ref()?
         );
         let mut finding =

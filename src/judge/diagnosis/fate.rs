@@ -173,7 +173,17 @@ impl<'a> Miss<'a> {
             && (self.shows(self.culprit, self.missed)
                 || is_read(self.missed) && seen(self.missed) == seen(self.culprit));
         let is_old_read = is_read(self.culprit) && is_older && !agree;
-        let mut finding = if is_old_read && !may_be_of_key {
+        let mut finding = if let Some(difference) = self.final_difference() {
+            let mut evidence = self.told(SymptomKind::Inconsistent, None).evidence;
+            let from_ns = self.scene.healthy_ns(end_ns(self.culprit));
+            evidence.extend(difference.evidence.clone());
+            Finding {
+                evidence,
+                from_ns,
+                focus_ns: end_ns(self.culprit),
+                ..difference
+            }
+        } else if is_old_read && !may_be_of_key {
             self.finding()
         } else if self.has_diverged() {
             self.told(SymptomKind::ReplicasDiffer, None)

@@ -2,6 +2,7 @@
 
 use checkers::Verdict;
 use checkers::results::{Anomaly, Check, Concern, Report};
+use faults::evidence::DiskHits;
 use faults::kinds::Kind;
 use histories::{Event, FaultSpan, History, Operation};
 
@@ -36,12 +37,7 @@ pub(crate) struct Scene<'a> {
 
 impl<'a> Scene<'a> {
     pub fn new(history: &'a History, report: &'a Report) -> Self {
-        let mut faults = history.faults();
-        // A power loss that took no data has still killed its nodes.
-        faults.retain(|fault| {
-            fault.inject.is_some()
-                && (fault.effective != Some(false) || is(fault, |kind| kind == Kind::PowerLoss))
-        });
+        let faults = history.faults().into_iter().filter_map(as_felt).collect();
         let nemesis: Vec<Event> = history.events.nemesis().collect();
         let mut scene = Scene {
             history,
@@ -196,6 +192,25 @@ impl<'a> Scene<'a> {
         let run = self.history.header.run.as_ref();
         run.map_or(&[], |run| &run.nodes)
     }
+}
+
+/// Returns a fault with only the nodes that it may have affected, if there are any.
+fn as_felt(mut fault: FaultSpan) -> Option<FaultSpan> {
+    if is(&fault, |kind| {
+        matches!(kind, Kind::CrashPoint | Kind::IoError)
+    }) {
+        let evidence = &fault.heal_evidence;
+        fault
+            .targets
+            .retain(|node| DiskHits::on(node, evidence).is_none_or(|found| found.hits > 0));
+    }
+    // A request that failed may have done a part of its work, or take effect later. A power loss
+    // that took no data has still killed its nodes.
+    let may_have_acted = fault.effective != Some(false)
+        || is(&fault, |kind| {
+            matches!(kind, Kind::Command | Kind::MemberChange | Kind::PowerLoss)
+        });
+    (may_have_acted && fault.inject.is_some()).then_some(fault)
 }
 
 /// Returns the operations of an anomaly, in order of completion.

@@ -1,18 +1,19 @@
 //! The story of a violation: its evidence, and what happened to its nodes meanwhile.
 
-use std::collections::BTreeSet;
+mod fault;
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use faults::aim::Shape;
-use faults::evidence::{DiskHits, Parameters};
-use faults::kinds::{Family, Kind, Moment};
+use faults::evidence::Parameters;
+use faults::kinds::{Family, Kind};
 use faults::schedule::Event;
 use histories::{FaultSpan, Operation, Outcome};
 use serde::{Deserialize, Serialize};
 
 use super::finding::Finding;
-use super::scene::{ROLE_LAG_NS, Scene, begin_ns, end_ns, is};
+use super::scene::{ROLE_LAG_NS, Scene, end_ns, is};
 use crate::judge::checks::raft;
-use crate::judge::losses;
 use crate::judge::values::{is_read, is_refused};
 use crate::judge::words::describe_operation;
 use crate::notes::Note;
@@ -20,6 +21,7 @@ use crate::notes::incidents::NodeExit;
 use crate::symptom::{Invariant, Responder, SymptomKind};
 use crate::terminal::shortened;
 use crate::units::{precise_seconds, seconds};
+use fault::of_fault;
 
 const LINES_MAX: usize = 10;
 const QUOTED_COLUMNS_MAX: usize = 48;
@@ -100,9 +102,11 @@ pub(super) fn faults<'a>(scene: &'a Scene<'_>, finding: &Finding) -> Vec<&'a Fau
             });
         fault.targets.iter().any(|node| finding.concerns(node))
             || divides_all
+            // Every node takes part in a change of members.
+            || is(fault, Kind::needs_membership)
             || is_loss
                 && is(fault, |kind| {
-                    kind.cuts_power() || kind.loses_synced_data() || kind.needs_membership()
+                    kind.cuts_power() || kind.loses_synced_data()
                 })
     };
     scene
@@ -158,74 +162,6 @@ pub(super) fn of_operation(scene: &Scene<'_>, operation: &Operation) -> Line {
         Outcome::Ok => (end_ns(operation), format!("{node} acknowledges {call}")),
     };
     Line { at_ns, text }
-}
-
-fn of_fault(scene: &Scene<'_>, fault: &FaultSpan, finding: &Finding) -> Line {
-    let targets = match fault.targets.len() {
-        count if count > 1 && count == scene.nodes().len() => "all nodes".to_owned(),
-        _ => fault.targets.join(", "),
-    };
-    let parameter = |name| {
-        fault
-            .parameters
-            .get(name)
-            .and_then(histories::Value::as_text)
-    };
-    let what = match (Parameters::of(&fault.parameters).shape, parameter("name")) {
-        (Some(_), _) if parameter("peers") == Some("clients") => {
-            format!("partition of {targets} from the clients")
-        }
-        (Some(Shape::Star), _) => format!("partition in which the others reach only {targets}"),
-        (Some(shape @ (Shape::Bridge | Shape::MajoritiesRing)), _) => {
-            format!("partition ({shape})")
-        }
-        _ if is(fault, |kind| kind == Kind::CrashPoint) => format!("a crash is armed on {targets}"),
-        (_, Some(name)) => format!("{} `{name}` on {targets}", fault.kind),
-        (None, _)
-            if is(fault, |kind| {
-                kind.family() == Family::Network && kind != Kind::Partition
-            }) =>
-        {
-            format!("network {} on {targets}", fault.kind)
-        }
-        _ => format!("{} of {targets}", fault.kind),
-    };
-    let mut text = format!("fault {}: {what}", fault.id);
-    text.extend(
-        parameter("direction")
-            .filter(|direction| *direction != "both")
-            .map(|direction| format!(" ({direction}bound)")),
-    );
-    let mut nodes = Vec::from_iter(&fault.targets);
-    nodes.sort_by_key(|node| !finding.concerns(node));
-    if is(fault, Kind::ends_nodes)
-        && let Some(access) = nodes
-            .iter()
-            .find_map(|node| DiskHits::on(node, &fault.heal_evidence)?.at)
-    {
-        let moment = fault
-            .parameters
-            .get("moment")
-            .and_then(histories::from_value::<Moment>);
-        text += &format!(" {} `{access}`", moment.map_or("at", Moment::name));
-    }
-    if let Some(heal) = fault.heal.filter(|heal| heal.time_ns <= finding.at_ns) {
-        let ending = if is(fault, Kind::ends_nodes) {
-            "restarted by"
-        } else {
-            "until"
-        };
-        text += &format!(", {ending} {}", seconds(heal.time_ns));
-    }
-    text.extend(
-        nodes
-            .iter()
-            .find_map(|node| Some(format!("; {node} loses {}", losses::of_node(fault, node)?))),
-    );
-    Line {
-        at_ns: begin_ns(fault),
-        text,
-    }
 }
 
 /// Every election touches every node. That of a deposed leader's successor may precede the write.
@@ -292,29 +228,39 @@ fn elections(scene: &Scene<'_>, finding: &Finding) -> Vec<Line> {
 /// Returns each node's last snapshot event of each kind. Nodes take snapshots all the time, so
 /// that counts only before a restart, which loads it.
 fn snapshots(scene: &Scene<'_>, finding: &Finding) -> Vec<Line> {
-    let mut told = BTreeSet::new();
-    let steps = scene
-        .steps
-        .iter()
-        .rev()
-        .filter(|step| (finding.from_ns..=finding.at_ns).contains(&step.at_ns));
-    Vec::from_iter(steps.filter_map(|step| {
+    let mut times_ns: BTreeMap<_, Vec<u64>> = BTreeMap::new();
+    let is_in_time = |at_ns| (finding.from_ns..=finding.at_ns).contains(&at_ns);
+    for step in scene.steps.iter().filter(|step| is_in_time(step.at_ns)) {
         let node = &step.logged.node;
         let what = match step.logged.event {
             // The sender may be the one that logs it.
             Event::SnapshotBegun if finding.symptom.kind == SymptomKind::StuckReplica => {
                 "logs the start of a snapshot transfer"
             }
-            _ if !finding.nodes.contains(node) => return None,
+            _ if !finding.nodes.contains(node) => continue,
+            Event::SnapshotBegun if scene.was_restarted(node, step.at_ns, finding.at_ns) => {
+                "logs the start of a snapshot transfer"
+            }
             Event::SnapshotInstalled => "installs a snapshot",
             Event::SnapshotTaken if scene.was_restarted(node, step.at_ns, finding.at_ns) => {
                 "takes a snapshot"
             }
-            _ => return None,
+            _ => continue,
         };
-        told.insert((node, what)).then(|| Line {
-            at_ns: step.at_ns,
-            text: format!("{node} {what}"),
+        times_ns.entry((node, what)).or_default().push(step.at_ns);
+    }
+    Vec::from_iter(times_ns.into_iter().filter_map(|((node, what), times_ns)| {
+        let text = match times_ns[..] {
+            [first_ns, _, ..] => format!(
+                "{node} {what}, the last of {} since {}",
+                times_ns.len(),
+                seconds(first_ns)
+            ),
+            _ => format!("{node} {what}"),
+        };
+        Some(Line {
+            at_ns: *times_ns.last()?,
+            text,
         })
     }))
 }

@@ -502,3 +502,41 @@ fn the_headline_does_not_call_a_lost_write_a_stale_read() {
         "{reason}"
     );
 }
+
+#[test]
+fn the_story_says_what_each_event_did() {
+    for (events, expected) in [
+        (
+            r#"n2 crash-point :parameters {:crash :kill :moment :after} :evidence {:n2 {:hits 1 :at "write log"}}"#,
+            Some("fault 4: kill of n2 is armed, and fires after `write log`, restarted by 4.30 s"),
+        ),
+        ("n2 crash-point :evidence {:n2 {:hits 0}}", None),
+        (
+            "n2 command :effective false :evidence {:n2 {:command :defrag :failed :reset}}",
+            Some("fault 4: command `defrag` on n2 (no success was reported)"),
+        ),
+        (
+            "n3 member-change :effective true",
+            Some("fault 4: removal of n3 from the members, until 4.30 s"),
+        ),
+        (
+            "n2 logs snapshot_installed; n2 logs snapshot_installed",
+            Some("n2 installs a snapshot, the last of 2 since 4.10 s"),
+        ),
+    ] {
+        let told = story(&format!("{START}; {events}; n2 is-down"));
+        assert_eq!(told[..told.len() - 1], *expected.as_slice());
+    }
+}
+
+#[test]
+fn the_positions_of_a_replica_that_differs_make_no_read_stale() {
+    let steps = "n1 leads 2; n2 follows 2; n1 write 1 @ 7; n2 kill; n2 write 2 @ 9; n1 write 3 @ 8; \
+                 replicas {:digests {:n1 :a :n2 :b :n3 :a} :positions {:n1 9 :n2 9 :n3 9}}";
+    let history = history("register", steps);
+    let criteria = Criteria::of_run("raft-kv", "register", "cas-register").unwrap();
+    let judged = judge(&history, &criteria, &Limits::default(), &Cancel::new()).unwrap();
+    let found = Diagnosis::of(&history, &judged.report).unwrap();
+    assert_eq!(found.symptom.to_string(), "replicas differ");
+    assert!(found.story[0].text.contains("kill of n2"), "{found:?}");
+}

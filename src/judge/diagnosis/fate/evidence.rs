@@ -4,13 +4,14 @@ use faults::kinds::Kind;
 use histories::{Operation, Outcome, Position};
 
 use super::{Miss, is_update};
+use crate::judge::checks::replicas;
 use crate::judge::diagnosis::finding::Finding;
-use crate::judge::diagnosis::invariant;
 use crate::judge::diagnosis::scene::{ROLE_LAG_NS, end_ns, is};
+use crate::judge::diagnosis::{cluster, invariant};
 use crate::judge::values::{is_read, is_refused, seen, written};
 use crate::notes::Note;
 use crate::notes::ending::Replicas;
-use crate::symptom::Responder;
+use crate::symptom::{Responder, SymptomKind};
 
 /// A log position that is reused longer after the answer belongs to another loss.
 const SOON_NS: u64 = 2_000_000_000;
@@ -248,6 +249,18 @@ impl Miss<'_> {
     /// Returns the difference that two replicas had shown by the time of the culprit.
     pub(super) fn divergence(&self) -> Option<Finding> {
         invariant::of_digests(self.scene).filter(|conflict| conflict.at_ns <= end_ns(self.culprit))
+    }
+
+    /// Returns the difference of the replicas at the end, if no value was wrong and the odd replica gave
+    /// one of the two answers. Its positions cannot be compared with those of the others.
+    pub(super) fn final_difference(&self) -> Option<Finding> {
+        let found = cluster::replicas(self.scene, self.scene.violated(replicas::NAME)?);
+        let mut nodes = self.missed.node.iter().chain(&self.culprit.node);
+        let bears = found.symptom.kind == SymptomKind::ReplicasDiffer
+            && self.scene.report.counterexample.is_none()
+            && !self.has_failover()
+            && nodes.any(|node| found.concerns(node));
+        bears.then_some(found)
     }
 
     /// Returns whether the replicas differ because the old leader has applied what the new one lacks.
