@@ -51,7 +51,8 @@ pub(super) fn examine(system: &str, args: &ExaminedArgs, is_json: bool) -> Resul
         findings.iter().for_each(|finding| show(finding, client));
         print(&match is_sound {
             true => format!(
-                "\nNo statement failed. Next: whitewater campaign --system {system} --time 5m\n"
+                "\nNo statement failed. Next: whitewater campaign {} --time 5m\n",
+                shlex::try_join(system_options(system, args)).unwrap_or_default()
             ),
             false => {
                 format!("\nMend the first `no`, since the others may follow from it.\n{logs}\n")
@@ -61,9 +62,9 @@ pub(super) fn examine(system: &str, args: &ExaminedArgs, is_json: bool) -> Resul
     Ok(if is_sound { Exit::Valid } else { Exit::Usage })
 }
 
-/// Returns a plan without faults, and with plain reads and writes if the system offers those.
-fn plan(system: &str, args: &ExaminedArgs) -> Result<Plan> {
-    let mut options = vec!["--system", system, "--faults", "none"];
+/// Returns the options that choose the same system for a run or a campaign.
+fn system_options<'a>(system: &'a str, args: &'a ExaminedArgs) -> Vec<&'a str> {
+    let mut options = vec!["--system", system];
     options.extend(
         args.system_option
             .iter()
@@ -75,6 +76,13 @@ fn plan(system: &str, args: &ExaminedArgs) -> Result<Plan> {
             .iter()
             .flat_map(|time| ["--election-timeout", time]),
     );
+    options
+}
+
+/// Returns a plan without faults, and with plain reads and writes if the system offers those.
+fn plan(system: &str, args: &ExaminedArgs) -> Result<Plan> {
+    let mut options = system_options(system, args);
+    options.extend(["--faults", "none"]);
     let offered = Plan::from_options(&options, 0)?
         .system
         .definition()?
