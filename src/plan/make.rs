@@ -96,6 +96,7 @@ impl Plan {
         self.faults.scenarios = None;
         self.faults.explicit = true;
         complete(self);
+        self.disk_faults |= self.faults.kinds.keys().any(|kind| kind.needs_disk());
         versions::settle(self)?;
         self.validate()
     }
