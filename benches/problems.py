@@ -24,7 +24,7 @@ import servers
 
 Json = dict[str, Any]
 
-LOT_SEED = 53
+LOT_SEED = 2
 # What a campaign needs to exercise the code of a bug at all.
 TOPICS = {
     "--workload kv": "apply-twice-on-retry replay-after-snapshot snapshot-forgets-sessions",

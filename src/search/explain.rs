@@ -39,38 +39,32 @@ pub(crate) fn explain(
     on_step: &mut dyn FnMut(&Plan, Rate),
 ) -> Option<Explanation> {
     let mut search = Search::reproduce(original, trials, on_step)?;
-    search.remove_faults(REMOVED_PERCENT);
     // There would be no time for all the controls of a long plan anyway.
-    search.repeat(
-        |plan, original| match plan.schedule.faults.len() > steps::WINDOW {
-            true => steps::fewer_faults(plan, original),
-            false => Vec::new(),
-        },
-        LONG_PLAN_PERCENT,
-    );
+    search.remove_faults(REMOVED_PERCENT, LONG_PLAN_PERCENT);
     for step in [
         steps::less_time,
         controls::usual_settings,
         controls::weaker_faults,
-        steps::fewer_faults,
     ] {
         search.repeat(step, WEAKENED_PERCENT);
     }
+    search.remove_faults(WEAKENED_PERCENT, WEAKENED_PERCENT);
     search.measure(times.div_ceil(2));
     let (plan, controls) = (search.plan.clone(), controls::all(&search.plan, original));
     compare(&mut search, &controls, times);
 
     let own = search.tally(&plan);
     let tallies = Vec::from_iter(controls.iter().map(|control| search.tally(&control.plan)));
-    let experiments = controls
-        .iter()
-        .zip(&tallies)
-        .map(|(control, tally)| Experiment {
+    let experiments = controls.iter().zip(&tallies).map(|(control, tally)| {
+        let effect = Effect::of(own.rate, tally);
+        Experiment {
             change: control.change.clone(),
             rate: tally.conclusive(),
             inconclusive: tally.inconclusive,
-            effect: Effect::of(own.rate, tally),
-        });
+            effect,
+            plan: (effect == Effect::Gone).then(|| control.plan.to_short_toml()),
+        }
+    });
     let experiments = Vec::from_iter(experiments);
     let mut explanation = Explanation {
         faults: words::faults(&plan),

@@ -39,7 +39,7 @@ pub(crate) struct Retest {
     pub exercised: u64,
     /// The runs that were undecided, or failed in another way.
     pub inconclusive: u64,
-    /// Whether the plan still fails, but only in ways in which it never had. That suggests another bug.
+    /// Whether the plan still fails, but in new ways, or along with a control. That suggests another bug.
     pub changed: bool,
 }
 
@@ -74,18 +74,32 @@ impl Retest {
                 needed.saturating_sub(passed).min(2 * runs + 1)
             };
             let Some((_, shown)) = trials.next(&vec![plan; wanted as usize], 100) else {
-                let (failed, others) = if changed { (0, failed) } else { (failed, 0) };
-                return Retest {
+                let retest = Retest {
                     failed,
                     passed,
                     exercised: tally.valid,
-                    inconclusive: tally.inconclusive + others,
+                    inconclusive: tally.inconclusive,
                     changed,
                     ..self
+                };
+                return if changed {
+                    retest.of_another_bug()
+                } else {
+                    retest
                 };
             };
             is_confirmed |= matches!(&shown, Shown::Failure(found) if is_familiar(found));
             tally.add(shown);
+        }
+    }
+
+    /// Takes the failures for those of another bug, so that they neither confirm nor clear this one.
+    pub fn of_another_bug(self) -> Retest {
+        Retest {
+            failed: 0,
+            inconclusive: self.inconclusive + self.failed,
+            changed: true,
+            ..self
         }
     }
 
@@ -145,6 +159,9 @@ impl Retest {
 
 impl fmt::Display for Retest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.changed && self.failed == 0 {
+            return f.write_str("its plan still fails, but not as it did");
+        }
         write!(
             f,
             "its plan failed {} of {} runs",

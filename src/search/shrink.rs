@@ -5,6 +5,7 @@
 
 mod guesses;
 pub(crate) mod original;
+mod removals;
 pub(crate) mod steps;
 #[cfg(test)]
 pub(crate) mod tests;
@@ -16,6 +17,7 @@ use crate::symptom::Fingerprint;
 use crate::terminal::one_line;
 use guesses::Guess;
 pub(crate) use original::Original;
+use removals::Passed;
 
 /// The failure rates to aim for. The first guess to reach one sets it for all steps.
 const TARGETS: [f64; 3] = [0.7, 0.3, 0.1];
@@ -40,6 +42,8 @@ pub(crate) struct Search<'a, T> {
     on_step: &'a mut dyn FnMut(&Plan, Rate),
     /// Runs are expensive, so each counts whenever its plan comes up again.
     tried: Vec<(Plan, Tally)>,
+    /// While faults are removed, the plans that were proposed. They differ only in their faults.
+    removals: Vec<Plan>,
     /// The plans accepted before it, and the rate that all were to reach.
     earlier: Vec<Plan>,
     target: f64,
@@ -61,6 +65,7 @@ impl<'a, T: Trials> Search<'a, T> {
             is_complete: true,
             on_step,
             tried: Vec::new(),
+            removals: Vec::new(),
             earlier: Vec::new(),
             target: TARGETS[0],
         };
@@ -115,23 +120,77 @@ impl<'a, T: Trials> Search<'a, T> {
 
     /// Takes all steps of `whitewater shrink`.
     pub fn shrink(&mut self) {
-        self.remove_faults(SEARCH_PERCENT);
+        self.remove_faults(SEARCH_PERCENT, SEARCH_PERCENT);
         for step in steps::ALL {
             self.repeat(step, SEARCH_PERCENT);
         }
     }
 
-    pub fn remove_faults(&mut self, percent: u64) {
-        self.repeat(steps::fewer_faults, percent);
-        // A long schedule may fail more often only because it repeats itself.
-        let (left, target) = (self.plan.schedule.faults.len(), self.target);
-        if left > steps::WINDOW && target > TARGETS[1] {
-            self.target = TARGETS[1];
-            self.repeat(steps::fewer_faults, percent);
-            if self.plan.schedule.faults.len() == left {
-                self.target = target;
+    /// Removes faults until `percent` of the time, or `long_percent` while more than a few are left.
+    pub fn remove_faults(&mut self, percent: u64, long_percent: u64) {
+        let is_long = |plan: &Plan| plan.schedule.faults.len() > steps::WINDOW;
+        let mut reached = self.target;
+        loop {
+            let percent = if is_long(&self.plan) {
+                long_percent
+            } else {
+                percent
+            };
+            let plans = self.propose_removals();
+            match self.first(plans, percent) {
+                Some(smaller) => {
+                    reached = self.target;
+                    self.accept(smaller);
+                }
+                // A long schedule may fail more often only because it repeats itself.
+                None if is_long(&self.plan) && self.target > TARGETS[1] => self.target = TARGETS[1],
+                None => break,
             }
         }
+        self.target = reached;
+        self.removals.clear();
+    }
+
+    /// Returns the next plans with fewer faults, and the earlier ones that have failed.
+    fn propose_removals(&mut self) -> Vec<Plan> {
+        let count = |plan: &Plan| plan.schedule.faults.len();
+        let mut plans = self.removals.clone();
+        plans.retain(|plan| count(plan) < count(&self.plan) && self.tally(plan).rate.failed > 0);
+        for plan in removals::proposed(&self.plan, self.original, &self.passed(), self.target) {
+            if !self.removals.contains(&plan) {
+                self.removals.push(plan.clone());
+            }
+            if !plans.contains(&plan) {
+                plans.push(plan);
+            }
+        }
+        plans
+    }
+
+    /// Returns the removals that never failed. One with all the faults of the failing plan was only lucky.
+    fn passed(&self) -> Vec<Passed> {
+        let failing = removals::ids(&self.plan);
+        let tried = self
+            .tried
+            .iter()
+            .filter(|(plan, tally)| tally.rate.failed == 0 && self.removals.contains(plan));
+        tried
+            .map(|(plan, tally)| Passed {
+                kept: removals::ids(plan),
+                runs: tally.rate.runs,
+            })
+            .filter(|passed| !failing.is_subset(&passed.kept))
+            .collect()
+    }
+
+    /// Returns a plan's runs. Until it fails, the passes of removals with more faults count for it too.
+    fn evidence(&self, plan: &Plan, passed: &[Passed]) -> Rate {
+        let (mut rate, kept) = (self.tally(plan).rate, removals::ids(plan));
+        if rate.failed == 0 {
+            let with_more = passed.iter().filter(|other| kept.is_subset(&other.kept));
+            rate.runs = rate.runs.max(with_more.map(|other| other.runs).sum());
+        }
+        rate
     }
 
     /// Takes a step as often as it leads to a plan that fails at the target rate.
@@ -144,17 +203,17 @@ impl<'a, T: Trials> Search<'a, T> {
     fn first(&mut self, mut plans: Vec<Plan>, percent: u64) -> Option<Plan> {
         plans.retain(|plan| plan.validate().is_ok());
         loop {
-            plans.retain(|plan| self.reaches(plan, self.target) != Some(false));
-            let found = plans
-                .iter()
-                .find(|plan| self.reaches(plan, self.target).is_some());
+            let passed = self.passed();
+            let decision = |plan: &Plan| reaches(plan, self.evidence(plan, &passed), self.target);
+            plans.retain(|plan| decision(plan) != Some(false));
+            let found = plans.iter().find(|plan| decision(plan).is_some());
             if found.is_some() || plans.is_empty() {
                 return found.cloned();
             }
             // Most plans pass, so each gets one run before any gets a second, unless it has failed.
             let mut wanted = Vec::from_iter(&plans);
             wanted.sort_by_cached_key(|plan| {
-                let rate = self.tally(plan).rate;
+                let rate = self.evidence(plan, &passed);
                 (rate.failed == 0, rate.runs - rate.failed)
             });
             self.run(&wanted.repeat(2), percent)?;
@@ -212,11 +271,7 @@ impl<'a, T: Trials> Search<'a, T> {
     }
 
     fn reaches(&self, plan: &Plan, target: f64) -> Option<bool> {
-        let rate = self.tally(plan).rate;
-        match plan.deterministic {
-            Some(_) => (rate.failed > 0 || rate.runs >= SEEDS_MAX).then_some(rate.failed > 0),
-            None => rate.reaches(target),
-        }
+        reaches(plan, self.tally(plan).rate, target)
     }
 
     /// Counts one more run, or returns `None` if the time is over.
@@ -224,6 +279,14 @@ impl<'a, T: Trials> Search<'a, T> {
         let next = self.trials.next(wanted, percent);
         self.is_complete &= next.is_some();
         next.map(|(plan, shown)| self.tally_mut(plan).add(shown))
+    }
+}
+
+/// Decides whether a plan with these runs fails at the target rate. Returns `None` if that takes more.
+fn reaches(plan: &Plan, rate: Rate, target: f64) -> Option<bool> {
+    match plan.deterministic {
+        Some(_) => (rate.failed > 0 || rate.runs >= SEEDS_MAX).then_some(rate.failed > 0),
+        None => rate.reaches(target),
     }
 }
 

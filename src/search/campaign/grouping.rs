@@ -150,11 +150,13 @@ fn admits(problem: &Problem, run: &RunSummary, found: &Fingerprint) -> bool {
         .as_ref()
         .is_none_or(|own| match run.explanation() {
             Some(other) => !own.contradicts(other),
-            // A loaded machine can cause an election too, so a run without faults proves little.
             None => {
+                // An earlier night's problem that its plan has not confirmed gets no benefit of the doubt.
+                let is_doubted = problem.status != Status::New && problem.retest.failed == 0;
+                let needs = if is_doubted { &own.has } else { &own.needs };
+                // A loaded machine can cause an election too, so a run without faults proves little.
                 run.diagnosis.is_none()
-                    || own
-                        .needs
+                    || needs
                         .iter()
                         .all(|need| *need == Need::AnyFault || run.had.contains(need))
             }

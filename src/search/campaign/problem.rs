@@ -86,7 +86,7 @@ pub(crate) struct Problem {
 pub(crate) struct Inherited {
     pub problem: Problem,
     pub retest: Retest,
-    /// Why the plan was not run.
+    /// Why the plan was not run, or says nothing about the problem.
     pub obstacle: Option<String>,
 }
 

@@ -1,5 +1,6 @@
 //! A campaign under way: which run comes next, and what its result adds to the summary.
 
+mod retests;
 mod studies;
 
 use std::collections::{BTreeSet, VecDeque};

@@ -6,15 +6,16 @@ use faults::kinds::{Action, CrashKind, Family, Kind};
 use serde::{Deserialize, Serialize};
 
 use crate::plan::format::Plan;
+use crate::search::goal::Shown;
 use crate::search::rate::Rate;
-use crate::search::trials::Tally;
+use crate::search::trials::{Tally, Trials};
 use crate::symptom::Fingerprint;
 use crate::units::listed;
 
 /// A control differs from its plan if chance alone would make it so at most this often.
 const CHANCE_MAX: f64 = 0.02;
-/// The fewest passes that a claim rests on, however often the plan fails.
-const PASSES_MIN: u64 = 3;
+/// The fewest runs that a claim rests on, however often the plan fails.
+const RUNS_MIN: u64 = 3;
 /// How many faults, and how many open experiments, the sentence names.
 const NAMED_MAX: usize = 6;
 const OPEN_NAMED_MAX: usize = 3;
@@ -49,6 +50,23 @@ pub(crate) struct Experiment {
     /// Further runs, which were undecided or failed in another way.
     pub inconclusive: u64,
     pub effect: Effect,
+    /// The control as TOML, if the failure was gone in it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub plan: Option<String>,
+}
+
+impl Experiment {
+    /// Runs a control again, until it passes. Returns its runs if it now fails more often than chance explains.
+    pub fn refutation(&self, plan: &Plan, trials: &mut impl Trials) -> Option<Rate> {
+        let mut rate = Rate::default();
+        while rate.runs < RUNS_MIN || rate.chance_of(self.rate) > CHANCE_MAX {
+            let (_, Shown::Failure(_)) = trials.next(&[plan], 100)? else {
+                return None;
+            };
+            rate.add(true);
+        }
+        Some(rate)
+    }
 }
 
 /// How a control differs from the plan. A fault is named by its place in the plan, from 0.
@@ -77,7 +95,7 @@ impl Effect {
         let rate = control.conclusive();
         match (rate.failed, plan.chance_of(rate) <= CHANCE_MAX) {
             // Most of its runs may have failed from the same bug, under another name.
-            (0, true) if rate.runs >= PASSES_MIN.max(control.inconclusive) => Effect::Gone,
+            (0, true) if rate.runs >= RUNS_MIN.max(control.inconclusive) => Effect::Gone,
             (0, _) => Effect::Open,
             (_, true) => Effect::Rarer,
             (_, false) => Effect::Remains,

@@ -132,3 +132,24 @@ fn whenever_the_time_ends_nothing_untested_is_claimed() {
     }
     assert_eq!(kinds.len(), 3);
 }
+
+#[test]
+fn a_control_refutes_an_explanation_only_if_it_keeps_failing() {
+    let original = original(&["--faults", "kill", "--time", "8s"], 1);
+    let found = explained(&original, |plan| Some(!ids(plan).is_empty())).unwrap();
+    let calm = &found.experiments[0];
+    let plan = Plan::parse(calm.plan.as_ref().unwrap()).unwrap();
+    assert!(ids(&plan).is_empty());
+    for (results, expected) in [
+        (&[true; 3][..], true),
+        (&[true; 2], false),
+        (&[true, false, true, true], false),
+    ] {
+        let mut results = results.iter().copied();
+        assert_eq!(
+            calm.refutation(&plan, &mut |_: &Plan| results.next())
+                .is_some(),
+            expected
+        );
+    }
+}

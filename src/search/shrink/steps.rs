@@ -15,7 +15,7 @@ pub(crate) const WINDOW: usize = 3;
 
 pub(crate) type Step = fn(&Plan, &Original) -> Vec<Plan>;
 
-/// The steps after `fewer_faults`, in order. Time comes early, since it makes all later runs cheaper.
+/// The steps after the removal of faults, in order. Time comes early, since it makes all later runs cheaper.
 pub(super) const ALL: [Step; 6] = [
     less_time,
     fewer_nodes,
@@ -112,38 +112,6 @@ pub(crate) fn cut_time(mut plan: Plan, from_ms: u64, length_ms: u64) -> Plan {
     }
     plan.duration_ms = plan.duration_ms.saturating_sub(length_ms);
     plan
-}
-
-/// Leaves out all faults, then halves, quarters and so on, as delta debugging does. Of parts of one
-/// size, those that the story does not tell of come first.
-pub(crate) fn fewer_faults(plan: &Plan, original: &Original) -> Vec<Plan> {
-    let ids: Vec<u64> = plan.schedule.faults.iter().map(|it| it.id).collect();
-    let sizes = std::iter::successors(Some(ids.len().max(1)), |size| {
-        (*size > 1).then(|| size.div_ceil(2))
-    });
-    let is_told = |id: &u64| {
-        original
-            .played
-            .get(id)
-            .is_some_and(|played| played.is_in_story)
-    };
-    let untold = Vec::from_iter(ids.iter().copied().filter(|id| !is_told(id)));
-    let mut parts = Vec::new();
-    for size in sizes {
-        let start = parts.len();
-        parts.extend(ids.chunks(size));
-        parts[start..].sort_by_key(|part| part.iter().any(is_told));
-    }
-    if !untold.is_empty() && !parts.contains(&&untold[..]) {
-        parts.insert(1, &untold);
-    }
-    parts
-        .into_iter()
-        .map(|gone| match gone {
-            [only] => without(plan, original, *only),
-            _ => keep(plan, original, |id| !gone.contains(&id)),
-        })
-        .collect()
 }
 
 /// Removes one fault and keeps its waits, so that the others come as they did. Otherwise a failure

@@ -1,3 +1,5 @@
+use std::collections::BTreeSet;
+
 use seeds::{Purpose, Stream};
 
 use super::original::Played;
@@ -147,4 +149,37 @@ fn one_kill_of_all_nodes_is_tried_before_a_long_schedule_is_shrunk() {
         .unwrap()
         .plan;
     assert!(ids(&plan).len() == 1 && runs <= 6, "{runs} runs");
+}
+
+#[test]
+fn no_run_repeats_what_a_plan_with_more_faults_has_shown() {
+    let original = original(&["--faults", "kill", "--time", "25s"], 1);
+    let mut stream = Stream::new(1, Purpose::Campaign, 0);
+    for _ in 0..4 {
+        let needed = BTreeSet::from([(); 3].map(|()| *stream.pick(&ids(&original.plan)).unwrap()));
+        let passed = std::cell::RefCell::new(Vec::new());
+        let mut fails = |plan: &Plan| {
+            let kept = removals::ids(plan);
+            passed
+                .borrow_mut()
+                .extend((!needed.is_subset(&kept)).then(|| kept.clone()));
+            Some(needed.is_subset(&kept))
+        };
+        let on_step = &mut |_: &Plan, _| {};
+        let mut search = Search::reproduce(&original, &mut fails, on_step).unwrap();
+        passed.take();
+        search.remove_faults(100, 100);
+        assert_eq!(removals::ids(&search.plan), needed);
+        let passed = passed.take();
+        for (place, kept) in passed.iter().enumerate() {
+            // Two passes reject a plan.
+            assert!(
+                passed[..place]
+                    .iter()
+                    .filter(|earlier| kept.is_subset(earlier))
+                    .count()
+                    < 2
+            );
+        }
+    }
 }

@@ -196,3 +196,27 @@ fn a_graver_symptom_or_a_crash_does_not_hide_behind_a_known_problem() {
         "NEW lost write x1, NEW a x1, KNOWN stale read x1"
     );
 }
+
+#[test]
+fn an_unconfirmed_problem_takes_in_only_runs_with_the_faults_of_its_plan() {
+    let mut unproved = explained("lost-write", &[Need::PowerLoss]);
+    unproved
+        .study
+        .as_mut()
+        .unwrap()
+        .explanation
+        .as_mut()
+        .unwrap()
+        .needs
+        .clear();
+    let earlier = first(vec![unproved]);
+    for (fails, expected) in [
+        (true, "KNOWN lost write x2"),
+        (false, "NEW lost write x1, QUIET lost write x0"),
+    ] {
+        assert_eq!(
+            listed(&night(Some(&earlier), (0, fails), vec![run("lost-write")])),
+            expected
+        );
+    }
+}

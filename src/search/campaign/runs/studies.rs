@@ -1,22 +1,16 @@
-//! A campaign's experiments: it runs the plans of known problems, and explains new ones.
+//! Explains a campaign's new problems by experiment.
 
 use std::path::Path;
 
-use basics::{Error, Result};
-use checkers::Verdict;
-
 use super::{Campaign, Progress};
 use crate::interrupt::Interrupt;
-use crate::plan::format::Plan;
-use crate::search::campaign::{Cell, Problem, Status};
+use crate::search::campaign::{Problem, Status};
 use crate::search::explain::{TIMES, explain};
-use crate::search::goal::{Goal, Shown};
+use crate::search::goal::Goal;
 use crate::search::run_summary::Study;
-use crate::search::shrink::original::{Original, allows};
+use crate::search::shrink::original::Original;
 use crate::search::trials::Bench;
 
-/// The share of the time that the plans of known problems may take.
-const RETEST_PERCENT: u64 = 50;
 /// The least time that is worth an attempt to explain, and the most that one gets.
 const STUDY_MS: std::ops::RangeInclusive<u64> = 15_000..=600_000;
 /// If one run of a problem does not reproduce, another may.
@@ -30,79 +24,6 @@ pub(super) struct Due {
 }
 
 impl Campaign {
-    /// Runs the minimal plans of the inherited problems on today's system.
-    pub(super) fn retest(
-        &mut self,
-        folder: &Path,
-        interrupt: &Interrupt,
-        on_progress: &mut dyn FnMut(Progress<'_>),
-    ) {
-        let mut due = Vec::new();
-        for (place, inherited) in self
-            .summary
-            .inherited
-            .iter_mut()
-            .enumerate()
-            .filter(|(_, inherited)| !inherited.retest.has_runs())
-        {
-            match todays_plan(&inherited.problem, &self.cells) {
-                Ok(found) => due.extend(found.map(|(cell, plan)| (place, cell, plan))),
-                Err(why) => inherited.obstacle = Some(format!("its plan was not run: {why}")),
-            }
-        }
-        for (done, (place, cell, plan)) in due.iter().enumerate() {
-            if self.has_failed_fast() || interrupt.asked() {
-                break;
-            }
-            let problem = self.summary.inherited[*place].problem.clone();
-            on_progress(Progress::Studying(&format!(
-                "running the plan of the known problem: {}",
-                problem.title
-            )));
-            let left_ms =
-                (self.rules.time_ms / 100 * RETEST_PERCENT).saturating_sub(self.elapsed_ms());
-            let goal = Goal(plan.reproduces.clone().map(|known| known.failure));
-            let mut bench = Bench::new(
-                self.runner(folder, interrupt),
-                goal.clone(),
-                left_ms / (due.len() - done) as u64,
-            );
-            bench.evidence = Some(Vec::new());
-            let inherited = &mut self.summary.inherited[*place];
-            let familiar = problem.explanation.unwrap_or_default().showed;
-            inherited.retest = problem.retest.run(plan, &familiar, &mut bench);
-            let has_changed = inherited.retest.changed;
-            let why = bench
-                .error
-                .take()
-                .map_or("the time did not suffice".to_owned(), |error| {
-                    error.to_string()
-                });
-            inherited.obstacle =
-                (!inherited.retest.has_runs()).then(|| format!("its plan was not run: {why}"));
-            for mut run in bench
-                .evidence
-                .take()
-                .into_iter()
-                .flatten()
-                .filter(|run| run.verdict == Verdict::Invalid)
-            {
-                run.cell.clone_from(cell);
-                if let Shown::Failure(_) = goal.shown_by(&run)
-                    && !has_changed
-                {
-                    // It may have ended just after the time.
-                    let retest = &mut self.summary.inherited[*place].retest;
-                    (run.reproduces, retest.failed) =
-                        (Some(problem.id.clone()), retest.failed.max(1));
-                }
-                self.summary.add(run);
-                on_progress(Progress::Ran(&mut self.summary));
-            }
-            self.note_study(on_progress);
-        }
-    }
-
     /// Returns the run to explain next, if a problem lacks an explanation and there is time for one.
     pub(super) fn due_study(&self) -> Option<Due> {
         let runs = &self.summary.runs;
@@ -203,72 +124,9 @@ impl Campaign {
         self.note_study(on_progress);
     }
 
-    fn note_study(&mut self, on_progress: &mut dyn FnMut(Progress<'_>)) {
+    pub(super) fn note_study(&mut self, on_progress: &mut dyn FnMut(Progress<'_>)) {
         self.summary.elapsed_ms = self.elapsed_ms();
         self.summary.conclude();
         on_progress(Progress::Replayed(&self.summary));
     }
-}
-
-/// Returns the name of a problem's cell, and its plan for that cell's system.
-///
-/// The old plan gives only faults, load and varied settings. Programs, definition and checks are
-/// today's, so an earlier night's file never decides what is executed.
-fn todays_plan(problem: &Problem, cells: &[Cell]) -> Result<Option<(String, Plan)>> {
-    let Some(explanation) = &problem.explanation else {
-        return Ok(None);
-    };
-    let old = Plan::parse(&explanation.plan).map_err(Error::usage)?;
-    let alike = Vec::from_iter(cells.iter().filter(|cell| {
-        cell.summary.system == problem.system && cell.plan.workload.name == old.workload.name
-    }));
-    // Of several cells, another may never have had the bug, and would pass for a fix.
-    let cell = alike
-        .iter()
-        .find(|cell| cell.summary.name == problem.explained_in || alike.len() == 1);
-    let cell = cell.ok_or_else(|| {
-        Error::usage(format!(
-            "this campaign has no cell like {}",
-            problem.explained_in
-        ))
-    })?;
-    let (mut plan, kinds) = (
-        cell.plan.clone(),
-        old.schedule.faults.iter().map(|fault| fault.action.kind()),
-    );
-    if let Some(kind) = kinds.clone().find(|kind| !allows(&cell.plan, *kind)) {
-        return Err(Error::usage(format!("this campaign has no fault {kind}")));
-    }
-    plan.faults = old.faults;
-    (plan.faults.kinds, plan.faults.required) = (kinds.map(|kind| (kind, 1)).collect(), true);
-    (plan.seed, plan.duration_ms, plan.disk_faults, plan.disk) =
-        (old.seed, old.duration_ms, old.disk_faults, old.disk);
-    (
-        plan.system.nodes,
-        plan.workload,
-        plan.schedule,
-        plan.reproduces,
-    ) = (old.system.nodes, old.workload, old.schedule, old.reproduces);
-    let varied = plan
-        .system
-        .definition()
-        .map_err(Error::usage)?
-        .vary
-        .options
-        .clone();
-    for (name, value) in old.system.options {
-        if varied
-            .get(&name)
-            .is_some_and(|values| values.contains(&value))
-        {
-            plan.system.options.entry(name).or_insert(value);
-        }
-    }
-    // Its rate was measured in that mode.
-    match old.deterministic {
-        Some(_) => plan.make_deterministic(),
-        None => plan.deterministic = None,
-    }
-    plan.validate().map_err(Error::usage)?;
-    Ok(Some((cell.summary.name.clone(), plan)))
 }

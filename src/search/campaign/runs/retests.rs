@@ -1,0 +1,204 @@
+//! Runs the plans of a campaign's inherited problems on today's system.
+
+use std::path::Path;
+
+use basics::{Error, Result};
+use checkers::Verdict;
+
+use super::{Campaign, Progress};
+use crate::interrupt::Interrupt;
+use crate::plan::format::Plan;
+use crate::search::campaign::problem::Inherited;
+use crate::search::campaign::{Cell, Problem};
+use crate::search::explain::Explanation;
+use crate::search::goal::{Goal, Shown};
+use crate::search::run_summary::RunSummary;
+use crate::search::shrink::original::allows;
+use crate::search::trials::Bench;
+
+/// The share of the time that the plans of known problems may take.
+const RETEST_PERCENT: u64 = 50;
+
+impl Campaign {
+    pub(super) fn retest(
+        &mut self,
+        folder: &Path,
+        interrupt: &Interrupt,
+        on_progress: &mut dyn FnMut(Progress<'_>),
+    ) {
+        let mut due = Vec::new();
+        for (place, inherited) in self.summary.inherited.iter_mut().enumerate() {
+            match todays_plan(&inherited.problem, &self.cells) {
+                _ if inherited.retest.has_runs() => {}
+                Ok(found) => due.extend(found.map(|(cell, plan)| (place, cell, plan))),
+                Err(why) => inherited.obstacle = Some(format!("its plan was not run: {why}")),
+            }
+        }
+        for (done, (place, cell, plan)) in due.iter().enumerate() {
+            if self.has_failed_fast() || interrupt.asked() {
+                break;
+            }
+            let title = &self.summary.inherited[*place].problem.title;
+            on_progress(Progress::Studying(&format!(
+                "running the plan of the known problem: {title}"
+            )));
+            let left_ms =
+                (self.rules.time_ms / 100 * RETEST_PERCENT).saturating_sub(self.elapsed_ms());
+            let bench = Bench::new(
+                self.runner(folder, interrupt),
+                goal(plan),
+                left_ms / (due.len() - done) as u64,
+            );
+            for run in retest(
+                &mut self.summary.inherited[*place],
+                plan,
+                &self.cells[*cell],
+                bench,
+            ) {
+                self.summary.add(run);
+                on_progress(Progress::Ran(&mut self.summary));
+            }
+            self.note_study(on_progress);
+        }
+    }
+}
+
+fn goal(plan: &Plan) -> Goal {
+    Goal(plan.reproduces.clone().map(|known| known.failure))
+}
+
+/// Notes what a problem's plan shows today, and returns its invalid runs.
+fn retest(
+    inherited: &mut Inherited,
+    plan: &Plan,
+    cell: &Cell,
+    mut bench: Bench,
+) -> Vec<RunSummary> {
+    let Inherited {
+        problem,
+        retest,
+        obstacle,
+    } = inherited;
+    let explanation = problem.explanation.clone().unwrap_or_default();
+    bench.evidence = Some(Vec::new());
+    *retest = problem.retest.run(plan, &explanation.showed, &mut bench);
+    let why = bench
+        .error
+        .take()
+        .map_or("the time did not suffice".to_owned(), |error| {
+            error.to_string()
+        });
+    *obstacle = (!retest.has_runs()).then(|| format!("its plan was not run: {why}"));
+    if retest.failed > 0
+        && let Some(difference) = refutation(&explanation, cell, &mut bench)
+    {
+        (*retest, *obstacle) = (retest.of_another_bug(), Some(difference));
+    }
+    let mut runs = bench.evidence.take().unwrap_or_default();
+    runs.retain(|run| run.verdict == Verdict::Invalid);
+    for run in &mut runs {
+        run.cell.clone_from(&cell.summary.name);
+        if !retest.changed && matches!(goal(plan).shown_by(run), Shown::Failure(_)) {
+            // It may have ended just after the time.
+            (run.reproduces, retest.failed) = (Some(problem.id.clone()), retest.failed.max(1));
+        }
+    }
+    runs
+}
+
+/// Another bug with the same symptom may fail the plan too. It gives itself away if it also fails a
+/// control, in which the known one was gone.
+fn refutation(explanation: &Explanation, cell: &Cell, bench: &mut Bench) -> Option<String> {
+    explanation.experiments.iter().find_map(|control| {
+        let plan = for_cell(Plan::parse(control.plan.as_ref()?).ok()?, cell).ok()?;
+        let rate = control.refutation(&plan, bench)?;
+        Some(format!(
+            "another problem may hide it: its symptom now shows {} too ({rate} runs, and {} before)",
+            explanation.how(&control.change),
+            control.rate
+        ))
+    })
+}
+
+/// Returns the place of a problem's cell, and its plan for that cell.
+fn todays_plan(problem: &Problem, cells: &[Cell]) -> Result<Option<(usize, Plan)>> {
+    let Some(explanation) = &problem.explanation else {
+        return Ok(None);
+    };
+    let old = Plan::parse(&explanation.plan).map_err(Error::usage)?;
+    let mut alike = Vec::from_iter(
+        (0..cells.len()).filter(|place| cells[*place].summary.system == problem.system),
+    );
+    if alike.len() > 1 {
+        alike.retain(|place| cells[*place].plan.workload.name == old.workload.name);
+    }
+    // Of several cells, another may never have had the bug, and would pass for a fix.
+    let own = alike
+        .iter()
+        .find(|place| cells[**place].summary.name == problem.explained_in || alike.len() == 1);
+    let place = *own.ok_or_else(|| {
+        Error::usage(format!(
+            "this campaign has no cell like {}",
+            problem.explained_in
+        ))
+    })?;
+    Ok(Some((place, for_cell(old, &cells[place])?)))
+}
+
+/// The old plan gives only faults, load and varied settings. Programs, definition and checks are
+/// today's, so an earlier night's file never decides what is executed.
+fn for_cell(old: Plan, cell: &Cell) -> Result<Plan> {
+    let (mut plan, kinds) = (
+        cell.plan.clone(),
+        old.schedule.faults.iter().map(|fault| fault.action.kind()),
+    );
+    if let Some(kind) = kinds.clone().find(|kind| !allows(&cell.plan, *kind)) {
+        return Err(Error::usage(format!("this campaign has no fault {kind}")));
+    }
+    if plan.workload.name != old.workload.name {
+        // A user's own model, tests or Maelstrom node fit only their workload.
+        let is_custom = |plan: &Plan| {
+            plan.check.program.is_some() || plan.tests.is_some() || plan.maelstrom.is_some()
+        };
+        if is_custom(&plan) || is_custom(&old) {
+            return Err(Error::usage(format!(
+                "this campaign has no workload {}",
+                old.workload.name
+            )));
+        }
+        (plan.check.model, plan.check.consistency) =
+            (old.check.model.clone(), old.check.consistency.clone());
+    }
+    plan.faults = old.faults;
+    (plan.faults.kinds, plan.faults.required) = (kinds.map(|kind| (kind, 1)).collect(), true);
+    (plan.seed, plan.duration_ms, plan.disk_faults, plan.disk) =
+        (old.seed, old.duration_ms, old.disk_faults, old.disk);
+    (
+        plan.system.nodes,
+        plan.workload,
+        plan.schedule,
+        plan.reproduces,
+    ) = (old.system.nodes, old.workload, old.schedule, old.reproduces);
+    let varied = plan
+        .system
+        .definition()
+        .map_err(Error::usage)?
+        .vary
+        .options
+        .clone();
+    for (name, value) in old.system.options {
+        if varied
+            .get(&name)
+            .is_some_and(|values| values.contains(&value))
+        {
+            plan.system.options.entry(name).or_insert(value);
+        }
+    }
+    // Its rate was measured in that mode.
+    match old.deterministic {
+        Some(_) => plan.make_deterministic(),
+        None => plan.deterministic = None,
+    }
+    plan.validate().map_err(Error::usage)?;
+    Ok(plan)
+}
