@@ -151,15 +151,33 @@ impl Experiments {
 
     /// Returns campaign-wide remarks for the summary.
     pub(super) fn remarks(&self) -> Vec<String> {
-        let hopeless = self.hopeless_states().into_iter().filter_map(|state| {
-            let scenarios = self.plays.scenarios().filter(|scenario| scenario.first_state() == state && self.can_play(*scenario));
-            let names = Some(Vec::from_iter(scenarios.map(Scenario::name)).join(", ")).filter(|names| !names.is_empty())?;
-            Some(match self.efforts.has_given_up(state) {
-                true => format!("given up: {names}; no run reached {state}, even with waits {PATIENCE_MAX} times as long"),
-                false => format!("rarely played: {names}; the definition tells of no snapshots (hint: events.snapshot_installed, timing.snapshot_writes)"),
-            })
-        });
+        let hopeless = self
+            .hopeless_states()
+            .into_iter()
+            .filter_map(|state| self.remark_on(state));
         self.remarks.iter().cloned().chain(hopeless).collect()
+    }
+
+    /// Names the scenarios that need a hopeless state, if there are any.
+    fn remark_on(&self, state: State) -> Option<String> {
+        let needs_state =
+            |scenario: &Scenario| scenario.first_state() == state && self.can_play(*scenario);
+        let names = Vec::from_iter(
+            self.plays
+                .scenarios()
+                .filter(needs_state)
+                .map(Scenario::name),
+        )
+        .join(", ");
+        (!names.is_empty()).then(|| match self.efforts.has_given_up(state) {
+            true => format!(
+                "given up: {names}; no run reached {state}, even with waits {PATIENCE_MAX} times as long"
+            ),
+            false => format!(
+                "rarely played: {names}; the definition tells of no snapshots \
+                 (hint: events.snapshot_installed, timing.snapshot_writes)"
+            ),
+        })
     }
 
     /// Returns the states that the system probably cannot reach.
@@ -293,11 +311,12 @@ impl Experiments {
                 .and_then(|drawn| drawn.patience.get(&state).copied())
                 .unwrap_or(1)
         };
+        for state in run.states.keys() {
+            self.efforts.reach(*state, patience(*state));
+        }
         for (scenario, has_reached) in run.scenes() {
             let first = scenario.first_state();
-            if run.states.contains_key(&first) {
-                self.efforts.reach(first, patience(first));
-            } else if run.is_valid() && !run.unshown.contains_key(&first) {
+            if run.is_valid() && !run.unshown.contains_key(&first) {
                 self.efforts.miss(first, patience(first));
             }
             if !run.unshown.contains_key(&scenario.aim()) {
