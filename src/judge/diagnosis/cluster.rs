@@ -1,6 +1,6 @@
 //! The findings about nodes: crashes, assertions, replicas and lack of progress.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use checkers::results::{Check, Concern};
 use faults::kinds::Kind;
@@ -18,7 +18,10 @@ use crate::notes::ending::{Nodes, Recovery, Replicas};
 use crate::notes::incidents::LogFailures;
 use crate::notes::watch::Outage;
 use crate::symptom::{Invariant, SymptomKind};
+use crate::terminal::shortened;
 use crate::units::span;
+
+const ERROR_COLUMNS_MAX: usize = 120;
 
 pub(super) fn failed_assertions(scene: &Scene<'_>) -> Vec<Finding> {
     let faults = scene.history.faults();
@@ -217,6 +220,26 @@ pub(super) fn no_progress(scene: &Scene<'_>, check: &Check) -> Finding {
             (None, None) => None,
         });
     finding
+        .remarks
+        .extend(commonest_error(scene, from_ns, at_ns));
+    finding
+}
+
+/// Quotes what most updates of this time were told, since a stuck node often says why.
+fn commonest_error(scene: &Scene<'_>, from_ns: u64, to_ns: u64) -> Option<String> {
+    let mut counts: BTreeMap<_, u64> = BTreeMap::new();
+    for operation in scene.history.operations().iter() {
+        if !is_read(&operation) && (from_ns..=to_ns).contains(&operation.invoked.time_ns) {
+            *counts.entry(operation.error).or_default() += 1;
+        }
+    }
+    let total: u64 = counts.values().sum();
+    let (error, count) = counts.into_iter().max_by_key(|(_, count)| *count)?;
+    let error = error.filter(|_| 2 * count > total)?;
+    Some(format!(
+        "{count} of {total} updates in that time got the error: {}",
+        shortened(&error, ERROR_COLUMNS_MAX)
+    ))
 }
 
 /// Returns the first and the last of the longest row of terms without a leader, if it has several.

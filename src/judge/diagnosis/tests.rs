@@ -540,3 +540,14 @@ fn the_positions_of_a_replica_that_differs_make_no_read_stale() {
     assert_eq!(found.symptom.to_string(), "replicas differ");
     assert!(found.story[0].text.contains("kill of n2"), "{found:?}");
 }
+
+#[test]
+fn a_cluster_without_progress_is_quoted() {
+    let steps =
+        "n1 kill; n1 write 3 ! busy; n1 write 4 ! late; n1 write 5 ! busy; recovery {:limit_ms 9}";
+    let remarks = diagnosis("register", &format!("{START}; {steps}")).remarks;
+    assert_eq!(
+        remarks.last().unwrap(),
+        "2 of 3 updates in that time got the error: busy"
+    );
+}
