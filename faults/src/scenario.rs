@@ -327,6 +327,18 @@ scenarios! {
     CrashInCommand = "crash-in-command", commands::crash_in_command,
         with [CrashPoint] and [Command], nodes 3..=ANY, weight 3,
         load Log, aim CommandRan;
+    /// A leader is deposed while it hands over, and later leads again.
+    DeposedInTransfer = "deposed-in-transfer", commands::deposed_in_transfer,
+        with [Kill, Pause] and [Partition, Command], nodes 3..=ANY, weight 3,
+        load Any, aim TransferAsked;
+    /// The disk fails during a compaction or the like.
+    FailedCommand = "failed-command", commands::failed_command,
+        with [IoError] and [Command], nodes 3..=ANY, weight 3,
+        load Log, aim CommandRan;
+    /// A follower runs a compaction or the like while it installs a snapshot, and then restarts.
+    CommandInSnapshot = "command-in-snapshot", commands::command_in_snapshot,
+        with [SlowFsync] and [Partition, Kill, Command], nodes 3..=ANY, weight 3,
+        load Snapshots, aim CommandRan;
 }
 
 impl Scenario {

@@ -8,14 +8,17 @@ use super::members::remove_voter;
 use super::script::{Begun, Script};
 use super::{Scenario, State};
 use crate::aim::{Direction, Peers, Role, Shape};
-use crate::kinds::{Action, Command, Kind, Moment};
+use crate::kinds::{Action, Command, IoError, Kind, Moment, SlowFsync};
+use crate::schedule::Event;
 use crate::target::FileOperation::{Create, Fsync, Rename};
-use crate::target::{Name, Purpose};
+use crate::target::{DiskOperation, Name, Purpose};
 
 const TRANSFER: &[Purpose] = &[Purpose::Transfer];
 const MAINTENANCE: &[Purpose] = &[Purpose::Snapshot, Purpose::Compact];
 /// How many commands one step tries.
 const COMMANDS_MAX: usize = 3;
+/// Matches both `tmp` and `temp`.
+const TEMPORARY_FILES: &str = "*t*mp*";
 
 /// A command of the system's definition.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -64,9 +67,18 @@ impl Scenario {
 impl<'a> Script<'a> {
     /// Returns the commands to try, in a drawn order.
     fn commands_for(&mut self, purposes: &[Purpose]) -> Vec<&'a Offer> {
-        let mut offers = candidates(self.commands, purposes);
+        let mut offers = candidates(self.staging.commands, purposes);
         self.draws.stream.shuffle(&mut offers);
         offers.truncate(COMMANDS_MAX * usize::from(self.has(Kind::Command)));
+        offers
+    }
+
+    /// Returns the commands that may rewrite files, in a drawn order.
+    fn commands_on_files(&mut self) -> Vec<&'a Offer> {
+        let mut offers = Vec::from_iter(self.staging.commands);
+        offers.retain(|offer| offer.does != Some(Purpose::Transfer));
+        self.draws.stream.shuffle(&mut offers);
+        offers.truncate(COMMANDS_MAX);
         offers
     }
 
@@ -136,6 +148,28 @@ pub(super) fn failed_transfer(script: &mut Script<'_>, by: Kind) {
     script.transfer(heir);
     script.sleep(1.0..=1.5);
     script.end_each(slow);
+    script.serve();
+}
+
+/// What a leader knew of an unfinished transfer must not outlive its term.
+pub(super) fn deposed_in_transfer(script: &mut Script<'_>, by: Kind) {
+    let nodes = script.aliases();
+    let (old, heir) = (&nodes[0], &nodes[1]);
+    let away = script.take_out(by, heir);
+    // One transfer runs out of time, and the next is under way.
+    let mut asked = Vec::new();
+    for _ in 0..2 {
+        script.sleep(1.3..=1.8);
+        asked.extend(script.transfer(heir));
+    }
+    script.sleep(0.05..=0.7);
+    let isolation = script.isolate(old);
+    script.sleep(1.5..=2.0);
+    script.end_each(asked);
+    script.end_each([away, isolation]);
+    script.settle();
+    script.transfer(old);
+    script.leads(old);
     script.serve();
 }
 
@@ -212,14 +246,7 @@ pub(super) fn forced_snapshot(script: &mut Script<'_>, by: Kind) {
 /// An interrupted command leaves files behind, for the next start and for its next run.
 pub(super) fn crash_in_command(script: &mut Script<'_>, _: Kind) {
     let node = &script.aliases()[1..2];
-    let mut offers = Vec::from_iter(
-        script
-            .commands
-            .iter()
-            .filter(|offer| offer.does != Some(Purpose::Transfer)),
-    );
-    script.draws.stream.shuffle(&mut offers);
-    offers.truncate(COMMANDS_MAX);
+    let mut offers = script.commands_on_files();
     for offer in &offers {
         script.writes(10..=50);
         let (operation, nth) = script.pick([(Rename, 1), (Rename, 1), (Create, 1), (Fsync, 3)]);
@@ -240,4 +267,53 @@ pub(super) fn crash_in_command(script: &mut Script<'_>, _: Kind) {
         script.writes(10..=50);
         script.complete(offer, Role::One, node);
     }
+}
+
+/// A command that fails halfway must leave the node as it was, or stop it.
+pub(super) fn failed_command(script: &mut Script<'_>, _: Kind) {
+    let node = &script.aliases()[1..2];
+    let offers = script.commands_on_files();
+    // An error on any file mostly hits the log first, and the node stops before its command fails.
+    for path in [TEMPORARY_FILES, "*"] {
+        let error = IoError {
+            target: Role::One,
+            operation: script.pick([DiskOperation::Write, DiskOperation::Fsync]),
+            path: path.to_owned(),
+            once: false,
+        };
+        let failing = script.begin(Action::IoError(error), node);
+        offers
+            .iter()
+            .for_each(|offer| script.complete(offer, Role::One, node));
+        script.end(failing);
+        script.all_follow();
+    }
+    offers
+        .iter()
+        .for_each(|offer| script.complete(offer, Role::One, node));
+}
+
+/// A command and a received snapshot replace the same files. A slow disk makes them overlap.
+pub(super) fn command_in_snapshot(script: &mut Script<'_>, _: Kind) {
+    let node = &script.aliases()[1..2];
+    let isolation = script.isolate(&node[0]);
+    script.compaction();
+    let slow = SlowFsync {
+        target: Role::One,
+        added_ms: script.number(100..=300),
+        ..SlowFsync::default()
+    };
+    let slow = script.begin(Action::SlowFsync(slow), node);
+    script.end(isolation);
+    script.logs(Event::SnapshotBegun, None);
+    let offers = script.commands_on_files().into_iter();
+    let running = Vec::from_iter(offers.map(|offer| script.command(offer, Role::One, node, 1)));
+    if !script.logs(Event::SnapshotInstalled, Some(&node[0])) {
+        script.sleep(2.0..=4.0);
+    }
+    script.end(slow);
+    script.serve();
+    script.end_each(running);
+    // The node may go on with a file that no longer has a name.
+    script.bounce(Kind::Kill, Role::One, node);
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use super::files::Points;
-use super::{Load, Offer, Scenario, Staging, Timing};
+use super::{Load, Scenario, Staging, Timing};
 use crate::aim::{Direction, Peers, Role, Shape};
 use crate::kinds::common::{Draws, cards};
 use crate::kinds::{Action, Kind, Point};
@@ -37,7 +37,6 @@ pub(super) struct Begun(usize);
 pub(super) struct Script<'a> {
     pub draws: Draws<'a>,
     pub kinds: &'a BTreeMap<Kind, u32>,
-    pub commands: &'a [Offer],
     pub faults: Vec<Planned>,
     pub points: Points<'a, Point>,
     pub failpoints: Points<'a, String>,
@@ -62,7 +61,6 @@ impl<'a> Script<'a> {
         Script {
             draws,
             kinds,
-            commands: staging.commands,
             faults: Vec::new(),
             points: Points::new(staging.points),
             failpoints: Points::new(staging.failpoints),
