@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use histories::{Operation, Value};
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::descriptor::{Descriptor, Object};
 use super::initial::{InitialError, parse_initial};
@@ -33,6 +33,8 @@ const COMPARED_BYTES_MAX: usize = 32 << 20;
 #[derive(Debug, Clone)]
 pub struct Kv {
     initial: Held,
+    /// The keys that have an initial value of their own.
+    by_key: FxHashMap<Value, Held>,
     nil_reads: NilReads,
 }
 
@@ -62,9 +64,23 @@ pub enum KvOp {
 
 impl Kv {
     /// Creates the model. Keys start as `initial`: a string, a number, or missing (`None` or nil).
+    /// A map gives each key its own value, and the others are missing.
     pub fn new(initial: Option<&Value>, nil_reads: NilReads) -> Result<Self, InitialError> {
-        let initial = parse_initial("kv", initial, "nil, a string or a number", held)?;
-        Ok(Kv { initial, nil_reads })
+        let expected = "nil, a string, a number, or a map from keys to these";
+        let (initial, by_key) = parse_initial("kv", initial, expected, |initial| match initial {
+            Value::Map(keys) => {
+                let keys = keys
+                    .iter()
+                    .map(|(key, value)| Some((spelled(key), held(value)?)));
+                Some((None, keys.collect::<Option<_>>()?))
+            }
+            shared => Some((held(shared)?, FxHashMap::default())),
+        })?;
+        Ok(Kv {
+            initial,
+            by_key,
+            nil_reads,
+        })
     }
 }
 
@@ -78,6 +94,12 @@ impl Model for Kv {
 
     fn parse(&self, operation: &Operation) -> Result<Option<KvOp>, ModelError> {
         let operation = Recorded::new(self.name(), operation);
+        if operation.key.is_none() && !self.by_key.is_empty() {
+            let found = format!("{} without a key", operation.f);
+            return Err(
+                operation.error(found, "a key, because the initial values are given by key")
+            );
+        }
         let text = |value| {
             let refused = || operation.bad("value", value, "a string or a number");
             held(value).flatten().ok_or_else(refused)
@@ -115,8 +137,9 @@ impl Model for Kv {
         Some(key_of(operation))
     }
 
-    fn initial(&self, _part: Option<&Value>) -> Held {
-        self.initial.clone()
+    fn initial(&self, part: Option<&Value>) -> Held {
+        let own = part.and_then(|key| self.by_key.get(&spelled(key)));
+        own.unwrap_or(&self.initial).clone()
     }
 
     fn step(&self, state: &Held, op: &KvOp) -> Option<Held> {
@@ -391,6 +414,12 @@ fn held(value: &Value) -> Option<Held> {
         Value::Int(number) => Some(Some(number.to_string().into())),
         Value::Bool(_) | Value::List(_) | Value::Map(_) => None,
     }
+}
+
+/// Writes a number as text, because JSON has no other way to name a key in a map.
+fn spelled(key: &Value) -> Value {
+    key.as_int()
+        .map_or_else(|| key.clone(), |number| number.to_string().into())
 }
 
 fn value(held: &Held) -> Value {
