@@ -4,6 +4,8 @@ pub(crate) mod arguments;
 mod balances;
 mod choice;
 mod dialects;
+mod example;
+mod initial;
 pub(crate) mod input;
 pub(crate) mod options;
 mod polls;
@@ -89,7 +91,9 @@ impl Source<'_> {
         let (mut history, form) = self.read()?;
         let origin = history.origin();
         let is_by_line = numbers == Numbers::AsInFile && history.number_as_in_file();
+        let reading = example::describe(&history, form.format);
         let mut choice = choice::resolve(self, &mut history, form)?;
+        choice.notes.extend(reading);
         records::require(&history, origin.as_deref(), &choice.criteria)
             .map_err(|why| why.within(self.file.display()))?;
         (choice.origin, choice.is_by_line) = (origin, is_by_line);

@@ -8,6 +8,7 @@ mod error;
 mod fields;
 mod foreign;
 mod jepsen_log;
+mod joined;
 pub(crate) mod jsonl;
 mod maps;
 mod parts;
@@ -27,7 +28,7 @@ use std::io::{Cursor, Read};
 use std::path::Path;
 use std::str::FromStr;
 
-use records::Mapping;
+use records::{Mapping, standard};
 use window::Window;
 
 pub use binary::{CHUNK_EVENTS_MAX, write_binary};
@@ -160,12 +161,7 @@ pub fn read_file(path: &Path, format: Option<Format>) -> Result<History, ReadErr
 ///
 /// Fails in the same cases as `read_file`.
 pub fn open(path: &Path, format: Option<Format>) -> Result<(History, Format), ReadError> {
-    let name = path.display().to_string();
-    let read = Opened::new(path).and_then(|file| file.read(format));
-    read.map_err(|error| ReadError {
-        file: name,
-        ..error
-    })
+    records::open_as(path, format, &Mapping::default())
 }
 
 /// A file whose beginning has been read. It may be a pipe, which cannot be opened again.
@@ -216,25 +212,34 @@ impl<'a> Opened<'a> {
     }
 
     /// Streams the file in blocks if its type and format allow. Otherwise loads it whole.
-    fn read(self, format: Option<Format>) -> Result<(History, Format), ReadError> {
+    fn read(
+        self,
+        format: Option<Format>,
+        mapping: &Mapping,
+    ) -> Result<(History, Format), ReadError> {
         let Opened { path, bytes, rest } = self.unwrapped()?;
+        let name = &path.display().to_string();
         let Some((file, metadata)) = rest else {
-            return read_bytes(&bytes, format);
+            return read_loaded(name, &bytes, format, mapping);
         };
+        // A pipe cannot be read again, as mapping its fields may require.
+        let can_stream = metadata.is_file() || standard::mappable(&bytes).is_none();
         let recognised = format.or_else(|| detect(&bytes).ok());
-        let history = match recognised {
-            Some(Format::Jsonl) if metadata.is_file() => jsonl::read(file, metadata.len()),
-            Some(Format::Edn) if metadata.is_file() => edn_lines::read(file, metadata.len()),
-            Some(format) => read_source(Cursor::new(bytes).chain(file), metadata.len(), format),
-            // The prefix was not enough to detect the format. Try the whole file.
-            None => return read_bytes(&all(Cursor::new(bytes).chain(file))?, format),
+        let Some(recognised) = recognised.filter(|_| can_stream) else {
+            return read_loaded(name, &all(bytes.chain(file))?, format, mapping);
         };
-        let is_retried = metadata.is_file() && metadata.len() <= PASTED_BYTES_MAX;
-        match history {
-            Err(error) if is_retried && pasted::may_cause(&error.kind) => {
-                read_bytes(&fs::read(path).map_err(unreadable)?, format)
+        let history = match recognised {
+            Format::Jsonl if metadata.is_file() => jsonl::read(file, metadata.len()),
+            Format::Edn if metadata.is_file() => edn_lines::read(file, metadata.len()),
+            format => read_source(bytes.chain(file), metadata.len(), format),
+        };
+        let load = || fs::read(path).map_err(unreadable);
+        match history.map(|history| (history, recognised)) {
+            read if !metadata.is_file() => read,
+            Err(error) if metadata.len() <= PASTED_BYTES_MAX && pasted::may_cause(&error.kind) => {
+                read_loaded(name, &load()?, format, mapping)
             }
-            history => Ok((history?, recognised.unwrap_or(Format::Jsonl))),
+            read => standard::review(read, (name, &bytes), format, || Ok(load()?.into()), mapping),
         }
     }
 }
@@ -264,17 +269,33 @@ pub fn read(name: &str, bytes: &[u8], format: Option<Format>) -> Result<History,
     if let (None, Some(layout)) = (format, records::detect(bytes, &mapping, false)) {
         return records::read(name, bytes, layout, &mapping);
     }
-    let read = read_bytes(bytes, format).map_err(|error| ReadError {
+    let read = read_loaded(name, bytes, format, &mapping).map_err(|error| ReadError {
         file: name.to_owned(),
         ..error
     });
     read.map(|(history, _)| history)
 }
 
-fn read_bytes(bytes: &[u8], format: Option<Format>) -> Result<(History, Format), ReadError> {
+fn read_loaded(
+    name: &str,
+    bytes: &[u8],
+    format: Option<Format>,
+    mapping: &Mapping,
+) -> Result<(History, Format), ReadError> {
     if wrapping::is_wrapped(bytes) {
-        return read_bytes(&wrapping::unwrap(bytes)?, format);
+        return read_loaded(name, &wrapping::unwrap(bytes)?, format, mapping);
     }
+    standard::review(
+        read_bytes(bytes, format),
+        (name, bytes),
+        format,
+        || Ok(bytes.into()),
+        mapping,
+    )
+}
+
+/// Reads events with the standard names, if need be as pasted text.
+fn read_bytes(bytes: &[u8], format: Option<Format>) -> Result<(History, Format), ReadError> {
     let error = match read_text(bytes, format) {
         Err(error) if pasted::may_cause(&error.kind) => error,
         read => return read,

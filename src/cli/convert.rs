@@ -101,6 +101,11 @@ pub fn convert(args: &ConvertArgs) -> Result<Exit> {
         test.append_to(&mut history);
     }
     write(&history, format, output, args.force)?;
+    if let Some(initial) = history.origin().and_then(|origin| origin.initial.clone()) {
+        remark(format!(
+            "{format} has no place for the initial value: check it with --initial '{initial}'"
+        ));
+    }
     let left_out = histories::left_out(&history, format);
     if !left_out.is_empty() {
         remark(format!(

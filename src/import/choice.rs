@@ -15,7 +15,7 @@ use super::input::{Form, Source, suggest};
 use super::options::{CheckOptions, NilReadsArg};
 use super::readings::{self, Reading};
 use super::store::Test;
-use super::{arguments, balances, dialects, records, rows, settings};
+use super::{arguments, balances, dialects, initial, records, rows, settings};
 use crate::notes::{Note, setup};
 use crate::plan::criteria::Criteria;
 use crate::plan::named_models::bounds;
@@ -78,12 +78,17 @@ pub fn resolve(source: &Source<'_>, history: &mut History, form: Form) -> Result
         ));
     }
     settings::apply(options, &mut criteria)?;
-    if let Some(initial) = options.initial.as_deref().map(initial_value).transpose()? {
-        criteria.initial = Some(match options.numbers_by_value {
-            true => initial.with_unified_numbers(),
-            false => initial,
-        });
-    }
+    let has_own_start = test.is_some() && row.is_some_and(|row| row.habit == Some(Habit::OwnStart));
+    let is_initial_given = options.initial.is_some()
+        || history
+            .origin()
+            .is_some_and(|origin| origin.initial.is_some());
+    notes.extend(initial::apply(
+        options,
+        history,
+        has_own_start,
+        &mut criteria,
+    )?);
     if form.is_respelled && joins_texts(history, &criteria) {
         return Err(Error::usage(format!(
             "{file}: appends join texts, so \"007\" and 7.0 cannot count as 7"
@@ -102,7 +107,7 @@ pub fn resolve(source: &Source<'_>, history: &mut History, form: Form) -> Result
         let adapted = dialects::adapt(history, &criteria, habit, options, form.tuples);
         notes.extend(adapted.map_err(|why| why.within(&file))?);
         // Only Whitewater's own histories start with the bank workload's balances.
-        if options.initial.is_none() && criteria.is_of_bank() {
+        if !is_initial_given && criteria.is_of_bank() {
             notes.extend(balances::infer(history, &mut criteria));
         }
     }
@@ -269,12 +274,6 @@ fn consistency(name: &str) -> Result<Consistency> {
             name,
             Consistency::ALL.map(Consistency::as_str),
         )),
-    })
-}
-
-fn initial_value(text: &str) -> Result<Value> {
-    histories::edn::parse_value(text).map_err(|error| {
-        Error::usage(format!("--initial {text}: {error}")).with_hint("e.g. 0, nil or {:x 0, :y 0}")
     })
 }
 

@@ -7,10 +7,11 @@ use basics::{Error, Result};
 use checkers::analyses::Analysis;
 use checkers::models::ModelKind;
 use checkers::models::Object;
-use histories::{FailedCas, History, Operation, Outcome, Process, Tuples, Value};
+use histories::{EventType, FailedCas, History, Operation, Outcome, Process, Tuples, Value};
 use workloads::foreign::Habit;
 
-use super::options::{CheckOptions, KeysArg};
+use super::arguments::READS;
+use super::options::{CheckOptions, KeysArg, NilReadsArg};
 use crate::plan::criteria::Criteria;
 use crate::units::amount;
 
@@ -58,6 +59,10 @@ pub fn adapt(
     let has = |text: &&str| history.events.find(&Value::from(*text)).is_some();
     if criteria.has_model(ModelKind::FifoQueue) && criteria.analyses.is_empty() {
         changes.retain(|_| EMPTY.iter().any(has));
+    }
+    let observes_nil = options.nil_reads == NilReadsArg::Observe;
+    if criteria.is_of(Object::Counter) && observes_nil && has_nil_reads(history) {
+        changes.push((zero_missing_counters, "a counter that is read as nil is 0"));
     }
     if changes.is_empty() && !criteria.has_check_of(Object::Set) {
         return Ok(notes);
@@ -117,30 +122,41 @@ fn changes(criteria: &Criteria, habit: Option<Habit>, had_tuples: bool, may_have
     rows.map(|(_, change, note)| (change, note)).collect()
 }
 
-/// Refuses a history whose keys or values are in a field of another name.
+/// Refuses a history whose values are in a field of another name.
 fn require_values(history: &History) -> Result<()> {
     let events = &history.events;
     let writes = ["write", "put"].iter().any(|f| events.symbol(f).is_some());
     let operations = || (0..events.len()).filter(|at| events.process(*at) != Process::Nemesis);
-    let lacks = |field| match field {
-        "key" => operations().any(|at| events.key(at).is_nil()),
-        _ => operations().all(|at| events.values()[at].is_nil()),
-    };
-    for known in ["key", "value"] {
-        let mut names = history.passed_over.iter();
-        let name = names.find(|name| name.eq_ignore_ascii_case(known));
-        if let Some(name) = name.filter(|_| lacks(known)) {
-            return Err(Error::usage(format!("the field {name} is not known"))
-                .with_hint(format!("rename it to {known}")));
-        }
-    }
-    if writes && !history.passed_over.is_empty() && lacks("value") {
+    let lacks_values = || operations().all(|at| events.values()[at].is_nil());
+    if writes && !history.passed_over.is_empty() && lacks_values() {
         return Err(Error::usage("no operation has a value").with_hint(format!(
-            "if it is in one of the fields {}, rename that to value",
+            "--field value=NAME, if it is in one of the fields {}",
             history.passed_over.join(", ")
         )));
     }
     Ok(())
+}
+
+/// Returns true if a read returned nil, without unpacking the history.
+fn has_nil_reads(history: &History) -> bool {
+    let events = &history.events;
+    let reads = READS.map(|f| events.symbol(f));
+    (0..events.len()).any(|at| {
+        events.values()[at].is_nil()
+            && events.kinds()[at] == EventType::Ok
+            && reads.contains(&Some(events.fs()[at]))
+    })
+}
+
+/// A store has no counter before the first add. After it, 0 shows that the add is lost.
+fn zero_missing_counters(operations: &mut [Operation]) -> usize {
+    let zero = |read: &Operation| {
+        (read.outcome == Outcome::Ok && read.output.is_nil()).then_some(Value::Int(0))
+    };
+    READS
+        .iter()
+        .map(|f| replace_results(operations, f, zero))
+        .sum()
 }
 
 /// Refuses sets where the order of a read is judged. They are read as sorted lists.

@@ -5,7 +5,7 @@ use checkers::{Cancel, Limits};
 
 use super::input::Source;
 use super::options::KeysArg;
-use super::{Checked, Left, TORN, qualify, records};
+use super::{Checked, Left, TORN, example, qualify, records};
 use crate::judge::judgement::judge;
 use crate::plan::criteria::Criteria;
 use crate::plan::model_program::{MODEL_NAME, ModelProgram};
@@ -27,7 +27,7 @@ impl Source<'_> {
             options: &options,
             ..*self
         };
-        let (history, _) = source.read()?;
+        let (history, form) = source.read()?;
         if history.torn {
             (self.remark)(TORN.to_owned());
         }
@@ -48,6 +48,7 @@ impl Source<'_> {
         let mut judged = judge(&history, &criteria, &limits, cancel)?;
         let details = origin.map(|it| records::details(&it, &history, &judged.report));
         qualify(&mut judged.report, details.unwrap_or_default());
+        qualify(&mut judged.report, example::describe(&history, form.format));
         Ok(Checked {
             history,
             criteria,

@@ -44,6 +44,7 @@ pub fn open(rows: &[&Row], test: &Test, criteria: &Criteria, is_promised: bool) 
     }
     let has_own_start = row.habit == Some(Habit::OwnStart) && criteria.initial.is_none();
     add(has_own_start, FROM_ZERO, true, &|it| {
+        it.initial = Some(Value::Int(0));
         it.model = it
             .model
             .take()

@@ -1,4 +1,4 @@
-//! Opens the files of a history. They may have one record for each operation, or PolySI's steps.
+//! Opens the files of a history. They may be home-made logs, or have PolySI's steps.
 
 use std::collections::{BTreeSet, HashSet};
 use std::path::{Path, PathBuf};
@@ -14,29 +14,29 @@ use histories::{Format, History, Value};
 use super::input::{Source, history_file, suggest};
 use crate::plan::criteria::Criteria;
 
-const HEADING: &str = "Records of whole operations (see `whitewater docs records`)";
+const HEADING: &str = "Your own log (see `whitewater docs records`)";
 
 /// What can be asked of a history without real time.
 pub const UNTIMED_HINT: &str =
     "--check rw-register with a --consistency-model such as serializable";
 
-/// The endings of the files in a folder that hold records.
-const ENDINGS: [&str; 5] = ["json", "jsonl", "ndjson", "csv", "tsv"];
+/// The endings of the files in a folder that are logs. EDN beside the others was converted from them.
+const ENDINGS: [&[&str]; 2] = [&["json", "jsonl", "ndjson", "csv", "tsv"], &["edn"]];
 
 /// A folder with one of these is a run that lacks its history. Its other files are no records.
-const RUN_FILES: [&str; 3] = ["plan.toml", "verdict.json", "jepsen.log"];
+const RUN_FILES: [&str; 4] = ["plan.toml", "verdict.json", "jepsen.log", "results.edn"];
 
 /// The details of a verdict give the places of at most this many operations.
 const PLACES_MAX: usize = 20;
 
-/// How to read a history with one record for each operation, in JSON or CSV.
+/// How to read a log of records or events, in JSON, EDN or CSV.
 #[derive(Debug, Clone, Default, Args)]
 #[non_exhaustive]
 pub struct RecordOptions {
     /// Map a role to a field of your own log
     ///
-    /// Repeatable, e.g. call=timing.start,key=request.id. Roles include client, call, return, op,
-    /// key, value, result, status, error and ignore.
+    /// Repeatable, e.g. call=timing.start,key=request.id. Roles include client, call, return,
+    /// event, id, time, op, key, value, result, status, error, initial and ignore.
     #[arg(long = "field", value_name = "ROLE=PATH", value_delimiter = ',')]
     #[arg(help_heading = HEADING)]
     pub fields: Vec<String>,
@@ -45,7 +45,7 @@ pub struct RecordOptions {
     #[arg(help_heading = HEADING)]
     pub operations: Vec<String>,
     /// What a status or error means (repeatable): ok, fail, unknown, missing or mismatch, e.g.
-    /// 404=missing, 'put:*refused*=fail' or '*=unknown'
+    /// 404=missing, 'put:*refused*=fail' or '*=unknown'; or invoke, for the type of an event
     #[arg(
         long = "status",
         value_name = "WORD=MEANING",
@@ -78,7 +78,7 @@ fn mapping(source: &Source<'_>) -> Result<Mapping> {
     mapping.is_whole = (options.whole).unwrap_or(source.options.model_program.is_some());
     // A malformed value is refused with the criteria.
     let initial = source.options.initial.as_deref();
-    mapping.initial = initial.and_then(|text| histories::edn::parse_value(text).ok());
+    mapping.initial = initial.and_then(|text| super::initial::parse(text).ok());
     Ok(mapping)
 }
 
@@ -96,20 +96,25 @@ pub fn are_asked_for(source: &Source<'_>) -> bool {
 pub fn open(source: &Source<'_>) -> Result<(History, Format)> {
     let (name, mapping) = (source.options.format.as_str(), mapping(source)?);
     let layout = Layout::ALL.iter().copied().find(|it| it.name() == name);
+    let mut named = None;
     if layout.is_none() && name != "auto" {
         let layouts = Layout::ALL.iter().map(|it| it.name());
         let names = Vec::from_iter(Format::ALL.map(Format::name).into_iter().chain(layouts));
         let unknown = format!("unknown format {name:?}: expected {}", names.join(", "));
-        let format = name.parse().map_err(|_| suggest(&unknown, name, names))?;
-        if mapping.is_given() || !source.options.more_files.is_empty() {
+        named = Some(name.parse().map_err(|_| suggest(&unknown, name, names))?);
+    }
+    let files = files(source)?;
+    let (history, format) = match (&files[..], named) {
+        ([file], Some(_)) if !mapping.is_given() => {
+            (records::open_as(file, named, &mapping)?.0, named)
+        }
+        (_, Some(Format::Binary | Format::JepsenLog)) => {
             return Err(Error::usage(format!(
                 "a history in the format {name} is one file, and has no fields to map"
             )));
         }
-        return Ok(histories::open(&history_file(source.file)?, Some(format))?);
-    }
-    let files = files(source)?;
-    let (history, format) = records::open(&files, layout, &mapping)?;
+        _ => records::open(&files, layout, &mapping)?,
+    };
     if let Some(origin) = history.origin() {
         let name = source.file.display();
         if source.file.is_dir() {
@@ -120,7 +125,8 @@ pub fn open(source: &Source<'_>) -> Result<(History, Format)> {
             (source.remark)(format!("{name}: {assumption}"));
         }
     }
-    // Records become the same events as our own lines.
+    // Mapped rows become the same events as our own lines.
+    let format = format.filter(|_| history.origin().is_none());
     Ok((history, format.unwrap_or(Format::Jsonl)))
 }
 
@@ -132,8 +138,10 @@ fn files(source: &Source<'_>) -> Result<Vec<PathBuf>> {
         match history_file(path) {
             Ok(file) => files.push(file),
             Err(error) => files.extend(
-                Some(files_in(path))
-                    .filter(|it| !it.is_empty())
+                ENDINGS
+                    .iter()
+                    .map(|endings| files_in(path, endings))
+                    .find(|files| !files.is_empty())
                     .ok_or(error)?,
             ),
         }
@@ -147,7 +155,7 @@ fn files(source: &Source<'_>) -> Result<Vec<PathBuf>> {
     }
 }
 
-fn files_in(folder: &Path) -> Vec<PathBuf> {
+fn files_in(folder: &Path, endings: &[&str]) -> Vec<PathBuf> {
     if RUN_FILES.iter().any(|name| folder.join(name).exists()) {
         return Vec::new();
     }
@@ -158,7 +166,7 @@ fn files_in(folder: &Path) -> Vec<PathBuf> {
             .to_string_lossy()
             .to_lowercase();
         let ending = name.trim_end_matches(".gz").rsplit_once('.');
-        !name.starts_with('.') && ending.is_some_and(|(_, ending)| ENDINGS.contains(&ending))
+        !name.starts_with('.') && ending.is_some_and(|(_, ending)| endings.contains(&ending))
     };
     let entries = folder.read_dir().into_iter().flatten().flatten();
     let mut files = Vec::from_iter(entries.map(|entry| entry.path()).filter(has_records));
@@ -247,12 +255,6 @@ pub fn details(origin: &Origin, history: &History, report: &Report) -> Vec<Strin
         Some(format!("{index} is {}:{line}", origin.file(index)))
     }));
     let mut details = origin.assumptions.clone();
-    if !history.passed_over.is_empty() {
-        details.push(format!(
-            "ignored fields: {}",
-            history.passed_over.join(", ")
-        ));
-    }
     details.extend((!places.is_empty()).then(|| format!("operation {}", places.join(", "))));
     details
 }

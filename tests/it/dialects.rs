@@ -446,7 +446,7 @@ fn blanks_and_capitals() {
     check(&[
         (deleted, "--model kv", 1, "--initial nil"),
         (deleted, "--model kv --initial \"\"", 1, "INVALID"),
-        (routed, "--model register", 2, "rename it to key"),
+        (routed, "--model register", 0, "key=Key"),
         ("write 1, :key 1, :Key 2", "--model register", 0, "VALID"),
     ]);
 }

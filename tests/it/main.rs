@@ -38,6 +38,7 @@ mod life;
 mod limits;
 mod linux_guarantees;
 mod localhost;
+mod logs;
 mod long;
 mod maelstrom;
 mod maelstrom_solutions;

@@ -125,7 +125,8 @@ pub const ALL: &[Row] = &[
     Row { checks: &[UniqueIds], ..usual(Jepsen, &["unique-ids"], &["generate"]) },
     Row { checks: &[BankTotals], ..usual(Jepsen, &["bank"], &["transfer", "read"]) },
     Row { checks: &[ListAppend], shape: APPENDS, ..usual(Jepsen, &["append", "list-append"], TXN) },
-    Row { checks: &[RwRegister], shape: WRITES, ..usual(Jepsen, &["wr", "rw-register"], TXN) },
+    Row { checks: &[RwRegister], habit: Some(Habit::OwnStart), shape: WRITES,
+          ..usual(Jepsen, &["wr", "rw-register"], TXN) },
     Row { checks: &[LongFork], signs: &[":early-read-count"], shape: WRITES,
           ..named(Jepsen, &["long-fork"], TXN) },
     Row { checks: &[CausalReverse], shape: Shape::Lists,
@@ -135,7 +136,7 @@ pub const ALL: &[Row] = &[
 
     // Knossos, with its other models or with those that suites bring.
     Row { model: Some(MultiRegister), signs: KNOSSOS, shape: Shape::Steps(&["r", "w", "read", "write"]),
-          ..named(Jepsen, &["multi-register", "multi-key"], TXN) },
+          habit: Some(Habit::OwnStart), ..named(Jepsen, &["multi-register", "multi-key"], TXN) },
     Row { model: Some(Mutex), habit: Some(Habit::AnyoneReleases),
           ..usual(Jepsen, &["lock", "mutex", "non-reentrant", "non-reentrant-lock"], LOCK) },
     Row { model: Some(ReentrantMutex), ..named(Jepsen, &["reentrant-lock", "reentrant"], LOCK) },

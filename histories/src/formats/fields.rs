@@ -17,6 +17,9 @@ use crate::value::Value;
 /// Names of unknown fields are no longer collected once there are this many.
 const UNKNOWN_MAX: usize = 20;
 
+pub(super) const ABRIDGED: &str = "expected a value that is not abridged, found `...` (hint: print \
+                                   the history with *print-length* set to nil)";
+
 /// How a format writes the names of fields, for messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Style {
@@ -99,7 +102,7 @@ impl Fields {
     }
 
     /// Returns the event's position in the system's log, and whether it is marked as final.
-    fn annotation(&self) -> Annotation {
+    pub fn annotation(&self) -> Annotation {
         let position = Position {
             change: self.position.as_ref().and_then(whole),
             as_of: self.as_of.as_ref().and_then(whole),
@@ -204,9 +207,7 @@ impl HistoryBuilder {
         match self.event(&mut fields) {
             // The missing elements would look lost.
             Ok(event) if fields.marks.is_abridged && event.process != Process::Nemesis => {
-                let what = "expected a value that is not abridged, found `...` (hint: print the \
-                            history with *print-length* set to nil)";
-                Err(fields.malformed(what.to_owned()))
+                Err(fields.malformed(ABRIDGED.to_owned()))
             }
             Ok(event) => {
                 self.has_sets |= fields.marks.has_set && event.process != Process::Nemesis;
@@ -304,14 +305,14 @@ impl HistoryBuilder {
             indexes: self.indexed == Some(true),
             processes: self.anonymous != Some(true),
         };
-        let has_sets = self.has_sets;
+        let (has_sets, style) = (self.has_sets, self.style);
         let (events, unknown) = self.into_events();
         let mut history = History {
             events,
             passed_over: unknown,
             ..History::default()
         };
-        match foreign::repair_and_validate(&mut history, present) {
+        match foreign::repair_and_validate(&mut history, present, style) {
             Ok(()) => {
                 history.events.has_sets = has_sets;
                 Ok(history)
@@ -470,8 +471,15 @@ fn timestamp(value: &Value) -> Option<u64> {
 
 fn whole_below(limit: f64, value: &Value) -> Option<u64> {
     value.as_u64().or_else(|| {
-        let number: f64 = value.as_text()?.parse().ok()?;
-        let is_whole = number.fract() == 0.0 && (0.0..limit).contains(&number);
+        let text = value.as_text()?;
+        let number: f64 = text.parse().ok()?;
+        // Parsing rounds small decimals away.
+        let decimals = text
+            .split_once('.')
+            .map_or("", |(_, rest)| rest.trim_end_matches('0'));
+        let is_whole = (decimals.is_empty() || decimals.contains(['e', 'E']))
+            && number.fract() == 0.0
+            && (0.0..limit).contains(&number);
         is_whole.then_some(number as u64)
     })
 }

@@ -8,7 +8,8 @@ use std::collections::HashSet;
 use crate::drains::{DEQUEUE, DRAIN};
 use crate::event::{Event, EventType, Process};
 use crate::events::{Events, NEMESIS, Steps};
-use crate::formats::{ReadError, ReadErrorKind};
+use crate::formats::fields::Style;
+use crate::formats::{ReadError, ReadErrorKind, joined};
 use crate::history::History;
 use crate::naming::Naming;
 use crate::position::Annotation;
@@ -36,6 +37,7 @@ pub(crate) struct PresentFields {
 pub(crate) fn repair_and_validate(
     history: &mut History,
     present: PresentFields,
+    style: Style,
 ) -> Result<(), ReadError> {
     let mut notes = Vec::new();
     if !present.indexes {
@@ -44,6 +46,20 @@ pub(crate) fn repair_and_validate(
     while let Err(found) = history.validate() {
         let events = &mut history.events;
         let note = match &found.contradiction {
+            Contradiction::TimeGoesBack { .. } if !is_by_index(events) => {
+                Some(sort_by_index(events))
+            }
+            Contradiction::TimeGoesBack {
+                time_ns, before_ns, ..
+            } if joined::do_times_count(events, style, present.indexes) => {
+                let kind = ReadErrorKind::Unordered {
+                    back_ns: before_ns - time_ns,
+                };
+                return Err(ReadError {
+                    kind,
+                    ..found.into()
+                });
+            }
             Contradiction::TimeGoesBack { .. } => Some(repair_times(events, present.indexes)?),
             Contradiction::IndexGoesBack { .. } => Some(sort_by_index(events)),
             Contradiction::StillOpen { .. } if !present.processes => assign_processes(events),

@@ -30,7 +30,7 @@ use crate::history::History;
 use crate::json;
 use crate::position::Annotation;
 
-pub(crate) use header::{read_header, write_header};
+pub(crate) use header::{has_header, read_header, write_header};
 pub(super) use lines::Lines;
 
 /// The format version that is written, and the newest that can be read.

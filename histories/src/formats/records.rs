@@ -1,20 +1,27 @@
-//! Reads histories that have one record for each operation, with the times of call and return.
+//! Reads logs with any names for their fields: one record for each operation, or two events.
 //!
 //! ```text
 //! {"ClientId":0,"Input":{"Op":"put","Key":"a","Value":"1"},"Call":10,"Output":{},"Return":20}
 //! ```
 //!
-//! `json` and `csv` yield records as maps. `roles` finds what each field stands for, `table` makes
-//! an operation of each record, and `timeline` sorts their calls and returns into events.
+//! `json`, `edn` and `csv` yield rows as maps, and `shape` tells records, events and metadata apart.
+//! `roles` finds what each field stands for. `pairs` matches events, which then count as one record.
+//! `table` makes an operation of each record, and `timeline` sorts their calls and returns.
 
 mod calls;
 mod csv;
+mod edn;
 mod json;
 mod mapping;
+mod metadata;
 mod names;
 mod outcomes;
+mod pairs;
 mod roles;
+mod shape;
+pub(super) mod standard;
 mod successes;
+mod suspects;
 mod table;
 mod timeline;
 mod times;
@@ -28,17 +35,19 @@ use std::sync::Arc;
 use super::error::{ReadError, ReadErrorKind};
 use super::{BYTE_ORDER_MARK, Format, Opened, polysi, wrapping};
 use crate::history::History;
+use crate::scanner::SyntaxError;
+use crate::value::Value;
 pub use mapping::Mapping;
-use table::Table;
+use table::{Row, Table};
 
-/// A format that lists whole operations or their steps, unlike the events of a [`Format`].
+/// A format whose fields are mapped, or that lists the steps of transactions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Layout {
-    /// One JSON object for each operation: in a sequence, or in arrays.
+    /// One JSON object for each operation or event: in a sequence, or in arrays.
     JsonRecords,
-    /// A table with one row for each operation.
+    /// A table with one row for each operation or event.
     Csv,
     /// Lines `r(key,value,session,transaction)` and `w(…)`, as PolySI, Plume and AWDIT read them.
     Polysi,
@@ -64,6 +73,12 @@ pub struct Origin {
     pub lacks_sessions: bool,
     /// Whether its reads and writes carry versions.
     pub has_versions: bool,
+    /// What its rows were taken for, and the role of each field.
+    pub reading: Option<String>,
+    /// The initial value that its metadata gives.
+    pub initial: Option<Value>,
+    /// Whether its events have another order than in the files.
+    is_reordered: bool,
     files: Vec<String>,
     /// The file of each event, if there are several.
     file_of: Vec<u32>,
@@ -91,7 +106,42 @@ struct Text<'a> {
     layout: Layout,
 }
 
+/// What a file has around its rows.
+#[derive(Default)]
+struct Surroundings {
+    /// The header of a table.
+    columns: Vec<String>,
+    /// The names of the arrays of rows in an object, and its other members.
+    arrays: Vec<String>,
+    members: Vec<(Value, Value)>,
+    /// The number of arrays of rows, with or without a name.
+    lists: usize,
+}
+
 impl Text<'_> {
+    /// Passes each row to `add`.
+    fn rows(
+        &self,
+        mapping: &Mapping,
+        add: &mut dyn FnMut(Row<'_>) -> basics::Result<()>,
+    ) -> Result<Surroundings, ReadError> {
+        match self.layout {
+            Layout::Csv => Ok(Surroundings {
+                columns: csv::read(self.content(), mapping, add)?,
+                ..Surroundings::default()
+            }),
+            _ if self.is_edn() => edn::read(self.content(), add),
+            _ => json::read(self.content(), mapping, add),
+        }
+    }
+
+    fn is_edn(&self) -> bool {
+        matches!(
+            super::detect(self.text.as_bytes()),
+            Ok(Format::Edn | Format::PorcupineKv)
+        )
+    }
+
     fn content(&self) -> &str {
         self.text.trim_start_matches('\u{feff}')
     }
@@ -128,32 +178,50 @@ pub fn open(
         let file = Opened::new(path).and_then(Opened::unwrapped);
         let file = file.map_err(blame)?;
         let is_table = ending == "csv" || ending == "tsv";
-        match layout.or_else(|| detect(file.beginning(), mapping, is_table)) {
+        let is_alone = paths.len() == 1 && !mapping.is_given();
+        let has_fields = !is_alone && standard::mappable(file.beginning()).is_some();
+        let layout = layout.or_else(|| detect(file.beginning(), mapping, is_table));
+        match layout.or(has_fields.then_some(Layout::JsonRecords)) {
+            // A client may have stopped before its first operation.
+            _ if paths.len() > 1
+                && matches!(file.beginning().trim_ascii(), b"" | b"[]" | b"null") => {}
             Some(layout) => {
                 let text = decode(file.all().map_err(blame)?.into(), layout);
                 let text = text.map_err(blame)?;
                 texts.push(Text { name, text, layout });
             }
-            None if paths.len() == 1 => {
-                let (history, format) = file.read(None).map_err(blame)?;
-                return match mapping.is_given() {
-                    true => Err(blame(malformed(format!(
-                        "is in the format {format}, and only records of whole operations have fields to map"
-                    )))),
-                    false => Ok((history, Some(format))),
-                };
+            None if is_alone => {
+                let (history, format) = file.read(None, mapping).map_err(blame)?;
+                return Ok((history, Some(format)));
             }
-            // A client may have stopped before its first operation.
-            None if matches!(file.beginning().trim_ascii(), b"" | b"[]" | b"null") => {}
             None => {
                 return Err(blame(malformed(
-                    "has no records with the times of call and return, so it cannot be merged with \
-                     other files (hint: name only the files of operations)",
+                    "has no fields to map, and no times to merge it by (hint: name only your own \
+                     logs in JSON, EDN or CSV; a history with Whitewater's header and a text log \
+                     of Jepsen stand alone)",
                 )));
             }
         }
     }
     Ok((read_texts(&texts, mapping)?, None))
+}
+
+/// Reads one file in this format. If it has other fields than the standard ones, they are mapped.
+///
+/// # Errors
+///
+/// As [`open`].
+#[doc(hidden)]
+pub fn open_as(
+    path: &Path,
+    format: Option<Format>,
+    mapping: &Mapping,
+) -> Result<(History, Format), ReadError> {
+    let read = Opened::new(path).and_then(|file| file.read(format, mapping));
+    read.map_err(|error| ReadError {
+        file: path.display().to_string(),
+        ..error
+    })
 }
 
 /// Reads one history from memory. Error messages refer to it as `name`.
@@ -253,6 +321,14 @@ impl<'a> Lines<'a> {
             offset,
             line,
         }
+    }
+
+    fn locate(&mut self, error: &SyntaxError) -> ReadError {
+        let kind = match error.cut_off() {
+            true => ReadErrorKind::CutOff(error.to_string()),
+            false => ReadErrorKind::Malformed(error.to_string()),
+        };
+        kind.at_line(self.at(error.offset) as usize)
     }
 
     fn at(&mut self, offset: usize) -> u32 {

@@ -247,16 +247,12 @@ fn invalid_histories_are_rejected() {
             "h:2:1: expected :process to be a number that is not negative, or :nemesis, found -1",
         ),
         (
-            format!("{op}\n{{:process 0 :type :ok}}"),
+            format!("{op}\n{{:process 1 :type :invoke}}"),
             "h:2:1: expected :f to be a name, found none",
         ),
         (
             format!("{op}\n{{:process 0 :type :ok :type :ok :f :read}}"),
             "h:2:1: expected :type once, found it twice",
-        ),
-        (
-            format!("{op}\n{{:process 0 :type :ok :f :read :index 1}}"),
-            "h:2:1: expected no :index, as in the events before, found one",
         ),
         (
             "{:time 1 :process 0 :type :invoke :f :r}\n{:process 0 :type :ok :f :r}".to_owned(),

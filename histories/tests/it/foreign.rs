@@ -41,7 +41,7 @@ fn times(history: &History) -> &[u64] {
 #[test]
 fn time_that_steps_back() {
     for operations in [EDN, JSON] {
-        let text = stamped(operations, [1000, 2000, 1900, 3000], false);
+        let text = stamped(operations, [1000, 2000, 1900, 3000], true);
         let history = read(&text, None).expect("in order");
         assert_eq!(times(&history), [1000, 2000, 2001, 3000]);
         let note = "time steps back once, by up to 100 ns: the order of the file counts";
@@ -55,7 +55,7 @@ fn time_that_steps_back() {
         ([1, 1, 0, 50], [1, 1, 2, 50], 1),
     ];
     for (written, expected, steps) in rows {
-        let history = read(&stamped(EDN, written, false), None).expect("in order");
+        let history = read(&stamped(EDN, written, true), None).expect("in order");
         assert_eq!(times(&history), expected, "{written:?}");
         let is_noted = history.notes().first().is_some_and(|note| match steps {
             1 => note.contains("back once"),
@@ -65,21 +65,16 @@ fn time_that_steps_back() {
     }
 }
 
-/// No race explains a response that steps back by over a second. Such a file is rejected as out of
-/// order, unless its events have indexes.
+/// No race explains a response that steps back by over a second. Such a file is put in the order of
+/// its times, unless its events have indexes.
 #[test]
 fn time_that_steps_back_too_far() {
     let times = [9_000_000_000, 9_000_000_001, 5_000_000_000, 5_000_000_001];
-    refused(
-        &stamped(EDN, times, false),
-        None,
-        "h:4: time steps back by 4.0 s here, further than threads that race to a log: the events may be \
-         in another order (hint: sort them by time; or leave the times out, or give every event its \
-         index, where the order of the file is the true one)",
-    );
+    let merged = read(&stamped(EDN, times, false), None).expect("joined");
+    assert_eq!(merged.operations().get(0).line, Some(3));
     // Jepsen's invocations may carry their scheduled time.
     let planned = [9_000_000_000, 9_000_000_001, 5_000_000_000, 9_000_000_002];
-    let history = read(&stamped(EDN, planned, false), None).expect("planned earlier");
+    let history = read(&stamped(EDN, planned, true), None).expect("planned earlier");
     assert!(
         history.notes()[0].contains("by up to 4.0 s"),
         "{:?}",

@@ -284,7 +284,10 @@ fn damaged_times_and_rows_are_refused_with_their_cause() {
             "15th digit",
         ),
         ("02.03.2026 09:00;02.03.2026 09:01", "local date"),
-        ("2026-03-02 09:00:00;2026-03-02 09:00:01", "local date"),
+        (
+            "2026-03-02 09:00:00;2026-03-02 09:00:01\nput;2;2026-03-02 09:00:01;2026-03-02 09:00:02",
+            "local date",
+        ),
         ("1;2026-03-02T09:00:00Z", "cannot be compared"),
         ("1.234.567;1.234.568", "separators of thousands"),
         (

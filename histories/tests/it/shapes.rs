@@ -30,7 +30,7 @@ fn fields_in_other_forms() {
         event(":index -1 :time -1"),
         event(":node [:n1 :n2] :path \"/a\""),
         event(":exception {:data {:var #'a/b, :rest (1 2 ...)}}"),
-        r#"{"process":0,"type":"invoke","f":"write","value":1,"Value":2,"Index":7}"#.to_owned(),
+        r#"{"process":0,"type":"invoke","f":"write","value":1,"Index":7}"#.to_owned(),
         r#"[[{"process":0,"type":"invoke","f":"write","value":1}]]"#.to_owned(),
     ] {
         let found = read(&text, None).expect(&text);

@@ -12,6 +12,13 @@ const FORMAT: &str = "whitewater-history";
 /// The `failed_cas` value for [`FailedCas::Observed`].
 const OBSERVED: &str = "observed";
 
+/// Returns true if a file begins with our header, in any layout or in a binary frame.
+pub(crate) fn has_header(beginning: &[u8]) -> bool {
+    const BYTES_MAX: usize = 4_096;
+    let mut words = beginning[..beginning.len().min(BYTES_MAX)].split(|byte| *byte == b'"');
+    words.any(|word| word == FORMAT.as_bytes())
+}
+
 /// Reads a first line that has a `format`.
 pub(crate) fn read_header(header: &Value) -> Result<(Header, FailedCas), ReadErrorKind> {
     let malformed = |name: &str, wanted: &str, found: Option<&Value>| {

@@ -122,8 +122,7 @@ impl<'m> Calls<'m> {
         let Some(word) = word.or(record.tag.map(Cow::Borrowed)) else {
             return Err(Error::usage("no field names the operation").with_hint("--field op=NAME"));
         };
-        let mut renamed = self.mapping.operations.iter();
-        if let Some((_, name)) = renamed.find(|it| it.0.eq_ignore_ascii_case(&word)) {
+        if let Some(name) = self.mapping.renamed(&word) {
             return Ok(name.into());
         }
         let Some(field) = field.filter(|it| it.value.as_text().is_none()) else {
@@ -188,6 +187,10 @@ impl<'m> Calls<'m> {
             ("cas", _) => {
                 return Ok(match (from, to, value) {
                     (None, None, Some(both @ Value::List(_))) => both.clone(),
+                    (None, None, _) if record.has(Role::Event) && !record.others.is_empty() => {
+                        return Err(Error::usage("the cas does not say what it expects")
+                            .with_hint("--field from=NAME,to=NAME"));
+                    }
                     (None, None, _) if !record.has(Role::From) && !record.has(Role::To) => {
                         pair(self.held(record, None), self.written(record, value))
                     }
@@ -263,6 +266,8 @@ impl<'m> Calls<'m> {
             // In MIT's 6.5840, a put adds one to the version that it expects.
             ("put" | "write", _) if next.is_some() => next.unwrap_or_default(),
             ("cas", _) if swapped.is_some() => true.into(),
+            // A completion may repeat its map of arguments.
+            ("cas", _) if result.is_some() && result == record.value(Role::Input)? => Value::Nil,
             ("contains", Some(found)) => found.into(),
             ("delete", Some(found)) => {
                 self.signs.insert(if found {
@@ -354,9 +359,18 @@ impl<'m> Calls<'m> {
 
     /// Returns a value that an operation saw or expected. It is nil if it stands for a missing key.
     fn held(&mut self, record: &Record<'_>, value: Option<&Value>) -> Value {
-        let is_plain = self.mapping.initial.is_some() || self.earlier.contains(&Sign::NullResult);
+        let is_stated = self
+            .mapping
+            .initial
+            .as_ref()
+            .is_some_and(|initial| match initial {
+                // Other keys start as missing.
+                Value::Map(keys) => keys.iter().any(|(_, value)| value.as_text() == Some("")),
+                _ => true,
+            });
+        let is_plain = is_stated || self.earlier.contains(&Sign::NullResult);
         match value {
-            None if self.mapping.initial.as_ref().is_some_and(is_zero) => {
+            None if is_stated && self.mapping.initial.as_ref().is_some_and(is_zero) => {
                 self.mapping.initial.clone().unwrap_or_default()
             }
             None => Value::Nil,

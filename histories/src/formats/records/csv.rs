@@ -1,10 +1,10 @@
-//! Finds the records in a table, as programs write it and as spreadsheets save it.
+//! Finds the rows in a table, as programs write it and as spreadsheets save it.
 
 use basics::{Error, Result};
 use csv::{ReaderBuilder, StringRecord};
 
 use super::mapping::Mapping;
-use super::names::{Role, is_in};
+use super::names::{self, Role, is_in};
 use super::table::Row;
 use super::{Lines, malformed, malformed_at, times};
 use crate::formats::error::{ReadError, ReadErrorKind};
@@ -57,6 +57,7 @@ fn headers(text: &str) -> impl Iterator<Item = Header> {
 fn find_header(text: &str, mapping: &Mapping) -> Option<Header> {
     let numbered = mapping
         .path(Role::Call)
+        .or(mapping.path(Role::Event))
         .and_then(|it| it.parse::<usize>().ok());
     if let Some(column) = numbered {
         let first = headers(text).find(|it| it.names.len() >= column)?;
@@ -67,13 +68,25 @@ fn find_header(text: &str, mapping: &Mapping) -> Option<Header> {
             ..first
         });
     }
-    headers(text).find(|header| {
+    let of_records = headers(text).find(|header| {
         let has = |role| header.names.iter().any(|name| mapping.gives(name, role));
         has(Role::Call) && has(Role::Return)
-    })
+    });
+    of_records.or_else(|| headers(text).find(|header| is_of_events(&header.names, mapping)))
 }
 
-/// Returns true if one of the first lines names the times of call and return.
+fn is_of_events(columns: &[String], mapping: &Mapping) -> bool {
+    let has = |role| {
+        columns
+            .iter()
+            .any(|name| mapping.role_in_event(name) == Some(role))
+    };
+    (has(Role::Event) || columns.iter().any(|name| names::may_be_type(name)))
+        && (has(Role::Op) || has(Role::Id))
+        && [Role::Client, Role::Id, Role::Time].into_iter().any(has)
+}
+
+/// Returns true if one of the first lines is the header of records or events.
 pub(super) fn has_header(text: &str, mapping: &Mapping) -> bool {
     find_header(text, mapping).is_some()
 }
@@ -138,9 +151,8 @@ pub(super) fn read(
         }
         let (record, trimmed) = (&Value::Map(members), Some(&trimmed[..]));
         add(Row {
-            record,
-            line,
             trimmed,
+            ..Row::new(record, line)
         })
         .map_err(refuse)?;
     }

@@ -1,13 +1,13 @@
-//! Finds the records in JSON: a sequence of objects, arrays of them, or such arrays in one object.
+//! Finds the rows in JSON: a sequence of objects, arrays of them, or such arrays in one object.
 
 use basics::{Error, Result};
 
 use super::mapping::Mapping;
 use super::names::{self, Role};
 use super::table::Row;
-use super::{Lines, malformed_at};
-use crate::formats::error::{ReadError, ReadErrorKind};
-use crate::json::{next_value, skip_space};
+use super::{Lines, Surroundings, Text, malformed_at, shape};
+use crate::formats::error::ReadError;
+use crate::json::{next_value, parse, skip_space};
 use crate::scanner::{Scanner, SyntaxError};
 use crate::value::Value;
 
@@ -38,11 +38,7 @@ pub(super) fn has_records(text: &str, mapping: &Mapping) -> bool {
 }
 
 fn has(record: &Value, role: Role, mapping: &Mapping) -> bool {
-    let Value::Map(members) = record else {
-        return false;
-    };
-    let mut names = members.iter().filter_map(|(name, _)| name.as_text());
-    names.any(|name| mapping.gives(name, role))
+    mapping.name_in(record, role).is_some()
 }
 
 /// Returns the first object, which may be inside arrays.
@@ -52,11 +48,12 @@ fn first_object(text: &str) -> Option<Value> {
     (scanner.peek() == Some(b'{')).then(|| next_value(&mut scanner).ok())?
 }
 
-/// Returns true if the text begins with an array of records.
+/// Returns true if the text begins with an array of records or events.
 fn is_list_of_records(text: &str, mapping: &Mapping) -> bool {
     let is_record = |first: Value| {
         let mut roles = [Role::Op, Role::Input].into_iter();
-        has(&first, Role::Call, mapping) && roles.any(|role| has(&first, role, mapping))
+        (has(&first, Role::Call, mapping) && roles.any(|role| has(&first, role, mapping)))
+            || shape::type_of(&first, mapping).is_some()
     };
     text.starts_with('[') && first_object(text).is_some_and(is_record)
 }
@@ -94,37 +91,44 @@ fn member_name(scanner: &mut Scanner<'_>) -> Result<Value, SyntaxError> {
     Ok(name)
 }
 
-/// Returns true if an array in this value has an object with a time of call.
-fn hides_records(value: &Value, mapping: &Mapping) -> bool {
+/// Returns true if an array in this value has an object with a time of call, or an event.
+pub(super) fn hides_records(value: &Value, mapping: &Mapping) -> bool {
     match value {
         Value::Map(members) => members.iter().any(|it| hides_records(&it.1, mapping)),
-        Value::List(items) => {
-            (items.iter()).any(|it| has(it, Role::Call, mapping) || hides_records(it, mapping))
-        }
+        Value::List(items) => items.iter().any(|item| {
+            has(item, Role::Call, mapping)
+                || shape::type_of(item, mapping).is_some()
+                || hides_records(item, mapping)
+        }),
         _ => false,
     }
 }
 
-/// The names in the object around the records, if there is one.
-#[derive(Default)]
-pub(super) struct Members {
-    pub arrays: Vec<String>,
-    pub others: Vec<String>,
+/// Returns the text without its last line, if that is an object that was cut off.
+pub(super) fn without_torn_line<'a>(whole: &'a Text<'_>) -> Option<Text<'a>> {
+    let (text, last) = whole.text.rsplit_once('\n')?;
+    let is_torn = last.starts_with('{') && parse(last).is_err_and(|error| error.cut_off());
+    (is_torn && !whole.is_edn()).then(|| Text {
+        name: whole.name.clone(),
+        text: text.into(),
+        layout: whole.layout,
+    })
 }
 
-/// Passes each record to `add`.
+/// Passes each row to `add`.
 pub(super) fn read(
     text: &str,
     mapping: &Mapping,
     add: &mut dyn FnMut(Row<'_>) -> Result<()>,
-) -> Result<Members, ReadError> {
+) -> Result<Surroundings, ReadError> {
     let mut reader = Reader {
         scanner: Scanner::lenient(text),
         lines: Lines::new(text.as_bytes()),
         count: is_one_line(text).then_some(0),
+        lists: 0,
         add,
     };
-    let mut members = Members::default();
+    let mut around = Surroundings::default();
     if is_wrapper(text, mapping) {
         take(&mut reader.scanner, b'{');
         reader.until(b'}', |reader| {
@@ -143,7 +147,7 @@ pub(super) fn read(
                 if names::at_top(&name).role == Some(Role::Error) {
                     return refuse("may be the outcome of its records", "give each a status");
                 }
-                members.arrays.push(name);
+                around.arrays.push(name);
                 return reader.item(0);
             }
             let skipped = next_value(&mut reader.scanner).map_err(|it| reader.failed(&it))?;
@@ -151,7 +155,7 @@ pub(super) fn read(
                 let remedy = "put all records into one array, each with its operation";
                 return refuse("has objects with times, which may be operations", remedy);
             }
-            members.others.push(name);
+            around.members.push((name.into(), skipped));
             Ok(())
         })?;
     }
@@ -159,7 +163,12 @@ pub(super) fn read(
         take(&mut reader.scanner, b',');
         skip_space(&mut reader.scanner);
         match reader.scanner.peek() {
-            None => return Ok(members),
+            None => {
+                return Ok(Surroundings {
+                    lists: reader.lists,
+                    ..around
+                });
+            }
             Some(_) => reader.item(0)?,
         }
     }
@@ -170,6 +179,8 @@ struct Reader<'a, 'f> {
     lines: Lines<'a>,
     /// The number of records so far, if they are all on one line.
     count: Option<u32>,
+    /// The number of arrays of rows so far.
+    lists: usize,
     add: &'f mut dyn FnMut(Row<'_>) -> Result<()>,
 }
 
@@ -177,6 +188,8 @@ impl Reader<'_, '_> {
     /// Reads a record, or an array of records.
     fn item(&mut self, depth: usize) -> Result<(), ReadError> {
         if depth < DEPTH_MAX && take(&mut self.scanner, b'[') {
+            skip_space(&mut self.scanner);
+            self.lists += usize::from(self.scanner.peek() == Some(b'{'));
             return self.until(b']', |reader| reader.item(depth + 1));
         }
         skip_space(&mut self.scanner);
@@ -186,11 +199,7 @@ impl Reader<'_, '_> {
         let line = self.lines.at(self.scanner.offset());
         let record = &next_value(&mut self.scanner).map_err(|it| self.failed(&it))?;
         self.count = self.count.map(|count| count.saturating_add(1));
-        let row = Row {
-            record,
-            line: self.count.unwrap_or(line),
-            trimmed: None,
-        };
+        let row = Row::new(record, self.count.unwrap_or(line));
         (self.add)(row).map_err(|what| match self.count {
             Some(count @ 2..) => malformed_at(line, what.within(format!("record {count}"))),
             _ => malformed_at(line, what),
@@ -214,10 +223,6 @@ impl Reader<'_, '_> {
     }
 
     fn failed(&mut self, error: &SyntaxError) -> ReadError {
-        let kind = match error.cut_off() {
-            true => ReadErrorKind::CutOff(error.to_string()),
-            false => ReadErrorKind::Malformed(error.to_string()),
-        };
-        kind.at_line(self.lines.at(error.offset) as usize)
+        self.lines.locate(error)
     }
 }

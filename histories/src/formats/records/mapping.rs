@@ -1,15 +1,15 @@
-//! What the user says about the fields, the names of operations and the statuses of records.
+//! What the user says about the fields, the names of operations and the statuses of a log.
 
 use std::str::FromStr;
 
 use basics::{Error, Result};
 use strum::VariantNames;
 
-use super::names::{Role, plain};
+use super::names::{self, Role, Scope, plain};
 use super::outcomes::Meaning;
 use crate::value::Value;
 
-/// How to read records. The default knows the usual names.
+/// How to read records and events. The default knows the usual names.
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct Mapping {
@@ -23,6 +23,8 @@ pub struct Mapping {
     pub(crate) fields: Vec<(Role, String)>,
     pub(crate) operations: Vec<(String, String)>,
     pub(crate) statuses: Vec<(String, Meaning)>,
+    /// The types of events that are invocations, in place of the usual ones.
+    pub(crate) invocations: Vec<String>,
 }
 
 impl Mapping {
@@ -33,7 +35,7 @@ impl Mapping {
     /// Fails if the role is unknown.
     pub fn field(&mut self, rule: &str) -> Result<()> {
         let parts = rule.split_once('=');
-        let parsed = parts.and_then(|(role, path)| Some((Role::from_str(role.trim()).ok()?, path)));
+        let parsed = parts.and_then(|(role, path)| Some((role_named(role.trim())?, path)));
         let (role, path) = parsed.ok_or_else(|| {
             let roles = Role::VARIANTS.join(", ");
             Error::usage(format!("--field {rule}: expected ROLE=PATH"))
@@ -66,18 +68,23 @@ impl Mapping {
     /// Fails if the meaning is unknown.
     pub fn status(&mut self, rule: &str) -> Result<()> {
         let parts = rule.rsplit_once('=');
+        if let Some((word, "invoke")) = parts {
+            self.invocations.push(word.trim().to_lowercase());
+            return Ok(());
+        }
         let parsed = parts.and_then(|(word, it)| Some((word, Meaning::from_str(it.trim()).ok()?)));
         let (word, meaning) = parsed.ok_or_else(|| {
             Error::usage(format!("--status {rule}: expected WORD=MEANING"))
-                .with_hint("the meanings are ok, fail, unknown, missing and mismatch")
+                .with_hint("the meanings are ok, fail, unknown, missing, mismatch and invoke")
         })?;
         self.statuses.push((word.trim().to_lowercase(), meaning));
         Ok(())
     }
 
-    /// Returns true if anything is said that only records can have.
+    /// Returns true if anything is said that the standard names do not say.
     pub fn is_given(&self) -> bool {
-        self.fields.len() + self.operations.len() + self.statuses.len() + self.no_return.len() > 0
+        let words = self.operations.len() + self.statuses.len() + self.invocations.len();
+        self.fields.len() + words + self.no_return.len() > 0
     }
 
     /// Returns the path that the user gave for a role.
@@ -95,9 +102,43 @@ impl Mapping {
     /// Returns true if a field at the top of a record has this role or contains one that has.
     pub(super) fn gives(&self, name: &str, role: Role) -> bool {
         let Some(path) = self.path(role) else {
-            return super::names::at_top(name).role == Some(role);
+            return names::at_top(name).role == Some(role);
         };
         let first = path.split('.').next().unwrap_or_default();
         plain(name).eq(plain(path)) || plain(name).eq(plain(first))
+    }
+
+    /// Returns the name of the field at the top of a record that [gives](Self::gives) this role.
+    pub(super) fn name_in<'a>(&self, record: &'a Value, role: Role) -> Option<&'a str> {
+        names::members(record)
+            .map(|(name, _)| name)
+            .find(|name| self.gives(name, role))
+    }
+
+    /// Returns the role of a field at the top of an event.
+    pub(super) fn role_in_event(&self, name: &str) -> Option<Role> {
+        let mut roles = self.fields.iter().map(|(role, _)| *role);
+        roles
+            .find(|role| self.gives(name, *role))
+            .or_else(|| names::known(name, Scope::Event).role)
+    }
+
+    /// Returns the name that the user gave to an operation.
+    pub(super) fn renamed(&self, written: &str) -> Option<&str> {
+        let rule = self
+            .operations
+            .iter()
+            .find(|(word, _)| word.eq_ignore_ascii_case(written));
+        rule.map(|(_, name)| &**name)
+    }
+}
+
+/// Parses a role, also under the name of Jepsen's field for it.
+fn role_named(name: &str) -> Option<Role> {
+    match name {
+        "process" => Some(Role::Client),
+        "type" => Some(Role::Event),
+        "f" => Some(Role::Op),
+        name => Role::from_str(name).ok(),
     }
 }

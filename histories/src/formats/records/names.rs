@@ -1,6 +1,8 @@
-//! The usual names of the fields of records. Case and punctuation do not count.
+//! The usual names of the fields of records and events. Case and punctuation do not count.
 
 use super::outcomes;
+use crate::kafka::{REBALANCE_LOG, SEEK_TO_BEGINNING};
+use crate::value::Value;
 
 /// What a field stands for.
 #[derive(
@@ -9,15 +11,26 @@ use super::outcomes;
     Copy,
     PartialEq,
     Eq,
+    PartialOrd,
+    Ord,
     Hash,
     strum::Display,
     strum::EnumCount,
     strum::EnumString,
+    strum::VariantArray,
     strum::VariantNames,
 )]
 #[strum(serialize_all = "kebab-case")]
 pub(crate) enum Role {
     Client,
+    /// The type of an event, which tells an invocation from a completion.
+    Event,
+    /// What the two events of an operation share.
+    Id,
+    /// The time of an event.
+    Time,
+    /// The place of an event in the order of all.
+    Index,
     Call,
     Return,
     /// The request: a map of further fields, or the argument.
@@ -47,6 +60,9 @@ pub(crate) enum Role {
     Status,
     /// A word for the outcome that is empty on success, or a flag that is named by such a word.
     Error,
+    Node,
+    /// In metadata: the value before the first operation.
+    Initial,
     Ignore,
 }
 
@@ -61,6 +77,8 @@ impl Role {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Scope {
     Top,
+    /// The top of an event. It has more names, but its fields are then at the `Top`.
+    Event,
     Input,
     Output,
 }
@@ -101,7 +119,7 @@ const OF_REQUESTS: [(Role, &str); 7] = [
 const OF_REPLIES: [(Role, &str); 6] = [
     (Role::Result, "readvalue returnvalue retval observed got"),
     (Role::Found, "found exists present"),
-    (Role::Swapped, "swapped casok casapplied cassuccess"),
+    (Role::Swapped, "swapped didswap casok casapplied cassuccess"),
     (
         Role::Ok,
         "ok success succeeded successful applied acked acknowledged committed done",
@@ -109,6 +127,29 @@ const OF_REPLIES: [(Role, &str); 6] = [
     (Role::Status, "status outcome state st code rc"),
     (Role::Error, "exception failed failure"),
 ];
+
+/// Names that mean something only in an event, or something else.
+const OF_EVENTS: [(Role, &str); 7] = [
+    (Role::Client, "p"),
+    (
+        Role::Id,
+        "id opid operationid requestid reqid callid invocationid",
+    ),
+    (Role::Index, "index idx seq seqno seqnum"),
+    (Role::Node, "node nodeid server host"),
+    (Role::Input, "arg"),
+    (Role::Output, "ret return returned"),
+    (
+        Role::Ignore,
+        "meta level logger attempt attempts retries term",
+    ),
+];
+
+/// The fields of our own events that are read as they are.
+pub(super) const ANNOTATIONS: [&str; 4] = ["position", "as_of", "stale", "final?"];
+
+const TYPES: &str = "type kind event phase eventtype eventkind ev e t stage action status state";
+const TIMES: &str = "time t ts timestamp at when clock wall walltime mono monotonic unix datetime";
 
 const CLIENTS: &str = "client process proc thread worker session clerk goroutine cid tid pid";
 
@@ -137,6 +178,39 @@ pub(super) fn plain(name: &str) -> impl Iterator<Item = char> {
 /// Returns true if `name` is one of the words of `list`.
 pub(super) fn is_in(list: &str, name: &str) -> bool {
     list.split(' ').any(|word| word == name)
+}
+
+/// Returns the members of a map whose names are texts.
+pub(super) fn members(map: &Value) -> impl Iterator<Item = (&str, &Value)> {
+    let members = match map {
+        Value::Map(members) => &members[..],
+        _ => &[],
+    };
+    members
+        .iter()
+        .filter_map(|(name, value)| Some((name.as_text()?, value)))
+}
+
+/// Returns true for the names in Jepsen's events.
+pub(super) fn is_standard(name: &str) -> bool {
+    is_in("index time process type f key value node error", name)
+}
+
+/// Returns true if a field of this name may tell an invocation from a completion.
+pub(super) fn may_be_type(name: &str) -> bool {
+    is_in(TYPES, &String::from_iter(plain(name)))
+}
+
+/// Returns true for a name such as `initial`, `init_state` or `defaultValue`.
+pub(super) fn is_of_initial(name: &str) -> bool {
+    let name = String::from_iter(plain(name));
+    let mut stems = stems(
+        &name,
+        "value values val state data balances kv store register",
+    );
+    stems.any(|stem| {
+        is_in("initial init", stem) || (stem != name && is_in("start starting default", stem))
+    })
 }
 
 /// Returns the name itself, and what is left of it without each of the endings that it has.
@@ -180,6 +254,16 @@ pub(super) fn at_top(name: &str) -> Known {
 
 /// Returns what a name stands for. At the top, `input_key` and `Input.Key` are the input's `key`.
 pub(super) fn known(name: &str, scope: Scope) -> Known {
+    if scope == Scope::Event {
+        let role = in_event(name);
+        return role.map_or_else(
+            || at_top(name),
+            |_| Known {
+                role,
+                scope: Scope::Top,
+            },
+        );
+    }
     let name = String::from_iter(plain(name));
     let role = role_of(&name, scope);
     if role.is_none() && scope == Scope::Top {
@@ -199,6 +283,22 @@ pub(super) fn known(name: &str, scope: Scope) -> Known {
     Known { role, scope }
 }
 
+fn in_event(name: &str) -> Option<Role> {
+    match name {
+        _ if ANNOTATIONS.contains(&name) => return Some(Role::Ignore),
+        // These bear on a poll, so they must be refused like any status that is not understood.
+        REBALANCE_LOG | SEEK_TO_BEGINNING => return Some(Role::Status),
+        _ => {}
+    }
+    let name = String::from_iter(plain(name));
+    let mut bare = UNITS.iter().flat_map(|(endings, _)| stems(&name, endings));
+    let is_time = bare.any(|stem| is_in(TIMES, stem));
+    let listed = OF_EVENTS.iter().find(|(_, names)| is_in(names, &name));
+    listed
+        .map(|(role, _)| *role)
+        .or(is_time.then_some(Role::Time))
+}
+
 /// Returns true for a name such as `client-3`.
 pub(super) fn is_of_client(name: &str) -> bool {
     let letters = String::from_iter(plain(name).filter(|it| !it.is_numeric()));
@@ -214,12 +314,13 @@ fn role_of(name: &str, scope: Scope) -> Option<Role> {
     let units = UNITS.iter().flat_map(|(endings, _)| stems(name, endings));
     let is_bystander = { units }.any(|stem| is_in(BYSTANDERS, stem));
     let role = match scope {
-        Scope::Top => among(&OF_REQUESTS)
+        Scope::Top | Scope::Event => among(&OF_REQUESTS)
             .or_else(|| among(&OF_REPLIES))
             .or_else(|| among(&[(Role::Input, INPUTS), (Role::Output, OUTPUTS)]))
             .or_else(|| among(&[(Role::Value, VALUES), (Role::Ignore, "id index")]))
             .or_else(|| Some(of_time(name)?.0))
-            .or(is_client.then_some(Role::Client)),
+            .or(is_client.then_some(Role::Client))
+            .or_else(|| is_of_initial(name).then_some(Role::Initial)),
         Scope::Input => among(&OF_REQUESTS)
             .or_else(|| among(&[(Role::Argument, VALUES), (Role::ExpectedVersion, VERSIONS)])),
         Scope::Output => among(&OF_REPLIES).or_else(|| {

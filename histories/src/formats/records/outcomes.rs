@@ -136,8 +136,54 @@ pub(super) fn add_shown(said: &mut Said, fields: &[(Role, Field<'_>)], f: &str, 
     }
 }
 
+/// Returns what the type of a completion says, if it is one of Jepsen's.
+fn declared(record: &Record<'_>) -> Option<Meaning> {
+    let (_, field) = record
+        .outcomes
+        .iter()
+        .find(|(role, _)| *role == Role::Event)?;
+    let types = [
+        ("ok", Meaning::Ok),
+        ("fail", Meaning::Fail),
+        ("info", Meaning::Unknown),
+    ];
+    let word = field.value.as_text()?.trim();
+    types
+        .into_iter()
+        .find_map(|(name, meaning)| word.eq_ignore_ascii_case(name).then_some(meaning))
+}
+
+/// Returns true for a completion of the type `fail` or `info`. Its other fields are no answer.
+pub(super) fn is_unanswered(completion: &Record<'_>) -> bool {
+    declared(completion) > Some(Meaning::Ok)
+}
+
 /// Reads the outcome of the operation `f`.
 pub(super) fn said(record: &Record<'_>, f: &str, mapping: &Mapping) -> Said {
+    let Some(meaning @ (Meaning::Fail | Meaning::Unknown)) = declared(record) else {
+        return weighed(record, f, mapping);
+    };
+    // The other fields only give the reason, unless the user says what they mean.
+    let words = record
+        .outcomes
+        .iter()
+        .filter_map(|(role, field)| Some((*role, word_in(*role, *field)?)));
+    let told = words
+        .clone()
+        .filter_map(|(_, word)| given(mapping, f, &word))
+        .max();
+    let error = { words }.find_map(|(role, word)| (role == Role::Error).then(|| word.into_owned()));
+    let in_result = || Some(record.first(Role::Result)?.value.as_text()?.to_owned());
+    Said {
+        meaning: told.or(Some(meaning)),
+        error: error.or_else(|| in_result().filter(|_| f == "cas")),
+        ..Said::default()
+    }
+}
+
+/// Weighs all fields that tell the outcome.
+fn weighed(record: &Record<'_>, f: &str, mapping: &Mapping) -> Said {
+    let is_declared_ok = declared(record) == Some(Meaning::Ok);
     let mut said = Said::default();
     let (mut puzzle, mut success, mut is_mismatch) = (None, None, false);
     let mut errors = record.outcomes.iter().filter(|it| it.0 == Role::Error);
@@ -146,9 +192,11 @@ pub(super) fn said(record: &Record<'_>, f: &str, mapping: &Mapping) -> Said {
         let Some(word) = word_in(role, field) else {
             continue;
         };
-        let is_refusal = role == Role::Ok && word == "false" && field.scope == Scope::Output;
+        let is_answer = field.scope == Scope::Output || is_declared_ok;
+        let is_refusal = role == Role::Ok && word == "false" && is_answer;
         let meaning = given(mapping, f, &word).or_else(|| match role {
             Role::Ok if word == "true" => Some(Meaning::Ok),
+            Role::Status if is_declared_ok && is_in("200 201 204", &word) => Some(Meaning::Ok),
             _ => usual(&word),
         });
         if role == Role::Error && meaning != Some(Meaning::Ok) {

@@ -1,4 +1,6 @@
-//! Finds the role of each field of a record.
+//! Finds the role of each field of a record or an event.
+
+mod join;
 
 use std::borrow::Cow;
 use std::collections::{BTreeSet, HashMap};
@@ -6,7 +8,7 @@ use std::sync::Arc;
 use std::{fmt, ptr};
 
 use basics::{Error, Result};
-use strum::EnumCount;
+use strum::{EnumCount, VariantArray};
 
 use super::mapping::Mapping;
 use super::names::{self, Known, Role, Scope, plain};
@@ -15,7 +17,7 @@ use crate::value::Value;
 
 /// At most this many names are remembered, and this many unknown ones reported.
 const NAMES_MAX: usize = 4_096;
-const UNKNOWN_MAX: usize = 20;
+pub(super) const UNKNOWN_MAX: usize = 20;
 
 /// A field of a record.
 #[derive(Debug, Clone, Copy)]
@@ -49,6 +51,8 @@ pub(super) struct Record<'a> {
     pub tag: Option<&'a str>,
     /// A field without a role that may bear on the operation.
     pub stranger: Option<Field<'a>>,
+    /// The fields at the top that have no role.
+    pub others: Vec<Field<'a>>,
     /// The fields that the user mapped, and the maps around them.
     mapped: Vec<&'a Value>,
     opened: Vec<&'a Value>,
@@ -74,6 +78,21 @@ impl<'a> Record<'a> {
     pub fn value(&self, role: Role) -> Result<Option<&'a Value>> {
         let value = self.get(role)?.map(|field| field.value);
         Ok(value.filter(|value| !value.is_nil()))
+    }
+
+    /// Returns the first field with this role.
+    pub fn first(&self, role: Role) -> Option<Field<'a>> {
+        self.fields[role as usize]
+    }
+
+    /// Returns the fields that have a role and a value.
+    pub fn all(&self) -> impl Iterator<Item = (Role, Field<'a>)> {
+        let single = Role::VARIANTS
+            .iter()
+            .filter_map(|role| Some((*role, self.first(*role)?)));
+        single
+            .chain(self.outcomes.iter().copied())
+            .filter(|(_, field)| !field.value.is_nil())
     }
 
     /// Returns true if a field has this role.
@@ -119,6 +138,14 @@ impl<'m> Roles<'m> {
         'm: 'a,
     {
         let mut record = Record::default();
+        self.fill(&mut record, whole, Scope::Top);
+        record
+    }
+
+    fn fill<'a>(&mut self, record: &mut Record<'a>, whole: &'a Value, top: Scope)
+    where
+        'm: 'a,
+    {
         for ((role, path), is_found) in self.mapping.fields.iter().zip(&mut self.are_found) {
             let Some(value) = follow(whole, path, &mut record.opened) else {
                 continue;
@@ -142,10 +169,9 @@ impl<'m> Roles<'m> {
         for (role, field) in mapped {
             field
                 .into_iter()
-                .for_each(|it| self.enter(&mut record, role, it));
+                .for_each(|it| self.enter(record, role, it));
         }
-        self.walk(&mut record, "", whole, Scope::Top);
-        record
+        self.walk(record, "", whole, top);
     }
 
     /// Describes a path of the mapping that no record had.
@@ -154,7 +180,8 @@ impl<'m> Roles<'m> {
         let ((role, path), _) = fields.find(|((role, path), is_found)| {
             // A run may have no errors. Then no field is left that could be the one meant.
             let is_unused = *role == Role::Error && self.unknown.is_empty();
-            !**is_found && !path.is_empty() && *role != Role::Ignore && !is_unused
+            let is_elsewhere = matches!(role, Role::Ignore | Role::Initial);
+            !**is_found && !path.is_empty() && !is_elsewhere && !is_unused
         })?;
         Some(format!("--field {role}={path}: no record has this field"))
     }
@@ -193,6 +220,7 @@ impl<'m> Roles<'m> {
                 None if scope == Scope::Top => {
                     let is_bad_news = value.as_text().is_some_and(outcomes::is_bad_news);
                     record.stranger = record.stranger.or(is_bad_news.then_some(field));
+                    record.others.push(field);
                     self.pass_over(field);
                 }
                 None if members.len() == 1 && calls::is_name(name) => {
@@ -277,7 +305,11 @@ fn role_with(role: Option<Role>, field: Field<'_>) -> Option<Role> {
 
 /// Returns the value at a path of names, or of positions that count from 1. Adds the maps and
 /// lists on the way to `opened`.
-fn follow<'a>(value: &'a Value, path: &str, opened: &mut Vec<&'a Value>) -> Option<&'a Value> {
+pub(super) fn follow<'a>(
+    value: &'a Value,
+    path: &str,
+    opened: &mut Vec<&'a Value>,
+) -> Option<&'a Value> {
     let member = |step: &str| match value {
         Value::Map(members) => {
             let is = |name: &Value| name.as_text().is_some_and(|it| plain(it).eq(plain(step)));

@@ -1,31 +1,55 @@
-//! Makes an operation of each record, and refuses a history whose fields could be misread.
+//! Makes an operation of each record, and of each pair of events.
 
-use std::collections::HashSet;
+mod events;
+mod finish;
+
+use std::collections::{BTreeSet, HashSet};
 
 use basics::{Error, Result};
 
 use super::calls::{Calls, Sign};
 use super::mapping::Mapping;
+use super::metadata::Metadata;
 use super::names::{self, Role};
 use super::outcomes::{self, Meaning, Said, word_of};
+use super::pairs::{Doubt, Half, Order};
 use super::roles::{Field, Record, Roles};
+use super::shape::{Content, Phase, Shape};
 use super::successes::{Successes, lacks_success};
-use super::timeline::{Entry, Place, Timeline};
-use super::times::{self, Clock, Kind, Time};
-use super::{Layout, Origin, Text, csv, json, malformed, malformed_at, unwritten, whole};
+use super::suspects::Suspects;
+use super::timeline::{Entry, Timeline};
+use super::times::{self, Clock, Time};
+use super::{Origin, Text, json, malformed, malformed_at, whole};
+use crate::edn::Marks;
 use crate::event::EventType;
-use crate::events::Packed;
+use crate::events::{Events, Packed};
 use crate::formats::error::ReadError;
+use crate::formats::fields::ABRIDGED;
 use crate::history::History;
 use crate::tuples::QUERIES;
 use crate::value::Value;
 
-/// A record, as a file has it.
+/// The verdict lists the fields of this many operations.
+const SAMPLES_MAX: usize = 200;
+
+/// A record, an event or metadata, as a file has it.
 pub(super) struct Row<'a> {
     pub record: &'a Value,
     pub line: u32,
     /// For a table: the cells that lost spaces, although its header has no padding.
     pub trimmed: Option<&'a [Value]>,
+    pub marks: Marks,
+}
+
+impl<'a> Row<'a> {
+    pub fn new(record: &'a Value, line: u32) -> Self {
+        Row {
+            record,
+            line,
+            trimmed: None,
+            marks: Marks::default(),
+        }
+    }
 }
 
 /// The operations of all files so far.
@@ -42,28 +66,44 @@ pub(super) struct Table<'m> {
     successes: Successes,
     has_keys: bool,
     has_returns: bool,
+    has_records: bool,
+    is_torn: bool,
+    metadata: Metadata,
+    /// The roles and paths of the fields that were read.
+    used: BTreeSet<(Role, String)>,
+    /// The events, and the table of their values.
+    halves: Vec<Half>,
+    waiting: Events,
+    /// The number of files and arrays. Only times give an order between two.
+    lists: usize,
+    /// Set if there are events.
+    order: Option<Order>,
+    is_reordered: bool,
+    suspects: Suspects,
 }
 
 impl<'m> Table<'m> {
     /// Reads the files as one history.
     pub fn read(texts: &[Text<'_>], mapping: &'m Mapping) -> Result<(History, Origin), ReadError> {
         let mut table = Table::pass(texts, mapping, HashSet::new())?;
+        if let (None, Some(initial)) = (&mapping.initial, &table.metadata.initial) {
+            // It decides what empty values mean, and may stand after the operations.
+            let initial = Some(initial.clone());
+            drop(table);
+            return Table::read(
+                texts,
+                &Mapping {
+                    initial,
+                    ..mapping.clone()
+                },
+            );
+        }
         if table.calls.needs_second_pass() {
             let signs = std::mem::take(&mut table.calls.signs);
             drop(table);
             table = Table::pass(texts, mapping, signs)?;
         }
-        table.finish(texts).map_err(|(place, what)| {
-            let text = texts.get(place.map_or(0, |it| it.0) as usize);
-            let error = match place {
-                Some((_, line)) => malformed_at(line, what),
-                None => malformed(what),
-            };
-            match text {
-                Some(text) => text.blame(error),
-                None => error,
-            }
-        })
+        table.finish(texts).map_err(|doubt| locate(doubt, texts))
     }
 
     fn pass(
@@ -82,30 +122,75 @@ impl<'m> Table<'m> {
             successes: Successes::default(),
             has_keys: false,
             has_returns: false,
+            has_records: false,
+            is_torn: false,
+            metadata: Metadata::default(),
+            used: BTreeSet::new(),
+            halves: Vec::new(),
+            waiting: Events::new(),
+            lists: 0,
+            order: None,
+            is_reordered: false,
+            suspects: Suspects::default(),
         };
         for (file, text) in (0..).zip(texts) {
-            let add = &mut |row: Row<'_>| table.add(&row, file);
-            let blame = |error| text.blame(error);
-            if text.layout == Layout::Csv {
-                // A row leaves out its empty cells, so the header shows which columns there are.
-                let columns = csv::read(text.content(), mapping, add).map_err(blame)?;
-                let columns = columns.into_iter().filter(|name| !name.is_empty());
-                let header = Value::Map(columns.map(|name| (name.into(), Value::Nil)).collect());
-                table.roles.assign(&header);
-            } else {
-                let members = json::read(text.content(), mapping, add).map_err(blame)?;
-                table.timeline.passed_over.extend(members.others);
-                if members.arrays.len() > 1 {
-                    table.arrays = members.arrays;
-                }
-            }
-            let ended = table.clock.end_file();
-            ended.map_err(|(line, what)| blame(malformed_at(line, what)))?;
+            table
+                .add_file(text, file)
+                .map_err(|error| text.blame(error))?;
         }
+        table.pair_events().map_err(|doubt| locate(doubt, texts))?;
         Ok(table)
     }
 
-    fn add(&mut self, row: &Row<'_>, file: u32) -> Result<()> {
+    fn add_file(&mut self, text: &Text<'_>, file: u32) -> Result<(), ReadError> {
+        let (mapping, shape) = (self.mapping, Shape::of(text, self.mapping));
+        let has_events = shape.as_ref().is_some_and(|shape| shape.has_events);
+        // Unlike a record, an event is logged before its operation can take effect.
+        let intact = json::without_torn_line(text).filter(|_| has_events);
+        self.is_torn |= intact.is_some();
+        let mut number = 0;
+        let around = intact.as_ref().unwrap_or(text).rows(mapping, &mut |row| {
+            let content = shape
+                .as_ref()
+                .map(|shape| shape.content(row.record, number, mapping));
+            number += 1;
+            self.add_row(&row, file, content.unwrap_or(Ok(Content::Record))?)
+        })?;
+        // A row leaves out its empty cells, so the header shows which columns there are.
+        let columns = around.columns.into_iter().filter(|name| !name.is_empty());
+        let header = Value::Map(columns.map(|name| (name.into(), Value::Nil)).collect());
+        match shape.filter(|_| has_events) {
+            Some(shape) => drop(
+                self.roles
+                    .assign_event(&header, &shape.marker, Phase::Return),
+            ),
+            None => drop(self.roles.assign(&header)),
+        }
+        self.metadata
+            .add_members(&Value::Map(around.members), mapping)
+            .map_err(malformed)?;
+        self.lists += around.lists.max(1);
+        if around.arrays.len() > 1 {
+            self.arrays = around.arrays;
+        }
+        self.clock
+            .end_file()
+            .map_err(|(line, what)| malformed_at(line, what))
+    }
+
+    fn add_row(&mut self, row: &Row<'_>, file: u32, content: Content) -> Result<()> {
+        match content {
+            Content::Metadata => return self.metadata.add_row(row.record, self.mapping),
+            _ if row.marks.is_abridged => return Err(Error::usage(ABRIDGED)),
+            Content::Event(phase, marker) => self.add_event(row, file, phase, &marker)?,
+            Content::Record => self.add_record(row, file)?,
+        }
+        self.timeline.events.has_sets |= row.marks.has_set;
+        Ok(())
+    }
+
+    fn add_record(&mut self, row: &Row<'_>, file: u32) -> Result<()> {
+        self.has_records = true;
         let record = self.roles.assign(row.record);
         let Some(call) = record
             .get(Role::Call)?
@@ -114,7 +199,8 @@ impl<'m> Table<'m> {
             let error = "the record has no time of call";
             return Err(match self.mapping.path(Role::Call) {
                 Some(path) => Error::usage(format!("{error} in {path}")),
-                None => Error::usage(error).with_hint("--field call=NAME,return=NAME"),
+                None => Error::usage(error)
+                    .with_hint("--field call=NAME,return=NAME; for events, --field event=NAME"),
             });
         };
         let is_given = |it: &Field<'_>| {
@@ -171,6 +257,27 @@ impl<'m> Table<'m> {
                 })
             }
         };
+        self.push(entry, &record)
+    }
+
+    fn push(&mut self, mut entry: Entry, record: &Record<'_>) -> Result<()> {
+        let is_open = self.mapping.initial.is_none() && !self.mapping.is_whole;
+        if let Some(field) = record.first(Role::Initial).filter(|_| is_open) {
+            return Err(Error::usage(format!("{field} may be the initial value"))
+                .with_hint(format!("--initial VALUE, or --field ignore={field}")));
+        }
+        if self.timeline.entries.len() < SAMPLES_MAX {
+            let is_whole = self.mapping.is_whole;
+            let read = record
+                .all()
+                .filter(|(role, _)| is_whole || !matches!(role, Role::Input | Role::Output));
+            self.used
+                .extend(read.map(|(role, field)| (role, field.to_string())));
+        }
+        let node = record
+            .first(Role::Node)
+            .filter(|field| !field.value.is_nil());
+        entry.node = node.map(|field| self.timeline.events.symbols.intern(&word_of(field.value)));
         self.timeline.entries.push(entry);
         Ok(())
     }
@@ -264,12 +371,12 @@ impl<'m> Table<'m> {
         let written = record
             .value(Role::Result)?
             .or(record.value(Role::Value)?.filter(|_| QUERIES.contains(&f)));
-        let is_unsaid = said.meaning.is_none() && said.doubt.is_none();
-        let in_result = written.filter(|_| is_unsaid && record.outcomes.is_empty());
+        let is_unsaid = record.outcomes.iter().all(|(role, _)| *role == Role::Event);
+        let is_open = said.doubt.is_none() && said.meaning <= Some(Meaning::Ok);
+        let in_result = written.filter(|_| is_unsaid && is_open);
         let in_result = in_result.and_then(|it| outcomes::given(self.mapping, f, &word_of(it)));
         let in_nothing =
             || outcomes::given(self.mapping, f, "").filter(|_| lacks_success(record, f));
-        let is_open = said.doubt.is_none() && said.meaning <= Some(Meaning::Ok);
         let told = in_result.or_else(|| in_nothing().filter(|_| is_open));
         said.meaning = told.or(said.meaning);
         let meaning = said.meaning;
@@ -287,104 +394,23 @@ impl<'m> Table<'m> {
             }
         }
         let key = record.value(Role::Key)?;
-        self.has_keys |= key.is_some();
+        // A query has a pair only as Jepsen's tuple `[key nil]`.
+        let is_tuple = QUERIES.contains(&f) && matches!(argument.as_list(), Some([_, Value::Nil]));
+        self.has_keys |= key.is_some() || is_tuple;
         let events = &mut self.timeline.events;
         entry.key = events.pack(key.unwrap_or(&Value::Nil));
         (entry.f, entry.input) = (events.symbols.intern(name), events.pack(&argument));
         Ok(())
     }
+}
 
-    /// Returns what is in doubt about the fields of the history as a whole.
-    fn doubt(&self) -> Option<String> {
-        let has = |sign| self.calls.signs.contains(&sign);
-        let unknown = Vec::from_iter(self.roles.unknown.iter().map(String::as_str)).join(", ");
-        let lacking = |role: Role, is_optional: bool| {
-            let is_asked =
-                self.mapping.path(role).is_none() && !(is_optional && unknown.is_empty());
-            let others = if unknown.is_empty() {
-                String::new()
-            } else {
-                format!(", but there is {unknown}")
-            };
-            let none = if is_optional {
-                format!(", or --field {role}= if there is none")
-            } else {
-                String::new()
-            };
-            is_asked.then(|| {
-                format!("no record has a {role}{others} (hint: --field {role}=NAME{none})")
-            })
-        };
-        let has_results = has(Sign::OwnResult) || has(Sign::SharedResult);
-        let is_interpreted = !self.mapping.is_whole;
-        let is_blank = has(Sign::EmptyResult) || has(Sign::AbsentResult);
-        let may_be_key = |name: &String| !names::is_of_client(name);
-        let may_be_keys = self.arrays.iter().any(may_be_key) && !self.has_keys;
-        let doubts = [
-            (may_be_keys && self.mapping.path(Role::Key).is_none()).then(|| {
-                format!(
-                    "no record has a key, and the names of the arrays {} may be keys (hint: give \
-                     each record its key, or --field key= if there is none)",
-                    self.arrays.join(", ")
-                )
-            }),
-            self.roles.missed(),
-            lacking(Role::Return, false).filter(|_| !self.has_returns),
-            lacking(Role::Value, false).filter(|_| has(Sign::EmptyWrite) && !has(Sign::Write)),
-            lacking(Role::Result, true).filter(|_| has(Sign::AbsentResult) && !has_results),
-            lacking(Role::Key, true).filter(|_| is_interpreted && !self.has_keys),
-            (has(Sign::OwnResult) && has(Sign::SharedResult)).then(|| {
-                "some queries have a value, and others a result (hint: --field result=NAME)"
-                    .to_owned()
-            }),
-            (is_blank && has(Sign::EmptyWrite) && self.mapping.initial.is_none()).then(|| {
-                "empty values are written and read, so an empty result may or may not be a missing \
-                 key (hint: --initial '\"\"' or --initial 0 if keys start so, else --initial nil)"
-                    .to_owned()
-            }),
-        ];
-        doubts.into_iter().flatten().next()
-    }
-
-    fn finish(self, texts: &[Text<'_>]) -> Result<(History, Origin), (Option<Place>, String)> {
-        if self.timeline.entries.is_empty() {
-            return Err((None, "has no operations".to_owned()));
-        }
-        if let Some(doubt) = self.doubt() {
-            return Err((None, doubt));
-        }
-        let is_table = texts.iter().any(|it| it.layout == Layout::Csv);
-        let is_mapped = self.mapping.path(Role::Result).is_some();
-        let odd_result = (!is_mapped)
-            .then(|| unwritten::doubt(&self.timeline, is_table))
-            .flatten();
-        if let Some((place, what)) = odd_result.or_else(|| self.successes.doubt()) {
-            return Err((Some(place), what));
-        }
-        let is_in_seconds = self.clock.kind != Some(Kind::Number) || self.clock.has_fractions;
-        let named = self.time_names.first().and_then(|it| names::unit_ns(it));
-        let named = named.filter(|_| self.clock.kind == Some(Kind::Number));
-        let unit_ns = named.unwrap_or(if is_in_seconds { 1_000_000_000 } else { 1 });
-        let (mut history, mut origin) = self.timeline.finish(texts.len(), unit_ns, &self.clock)?;
-        history.passed_over.extend(self.roles.unknown);
-        let assumptions = &mut origin.assumptions;
-        assumptions.extend(self.calls.assumptions.iter().map(|it| (*it).to_owned()));
-        if self.clock.kind == Some(Kind::DateWithoutZone) {
-            assumptions
-                .push("the times name no zone, and are taken to be in the same one".to_owned());
-        }
-        let has = |sign| self.calls.signs.contains(&sign);
-        if has(Sign::DeleteMissing) && !has(Sign::DeleteFound) {
-            assumptions.push(
-                "no delete says that it found its key, so that flag is taken to be unused"
-                    .to_owned(),
-            );
-        }
-        if texts.iter().any(|it| json::is_one_line(it.content())) && history.events.len() > 2 {
-            let note = "in a file of one line, each record counts as a line";
-            assumptions.push(note.to_owned());
-        }
-        origin.has_versions = has(Sign::Versions);
-        Ok((history, origin))
+fn locate((place, what): Doubt, texts: &[Text<'_>]) -> ReadError {
+    let error = match place {
+        Some((_, line)) => malformed_at(line, what),
+        None => malformed(what),
+    };
+    match texts.get(place.map_or(0, |(file, _)| file) as usize) {
+        Some(text) => text.blame(error),
+        None => error,
     }
 }

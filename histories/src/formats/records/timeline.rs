@@ -9,10 +9,14 @@ use super::times::{Clock, Time, UNIT};
 use crate::event::EventType;
 use crate::events::{EVENTS_MAX, Events, Packed, Symbol};
 use crate::history::History;
+use crate::position::Annotation;
 use crate::value::Value;
 
 /// Times stop growing here, which leaves room to keep later ones apart.
 const TIME_NS_MAX: u64 = u64::MAX / 4;
+
+/// The ranks that put calls before returns, so that operations which touch are concurrent.
+pub(super) const CONCURRENT: [u32; 2] = [0, u32::MAX];
 
 /// A file's number, and a line.
 pub(super) type Place = (u32, u32);
@@ -21,6 +25,8 @@ pub(super) type Place = (u32, u32);
 pub(super) struct Entry {
     pub call: Time,
     pub end: Time,
+    /// The places of its call and return among the events with the same time.
+    pub ranks: [u32; 2],
     pub f: Symbol,
     pub key: Packed,
     pub input: Packed,
@@ -28,6 +34,7 @@ pub(super) struct Entry {
     /// The type of its completion.
     pub kind: EventType,
     pub error: Option<Symbol>,
+    pub node: Option<Symbol>,
     pub file: u32,
     pub line: u32,
     /// Its place in [`Timeline::clients`].
@@ -40,7 +47,8 @@ pub(super) struct Timeline {
     pub entries: Vec<Entry>,
     /// Has no events yet.
     pub events: Events,
-    pub passed_over: Vec<String>,
+    /// Those of the few entries that have one.
+    annotations: HashMap<u32, Annotation>,
     /// The number of operations without a return.
     pub unanswered: usize,
     clients: Vec<Client>,
@@ -82,16 +90,26 @@ impl Timeline {
         Ok(Entry {
             call: 0,
             end: 0,
+            ranks: CONCURRENT,
             f: Symbol(0),
             key: Packed::NIL,
             input: Packed::NIL,
             output: Packed::NIL,
             kind: EventType::Ok,
             error: None,
+            node: None,
             file,
             line,
             client,
         })
+    }
+
+    /// Sets the annotation of the entry that is pushed next.
+    pub fn annotate_next(&mut self, annotation: Annotation) {
+        if annotation != Annotation::default() {
+            self.annotations
+                .insert(self.entries.len() as u32, annotation);
+        }
     }
 
     /// Gives each client its own number, or else a free one. Returns the next free number.
@@ -115,9 +133,13 @@ impl Timeline {
         unit_ns: u64,
         clock: &Clock,
     ) -> Result<(History, Origin), (Option<Place>, String)> {
-        // At one time, calls come before returns: such operations are concurrent.
         let turns = (0_u32..).zip(&self.entries);
-        let turns = turns.flat_map(|(at, it)| [(it.call, false, at), (it.end, true, at)]);
+        let turns = turns.flat_map(|(at, entry)| {
+            [
+                (entry.call, entry.ranks[0], false, at),
+                (entry.end, entry.ranks[1], true, at),
+            ]
+        });
         let mut turns = Vec::from_iter(turns);
         turns.sort();
         let (processes, overlaps) = self.assign_processes(&turns);
@@ -128,7 +150,7 @@ impl Timeline {
         let first = turns.first().map_or(0, |it| it.0);
         let (mut last, mut time_ns, mut ties, mut calls) = (first, 0_u64, 0, 0);
         self.events.reserve(turns.len());
-        for (index, &(time, ends, at)) in (0..).zip(&turns) {
+        for (index, &(time, _, ends, at)) in (0..).zip(&turns) {
             let entry = &self.entries[at as usize];
             if time != last {
                 let scaled = time.checked_sub(first).filter(|_| time != Time::MAX);
@@ -152,6 +174,12 @@ impl Timeline {
             let slot = events.processes.client_slot(processes[at as usize]);
             events.push_row(slot, kind, entry.f, entry.key, value);
             events.stamp(index, time_ns, entry.line);
+            if let Some(node) = entry.node {
+                events.set_node(index as u32, node);
+            }
+            if let Some(annotation) = self.annotations.get(&at).filter(|_| ends) {
+                events.positions.push(index as u32, *annotation);
+            }
             origin.file_of.extend((files > 1).then_some(entry.file));
         }
         if let Some(why) = clock.rounding(first == last).filter(|_| ties > 0) {
@@ -178,17 +206,16 @@ impl Timeline {
             .extend(counted.map(|(count, what)| format!("{what} (cases: {count})")));
         let history = History {
             events: self.events,
-            passed_over: self.passed_over,
             ..History::default()
         };
         Ok((history, origin))
     }
 
     /// Returns the process of each operation, and how many could not have their client's first.
-    fn assign_processes(&mut self, turns: &[(Time, bool, u32)]) -> (Vec<u64>, usize) {
+    fn assign_processes(&mut self, turns: &[(Time, u32, bool, u32)]) -> (Vec<u64>, usize) {
         let (mut free, mut overlaps) = (self.number_clients(), 0);
         let mut processes = vec![0; self.entries.len()];
-        for &(_, ends, at) in turns {
+        for &(.., ends, at) in turns {
             let process = &mut processes[at as usize];
             let client = &mut self.clients[self.entries[at as usize].client as usize];
             match ends {

@@ -38,6 +38,8 @@ pub(super) struct Clock {
     /// The most and the fewest digits of a whole number in a table, without and with final zeros.
     significant_max: usize,
     digits_min: Option<usize>,
+    /// Whether a table has a date without its `T` and zone, as Python and spreadsheets write it.
+    has_local_dates: bool,
     /// What the current table shows of its decimal mark.
     marks: Marks,
 }
@@ -130,7 +132,7 @@ impl Clock {
             (value, _) => {
                 let text = word_of(value);
                 let read = self.number(&text, line).map(|time| (time, Kind::Number));
-                read.or_else(|| date(&text))
+                read.or_else(|| self.date(&text, line.is_some()))
                     .ok_or_else(|| unreadable(field, &text))?
             }
         };
@@ -142,6 +144,19 @@ impl Clock {
                 field.value
             ))),
         }
+    }
+
+    /// Reads a value that may or may not be a time.
+    pub fn parse(&mut self, value: &Value) -> Option<Time> {
+        let text = word_of(value);
+        self.number(&text, None).or_else(|| Some(date(&text)?.0))
+    }
+
+    fn date(&mut self, text: &str, is_in_table: bool) -> Option<(Time, Kind)> {
+        let (time, kind) = date(text)?;
+        self.has_fractions |= time % UNIT != 0;
+        self.has_local_dates |= is_in_table && kind == Kind::DateWithoutZone && !text.contains('T');
+        Some((time, kind))
     }
 
     fn number(&mut self, text: &str, line: Option<u32>) -> Option<Time> {
@@ -187,6 +202,12 @@ impl Clock {
 
     /// Returns why equal times cannot be trusted, if a spreadsheet seems to have rounded them.
     pub fn rounding(&self, are_all_equal: bool) -> Option<String> {
+        if self.has_local_dates && !self.has_fractions {
+            return Some(format!(
+                "every time is a local date without decimals, as a spreadsheet saves it, so the \
+                 order of equal times is lost (hint: {AS_TEXT})"
+            ));
+        }
         let are_long = self.digits_min? > SPREADSHEET_DIGITS;
         // A clock of milliseconds also ends in zeros, but has only 13 digits before them.
         let digits = self.significant_max;
@@ -200,17 +221,15 @@ impl Clock {
     }
 }
 
-/// Reads a date of RFC 3339, in seconds. Without a zone it needs its `T`, which a spreadsheet
-/// drops together with the decimals.
+/// Reads a date in seconds, as RFC 3339, Python or Go write it.
 fn date(text: &str) -> Option<(Time, Kind)> {
     let clock_begins = "2026-01-01T".len();
     let end = text.get(clock_begins..)?.find(['Z', 'z', '+', '-']);
     let (local, zone) = text.split_at(end.map_or(text.len(), |end| clock_begins + end));
     let offset_s = match zone {
-        "" if !local.contains('T') => return None,
         "" | "Z" | "z" => 0,
         _ => {
-            let digits = zone[1..].replacen(':', "", 1);
+            let digits = zone[1..].split(' ').next()?.replacen(':', "", 1);
             let number = Time::from(digits.parse::<u16>().ok()?);
             let minutes = match digits.len() {
                 2 => number * 60,
@@ -253,12 +272,14 @@ fn unreadable(field: Field<'_>, text: &str) -> Error {
         ),
         _ => (
             "expected a number, or a date such as 2026-03-02T09:00:00.123Z",
-            "--field call=NAME and --field return=NAME name the times; --no-return WORD if it \
-             stands for no return",
+            "--field call=NAME and --field return=NAME name the times, and --field time=NAME that \
+             of an event; --no-return WORD if it stands for no return",
         ),
     };
     Error::usage(format!(
         "{field} is {text:?}, which is no exact time: {cause}"
     ))
-    .with_hint(hint)
+    .with_hint(format!(
+        "{hint}; for events in order, --field time= leaves the times out"
+    ))
 }
