@@ -72,11 +72,13 @@ fn require_one_value(stated: &Value, history: &History, criteria: &Criteria) -> 
     }
 }
 
-/// Returns a start from 0 if transactions read that, but never write it and never read nil.
+/// Returns a start from 0 if transactions read that before any other value of its key, never write
+/// it and never read nil.
 fn zeros(history: &History, criteria: &Criteria) -> Option<Value> {
     let is_by_key = criteria.has_model(ModelKind::MultiRegister);
     (is_by_key || criteria.has_transactions()).then_some(())?;
     let (events, mut keys) = (&history.events, BTreeSet::new());
+    let (mut changed, mut is_first) = (BTreeSet::new(), false);
     for (value, kind) in events.values().iter().zip(events.kinds()) {
         let steps = events
             .list(*value)
@@ -87,7 +89,11 @@ fn zeros(history: &History, criteria: &Criteria) -> Option<Value> {
             match (kind, value.as_int()) {
                 (EventType::Invoke, Some(0)) => return None,
                 (EventType::Ok, _) if value.is_nil() => return None,
-                (EventType::Ok, Some(0)) => keys.extend([key]),
+                (EventType::Ok, Some(0)) => {
+                    is_first |= !changed.contains(&key);
+                    keys.insert(key);
+                }
+                (EventType::Ok, _) if !is_first => changed.extend([key]),
                 _ => {}
             }
         }
@@ -95,7 +101,7 @@ fn zeros(history: &History, criteria: &Criteria) -> Option<Value> {
     let entries = keys
         .iter()
         .map(|key| (events.value_of(*key), Value::Int(0)));
-    (!keys.is_empty()).then(|| {
+    is_first.then(|| {
         if is_by_key {
             Value::Map(entries.collect())
         } else {

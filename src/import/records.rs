@@ -24,7 +24,13 @@ pub const UNTIMED_HINT: &str =
 const ENDINGS: [&[&str]; 2] = [&["json", "jsonl", "ndjson", "csv", "tsv"], &["edn"]];
 
 /// A folder with one of these is a run that lacks its history. Its other files are no records.
-const RUN_FILES: [&str; 4] = ["plan.toml", "verdict.json", "jepsen.log", "results.edn"];
+const RUN_FILES: [&str; 5] = [
+    "plan.toml",
+    "verdict.json",
+    "jepsen.log",
+    "history.edn",
+    "results.edn",
+];
 
 /// The details of a verdict give the places of at most this many operations.
 const PLACES_MAX: usize = 20;

@@ -511,7 +511,7 @@ fn values_and_missing_keys() {
         (format!("[{}]", kv("\"\"")), 0),
         (kv("nil"), 0),
         (kv("\"\"") + &kv("nil"), 1),
-        (edn("put 1; get nil -> 2").replace(":value", ":val"), 2),
+        (edn("put 1; get nil -> 2").replace(":value", ":val"), 1),
     ] {
         fs::write(&file, history).unwrap();
         whitewater(&["check", text(&file), "--model", "kv"]).expect(code);

@@ -56,7 +56,7 @@ const PAIRS: &[(&str, [&str; 3])] = &[
     ("jepsen/bank", ["transfer {:from 0, :to 1, :amount 2}; read nil -> {0 60, 1 40}; \
         read nil -> {0 X, 1 47}", "53", "54"]),
     ("jepsen/append", LISTS),
-    ("jepsen/wr", ["txn [[:w 1 1]]; txn [[:r 1 nil]] -> [[:r 1 X]]", "1", "0"]),
+    ("jepsen/wr", ["txn [[:w 1 1]]; txn [[:r 1 nil]] -> [[:r 1 X]]", "1", "2"]),
     ("jepsen/long-fork", ["write [[:w 1 1]]; write [[:w 2 1]]; \
         read [[:r 1 nil] [:r 2 nil]] -> [[:r 1 1] [:r 2 nil]]; \
         read [[:r 1 nil] [:r 2 nil]] -> [[:r 1 X] [:r 2 1]]", "1", "nil"]),

@@ -141,7 +141,7 @@ const OF_EVENTS: [(Role, &str); 7] = [
     (Role::Output, "ret return returned"),
     (
         Role::Ignore,
-        "meta level logger attempt attempts retries term",
+        "opindex meta level logger attempt attempts retries term",
     ),
 ];
 

@@ -12,6 +12,7 @@ use crate::events::NEMESIS;
 use crate::formats::error::{ReadError, ReadErrorKind};
 use crate::formats::{Format, detect, jsonl, pasted};
 use crate::history::History;
+use crate::naming::Naming;
 use crate::tuples::{QUERIES, Tuples};
 
 type Read = Result<(History, Format), ReadError>;
@@ -90,6 +91,7 @@ fn ignored_roles(history: &History) -> impl Iterator<Item = Option<Role>> {
 fn may_lack_fields(history: &History, format: Format) -> bool {
     let events = &history.events;
     let is_json = matches!(format, Format::Jsonl | Format::ElleJson);
+    let is_jepsens = !events.nemesis.is_empty() && matches!(events.naming, Naming::Indexes);
     let is_paired = history.has_invocations() && events.symbol(DRAIN).is_none();
     let all_of = |kind| {
         (0..events.len())
@@ -102,6 +104,7 @@ fn may_lack_fields(history: &History, format: Format) -> bool {
     let has_cas = events.symbol("cas").is_some() && events.nemesis.is_empty();
     ignored_roles(history).any(|role| match role {
         Some(Role::Ignore | Role::Node) => false,
+        None if is_jepsens => false,
         _ if is_json && is_paired => true,
         // Tests of Jepsen add what they like, and its checkers read none of it. So a field counts
         // only if it says what the standard ones do not.
