@@ -2,6 +2,7 @@
 //! combines the results and explains a violation.
 
 mod parts;
+mod proposals;
 
 use std::time::Instant;
 

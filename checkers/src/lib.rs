@@ -74,6 +74,8 @@ mod testing;
 #[doc(no_inline)]
 pub use compat::*;
 pub use limits::{Cancel, Limits};
+#[doc(hidden)]
+pub use model::{Interval, Proposal};
 pub use model::{Model, ModelError, NilReads};
 #[doc(no_inline)]
 pub use results::Verdict;

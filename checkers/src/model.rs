@@ -15,7 +15,7 @@ use std::hash::Hash;
 use histories::{Operation, Value};
 
 pub use error::ModelError;
-pub use hints::{Marks, Monitored, Moves, Touches};
+pub use hints::{Marks, Monitored, Moves, Proposal, Touches};
 pub use interval::Interval;
 pub use recorded::NilReads;
 pub(crate) use recorded::{Recorded, is_blank, is_done, is_known, key_of, require_no_argument};
@@ -351,6 +351,13 @@ pub trait Model: Send + Sync {
     /// probably in the others.
     #[doc(hidden)]
     fn foresee(&self, _states: &[&Self::State], _ops: &[&Self::Op]) {}
+
+    /// Lets an external model search the histories of all parts by itself. The checker verifies
+    /// what it proposes for each, so any answer is correct.
+    #[doc(hidden)]
+    fn propose(&self, _parts: &[Vec<Interval<Self::Op>>]) -> Vec<Proposal> {
+        Vec::new()
+    }
 
     /// Tells the model that the general search has tried every order of a part, in vain.
     #[doc(hidden)]

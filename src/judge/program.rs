@@ -2,6 +2,7 @@
 //!
 //! The program plugs in as a user's Rust model does. `model` implements the trait over a `session`,
 //! which asks the `process` in batches, in the lines of the `protocol`, and keeps its `answers`.
+//! A program may also `search` by itself, which spares most questions.
 //!
 //! A model's methods cannot fail. So a session that fails stops for good, its model refuses every
 //! step, and whatever the checker makes of that is thrown away.
@@ -11,6 +12,7 @@ mod live;
 mod model;
 mod process;
 mod protocol;
+mod search;
 mod session;
 
 use std::sync::Arc;
@@ -19,7 +21,7 @@ use std::time::{Duration, Instant};
 use basics::Result;
 use checkers::judge::{Judgement, linearizability_of_erased};
 use checkers::results::Check;
-use checkers::{Cancel, Limits, Verdict};
+use checkers::{Cancel, Limits, Proposal, Verdict};
 use histories::{History, Operations, Outcome};
 
 use super::checks::linearizability::NAME;
@@ -37,6 +39,8 @@ const NO_KEYS: &str = "the history has keys, but the model program did not name 
      so all operations were judged against one state";
 const NO_UNKNOWN: &str = "the model program refused every step of unknown outcome; \
      it must accept one wherever some output is possible";
+const UNCONFIRMED: &str =
+    "the model program's own search found a violation, which was not confirmed within the limits";
 
 /// Checks whether a history is linearizable by the program's model.
 ///
@@ -72,6 +76,15 @@ pub(super) fn linearizability(
         }
         Some(Stop::Failed(error)) => return Err(error.clone()),
         Some(stop) => (found.check, found.counterexample) = (cut_off(&session, stop), None),
+    }
+    if found.check.verdict == Verdict::Unknown
+        && session
+            .answers()
+            .search
+            .proposals
+            .contains(&Proposal::Refuted)
+    {
+        found.check.details.push(UNCONFIRMED.to_owned());
     }
     Ok(found)
 }

@@ -2,6 +2,7 @@
 
 use histories::Operations;
 
+use super::proposals::Proposals;
 use crate::engines::dispatch::{self, Conclusion, Violation};
 use crate::engines::registers;
 use crate::engines::subject::Subject;
@@ -50,7 +51,11 @@ pub(super) fn decide_all<'p, M: Model>(
 ) -> Vec<Decided<'p, M::Op>> {
     let log = Log::of(operations);
     let has_positions = operations.events().log_positions().next().is_some();
+    let proposals = Proposals::of(model, parts);
     let conclude = |part: &Subject<M::Op>, budget: &Budget, nodes: u64| {
+        if proposals.explained.contains(&part.key()) {
+            return (Conclusion::Linearizable, LogOrder::Absent);
+        }
         if let Err(limit) = budget.check() {
             return (Conclusion::Undecided { limit, event: 0 }, LogOrder::Absent);
         }
@@ -93,6 +98,12 @@ pub(super) fn decide_all<'p, M: Model>(
             rank,
         }
     };
+    if let Some(suspect) = proposals.suspect.filter(|_| !limits.all && parts.len() > 1) {
+        let decided = decide(suspect, u64::MAX, Preference::Largest);
+        if matches!(decided.conclusion, Conclusion::Violated(_)) {
+            return vec![decided];
+        }
+    }
     let first_nodes = |part: &Subject<M::Op>| match parts.len() {
         1 => u64::MAX,
         _ => (part.moments().len() as u64 * FIRST_NODES_PER_MOMENT).max(FIRST_NODES_MIN),

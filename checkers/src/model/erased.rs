@@ -12,7 +12,9 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 use rustc_hash::FxBuildHasher;
 
-use crate::model::{Interval, Marks, Model, ModelError, Monitored, Moves, RegisterView, Touches};
+use crate::model::{
+    Interval, Marks, Model, ModelError, Monitored, Moves, Proposal, RegisterView, Touches,
+};
 
 /// A model of any type.
 #[derive(Clone)]
@@ -258,6 +260,9 @@ methods! {
     fn foresee(&self, states: &[&State], these: &[&Op]) {
         let states: Vec<&M::State> = states.iter().map(|state| state.typed()).collect();
         self.0.foresee(&states, &ops(these));
+    }
+    fn propose(&self, parts: &[Vec<Interval<Op>>]) -> Vec<Proposal> {
+        self.0.propose(&Vec::from_iter(parts.iter().map(|part| intervals(part))))
     }
     fn refuted(&self, part: Option<&Value>) {
         self.0.refuted(part);

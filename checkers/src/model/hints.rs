@@ -107,3 +107,16 @@ pub enum Monitored {
     /// operation returns. The operations that contradict it are not known.
     ViolatedAt(usize),
 }
+
+/// What an external model's own search has made of a part.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Proposal {
+    /// A linearization, as indexes of the part's calls.
+    Order(Vec<usize>),
+    /// It has tried every order in vain.
+    Refuted,
+    /// It has given up.
+    Undecided,
+}

@@ -1,5 +1,5 @@
 module example.com/model
 
-go 1.18
+go 1.19
 
-require github.com/anishathalye/porcupine v1.0.0
+require github.com/anishathalye/porcupine v1.3.0

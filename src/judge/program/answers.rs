@@ -7,7 +7,8 @@ use histories::{Operation, Outcome, Value};
 use indexmap::{IndexMap, IndexSet};
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
-use super::protocol::{self, About, brief};
+use super::protocol::{self, Abilities, About, Shown, brief};
+use super::search::Search;
 
 /// About what the tables take for a state, a step and a call, besides their texts.
 const STATE_BYTES: usize = 80;
@@ -25,6 +26,8 @@ pub(super) enum Question {
     Init,
     Describe(CallId),
     Step(StateId, CallId),
+    Show(StateId),
+    Search,
 }
 
 /// All operations that look the same to the program.
@@ -39,15 +42,25 @@ pub(super) struct Call {
     pub steps: FxHashMap<StateId, States>,
 }
 
+impl Call {
+    /// Returns the program's number for it, if that tells all that its steps need.
+    pub fn id(&self) -> Option<u64> {
+        self.about.id.filter(|_| !self.about.needs_process)
+    }
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Answers {
     /// Empty until the program has answered.
     pub initial: States,
-    pub is_nondeterministic: bool,
+    pub abilities: Abilities,
+    pub search: Search,
     /// The parts that have no linearization, by answers that were all given twice.
     pub refuted: Vec<Option<Value>>,
     pub bytes: usize,
     states: IndexSet<Box<str>, FxBuildHasher>,
+    /// The program's own words for some states.
+    shown: FxHashMap<StateId, String>,
     /// By their [`protocol::fields`].
     calls: IndexMap<String, Call, FxBuildHasher>,
 }
@@ -73,7 +86,7 @@ impl Answers {
             about: About::default(),
             is_described: false,
             is_unknown: operation.outcome != Outcome::Ok,
-            text: text(operation),
+            text: String::new(),
             steps: FxHashMap::default(),
         };
         (self.intern_call(fields, call) == id).then_some(Question::Describe(id))
@@ -81,7 +94,12 @@ impl Answers {
 
     /// Returns the call of an operation, if the program has described it.
     pub fn call_of(&mut self, operation: &Operation) -> Option<CallId> {
-        let (id, _, call) = self.calls.get_full(&protocol::fields(operation, false))?;
+        let (id, _, call) = self
+            .calls
+            .get_full_mut(&protocol::fields(operation, false))?;
+        if call.about.text.is_none() && call.text.is_empty() {
+            call.text = text(operation);
+        }
         if !call.about.needs_process {
             return call.is_described.then_some(id);
         }
@@ -105,8 +123,22 @@ impl Answers {
         match question {
             Question::Init => out.push_str(protocol::INIT),
             Question::Describe(call) => protocol::write_describe(fields(call), out),
-            Question::Step(from, call) => protocol::write_step(self.state(from), fields(call), out),
+            Question::Step(from, call) => match self.call(call).id() {
+                Some(id) => protocol::write_step_by_id(self.state(from), id, out),
+                None => protocol::write_step(self.state(from), fields(call), out),
+            },
+            Question::Show(state) => protocol::write_show(self.state(state), out),
+            Question::Search => out.push_str(&self.search.line),
         }
+    }
+
+    /// Returns the operation that a question names only by its `id`.
+    pub fn operation_behind(&self, question: Question) -> Option<String> {
+        let Question::Step(_, call) = question else {
+            return None;
+        };
+        let (fields, call) = self.calls.get_index(call)?;
+        call.id().map(|_| format!("{{{fields}"))
     }
 
     /// Stores an answer.
@@ -116,12 +148,12 @@ impl Answers {
     pub fn take(&mut self, question: Question, line: &[u8]) -> Result<()> {
         match question {
             Question::Init => {
-                let (states, is_nondeterministic) = protocol::initial(line)?;
+                let (states, abilities) = protocol::initial(line)?;
                 if !self.initial.is_empty() {
                     return self.compare(&self.initial, &states);
                 }
                 self.initial = self.intern_states(&states);
-                self.is_nondeterministic = is_nondeterministic;
+                self.abilities = abilities;
             }
             Question::Describe(call) => {
                 let (about, call) = (protocol::about(line)?, &mut self.calls[call]);
@@ -132,15 +164,20 @@ impl Answers {
                 (call.about, call.is_described) = (about, true);
             }
             Question::Step(from, call) => self.take_step(from, call, &protocol::next(line)?)?,
+            Question::Show(state) => {
+                let Shown { text } = protocol::parse(line)?;
+                self.shown.insert(state, text);
+            }
+            Question::Search => self.take_search(line)?,
         }
         Ok(())
     }
 
-    fn take_step(&mut self, from: StateId, call: CallId, next: &[&str]) -> Result<()> {
+    pub fn take_step(&mut self, from: StateId, call: CallId, next: &[&str]) -> Result<()> {
         if let Some(before) = self.call(call).steps.get(&from) {
             return self.compare(before, next);
         }
-        if next.len() > 1 && !self.is_nondeterministic {
+        if next.len() > 1 && !self.abilities.is_nondeterministic {
             return Err(Error::failed("it gave several states for one step")
                 .with_hint(r#"a nondeterministic model answers init with {"states": [...]}"#));
         }
@@ -178,7 +215,11 @@ impl Answers {
 
     /// Formats states for a sentence.
     pub fn show(&self, states: &[StateId]) -> String {
-        let texts = Vec::from_iter(states.iter().map(|state| self.state(*state)));
+        let text = |state| match self.shown.get(state).map(String::as_str) {
+            Some("") => "empty",
+            shown => shown.unwrap_or(self.state(*state)),
+        };
+        let texts = Vec::from_iter(states.iter().map(text));
         brief(&texts.join(" or "))
     }
 

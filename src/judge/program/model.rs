@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use checkers::{Model, ModelError};
+use checkers::{Interval, Model, ModelError, Proposal};
 use histories::{Operation, Value};
 
 use super::answers::{Answers, CallId, Question, States, sorted};
@@ -80,7 +80,7 @@ impl Model for Asked {
     /// A read of a nondeterministic model rules out states, and so changes the set.
     fn is_observer(&self, call: &CallId) -> bool {
         let answers = self.0.answers();
-        answers.call(*call).about.read_only && !answers.is_nondeterministic
+        answers.call(*call).about.read_only && !answers.abilities.is_nondeterministic
     }
 
     fn describe(&self, call: &CallId) -> String {
@@ -90,6 +90,10 @@ impl Model for Asked {
     }
 
     fn describe_state(&self, states: &States) -> String {
+        if self.0.answers().abilities.shows {
+            self.0
+                .ask(states.iter().copied().map(Question::Show).collect());
+        }
         format!("the state is {}", self.0.answers().show(states))
     }
 
@@ -126,6 +130,10 @@ impl Model for Asked {
         let questions = unasked(&answers, &all, calls);
         drop(answers);
         self.0.ask(questions);
+    }
+
+    fn propose(&self, parts: &[Vec<Interval<CallId>>]) -> Vec<Proposal> {
+        self.0.search(parts)
     }
 
     fn refuted(&self, part: Option<&Value>) {

@@ -25,6 +25,7 @@ const STDERR_WAIT: Duration = Duration::from_millis(100);
 /// A running program. Dropping it kills the program and what it has started.
 #[derive(Debug)]
 pub(super) struct Process {
+    pub bytes_sent: usize,
     child: Child,
     guard: Option<std::process::Child>,
     stdin: ChildStdin,
@@ -68,6 +69,7 @@ impl Process {
             return Err(io::Error::other("it has no pipes"));
         };
         Ok(Process {
+            bytes_sent: 0,
             child,
             guard,
             stdin,
@@ -86,6 +88,7 @@ impl Process {
 
     /// Queues lines, which are written while answers are awaited.
     pub fn send(&mut self, questions: String) {
+        self.bytes_sent += questions.len();
         (self.questions, self.written) = (questions, 0);
     }
 
@@ -99,11 +102,20 @@ impl Process {
     /// # Errors
     /// Fails if the program has ended, or the line is too long.
     pub fn next_line(&mut self, wait: Duration) -> Result<Option<Vec<u8>>> {
+        // Most lines of a batch have arrived with an earlier one, and need no runtime.
+        let buffered = self.stdout.buffer();
+        if let Some(end) = buffered.iter().position(|byte| *byte == b'\n') {
+            self.line.extend_from_slice(&buffered[..=end]);
+            self.stdout.consume(end + 1);
+            return Ok(Some(std::mem::take(&mut self.line)));
+        }
+        // The answer to a search grows with its question.
+        let bytes_max = LINE_BYTES_MAX.max(2 * self.questions.len());
         self.runtime.block_on(async {
             let mut is_late = pin!(sleep(wait));
             loop {
                 let unwritten = &self.questions.as_bytes()[self.written..];
-                let room = LINE_BYTES_MAX.saturating_sub(self.line.len());
+                let room = bytes_max.saturating_sub(self.line.len());
                 let mut stdout = (&mut self.stdout).take(room as u64);
                 tokio::select! {
                     biased;
@@ -119,8 +131,8 @@ impl Process {
             if self.line.ends_with(b"\n") {
                 return Ok(Some(std::mem::take(&mut self.line)));
             }
-            if self.line.len() >= LINE_BYTES_MAX {
-                let mib = LINE_BYTES_MAX >> 20;
+            if self.line.len() >= bytes_max {
+                let mib = bytes_max >> 20;
                 return Err(Error::failed(format!("it wrote a line of over {mib} MiB")));
             }
             let ended = timeout(EXIT_WAIT, self.child.wait()).await;

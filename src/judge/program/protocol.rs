@@ -2,6 +2,8 @@
 //!
 //! A state stays the text that the program wrote. Parsing it could round a number or reorder a map.
 
+use std::fmt::Write;
+
 use basics::{Error, Result};
 use histories::{Operation, Outcome, Value};
 use serde::{Deserialize, Deserializer, Serialize};
@@ -50,10 +52,34 @@ pub(super) fn write_step(state: &str, fields: &str, out: &mut String) {
     out.extend(["{\"type\":\"step\",\"state\":", state, ",", fields, "\n"]);
 }
 
+pub(super) fn write_step_by_id(state: &str, id: u64, out: &mut String) {
+    let _ = writeln!(out, r#"{{"type":"step","state":{state},"id":{id}}}"#);
+}
+
+pub(super) fn write_show(state: &str, out: &mut String) {
+    out.extend(["{\"type\":\"show\",\"state\":", state, "}\n"]);
+}
+
+/// The answer to `show`.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Shown {
+    pub text: String,
+}
+
+/// What the answer to `init` tells of the program.
+#[derive(Debug, Default)]
+pub(super) struct Abilities {
+    pub is_nondeterministic: bool,
+    pub shows: bool,
+    pub searches: bool,
+}
+
 /// The answer to `describe`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(super) struct About {
+    pub id: Option<u64>,
     pub key: Option<Value>,
     pub read_only: bool,
     pub needs_process: bool,
@@ -73,18 +99,31 @@ struct Answer<'a> {
     state: Option<&'a RawValue>,
     #[serde(borrow)]
     states: Option<Vec<&'a RawValue>>,
+    #[serde(default)]
+    knows: Vec<String>,
 }
 
 fn even_null<'de, D: Deserializer<'de>>(from: D) -> Result<Option<&'de RawValue>, D::Error> {
     Deserialize::deserialize(from).map(Some)
 }
 
-/// Returns the initial states, and whether the model is nondeterministic.
-pub(super) fn initial(line: &[u8]) -> Result<(Vec<&str>, bool)> {
-    let Answer { ok, state, states } = parse(line)?;
+/// Returns the initial states, and what the program can do.
+pub(super) fn initial(line: &[u8]) -> Result<(Vec<&str>, Abilities)> {
+    let Answer {
+        ok,
+        state,
+        states,
+        knows,
+    } = parse(line)?;
+    let knows = |question: &str| knows.iter().any(|known| known == question);
+    let abilities = Abilities {
+        is_nondeterministic: states.is_some(),
+        shows: knows("show"),
+        searches: knows("search"),
+    };
     match (ok, state, states) {
-        (None, Some(state), None) => Ok((vec![state.get()], false)),
-        (None, None, Some(states)) if !states.is_empty() => Ok((texts(states), true)),
+        (None, Some(state), None) => Ok((vec![state.get()], abilities)),
+        (None, None, Some(states)) if !states.is_empty() => Ok((texts(states), abilities)),
         _ => Err(Error::failed(
             r#"expected {"state": S}, or {"states": [S, ...]} with at least one"#,
         )),
@@ -93,7 +132,9 @@ pub(super) fn initial(line: &[u8]) -> Result<(Vec<&str>, bool)> {
 
 /// Returns the states after a step. There is none if the step is illegal.
 pub(super) fn next(line: &[u8]) -> Result<Vec<&str>> {
-    let Answer { ok, state, states } = parse(line)?;
+    let Answer {
+        ok, state, states, ..
+    } = parse(line)?;
     match (ok, state, states) {
         (Some(false), _, None) => Ok(Vec::new()),
         (Some(true), Some(state), None) => Ok(vec![state.get()]),
@@ -114,7 +155,7 @@ fn texts(states: Vec<&RawValue>) -> Vec<&str> {
     states.into_iter().map(RawValue::get).collect()
 }
 
-fn parse<'a, T: Deserialize<'a>>(line: &'a [u8]) -> Result<T> {
+pub(super) fn parse<'a, T: Deserialize<'a>>(line: &'a [u8]) -> Result<T> {
     #[derive(Deserialize)]
     struct Refusal {
         #[serde(rename = "error")]

@@ -4,13 +4,14 @@ use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 use basics::{Error, Result};
-use checkers::{Cancel, Limits};
+use checkers::{Cancel, Interval, Limits, Proposal};
 use histories::{Operation, Value};
 use parking_lot::{Condvar, Mutex, MutexGuard};
 
-use super::answers::{Answers, Question, sorted};
+use super::answers::{Answers, CallId, Question, sorted};
 use super::process::Process;
 use super::protocol::brief;
+use super::search::Search;
 use crate::plan::model_program::{HOW_TO_NAME, ModelProgram};
 
 /// How many keys are searched at once. They mostly wait, and their questions travel together.
@@ -20,9 +21,10 @@ pub(super) const SEARCHES_AT_ONCE: usize = 32;
 const PIECE_BYTES: usize = 1 << 20;
 /// How many questions of a whole check are asked again.
 const SAMPLE_QUESTIONS: usize = 1_000;
-/// The fractions of the time limit that an answer may take. The first includes the program's start.
+/// The fractions of the time limit that an answer may take. A slow one includes the program's start,
+/// or its search.
 const ANSWER_PARTS: u32 = 6;
-const FIRST_ANSWER_PARTS: u32 = 2;
+const SLOW_ANSWER_PARTS: u32 = 2;
 const ANSWER_TIME_MIN: Duration = Duration::from_secs(1);
 /// How often the limits are checked while the program is silent.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -139,6 +141,16 @@ impl Session {
         self.ask(questions.collect());
     }
 
+    /// Returns what the program's own search makes of each part, if it has one.
+    pub(super) fn search(&self, parts: &[Vec<Interval<CallId>>]) -> Vec<Proposal> {
+        let Some(search) = Search::new(&self.answers(), parts, &self.limits) else {
+            return Vec::new();
+        };
+        self.answers().search = search;
+        self.ask(vec![Question::Search]);
+        self.answers().search.proposals.clone()
+    }
+
     /// Repeats all questions about a part that has no linearization, and then counts it as refuted.
     pub(super) fn confirm(&self, part: Option<&Value>) {
         let answers = self.answers();
@@ -207,7 +219,7 @@ impl Session {
                 }
                 process.send(piece);
             }
-            let line = match self.await_line(process) {
+            let line = match self.await_line(process, question) {
                 Ok(Some(line)) => line,
                 Ok(None) => return,
                 Err(why) => return self.fail(process, &why, question, None),
@@ -223,9 +235,10 @@ impl Session {
     }
 
     /// Returns the next line, or `None` if the session has stopped.
-    fn await_line(&self, process: &mut Process) -> Result<Option<Vec<u8>>> {
-        let parts = match self.answers().initial.is_empty() {
-            true => FIRST_ANSWER_PARTS,
+    fn await_line(&self, process: &mut Process, question: Question) -> Result<Option<Vec<u8>>> {
+        let parts = match self.answers().initial.is_empty() || matches!(question, Question::Search)
+        {
+            true => SLOW_ANSWER_PARTS,
             false => ANSWER_PARTS,
         };
         let patience = (Duration::from_millis(self.limits.time_ms) / parts).max(ANSWER_TIME_MIN);
@@ -270,6 +283,9 @@ impl Session {
         let mut text = format!("the model program `{}` failed: {why}", self.command);
         let mut quote = |label: &str, line: &str| text += &format!("\n  {label}: {}", brief(line));
         quote("question", &asked);
+        if let Some(operation) = self.answers().operation_behind(question) {
+            quote("operation", &operation);
+        }
         if let Some(line) = line {
             quote("answer", &String::from_utf8_lossy(line));
         }
@@ -283,6 +299,12 @@ impl Drop for Session {
         let Queue {
             questions, ended, ..
         } = self.queue.get_mut();
-        tracing::info!(questions, round_trips = ended, "asked the model program");
+        let bytes = self.process.get_mut().bytes_sent;
+        tracing::info!(
+            questions,
+            bytes,
+            round_trips = ended,
+            "asked the model program"
+        );
     }
 }
