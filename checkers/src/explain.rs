@@ -23,6 +23,8 @@ mod weaken;
 pub(crate) mod weaker;
 pub(crate) mod words;
 
+use std::collections::BTreeMap;
+
 use histories::{Operations, Outcome};
 use rustc_hash::FxHashSet;
 
@@ -93,6 +95,7 @@ pub(crate) fn explain<M: Model>(
         minimal: shrunk.minimal,
         explanation,
         guarantees: None,
+        descriptions: BTreeMap::new(),
     };
     let unexplained = last.map_or("them".to_owned(), |last| {
         reasons::name_of_call(core, last, operations)

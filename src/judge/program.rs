@@ -20,7 +20,7 @@ use std::time::{Duration, Instant};
 
 use basics::Result;
 use checkers::judge::{Judgement, linearizability_of_erased};
-use checkers::results::Check;
+use checkers::results::{Check, Counterexample};
 use checkers::{Cancel, Limits, Proposal, Verdict};
 use histories::{History, Operations, Outcome};
 
@@ -68,6 +68,9 @@ pub(super) fn linearizability(
     let mut found = linearizability_of_erased(model, &operations, &limits, session.searches())?;
     let core = found.counterexample.iter().flat_map(|it| &it.core);
     session.repeat_sample_and(core.map(|it| &it.operation));
+    if let Some(counterexample) = &mut found.counterexample {
+        add_descriptions(&session, counterexample);
+    }
     match session.stopped() {
         None if found.check.verdict == Verdict::Valid => {}
         None => {
@@ -87,6 +90,16 @@ pub(super) fn linearizability(
         found.check.details.push(UNCONFIRMED.to_owned());
     }
     Ok(found)
+}
+
+fn add_descriptions(session: &Session, counterexample: &mut Counterexample) {
+    let mut answers = session.answers();
+    let described = counterexample.core.iter().filter_map(|core| {
+        let call = answers.call_of(&core.operation)?;
+        let text = answers.call(call).about.text.clone()?;
+        Some((core.operation.invoked.index, text))
+    });
+    counterexample.descriptions = described.collect();
 }
 
 /// Returns the result of a check that reached a limit while it asked the program.

@@ -1,6 +1,17 @@
 //! Describes an operation, for findings and reports alike.
 
+use checkers::results::Counterexample;
 use histories::{Operation, Outcome, Value};
+
+/// Describes an operation of a counterexample in its model's own words, or else in the `usual` ones.
+pub(crate) fn describe_in(
+    found: &Counterexample,
+    operation: &Operation,
+    usual: fn(&Operation) -> String,
+) -> String {
+    let own = found.descriptions.get(&operation.invoked.index);
+    own.cloned().unwrap_or_else(|| usual(operation))
+}
 
 /// Describes an operation: `read → 5`, `write 5`, `cas 5 to 6 → true`, `pop → nil`, `acquire → 7`.
 /// Omits a result that is only an acknowledgement.

@@ -9,7 +9,7 @@ use histories::{History, Operation, Outcome, Point};
 
 use super::context::{describe_fault, faults_between};
 use super::transactions::Violation;
-use crate::judge::words::describe_operation;
+use crate::judge::words::{describe_in, describe_operation};
 use crate::notes::roles::{Leader, Roles};
 use crate::notes::versions::{told_at, versions};
 use crate::terminal::{COLUMNS, hanging, harmless, one_line, shortened, width};
@@ -82,7 +82,8 @@ fn explain(counterexample: &Counterexample, history: &History) -> String {
         } else {
             ""
         };
-        row(operations[place], times, mark)
+        let words = describe_in(counterexample, operations[place], describe_operation);
+        row(operations[place], &words, times, mark)
     }));
     let wide = checkers::results::lanes(counterexample, LANE_COLUMNS_MAX);
     let wanted = wide.iter().map(|lane| width(lane)).max().unwrap_or(0);
@@ -155,7 +156,7 @@ pub fn still_holds(counterexample: &Counterexample) -> Vec<String> {
 }
 
 /// Returns an operation's table cells, except for its timeline.
-fn row(operation: &Operation, times: bool, mark: &str) -> [String; 6] {
+fn row(operation: &Operation, words: &str, times: bool, mark: &str) -> [String; 6] {
     let at = |point: Point| match times {
         true => format!("{:.3}", point.time_ns as f64 / 1e6),
         false => point.index.to_string(),
@@ -170,7 +171,7 @@ fn row(operation: &Operation, times: bool, mark: &str) -> [String; 6] {
         },
         operation.process.to_string(),
         short(operation.node.as_deref().unwrap_or(""), NAME_COLUMNS_MAX),
-        short(&describe_operation(operation), OPERATION_COLUMNS_MAX),
+        short(words, OPERATION_COLUMNS_MAX),
     ]
 }
 

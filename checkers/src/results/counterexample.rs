@@ -1,5 +1,7 @@
 //! The operations that contradict each other, as data for reports.
 
+use std::collections::BTreeMap;
+
 use histories::{Operation, Outcome, Value};
 use serde::ser::SerializeMap;
 use serde::{Serialize, Serializer};
@@ -45,6 +47,9 @@ pub struct Counterexample {
     pub explanation: Vec<String>,
     /// The weaker guarantees that still hold for the key, or `None` if they were not checked.
     pub guarantees: Option<Guarantees>,
+    /// A model program's own words for operations of `core`, by the index of their invocation.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub descriptions: BTreeMap<u64, String>,
 }
 
 /// One operation of a counterexample.

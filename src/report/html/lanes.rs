@@ -10,6 +10,7 @@ use maud::{Markup, html};
 use super::facts::{Facts, describe, details, shorten, who};
 use super::frame::{RIGHT, Strips, WIDTH, axis_height, swatch, time_axis};
 use super::scale::{CHARACTER_PX, Px, TimeAxis, in_ms};
+use crate::judge::words::describe_in;
 
 /// The maximum number of operations drawn. The table lists all of them.
 const CORE_LANES_MAX: usize = 40;
@@ -45,7 +46,7 @@ pub(super) fn counterexample(facts: &Facts, found: &Counterexample) -> Markup {
             @if core.len() <= GUIDED_MAX { (guides(core, &axis, &plot)) }
             (strips.draw(4.0))
             @for (i, operation) in core.iter().enumerate() {
-                (core_lane(operation, i == culprit, &axis, y(i)))
+                (core_lane(found, operation, i == culprit, &axis, y(i)))
             }
         }
         (core_caption(&strips, &axis))
@@ -110,7 +111,13 @@ fn guides(core: &[CoreOperation], axis: &TimeAxis, y: &Range<f64>) -> Markup {
     }
 }
 
-fn core_lane(one: &CoreOperation, culprit: bool, axis: &TimeAxis, top: f64) -> Markup {
+fn core_lane(
+    found: &Counterexample,
+    one: &CoreOperation,
+    culprit: bool,
+    axis: &TimeAxis,
+    top: f64,
+) -> Markup {
     let operation = &one.operation;
     let room = ((CORE_LEFT - 16.0) / CHARACTER_PX) as usize;
     let ended = operation.ended.filter(|_| one.is_bounded());
@@ -126,7 +133,7 @@ fn core_lane(one: &CoreOperation, culprit: bool, axis: &TimeAxis, top: f64) -> M
         g.lane {
             title { (details(operation)) }
             line.separator x1="0" x2=(WIDTH) y1=(Px(top + CORE_LANE)) y2=(Px(top + CORE_LANE)) {}
-            text.strong x="6" y=(Px(top + 18.0)) { (shorten(&describe(operation), room)) }
+            text.strong x="6" y=(Px(top + 18.0)) { (shorten(&describe_in(found, operation, describe), room)) }
             text.small.muted x="6" y=(Px(top + 34.0)) { (shorten(&format!("operation {}, {}", operation.invoked.index, who(operation)), room)) }
             rect class=(core_class(one, culprit)) x=(Px(begin)) y=(Px(top + 8.0))
                 width=(Px(end - begin)) height="14" {}

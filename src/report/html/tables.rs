@@ -8,6 +8,7 @@ use super::facts::{Facts, describe, outcome_name, readable, shorten};
 use super::scale::in_ms;
 use super::{badge, cycle};
 use crate::judge::coverage::KindCoverage;
+use crate::judge::words::describe_in;
 use crate::notes::versions::VersionSpan;
 use crate::notice::UnavailableFault;
 
@@ -97,7 +98,7 @@ pub(super) fn core(found: &Counterexample) -> Markup {
                     tr.bad-row[i == found.culprit] {
                         td { a href={ "#op-" (operation.invoked.index) } { (operation.invoked.index) }
                             @if let Some(ended) = operation.ended { "–" (ended.index) } }
-                        td { code { (describe(operation)) } }
+                        td { code { (describe_in(found, operation, describe)) } }
                         td { (operation.process) }
                         td { (operation.node.as_deref().unwrap_or("–"))
                             @if !operation.path.is_empty() {
