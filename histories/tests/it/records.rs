@@ -147,6 +147,19 @@ fn usual_shapes_are_understood() {
             "call 1 > Info; call 2 > {'Ok' false}",
         ),
         (
+            r#"{"Input":1,"Output":{"Status":"pending"}}
+               {"Input":2,"Output":{"Status":"UNKNOWN"}}
+               {"Input":3,"Output":{"State":"timed out"}}
+               {"Input":4,"Output":{"Pending":true}}
+               {"Input":5,"Output":{"Status":"timeout"}}
+               {"Input":6,"Output":{"Err":"unknown"}}
+               {"Input":7,"Output":{"Status":"maybe"}}"#,
+            &["whole", "status maybe=unknown"],
+            "call 1 > {'Status' 'pending'}; call 2 > {'Status' 'UNKNOWN'}; \
+             call 3 > {'State' 'timed out'}; call 4 > {'Pending' true}; \
+             call 5 > Info; call 6 > Info; call 7 > Info",
+        ),
+        (
             "verb,status\nspin,aborted\nspin,503",
             &["whole", "status 503=fail"],
             "call {'verb' 'spin', 'status' 'aborted'} > {'verb' 'spin', 'status' 'aborted'}; \

@@ -116,6 +116,16 @@ pub(super) struct Said {
     pub is_left_to_model: bool,
 }
 
+/// Returns true if a word for an unknown outcome may be the system's answer, as when a job is
+/// pending. To hide an answer from the model could hide a violation.
+fn may_be_answer(role: Role, field: Field<'_>, word: &str) -> bool {
+    let [name, word] = [field.name, word].map(|text| String::from_iter(plain(text)));
+    let is_reply = role == Role::Status && field.scope == Scope::Output && name != "outcome";
+    word == "pending"
+        || name.ends_with("state")
+        || (is_reply && is_in("unknown info ambiguous maybe", &word))
+}
+
 /// Adds what the statuses say that the user's model gets to see. It knows best what they mean, but
 /// cannot let an operation take effect after its return.
 pub(super) fn add_shown(said: &mut Said, fields: &[(Role, Field<'_>)], f: &str, mapping: &Mapping) {
@@ -126,12 +136,14 @@ pub(super) fn add_shown(said: &mut Said, fields: &[(Role, Field<'_>)], f: &str, 
         };
         let meaning = given(mapping, f, &word).or_else(|| match usual(&word) {
             None if flag(field.value).is_none() || role == Role::Error => any.map(|it| it.1),
+            Some(Meaning::Unknown) if may_be_answer(role, field, &word) => any.map(|rule| rule.1),
             usual => usual.filter(|it| *it == Meaning::Unknown),
         });
         if matches!(meaning, Some(Meaning::Fail | Meaning::Unknown)) {
             (said.meaning, said.error) = (said.meaning.max(meaning), Some(word.into_owned()));
         } else if meaning.is_none() && role != Role::Ok {
-            said.is_left_to_model |= matches!(usual(&word), None | Some(Meaning::Fail));
+            said.is_left_to_model |=
+                matches!(usual(&word), None | Some(Meaning::Fail | Meaning::Unknown));
         }
     }
 }
