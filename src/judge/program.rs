@@ -22,6 +22,7 @@ use basics::Result;
 use checkers::judge::{Judgement, linearizability_of_erased};
 use checkers::results::{Check, Counterexample};
 use checkers::{Cancel, Limits, Proposal, Verdict};
+use histories::records::Origin;
 use histories::{History, Operations, Outcome};
 
 use super::checks::linearizability::NAME;
@@ -39,6 +40,8 @@ const NO_KEYS: &str = "the history has keys, but the model program did not name 
      so all operations were judged against one state";
 const NO_UNKNOWN: &str = "the model program refused every step of unknown outcome; \
      it must accept one wherever some output is possible";
+const AS_STRINGS: &str = "the model program failed when it got fractions and integers beyond 63 bits \
+     as numbers, so it got them as strings";
 const UNCONFIRMED: &str =
     "the model program's own search found a violation, which was not confirmed within the limits";
 
@@ -52,6 +55,26 @@ pub(super) fn linearizability(
     limits: &Limits,
     cancel: &Cancel,
 ) -> Result<Judgement> {
+    let origin = history.origin().filter(|origin| origin.has_literals());
+    let has_literals = origin.is_some();
+    match judge(program, history, origin, limits, cancel) {
+        // A program may have been written when such numbers were always strings.
+        Err(error) if has_literals => {
+            let mut found = judge(program, history, None, limits, cancel).or(Err(error))?;
+            found.check.details.push(AS_STRINGS.to_owned());
+            Ok(found)
+        }
+        judged => judged,
+    }
+}
+
+fn judge(
+    program: &ModelProgram,
+    history: &History,
+    origin: Option<Arc<Origin>>,
+    limits: &Limits,
+    cancel: &Cancel,
+) -> Result<Judgement> {
     let (begin, time) = (Instant::now(), Duration::from_millis(limits.time_ms));
     // The answers and the search share the memory.
     let mut limits = Limits {
@@ -59,6 +82,7 @@ pub(super) fn linearizability(
         ..*limits
     };
     let session = Arc::new(Session::start(program, &limits, cancel)?);
+    session.answers().origin = origin;
     session.end_within(time.saturating_add(time / GRACE_PARTS));
     let operations = history.operations().verbatim();
     session.describe(operations.iter().filter(|it| it.outcome != Outcome::Fail));

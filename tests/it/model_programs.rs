@@ -258,6 +258,36 @@ for line in sys.stdin:
 }
 
 #[test]
+fn the_numbers_of_whole_records_arrive_as_numbers_unless_the_program_needs_strings() {
+    if !has_python() {
+        return;
+    }
+    let folder = store();
+    let input = r#"[1.5,"1.5",{"1.5":-2e-3},18446744073709551615,"2.5","a\"1.5"]"#;
+    let quoted = r#"["1.5","1.5",{"1.5":"-2e-3"},"18446744073709551615","2.5","a\"1.5"]"#;
+    let record = format!(r#"{{"Call":1.5,"Return":3.5,"Input":{input},"Output":0.25}}"#);
+    let cell = input.replace('"', "\"\"");
+    let table = format!("Call,Return,Input,Output\n1.5,3.5,\"{cell}\",\"0.25\"\n");
+    for (name, content) in [("history.json", record), ("history.csv", table)] {
+        let history = folder.path().join(name);
+        fs::write(&history, content).unwrap();
+        for (expected, output) in [(input, "0.25"), (quoted, "'0.25'")] {
+            let source = format!(
+                "import json, sys
+for q in map(json.loads, sys.stdin):
+    assert q['type'] == 'init' or (q['input'], q['output']) == ({expected}, {output})
+    answers = dict(init=dict(state=0), describe=dict(key=q.get('output')))
+    print(json.dumps(answers.get(q['type'], dict(ok=True, state=0))))"
+            );
+            let said = check(&history, &python(folder.path(), &source), &["--json"])
+                .expect(0)
+                .stdout;
+            assert_eq!(said.contains("as strings"), expected == quoted, "{said}");
+        }
+    }
+}
+
+#[test]
 fn a_program_that_misbehaves_gives_an_error_and_no_verdict() {
     if !has_python() {
         return;

@@ -12,6 +12,7 @@ mod calls;
 mod csv;
 mod edn;
 mod json;
+mod literals;
 mod mapping;
 mod metadata;
 mod names;
@@ -29,6 +30,7 @@ mod unwritten;
 mod whole;
 
 use std::borrow::Cow;
+use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -82,6 +84,7 @@ pub struct Origin {
     files: Vec<String>,
     /// The file of each event, if there are several.
     file_of: Vec<u32>,
+    literals: HashMap<u64, String>,
 }
 
 impl Origin {
@@ -293,6 +296,7 @@ fn read_texts(texts: &[Text<'_>], mapping: &Mapping) -> Result<History, ReadErro
         Some(one) => polysi::read(one.content(), mapping.initial.is_some())
             .map_err(|error| one.blame(error))?,
     };
+    origin.literals = literals::find(&history, texts, mapping)?;
     origin.files = texts.iter().map(|it| it.name.clone()).collect();
     history.events.origin = Some(Arc::new(origin));
     Ok(history)

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use basics::{Error, Result};
+use histories::records::Origin;
 use histories::{Operation, Outcome, Value};
 use indexmap::{IndexMap, IndexSet};
 use rustc_hash::{FxBuildHasher, FxHashMap};
@@ -54,6 +55,8 @@ pub(super) struct Answers {
     /// Empty until the program has answered.
     pub initial: States,
     pub abilities: Abilities,
+    /// Knows the numbers that the operations keep as text.
+    pub origin: Option<Arc<Origin>>,
     pub search: Search,
     /// The parts that have no linearization, by answers that were all given twice.
     pub refuted: Vec<Option<Value>>,
@@ -81,7 +84,10 @@ impl Answers {
 
     /// Adds an operation. Returns the question about it, unless an equal one was added before.
     pub fn add(&mut self, operation: &Operation) -> Option<Question> {
-        let (fields, id) = (protocol::fields(operation, false), self.calls.len());
+        let (fields, id) = (
+            protocol::fields(operation, false, self.origin.as_deref()),
+            self.calls.len(),
+        );
         let call = || Call {
             about: About::default(),
             is_described: false,
@@ -94,9 +100,9 @@ impl Answers {
 
     /// Returns the call of an operation, if the program has described it.
     pub fn call_of(&mut self, operation: &Operation) -> Option<CallId> {
-        let (id, _, call) = self
-            .calls
-            .get_full_mut(&protocol::fields(operation, false))?;
+        let (id, _, call) =
+            self.calls
+                .get_full_mut(&protocol::fields(operation, false, self.origin.as_deref()))?;
         if call.about.text.is_none() && call.text.is_empty() {
             call.text = text(operation);
         }
@@ -107,7 +113,10 @@ impl Answers {
             is_described: false,
             ..call.clone()
         };
-        Some(self.intern_call(protocol::fields(operation, true), || own))
+        Some(self.intern_call(
+            protocol::fields(operation, true, self.origin.as_deref()),
+            || own,
+        ))
     }
 
     /// Returns the questions that were answered about a call.

@@ -5,7 +5,8 @@
 use std::fmt::Write;
 
 use basics::{Error, Result};
-use histories::{Operation, Outcome, Value};
+use histories::records::Origin;
+use histories::{Operation, Outcome, Point, Value};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::RawValue;
 
@@ -17,25 +18,36 @@ const QUOTED_COLUMNS_MAX: usize = 200;
 pub(super) const INIT: &str = "{\"type\":\"init\"}\n";
 
 /// Returns the end of each question about an operation: its fields, and the closing brace.
-pub(super) fn fields(operation: &Operation, with_process: bool) -> String {
+/// Fractions and large integers are strings, unless the `origin` knows better.
+pub(super) fn fields(operation: &Operation, with_process: bool, origin: Option<&Origin>) -> String {
+    #[derive(Serialize)]
+    #[serde(untagged)]
+    enum Json<'a> {
+        Literal(&'a RawValue),
+        Value(&'a Value),
+    }
     #[derive(Serialize)]
     struct Fields<'a> {
         f: &'a str,
         key: &'a Option<Value>,
-        input: &'a Value,
+        input: Json<'a>,
         /// Absent instead of null, so that a model cannot mistake it for a result.
         #[serde(skip_serializing_if = "Option::is_none")]
-        output: Option<&'a Value>,
+        output: Option<Json<'a>>,
         unknown: bool,
         #[serde(skip_serializing_if = "Option::is_none")]
         process: Option<u64>,
     }
+    let json = |point: Option<Point>, value| {
+        let literal = || serde_json::from_str(origin?.literal(point?.index, value)?).ok();
+        literal().map_or(Json::Value(value), Json::Literal)
+    };
     let is_known = operation.outcome == Outcome::Ok;
     let fields = Fields {
         f: &operation.f,
         key: &operation.key,
-        input: &operation.input,
-        output: is_known.then_some(&operation.output),
+        input: json(Some(operation.invoked), &operation.input),
+        output: is_known.then(|| json(operation.ended, &operation.output)),
         unknown: !is_known,
         process: with_process.then_some(operation.process),
     };
@@ -80,10 +92,17 @@ pub(super) struct Abilities {
 #[serde(deny_unknown_fields, default)]
 pub(super) struct About {
     pub id: Option<u64>,
+    #[serde(deserialize_with = "any_key")]
     pub key: Option<Value>,
     pub read_only: bool,
     pub needs_process: bool,
     pub text: Option<String>,
+}
+
+/// Keeps a key as its text if it has a number that no [`Value`] holds.
+fn any_key<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Value>, D::Error> {
+    let text = <&RawValue>::deserialize(from)?.get();
+    Ok(serde_json::from_str(text).unwrap_or_else(|_| Some(text.into())))
 }
 
 pub(super) fn about(line: &[u8]) -> Result<About> {
