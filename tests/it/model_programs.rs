@@ -1,5 +1,7 @@
 //! Models that are programs: the examples' verdicts, programs that misbehave, and runs.
 
+mod porcupine;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -142,42 +144,6 @@ fn the_python_example_agrees_with_the_built_in_model() {
     if has_python() {
         let (program, fs) = (python(folder.path(), REGISTER), ["read", "write", "cas"]);
         agrees(folder.path(), &program, fs, &["--model", "cas-register"]);
-    }
-}
-
-#[test]
-fn the_go_example_agrees_with_the_built_in_model() {
-    if !there_is("go", "version") {
-        return;
-    }
-    let folder = store();
-    let program = folder.path().join("model");
-    let built = Command::new("go")
-        .args(["build", "-buildvcs=false", "-o", text(&program), "."])
-        .current_dir(format!("{ROOT}/examples/models/porcupine"))
-        .env("GOWORK", format!("{ROOT}/tests/programs/porcupine.work"))
-        .output()
-        .unwrap();
-    assert!(built.status.success(), "{built:?}");
-    let (fs, kv) = (
-        ["get", "put", "append"],
-        ["--model", "kv", "--initial", "\"\""],
-    );
-    agrees(folder.path(), text(&program), fs, &kv);
-
-    for (found, code) in [("a", 0), ("", 1)] {
-        let record = |call: u64, op: u64, key, argument, result| {
-            let input = json!({"Op": op, "Key": key, "Value": argument});
-            let output = json!({"Value": result});
-            json!({"ClientId": 0, "Call": call, "Return": call + 1, "Input": input, "Output": output})
-        };
-        let records = [
-            record(0, 1, "x", "a", ""),
-            record(2, 1, "y", "b", ""),
-            record(4, 0, "x", "", found),
-        ];
-        let history = written(folder.path(), records.into_iter());
-        check(&history, text(&program), &[]).expect(code);
     }
 }
 
