@@ -108,16 +108,23 @@ impl HashIndex {
             "more than 2^32 different names do not fit into memory"
         );
         if self.len * 2 >= self.slots.len() {
-            let doubled = (self.slots.len() * 2).max(16);
-            let before = std::mem::replace(&mut self.slots, vec![(0, 0); doubled]);
-            for slot in before.into_iter().filter(|(number, _)| *number != 0) {
-                self.put(slot);
-            }
+            self.reserve(1);
         }
         let number = self.len as u32;
         self.put((number + 1, hash));
         self.len += 1;
         number
+    }
+
+    /// Makes room for `more` items.
+    pub fn reserve(&mut self, more: usize) {
+        let needed = ((self.len + more) * 2).next_power_of_two().max(16);
+        if needed > self.slots.len() {
+            let before = std::mem::replace(&mut self.slots, vec![(0, 0); needed]);
+            for slot in before.into_iter().filter(|(number, _)| *number != 0) {
+                self.put(slot);
+            }
+        }
     }
 
     pub fn heap_bytes(&self) -> usize {

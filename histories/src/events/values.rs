@@ -40,7 +40,7 @@ enum Stored {
     Map(u32, u32),
 }
 
-/// The number of values whose slots are fetched together when tables are merged.
+/// The number of values whose slots are fetched together.
 const PREFETCHED: usize = 64;
 
 /// The hash of a value that is not yet in the table.
@@ -123,6 +123,28 @@ impl Values {
         });
         self.open.truncate(begin);
         packed
+    }
+
+    /// Packs many lists, faster than one by one.
+    pub fn pack_lists<L: AsRef<[Packed]>>(
+        &mut self,
+        mut lists: impl Iterator<Item = L>,
+    ) -> Vec<Packed> {
+        let mut packed = Vec::with_capacity(lists.size_hint().0);
+        self.numbers.reserve(packed.capacity());
+        loop {
+            let batch = Vec::from_iter(lists.by_ref().take(PREFETCHED));
+            if batch.is_empty() {
+                return packed;
+            }
+            let hashes = Vec::from_iter(batch.iter().map(|list| self.hash_of(list.as_ref())));
+            self.numbers.prefetch(hashes.iter());
+            for list in batch {
+                let begin = self.begin();
+                self.open.extend_from_slice(list.as_ref());
+                packed.push(self.end_list(begin));
+            }
+        }
     }
 
     /// Discards the elements added since `begin`.

@@ -10,11 +10,12 @@
 //! their first lines. Between sessions, the file has no order.
 
 use std::collections::{HashMap, HashSet};
+use std::ops::Range;
 
 use super::error::{ReadError, ReadErrorKind};
 use super::records::Origin;
 use crate::event::{Event, EventType, Process};
-use crate::events::{Events, Packed};
+use crate::events::{Events, Packed, Values};
 use crate::history::History;
 use crate::value::Value;
 
@@ -34,8 +35,10 @@ impl Events {
 #[derive(Clone, Copy)]
 struct Step {
     is_write: bool,
-    key: i128,
-    value: i128,
+    key: Packed,
+    value: Packed,
+    /// The place of its transaction among all.
+    txn: u32,
 }
 
 struct Transaction {
@@ -43,7 +46,7 @@ struct Transaction {
     session: u64,
     line: u32,
     is_aborted: bool,
-    steps: Vec<Step>,
+    steps: Range<usize>,
 }
 
 /// Returns true if the text begins with a step.
@@ -51,55 +54,87 @@ pub(super) fn begins(text: &[u8]) -> bool {
     matches!(text, [b'r' | b'w', b'(', ..])
 }
 
-/// Returns a step with its session and transaction.
-fn parse(line: &str) -> Option<(Step, u64, i64)> {
-    let (f, numbers) = line.strip_suffix(')')?.split_once('(')?;
-    let mut numbers = numbers.split(',').map(str::trim);
-    // Keys and values may be hashes of 64 bits, with or without a sign.
-    let step = Step {
-        is_write: f == "w",
-        key: numbers.next()?.parse().ok()?,
-        value: numbers.next()?.parse().ok()?,
-    };
-    let parsed = (
-        step,
-        numbers.next()?.parse().ok()?,
-        numbers.next()?.parse().ok()?,
-    );
-    (["r", "w"].contains(&f) && numbers.next().is_none()).then_some(parsed)
+/// Splits off a number and the byte `end` after it. It may be a hash of 64 bits, with or without a
+/// sign.
+#[inline]
+fn number(text: &mut &[u8], end: u8) -> Option<i128> {
+    let (mut plain, mut digits) = (0, 0);
+    while digits < u64::MAX.ilog10() as usize
+        && let Some(digit @ b'0'..=b'9') = text.get(digits)
+    {
+        plain = plain * 10 + u64::from(digit - b'0');
+        digits += 1;
+    }
+    let len = digits + text[digits..].iter().position(|byte| *byte == end)?;
+    let field = &text.split_off(..=len)?[..len];
+    match 0 < digits && digits == len {
+        true => Some(plain.into()),
+        false => str::from_utf8(field).ok()?.trim().parse().ok(),
+    }
 }
 
-fn transactions(text: &str) -> Result<Vec<Transaction>, ReadError> {
-    let mut all: Vec<Transaction> = Vec::new();
+/// Returns a step with its session and transaction.
+fn parse(line: &str, table: &mut Values) -> Option<(Step, u64, i64)> {
+    let rest = &mut line.as_bytes();
+    let start = rest.split_off(..2).filter(|start| begins(start))?;
+    let mut pack = |number: i128| match i64::try_from(number) {
+        Ok(number) => table.pack_int(number),
+        Err(_) => table.pack_text(&number.to_string()),
+    };
+    let step = Step {
+        is_write: start[0] == b'w',
+        key: pack(number(rest, b',')?),
+        value: pack(number(rest, b',')?),
+        txn: 0,
+    };
+    let session = number(rest, b',')?.try_into().ok()?;
+    let id = number(rest, b')')?.try_into().ok()?;
+    rest.is_empty().then_some((step, session, id))
+}
+
+fn lines(text: &str) -> impl Iterator<Item = &str> {
+    let ends = memchr::memchr_iter(b'\n', text.as_bytes()).chain([text.len()]);
+    let mut begin = 0;
+    ends.map(move |end| text[std::mem::replace(&mut begin, end + 1)..end].trim())
+}
+
+fn transactions(
+    text: &str,
+    table: &mut Values,
+) -> Result<(Vec<Transaction>, Vec<Step>), ReadError> {
+    let (mut all, mut steps) = (Vec::<Transaction>::new(), Vec::new());
     let mut places = HashMap::new();
-    for (line, text) in (1_u32..).zip(text.lines().map(str::trim)) {
+    let (mut last_id, mut at) = (ABORTED, 0);
+    for (line, text) in (1_u32..).zip(lines(text)) {
         let refuse = |what| ReadErrorKind::Malformed(what).at_line(line as usize);
         if text.is_empty() || text.starts_with('#') {
             continue;
         }
-        let (step, session, id) = parse(text).ok_or_else(|| {
+        let (step, session, id) = parse(text, table).ok_or_else(|| {
             let found = String::from_iter(text.chars().take(60));
             refuse(format!(
                 "expected r(key,value,session,transaction) or w(…) with whole numbers, found {found:?}"
             ))
         })?;
-        let is_aborted = id == ABORTED;
-        if is_aborted && !step.is_write {
-            continue;
-        }
-        let at = if is_aborted {
-            all.len()
-        } else {
-            *places.entry(id).or_insert(all.len())
+        at = match id {
+            ABORTED if !step.is_write => continue,
+            ABORTED => all.len(),
+            _ if id == last_id => at,
+            _ => *places.entry(id).or_insert(all.len()),
         };
+        last_id = id;
+        steps.push(Step {
+            txn: at as u32,
+            ..step
+        });
         match all.get_mut(at) {
             None => all.push(Transaction {
                 session,
                 line,
-                is_aborted,
-                steps: vec![step],
+                is_aborted: id == ABORTED,
+                steps: 0..1,
             }),
-            Some(known) if known.session == session => known.steps.push(step),
+            Some(known) if known.session == session => known.steps.end += 1,
             Some(known) => {
                 return Err(refuse(format!(
                     "transaction {id} is in session {session} here, and in session {} on line {} \
@@ -109,12 +144,20 @@ fn transactions(text: &str) -> Result<Vec<Transaction>, ReadError> {
             }
         }
     }
-    Ok(all)
+    // The lines of transactions may interleave.
+    steps.sort_by_key(|step| step.txn);
+    let mut begin = 0;
+    for txn in &mut all {
+        txn.steps = begin..begin + txn.steps.len();
+        begin = txn.steps.end;
+    }
+    Ok((all, steps))
 }
 
 /// Reads a history. Unless it `keeps_zeros`, 0 becomes nil, which is what our keys start as.
 pub(super) fn read(text: &str, keeps_zeros: bool) -> Result<(History, Origin), ReadError> {
-    let mut all = transactions(text)?;
+    let mut events = Events::new();
+    let (mut all, mut steps) = transactions(text, &mut events.table)?;
     let mut origin = Origin::default();
     origin
         .assumptions
@@ -123,14 +166,20 @@ pub(super) fn read(text: &str, keeps_zeros: bool) -> Result<(History, Origin), R
         origin
             .assumptions
             .push("every key starts as 0, which is shown as nil".to_owned());
+        for step in steps
+            .iter_mut()
+            .filter(|step| step.value.as_int() == Some(0))
+        {
+            step.value = Packed::NIL;
+        }
         let mut sessions = HashSet::new();
         // Some files spell out the transaction that writes the initial values.
-        all.retain(|it| {
-            let is_first = !it.is_aborted && sessions.insert(it.session);
-            !(is_first && it.steps.iter().all(|step| step.is_write && step.value == 0))
+        all.retain(|txn| {
+            let is_first = !txn.is_aborted && sessions.insert(txn.session);
+            let is_initial = |step: &Step| step.is_write && step.value.is_nil();
+            !(is_first && steps[txn.steps.clone()].iter().all(is_initial))
         });
     }
-    let mut events = Events::new();
     events.push(Event {
         index: 0,
         time_ns: 0,
@@ -143,40 +192,7 @@ pub(super) fn read(text: &str, keeps_zeros: bool) -> Result<(History, Origin), R
         error: None,
         path: Vec::new(),
     });
-    let f = events.symbols.intern("txn");
-    let names = ["r", "w"].map(|name| events.table.pack_text(name));
-    for one in &all {
-        let slot = events.processes.client_slot(one.session);
-        let end = if one.is_aborted {
-            EventType::Fail
-        } else {
-            EventType::Ok
-        };
-        for kind in [EventType::Invoke, end] {
-            let table = &mut events.table;
-            let steps = table.begin();
-            for step in &one.steps {
-                let is_nil = (step.value == 0 && !keeps_zeros) || (!step.is_write && kind != end);
-                let value = if is_nil {
-                    Value::Nil
-                } else {
-                    number(step.value)
-                };
-                let parts = [
-                    names[usize::from(step.is_write)],
-                    table.pack(&number(step.key)),
-                    table.pack(&value),
-                ];
-                let begin = table.begin();
-                parts.into_iter().for_each(|part| table.add(part));
-                let packed = table.end_list(begin);
-                table.add(packed);
-            }
-            let (steps, index) = (table.end_list(steps), events.len() as u64);
-            events.push_row(slot, kind, f, Packed::NIL, steps);
-            events.stamp(index, index, one.line);
-        }
-    }
+    push_events(&mut events, &all, &steps);
     Ok((
         History {
             events,
@@ -186,6 +202,31 @@ pub(super) fn read(text: &str, keeps_zeros: bool) -> Result<(History, Origin), R
     ))
 }
 
-fn number(number: i128) -> Value {
-    i64::try_from(number).map_or_else(|_| number.to_string().into(), Value::Int)
+/// Adds the invocation and the completion of each transaction.
+fn push_events(events: &mut Events, all: &[Transaction], steps: &[Step]) {
+    let table = &mut events.table;
+    let [read, write] = ["r", "w"].map(|name| table.pack_text(name));
+    let name = |step: &Step| if step.is_write { write } else { read };
+    let mut packed = table.pack_lists(steps.iter().map(|step| [name(step), step.key, step.value]));
+    let outputs = table.pack_lists(all.iter().map(|txn| &packed[txn.steps.clone()]));
+    let reads = (0..steps.len()).filter(|at| !steps[*at].is_write);
+    let unanswered = table.pack_lists(reads.clone().map(|at| [read, steps[at].key, Packed::NIL]));
+    reads
+        .zip(unanswered)
+        .for_each(|(at, step)| packed[at] = step);
+    let inputs = table.pack_lists(all.iter().map(|txn| &packed[txn.steps.clone()]));
+    let f = events.symbols.intern("txn");
+    for ((txn, input), output) in all.iter().zip(inputs).zip(outputs) {
+        let slot = events.processes.client_slot(txn.session);
+        let end = if txn.is_aborted {
+            EventType::Fail
+        } else {
+            EventType::Ok
+        };
+        for (kind, value) in [(EventType::Invoke, input), (end, output)] {
+            let index = events.len() as u64;
+            events.push_row(slot, kind, f, Packed::NIL, value);
+            events.stamp(index, index, txn.line);
+        }
+    }
 }

@@ -34,6 +34,19 @@ fn zero_is_the_initial_value_even_if_it_is_spelled_out() {
 }
 
 #[test]
+fn numbers_may_be_wide_signed_or_spaced() {
+    let text = "w(18446744073709551615,-7,0,0)\r\n w( 3 ,+9223372036854775807, 0,0 )";
+    let history = read(text, None).expect("steps");
+    assert_eq!(
+        history.operations().get(0).output.to_string(),
+        r#"[["w" "18446744073709551615" -7] ["w" 3 9223372036854775807]]"#
+    );
+    for text in ["w(,1,0,0)", "w(1x,1,0,0)", "w(1,1,0,0,0)", "w(1,1,0,0))"] {
+        assert!(read(text, None).is_err(), "{text}");
+    }
+}
+
+#[test]
 fn a_converted_history_has_no_real_time_either() {
     let history = read("w(1,1,0,0)", None).expect("a step");
     for format in [
