@@ -2,7 +2,7 @@
 
 use histories::Value;
 
-use super::transactions::Consistency;
+use super::transactions::{Consistency, IsolationModel};
 use crate::limits::{Cancel, Limits};
 use crate::results::Verdict;
 
@@ -16,7 +16,9 @@ pub struct AnalysisContext<'a> {
     pub linearizable: Option<Verdict>,
     /// The index of the event by which the nodes had had time to converge, if it is recorded.
     pub settled_index: Option<u64>,
-    /// The models that transactions must all satisfy. Empty means strict serializability.
+    /// The models that transactions must all satisfy. With none, they must be strictly serializable.
+    pub isolation: &'a [IsolationModel],
+    /// More such models, from the released list.
     pub consistency: &'a [Consistency],
     /// Resource limits for analyses that search.
     pub limits: &'a Limits,
@@ -43,6 +45,7 @@ impl<'a> AnalysisContext<'a> {
             initial: None,
             linearizable: None,
             settled_index: None,
+            isolation: &[],
             consistency: &[],
             limits,
             cancel,

@@ -4,14 +4,15 @@
 //! The later transaction overwrote the earlier one's value (`ww`), read it (`wr`), or overwrote a
 //! value that the earlier one read (`rw`). Process order and real time are dependencies too. Each
 //! consistency model forbids cycles of some dependencies ([`graph::View`]) and some kinds of reads
-//! ([`models::Demand::against`]).
+//! ([`demands::Demand::against`]).
 //!
 //! 1. [`parse`] reads the transactions into columns.
 //! 2. [`lists`] and [`registers`] find the writer of each value read, report forbidden reads, and
 //!    supply the edges of the [`graph`].
 //! 3. A model holds if its view of the graph is acyclic. The strongly connected components show
 //!    this in linear time. If the order of writes is unknown, [`commit_order`] searches for one.
-//!    The weak models that no view captures are decided by [`guarantees`].
+//!    The weak models that no view captures are decided by [`visibility`], or by [`guarantees`] if
+//!    each process may see its own order.
 //! 4. [`cycles`] explains a violated model with a short cycle.
 //!
 //! A transaction with an unknown outcome took effect if any of its writes was read. Reaching a
@@ -20,6 +21,7 @@
 mod commit_order;
 pub(crate) mod cycles;
 mod decide;
+mod demands;
 mod evidence;
 mod graph;
 mod guarantees;
@@ -30,9 +32,11 @@ mod objects;
 mod parse;
 mod reads_from;
 mod registers;
+mod released;
 mod report;
 mod topological_order;
 mod versions;
+mod visibility;
 mod writes;
 
 use histories::Operations;
@@ -41,14 +45,15 @@ use super::context::AnalysisContext;
 use super::descriptor::{Descriptor, Patterns, Start};
 use crate::limits::Budget;
 use crate::models::Object;
-use crate::results::{Check, Pattern};
+use crate::results::{Check, Pattern, Verdict};
 use decide::Decisions;
 use graph::Graph;
 use initial::Initial;
 use lists::Lists;
-pub use models::{Consistency, UnknownConsistency};
+pub use models::{IsolationModel, UnknownConsistency};
 use objects::Objects;
 use registers::Registers;
+pub use released::Consistency;
 use report::Report;
 use versions::Versions;
 
@@ -76,6 +81,10 @@ pub(super) static RW_REGISTER: Descriptor = Descriptor {
     patterns: PATTERNS,
 };
 
+/// If a longer imported history satisfies a weak model, the stronger ones are not tried. That would
+/// take many times as long as the verdict.
+const RANKED_TXNS_MAX: usize = 10_000;
+
 const PATTERNS: Patterns = &[
     ("G-single-realtime", Pattern::StaleRead),
     ("G-single-process", Pattern::StaleRead),
@@ -91,12 +100,42 @@ const PATTERNS: Patterns = &[
 
 /// Checks `txn` operations against the requested consistency models.
 fn check(operations: &Operations<'_>, objects: Objects, context: &AnalysisContext<'_>) -> Check {
+    let released = context.consistency.iter().map(|model| (*model).into());
+    let models = released.chain(context.isolation.iter().copied());
+    let weaker = Vec::from_iter(models.clone().map(|model| model.bounds().0));
+    let mut check = check_against(&weaker, operations, objects, context);
+    for model in models {
+        let stronger = model.bounds().1;
+        if stronger == model || check.verdict != Verdict::Valid {
+            continue;
+        }
+        match check_against(&[stronger], operations, objects, context).reason {
+            None => check
+                .details
+                .push(format!("{model} holds, since {stronger} does")),
+            Some(why) => {
+                check.verdict = Verdict::Unknown;
+                check.reason = Some(format!(
+                    "{model} can only be shown by way of {stronger}, and against that: {why}"
+                ));
+            }
+        }
+    }
+    check
+}
+
+fn check_against(
+    models: &[IsolationModel],
+    operations: &Operations<'_>,
+    objects: Objects,
+    context: &AnalysisContext<'_>,
+) -> Check {
     let descriptor = match objects {
         Objects::Lists => &LIST_APPEND,
         Objects::Registers => &RW_REGISTER,
     };
     let budget = Budget::new(context.limits, context.cancel);
-    let mut report = Report::new(descriptor, context.consistency, operations.events());
+    let mut report = Report::new(descriptor, models, operations.events());
     let initial = match Initial::new(context.initial, objects, operations.events()) {
         Ok(initial) => initial,
         Err(why) => return Check::unknown(descriptor.name, why.to_string()),
@@ -112,7 +151,10 @@ fn check(operations: &Operations<'_>, objects: Objects, context: &AnalysisContex
         Objects::Registers => Box::new(Registers::new(&txns, &initial, &mut report)),
     };
     let graph = Graph::new(&txns, versions.hubs(), |add| versions.each_edge(add));
-    let decisions = Decisions::new(&txns, &graph, &*versions, objects, &budget, &mut report);
+    let is_brief = context.is_foreign && !context.limits.all && txns.len() > RANKED_TXNS_MAX;
+    let mut decisions =
+        Decisions::new(&txns, &graph, &*versions, objects, &budget, report.wanted());
+    decisions.decide_all(is_brief, &mut report);
     report.finish(|demand| decisions.ruling(demand))
 }
 

@@ -15,6 +15,8 @@
 //! Under snapshot isolation a transaction has two places in the order: its start and its commit.
 //! Transactions that write the same key must not overlap.
 
+pub(super) mod conflicts;
+
 use super::graph::{Derived, Edge, Node, View};
 use super::parse::{NEVER, Txns};
 use super::topological_order::{Deps, TopologicalOrder, union};
@@ -63,18 +65,7 @@ pub(super) fn find(
     open: &Open,
     budget: &Budget,
 ) -> Result<Ordered, Exhausted> {
-    let keys = txns.keys().len();
-    let mut search = Search {
-        txns,
-        view,
-        open,
-        order: TopologicalOrder::new(txns, view),
-        added: Vec::new(),
-        assumed: Vec::new(),
-        dirty_keys: (0..keys as u32).collect(),
-        is_dirty: vec![true; keys],
-        writer_ranks: vec![0; txns.len()],
-    };
+    let mut search = Search::new(txns, view, open);
     match search.run(budget)? {
         true => Ok(Ordered::Yes),
         false => Ok(Ordered::No(search.derived())),
@@ -97,7 +88,22 @@ struct Search<'s, 'a> {
     writer_ranks: Vec<u32>,
 }
 
-impl Search<'_, '_> {
+impl<'s, 'a> Search<'s, 'a> {
+    fn new(txns: &'s Txns<'a>, view: &'s View<'s>, open: &'s Open) -> Self {
+        let keys = txns.keys().len();
+        Search {
+            txns,
+            view,
+            open,
+            order: TopologicalOrder::new(txns, view),
+            added: Vec::new(),
+            assumed: Vec::new(),
+            dirty_keys: (0..keys as u32).collect(),
+            is_dirty: vec![true; keys],
+            writer_ranks: vec![0; txns.len()],
+        }
+    }
+
     /// Returns whether an order exists.
     fn run(&mut self, budget: &Budget) -> Result<bool, Exhausted> {
         while !self.dirty_keys.is_empty() {
@@ -154,7 +160,7 @@ impl Search<'_, '_> {
             kind: EdgeKind::Ww,
         };
         let mut choices = Vec::new();
-        if view.is_split() {
+        if view.separates_writers() {
             for pair in by_rank.windows(2) {
                 let (one, other) = (pair[0].1, pair[1].1);
                 if order.rank(view.begin(other)) < pair[0].0 {
@@ -198,7 +204,10 @@ impl Search<'_, '_> {
         let Dependency { from, to, kind } = *dependency;
         match kind {
             EdgeKind::Rw => (self.view.begin(from), self.view.commit(to)),
-            _ => (self.view.commit(from), self.view.begin(to)),
+            _ => (
+                self.view.commit(from),
+                self.view.target(Edge::new(to, kind, 0)),
+            ),
         }
     }
 

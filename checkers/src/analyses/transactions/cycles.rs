@@ -5,8 +5,8 @@ use std::collections::VecDeque;
 use histories::Packed;
 use rustc_hash::FxHashSet;
 
+use super::demands::{Demand, Level, Order};
 use super::graph::{Derived, Graph, Node, View};
-use super::models::{Demand, Level, Order};
 use super::parse::{StepKind, Txns};
 use super::report::Report;
 use super::versions::Versions;
@@ -263,7 +263,11 @@ impl<'g> Search<'g> {
                 Node::Begin(from) | Node::Commit(from) => {
                     let edges = self.view.dependencies(from);
                     let mut edges = edges.filter(|edge| self.view.target(*edge) == pair[1]);
-                    let edge = edges.next().map(|edge| (edge.kind(), edge.key()));
+                    let is_start = pair[0] == self.view.begin(from);
+                    let edge = edges.find(|edge| {
+                        !self.view.is_split() || is_start == (edge.kind() == EdgeKind::Rw)
+                    });
+                    let edge = edge.map(|edge| (edge.kind(), edge.key()));
                     let (kind, key) = edge.unwrap_or((EdgeKind::Realtime, 0));
                     left = Some((from, kind, key));
                 }
@@ -299,7 +303,8 @@ fn kind(demand: Demand, cycle: &[Link]) -> &'static str {
     let names = match (demand.level, reads) {
         (Level::Uncommitted, _) => ["G0", "G0-process", "G0-realtime"],
         (Level::Committed, _) => ["G1c", "G1c-process", "G1c-realtime"],
-        // No weaker level is checked with process or real-time order, so G0 and G1c show up here.
+        (Level::Prefix, _) => return "non-prefix-read",
+        // Weaker levels are checked with these orders only on request, so G0 and G1c show up here.
         (Level::Snapshot, 0) if demand.order != Order::Any => match has(EdgeKind::Wr) {
             true => ["G1c", "G1c-process", "G1c-realtime"],
             false => ["G0", "G0-process", "G0-realtime"],
@@ -385,7 +390,7 @@ fn describe_link(txns: &Txns<'_>, versions: &dyn Versions, link: &Link) -> Strin
             format!("{to} read {value} of key {}, which {from} wrote", key())
         }
         (EdgeKind::Found, _) => {
-            let value = first_read(link.from);
+            let value = shown(values(link.to, StepKind::Write).last());
             format!(
                 "{from} read {value} of key {}, so {to} must have written it later",
                 key()

@@ -2,15 +2,17 @@
 
 use super::commit_order::{self, Ordered};
 use super::cycles::{self, Broken};
+use super::demands::{Demand, Level, Order, Ruling};
 use super::evidence::Evidence;
 use super::graph::{Derived, Graph, View};
 use super::guarantees::{self, Rows};
-use super::models::{Demand, Level, Order, Ruling};
+use super::models::IsolationModel;
 use super::objects::Objects;
 use super::parse::Txns;
 use super::reads_from::ReadsFrom;
 use super::report::Report;
 use super::versions::Versions;
+use super::visibility::{self, Facts, Sight};
 use crate::limits::{Budget, Exhausted};
 use crate::sort::sort_few;
 
@@ -38,26 +40,27 @@ pub(super) struct Decisions<'d, 'a> {
     evidence: Vec<(Demand, Evidence)>,
     /// The first limit that was reached.
     limit: Option<Exhausted>,
+    /// Whether the models that the verdict does not depend on were left out.
+    has_skipped: bool,
 }
 
 impl<'d, 'a> Decisions<'d, 'a> {
-    /// Decides every model, the wanted ones first, and reports why models are broken.
     pub fn new(
         txns: &'d Txns<'a>,
         graph: &'d Graph,
         versions: &'d dyn Versions,
         objects: Objects,
         budget: &'d Budget,
-        report: &mut Report,
+        wanted: &[IsolationModel],
     ) -> Self {
-        let mut decisions = Decisions {
+        Decisions {
             txns,
             graph,
             versions,
             reads_from: None,
             rows: Rows::default(),
             objects,
-            wanted: report.wanted().iter().map(|it| it.demand()).collect(),
+            wanted: wanted.iter().map(|model| model.demand()).collect(),
             budget,
             spare: None,
             without_cycle: Vec::new(),
@@ -65,7 +68,13 @@ impl<'d, 'a> Decisions<'d, 'a> {
             broken: Vec::new(),
             evidence: Vec::new(),
             limit: None,
-        };
+            has_skipped: false,
+        }
+    }
+
+    /// Decides the wanted models, then the others, and reports why models are broken. If it
+    /// `is_brief` and only weak models are wanted, it stops once they hold.
+    pub fn decide_all(&mut self, is_brief: bool, report: &mut Report) {
         let mut demands = Vec::from_iter(report.models().iter().map(|it| it.demand()));
         // Strongest first: if a model holds, the weaker ones need no check. Strong snapshot
         // isolation waits, because a violation of a weaker form would explain its own.
@@ -76,28 +85,44 @@ impl<'d, 'a> Decisions<'d, 'a> {
                 std::cmp::Reverse((demand.level, demand.order, demand.guarantee)),
             )
         });
-        let is_wanted = |demand: &Demand| decisions.wanted.iter().any(|it| it.implies(*demand));
+        let is_wanted = |demand: &Demand| self.wanted.iter().any(|it| it.implies(*demand));
         let (wanted, others): (Vec<Demand>, Vec<Demand>) = demands.into_iter().partition(is_wanted);
-        decisions.decide(&wanted);
-        decisions.decide(&others);
-        sort_few(&mut decisions.broken, |Broken { demand, .. }| {
+        self.decide(&wanted);
+        let is_settled = |demand: &Demand| {
+            demand.level <= Level::Committed && self.ruling(*demand) == Ruling::Holds
+        };
+        if is_brief && self.wanted.iter().all(is_settled) {
+            self.has_skipped = true;
+        } else {
+            self.decide(&Vec::from_iter(
+                report.namesakes().map(IsolationModel::demand),
+            ));
+            self.decide(&others);
+        }
+        sort_few(&mut self.broken, |Broken { demand, .. }| {
             (demand.order, demand.level, demand.guarantee)
         });
-        decisions.explain_guarantees();
-        cycles::explain(txns, graph, versions, &decisions.broken, report);
-        decisions
+        self.explain_guarantees();
+        cycles::explain(self.txns, self.graph, self.versions, &self.broken, report);
     }
 
     /// Returns the status of a model, using the results of stronger and weaker models too.
     pub fn ruling(&self, demand: Demand) -> Ruling {
+        // Pram has read-atomic's rule for each process, but not its one order for all of them.
+        let needs_one_order = self.wanted.contains(&demand) && !demand.is_by_process();
+        let proves = |holding: &Demand| {
+            holding.implies(demand) && !(needs_one_order && holding.is_by_process())
+        };
         if self
             .broken
             .iter()
             .any(|components| demand.implies(components.demand))
         {
             Ruling::Broken
-        } else if self.holding.iter().any(|holding| holding.implies(demand)) {
+        } else if self.holding.iter().any(proves) {
             Ruling::Holds
+        } else if self.has_skipped {
+            Ruling::Skipped
         } else {
             Ruling::Undecided(self.limit.unwrap_or(Exhausted::Time))
         }
@@ -154,10 +179,10 @@ impl<'d, 'a> Decisions<'d, 'a> {
         }
         self.without_cycle.push(demand);
         // Reads determine the order of a list, except for unread appends. Their order matters only
-        // under snapshot isolation, where writers of one key must not overlap.
+        // where a transaction may start long before it commits.
         let is_open = match self.objects {
-            Objects::Lists => demand.level == Level::Snapshot,
-            Objects::Registers => demand.level >= Level::Snapshot,
+            Objects::Lists => matches!(demand.level, Level::Prefix | Level::Snapshot),
+            Objects::Registers => demand.level >= Level::Prefix,
         };
         if !is_open {
             self.holding.push(demand);
@@ -170,21 +195,27 @@ impl<'d, 'a> Decisions<'d, 'a> {
         let Some(guarantee) = demand.guarantee else {
             return Ok(());
         };
-        self.look_for_cycles(Demand::new(Level::Committed, Order::Any), budget)?;
+        self.look_for_cycles(Demand::new(Level::Committed, demand.order), budget)?;
         if self.ruling(demand) == Ruling::Broken {
             return Ok(());
         }
         let (txns, graph, objects) = (self.txns, self.graph, self.objects);
-        let reads_from = match self.reads_from.take() {
-            Some(known) => known,
-            None => ReadsFrom::new(self.versions.accesses(), txns, graph, objects, budget)?,
+        let found = match Sight::of(guarantee) {
+            Some(sight) => {
+                let facts = Facts::new(txns, graph, self.versions, objects);
+                visibility::find(&facts, sight, demand, budget)?
+            }
+            None => {
+                let reads_from = self.take_reads_from(budget)?;
+                let (reads_from, rows) = (self.reads_from.insert(reads_from), &mut self.rows);
+                guarantees::find(txns, graph, reads_from, objects, guarantee, rows, budget)?
+            }
         };
-        let reads_from = self.reads_from.insert(reads_from);
-        let rows = &mut self.rows;
-        let found = guarantees::find(txns, graph, reads_from, objects, guarantee, rows, budget)?;
         match found {
             None => self.holding.push(demand),
             Some(evidence) => {
+                // The explanation needs it.
+                self.reads_from = Some(self.take_reads_from(budget)?);
                 self.broken.push(Broken {
                     demand,
                     derived: Derived::default(),
@@ -195,6 +226,19 @@ impl<'d, 'a> Decisions<'d, 'a> {
             }
         }
         Ok(())
+    }
+
+    fn take_reads_from(&mut self, budget: &Budget) -> Result<ReadsFrom, Exhausted> {
+        match self.reads_from.take() {
+            Some(known) => Ok(known),
+            None => ReadsFrom::new(
+                self.versions.accesses(),
+                self.txns,
+                self.graph,
+                self.objects,
+                budget,
+            ),
+        }
     }
 
     /// Explains a violated guarantee only if it was requested, or if nothing else explains why a
@@ -216,7 +260,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
                 });
             let broken = self.broken.iter_mut();
             for broken in broken.filter(|broken| is_needed && broken.demand == *guarantee) {
-                broken.cycles = evidence.cycles(self.graph, reads_from);
+                broken.cycles = evidence.cycles(self.graph, reads_from, *guarantee);
             }
         }
     }

@@ -3,8 +3,8 @@
 use rustc_hash::FxHashMap;
 
 use super::cycles::{Link, Search};
+use super::demands::Demand;
 use super::graph::{Derived, Edge, Graph, View};
-use super::models::Demand;
 use super::reads_from::ReadsFrom;
 use crate::engines::components::each_component;
 use crate::limits::{Budget, Exhausted};
@@ -22,6 +22,8 @@ pub(super) enum Evidence {
     Missed(Vec<Link>),
     /// These pairs and the dependencies of this demand have these cyclic components.
     Cyclic(Pairs, Demand, Vec<Vec<u32>>),
+    /// Forbidden cycles that no order of the writes avoids.
+    Cycles(Vec<Vec<Link>>),
 }
 
 /// Returns the evidence if the pairs of some process have a cycle with the dependencies of `order`.
@@ -106,11 +108,12 @@ fn derived(pairs: &Pairs) -> Derived {
 }
 
 impl Evidence {
-    /// Converts the evidence into cycles for the report.
-    pub fn cycles(&self, graph: &Graph, reads_from: &ReadsFrom) -> Vec<Vec<Link>> {
-        let why = |from, to| reads_from.path(graph, from, to);
+    /// Converts the evidence against `demand` into cycles for the report.
+    pub fn cycles(&self, graph: &Graph, reads_from: &ReadsFrom, demand: Demand) -> Vec<Vec<Link>> {
+        let why = |from, to| reads_from.path(graph, from, to, demand.has_sessions());
         let (pairs, order, components) = match self {
             Evidence::Cyclic(pairs, order, components) => (pairs, order, components),
+            Evidence::Cycles(cycles) => return cycles.clone(),
             Evidence::Missed(missed) => {
                 let cycle = |read: &Link| [why(read.to, read.from), vec![*read]].concat();
                 return missed.iter().map(cycle).collect();

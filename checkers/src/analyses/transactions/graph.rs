@@ -2,10 +2,10 @@
 
 use rustc_hash::FxHashMap;
 
-use super::models::{Demand, Level, Order};
+use super::demands::{Demand, Level, Order};
 use super::parse::{NEVER, Txns};
 use crate::engines::components::each_component;
-use crate::groups::Groups;
+use crate::groups::{Groups, grouped};
 use crate::limits::{Budget, Exhausted};
 use crate::results::EdgeKind;
 
@@ -84,6 +84,17 @@ impl Graph {
     pub fn previous(&self, txn: u32) -> u32 {
         self.previous[txn as usize]
     }
+
+    /// Returns the acknowledged transactions of each session, in order.
+    pub fn sessions(&self, txns: &Txns<'_>) -> Vec<Vec<u32>> {
+        let mut firsts = Vec::from_iter(0..self.txns);
+        grouped(txns.acknowledged().map(|txn| {
+            if self.previous(txn) != NEVER && txns.get(txn).ended != NEVER {
+                firsts[txn as usize] = firsts[self.previous(txn) as usize];
+            }
+            (firsts[txn as usize], txn)
+        }))
+    }
 }
 
 /// Returns, for each transaction, the first one that began after it completed.
@@ -128,8 +139,8 @@ fn previous(txns: &Txns<'_>) -> Vec<u32> {
 ///
 /// Under snapshot isolation a transaction has two nodes: it reads at its start and writes at its
 /// commit. `ww` and `wr` lead from a commit to a start, and `rw` from a start to a commit. This
-/// excludes cycles with two adjacent `rw` edges, which snapshot isolation allows. Other models use
-/// one node per transaction.
+/// excludes cycles with two adjacent `rw` edges, which snapshot isolation allows. Under `prefix`,
+/// `ww` leads from a commit to a commit. Other models use one node per transaction.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct View<'g> {
     graph: &'g Graph,
@@ -160,6 +171,11 @@ impl<'g> View<'g> {
 
     /// Returns whether transactions have separate start and commit nodes.
     pub fn is_split(&self) -> bool {
+        matches!(self.demand.level, Level::Prefix | Level::Snapshot)
+    }
+
+    /// Returns whether a transaction must start after the commit of one that it overwrites.
+    pub fn separates_writers(&self) -> bool {
         self.demand.level == Level::Snapshot
     }
 
@@ -214,7 +230,7 @@ impl<'g> View<'g> {
         match kind {
             EdgeKind::Ww => commits,
             EdgeKind::Wr => commits && level >= Level::Committed,
-            EdgeKind::Rw => begins && level >= Level::Snapshot,
+            EdgeKind::Rw => begins && level >= Level::Prefix,
             EdgeKind::Process | EdgeKind::Realtime | EdgeKind::Found => {
                 commits && order == Order::Process
             }
@@ -241,6 +257,7 @@ impl<'g> View<'g> {
     pub fn target(&self, edge: Edge) -> u32 {
         match edge.kind() {
             EdgeKind::Rw if edge.to < self.graph.txns => self.commit(edge.to),
+            EdgeKind::Ww if !self.separates_writers() => self.commit(edge.to),
             _ => edge.to,
         }
     }

@@ -1,19 +1,19 @@
-//! Decides the models that only constrain which writes a transaction must see: read-atomic, causal,
-//! PRAM and the session guarantees (Terry et al., 1994).
+//! Decides the models that only constrain which writes a transaction must see: causal, PRAM
+//! and the session guarantees (Terry et al., 1994).
 //!
 //! If *t* must see *v*'s write to a key but read *w*'s value, then *w* wrote after *v*. A list
 //! shows whether that is true. For a register the order of writes is unknown, so the guarantee
 //! holds if some order satisfies all such pairs, that is, if they are acyclic. Each process may see
-//! the writes in its own order. Only read-atomic requires one order for all.
+//! the writes in its own order.
 
 use std::collections::hash_map::Entry;
 
 use rustc_hash::FxHashMap;
 
 use super::cycles::Link;
+use super::demands::{Demand, Guarantee, Level, Order};
 use super::evidence::{Evidence, Pairs, SHOWN_MAX, cyclic};
 use super::graph::Graph;
-use super::models::{Demand, Guarantee, Level, Order};
 use super::objects::Objects;
 use super::parse::{NEVER, Txn, Txns};
 use super::reads_from::ReadsFrom;
@@ -80,7 +80,6 @@ pub(super) fn find(
 ) -> Result<Option<Evidence>, Exhausted> {
     let sessions = Sessions::new(txns, graph, reads_from, objects, guarantee);
     let first = match guarantee {
-        Guarantee::Atomic => Guarantee::Atomic,
         Guarantee::WritesFollowReads if sessions.has_lanes() => Guarantee::WritesFollowReads,
         Guarantee::MonotonicReads | Guarantee::WritesFollowReads => Guarantee::MonotonicReads,
         _ => Guarantee::OwnReads,
@@ -103,13 +102,12 @@ pub(super) fn find(
 /// Returns the dependencies that every reader's order of writes must respect. A list shows its own
 /// order. A register is assumed to apply each process's writes in process order.
 fn order(guarantee: Guarantee, objects: Objects) -> Demand {
-    use Guarantee::{Atomic, Causal, MonotonicWrites, Pram, WritesFollowReads};
+    use Guarantee::{Causal, MonotonicWrites, Pram, WritesFollowReads};
     let level = match guarantee {
-        Atomic | Causal | WritesFollowReads => Level::Committed,
+        Causal | WritesFollowReads => Level::Committed,
         _ => Level::Uncommitted,
     };
     let order = match (guarantee, objects) {
-        (Atomic, _) => Order::Any,
         (MonotonicWrites | Pram | Causal, _) | (_, Objects::Registers) => Order::Process,
         _ => Order::Any,
     };
@@ -147,10 +145,10 @@ impl<'s, 'a> Sessions<'s, 'a> {
     ) -> Self {
         let mut places: Vec<(u32, u32)> = (0..txns.len() as u32).map(|txn| (txn, 0)).collect();
         let mut next = vec![NEVER; txns.len()];
-        // A transaction with an unknown outcome is its own session. For read-atomic, all are.
+        // A transaction with an unknown outcome is its own session.
         for (txn, Txn { ended, .. }) in (0..).zip(txns.all()) {
             let before = graph.previous(txn);
-            if before != NEVER && *ended != NEVER && guarantee != Guarantee::Atomic {
+            if before != NEVER && *ended != NEVER {
                 let (session, turn) = places[before as usize];
                 places[txn as usize] = (session, turn + 1);
                 next[before as usize] = txn;
@@ -171,15 +169,6 @@ impl<'s, 'a> Sessions<'s, 'a> {
     /// each row only once, and need no groups.
     fn has_lanes(&self) -> bool {
         self.objects == Objects::Registers && self.guarantee != Guarantee::MonotonicReads
-    }
-
-    /// Returns the position before which nothing matters to a read, or [`NEVER`].
-    fn horizon(&self, of_process: u32) -> u32 {
-        match (self.guarantee, self.objects) {
-            // All processes share one order.
-            (Guarantee::Atomic, Objects::Registers) => 0,
-            _ => of_process,
-        }
     }
 
     /// Returns the transactions of each session, or each transaction `alone`.
@@ -266,12 +255,12 @@ impl<'s, 'a> Sessions<'s, 'a> {
 
     /// Compares each read with the writes that it must see.
     fn judge_all(&self, rows: &Groups<Row>, budget: &Budget) -> Result<Judged, Exhausted> {
-        use Guarantee::{Atomic, Causal, MonotonicReads, MonotonicWrites, Pram, WritesFollowReads};
+        use Guarantee::{Causal, MonotonicReads, MonotonicWrites, Pram, WritesFollowReads};
         // Under these guarantees a transaction inherits nothing from its session.
-        let is_local = matches!(self.guarantee, Atomic | MonotonicWrites | WritesFollowReads);
+        let is_local = matches!(self.guarantee, MonotonicWrites | WritesFollowReads);
         let mut account = Account::new(budget);
         let mut judged = Judged::default();
-        let horizon = |txn: u32| self.horizon(self.reads_from.horizon(txn));
+        let horizon = |txn: u32| self.reads_from.horizon(txn);
         let inherits = self.objects == Objects::Registers
             && matches!(self.guarantee, MonotonicReads | Pram | Causal);
         for session in self.sessions(is_local) {
@@ -291,7 +280,7 @@ impl<'s, 'a> Sessions<'s, 'a> {
                 }
                 self.advance(txn, &mut past);
                 let reads = self.reads_from.reads().get(txn).iter();
-                let reads = reads.filter(|read| self.horizon(read.horizon) != NEVER);
+                let reads = reads.filter(|read| read.horizon != NEVER);
                 for read in reads.clone() {
                     self.judge(read, rows.get(read.key), &past, &mut judged);
                 }
@@ -320,9 +309,7 @@ impl<'s, 'a> Sessions<'s, 'a> {
             self.each_new_writer(txn, past, |writer| found.push(writer));
         }
         let visible = match self.guarantee {
-            Guarantee::OwnReads => Vec::new(),
             Guarantee::OwnWrites | Guarantee::MonotonicReads => vec![previous(txn)],
-            Guarantee::Atomic => found,
             Guarantee::MonotonicWrites => found.into_iter().map(previous).collect(),
             // With an unknown outcome, a writer's predecessor is in another session.
             Guarantee::WritesFollowReads | Guarantee::Pram => {
@@ -330,7 +317,7 @@ impl<'s, 'a> Sessions<'s, 'a> {
                 let others = found.into_iter().flat_map(|it| [it, previous(it)]);
                 others.chain(own).collect()
             }
-            Guarantee::Causal => {
+            _ => {
                 found.push(previous(txn));
                 return self.see_causes(found, past);
             }
@@ -373,12 +360,7 @@ impl<'s, 'a> Sessions<'s, 'a> {
     fn judge(&self, read: &ObservedRead, rows: &[Row], past: &Past, judged: &mut Judged) {
         let is_register = self.objects == Objects::Registers;
         let mut force = |earlier: u32, later: u32| {
-            let is_shared = self.guarantee == Guarantee::Atomic;
-            let process = if is_shared {
-                0
-            } else {
-                self.txns.process(read.txn)
-            };
+            let process = self.txns.process(read.txn);
             let pairs = judged.pairs.entry(process).or_default();
             pairs
                 .entry((earlier, later))

@@ -11,7 +11,7 @@ use super::graph::Edge;
 use super::initial::Initial;
 use super::parse::{NEVER, Txns};
 use super::report::Report;
-use super::versions::{Accesses, ObservedRead, Open, Readers, Versions, Written};
+use super::versions::{self, Accesses, ObservedRead, Open, Readers, Versions, Written};
 use super::writes::Writes;
 use crate::groups::Groups;
 use crate::results::EdgeKind;
@@ -55,6 +55,7 @@ struct Places {
 #[derive(Debug, Clone, Copy)]
 struct Read {
     txn: u32,
+    step: u32,
     key: u32,
     len: u32,
     /// Whether the transaction had not read the key before.
@@ -115,6 +116,7 @@ impl Lists {
                 }
                 reads.push(Read {
                     txn,
+                    step: found.step,
                     key: found.key,
                     len: found.others.len() as u32,
                     is_first: found.own.found.is_none(),
@@ -290,9 +292,21 @@ impl Versions for Lists {
     }
 
     fn open(&self) -> Open {
+        // The graph has only some of the `rw` among those that read a whole list and appended to it.
+        let reads = Groups::new(self.keys.len(), |add| {
+            let updates = self
+                .reads
+                .iter()
+                .filter(|read| read.is_first && read.updates);
+            for &Read { txn, key, .. } in
+                updates.filter(|read| self.after[self.place(read)] == NEVER)
+            {
+                add(key, versions::Read { txn, source: NEVER });
+            }
+        });
         Open {
             writers: self.unread.clone(),
-            reads: Groups::new(self.keys.len(), |_| {}),
+            reads,
         }
     }
 
@@ -304,6 +318,7 @@ impl Versions for Lists {
                 let source = others.rfind(|writer| ![NEVER, read.txn].contains(writer));
                 let observed = ObservedRead {
                     txn: read.txn,
+                    step: read.step,
                     key: read.key,
                     found: (start as u32, end as u32),
                     source: source.unwrap_or(NEVER),

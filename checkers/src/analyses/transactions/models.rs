@@ -1,8 +1,8 @@
-//! The transactional consistency models and the implications between them.
+//! The transactional consistency models, their names and what each demands.
 
 use std::str::FromStr;
 
-use crate::limits::Exhausted;
+use super::demands::{Demand, Guarantee, Level, Order};
 use crate::registry::known;
 
 /// A consistency model for transactions.
@@ -20,7 +20,8 @@ use crate::registry::known;
     strum::VariantArray,
 )]
 #[strum(serialize_all = "kebab-case")]
-pub enum Consistency {
+#[non_exhaustive]
+pub enum IsolationModel {
     /// Writes of transactions do not interleave.
     ReadUncommitted,
     /// Read uncommitted, and transactions read only committed values.
@@ -54,170 +55,84 @@ pub enum Consistency {
     ReadYourWrites,
     /// Read committed, and seeing a write implies seeing the writes its process had read before.
     WritesFollowReads,
+    /// Read committed, and after reading one write of a transaction, another sees all of them.
+    MonotonicAtomicView,
+    /// Read committed, and no write comes between a transaction's read and write of one key.
+    CursorStability,
+    /// Read committed, and a read sees all that the earlier steps of its transaction depend on.
+    MonotonicView,
+    /// Equals monotonic view here, because a history lacks the system's start timestamps.
+    MonotonicSnapshotRead,
+    /// Read committed, and a transaction sees all that it depends on.
+    ConsistentView,
+    /// Equals consistent view here, because a history lacks the system's start timestamps.
+    ForwardConsistentView,
+    /// The transactions that write are serializable, together with any one that does not.
+    UpdateSerializable,
+    /// Read atomic, and a transaction sees all that those which it read from have seen.
+    CausalCerone,
+    /// Read atomic, and of two transactions that write one key, one sees the other.
+    UpdateAtomic,
+    /// Update atomic with transitive visibility. Equals consistent view.
+    ParallelSnapshotIsolation,
+    /// Each transaction reads from a prefix of the commit order.
+    Prefix,
+    /// Equals serializable here, because only reads show the order of writes.
+    ViewSerializable,
+    /// Read uncommitted in an order that respects process order.
+    StrongSessionReadUncommitted,
+    /// Read committed in an order that respects process order.
+    StrongSessionReadCommitted,
+    /// Read uncommitted in an order that respects real time.
+    StrongReadUncommitted,
+    /// Read committed in an order that respects real time.
+    StrongReadCommitted,
+    /// Monotonic atomic view that respects process order, and a transaction sees its own writes.
+    AwditReadCommitted,
+    /// Read atomic that respects process order, and a process sees its own writes.
+    AwditReadAtomic,
+    /// Causal, and all processes see the writes in one order.
+    AwditCausal,
+    /// Lies between serializable and strong session serializable.
+    SessionSerializable,
+    /// A model of single objects, which strong session serializable implies.
+    Sequential,
+    /// A model of single objects, which strict serializable implies.
+    Linearizable,
 }
 
-use Consistency::{
-    Causal, MonotonicReads, MonotonicWrites, Pram, ReadAtomic, ReadCommitted, ReadUncommitted,
-    ReadYourWrites, RepeatableRead, Serializable, SnapshotIsolation, StrictSerializable,
-    StrongSessionSerializable, StrongSessionSnapshotIsolation, StrongSnapshotIsolation,
-    WritesFollowReads,
-};
+use IsolationModel::*;
 
-/// Which dependencies between transactions count.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) enum Level {
-    /// `ww`.
-    Uncommitted,
-    /// `ww` and `wr`.
-    Committed,
-    /// All dependencies, but cycles with two adjacent `rw` edges are allowed.
-    Snapshot,
-    /// All dependencies.
-    Serial,
-}
-
-/// The order that transactions must respect in addition to data dependencies.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) enum Order {
-    Any,
-    /// Process order.
-    Process,
-    /// Real-time order, which includes process order.
-    Realtime,
-}
-
-/// The writes that a transaction must see, for models where the commit order does not decide that.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) enum Guarantee {
-    /// Its own earlier writes and the values it already read.
-    OwnReads,
-    /// All writes of the transactions it read from.
-    Atomic,
-    /// The earlier writes of its process.
-    OwnWrites,
-    /// The writes of the transactions that its process read from earlier.
-    MonotonicReads,
-    /// For each transaction it read from, the earlier writes of that transaction's process.
-    MonotonicWrites,
-    /// For each transaction it read from, the writes of all transactions that the writer's process
-    /// had read from by then.
-    WritesFollowReads,
-    /// All of the above except `WritesFollowReads`.
-    Pram,
-    /// The transitive closure of all of the above.
-    Causal,
-}
-
-impl Guarantee {
-    fn includes(self, other: Guarantee) -> bool {
-        use Guarantee::{Causal, MonotonicWrites, OwnReads, Pram, WritesFollowReads};
-        match (self, other) {
-            (Causal, _) => true,
-            (Pram, other) => !matches!(other, Causal | WritesFollowReads),
-            (MonotonicWrites | WritesFollowReads, OwnReads) => false,
-            (_, OwnReads) => true,
-            _ => self == other,
-        }
-    }
-
-    /// Returns the name of the anomaly that violates this guarantee.
-    pub fn anomaly(self) -> &'static str {
-        match self {
-            Guarantee::OwnReads => "internal",
-            Guarantee::Atomic => "fractured-read",
-            Guarantee::OwnWrites => "missing-own-write",
-            Guarantee::MonotonicReads => "non-monotonic-read",
-            Guarantee::MonotonicWrites => "non-monotonic-write",
-            Guarantee::WritesFollowReads => "missing-cause",
-            Guarantee::Pram => "pram",
-            Guarantee::Causal => "causality",
-        }
-    }
-}
-
-const GUARANTEES: [Guarantee; 8] = [
-    Guarantee::OwnReads,
-    Guarantee::Atomic,
-    Guarantee::OwnWrites,
-    Guarantee::MonotonicReads,
-    Guarantee::MonotonicWrites,
-    Guarantee::WritesFollowReads,
-    Guarantee::Pram,
-    Guarantee::Causal,
+/// The other names that Elle has for models.
+const ALIASES: &[(&str, IsolationModel)] = &[
+    ("PL-1", ReadUncommitted),
+    ("PL-2", ReadCommitted),
+    ("PL-CS", CursorStability),
+    ("PL-2L", MonotonicView),
+    ("PL-MSR", MonotonicSnapshotRead),
+    ("PL-2+", ConsistentView),
+    ("PL-FCV", ForwardConsistentView),
+    ("PL-SI", SnapshotIsolation),
+    ("PL-2.99", RepeatableRead),
+    ("PL-3U", UpdateSerializable),
+    ("PL-3", Serializable),
+    ("conflict-serializable", Serializable),
+    ("1SR", Serializable),
+    ("PL-SS", StrictSerializable),
+    ("strong-serializable", StrictSerializable),
+    ("PRAM", Pram),
+    ("ROLA", UpdateAtomic),
+    ("strong-session-PL-1", StrongSessionReadUncommitted),
+    ("strong-session-PL-2", StrongSessionReadCommitted),
+    ("strong-PL-1", StrongReadUncommitted),
+    ("strong-PL-2", StrongReadCommitted),
 ];
-
-/// The requirements of a model: dependencies that must be acyclic, and an optional guarantee.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) struct Demand {
-    pub level: Level,
-    pub order: Order,
-    pub guarantee: Option<Guarantee>,
-}
-
-impl Demand {
-    pub fn new(level: Level, order: Order) -> Self {
-        Demand {
-            level,
-            order,
-            guarantee: None,
-        }
-    }
-
-    fn guaranteed(guarantee: Guarantee) -> Self {
-        Demand {
-            guarantee: Some(guarantee),
-            ..Demand::new(Level::Committed, Order::Any)
-        }
-    }
-
-    /// Returns whether this demand is at least as strong as `other`.
-    pub fn implies(self, other: Demand) -> bool {
-        let guarantees = |wanted: Guarantee| match self.guarantee {
-            Some(own) => own.includes(wanted),
-            // A snapshot includes all of a transaction's writes or none.
-            None if self.level < Level::Snapshot => false,
-            None => self.order >= Order::Process || Guarantee::Atomic.includes(wanted),
-        };
-        self.level >= other.level
-            && self.order >= other.order
-            && other.guarantee.is_none_or(guarantees)
-    }
-
-    /// Returns the weakest demand that forbids this anomaly.
-    pub fn against(anomaly: &str) -> Demand {
-        let (name, order) = match anomaly.rsplit_once('-') {
-            Some((name, "process")) => (name, Order::Process),
-            Some((name, "realtime")) => (name, Order::Realtime),
-            _ => (anomaly, Order::Any),
-        };
-        let level = match name {
-            "G0" | "unwritten" | "duplicate-elements" => Level::Uncommitted,
-            "G1a" | "G1b" | "G1c" | "future-read" | "incompatible-order" | "cyclic-versions"
-            | "dirty-update" => Level::Committed,
-            "lost-update" | "G-single" | "G-nonadjacent" => Level::Snapshot,
-            _ => match GUARANTEES.into_iter().find(|one| one.anomaly() == name) {
-                Some(guarantee) => return Demand::guaranteed(guarantee),
-                None => Level::Serial,
-            },
-        };
-        Demand::new(level, order)
-    }
-}
-
-/// Whether a model holds.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Ruling {
-    Holds,
-    Broken,
-    /// A limit was reached.
-    Undecided(Exhausted),
-}
 
 /// The error for an unknown consistency model name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "no consistency model of transactions is named {name:?} (known: {})",
-    known::<Consistency>()
+    known::<IsolationModel>()
 )]
 pub struct UnknownConsistency {
     /// The name asked for.
@@ -230,52 +145,104 @@ impl From<UnknownConsistency> for basics::Error {
     }
 }
 
-impl Consistency {
-    /// All consistency models.
-    pub const ALL: [Consistency; 16] = [
-        ReadUncommitted,
-        ReadCommitted,
-        SnapshotIsolation,
-        RepeatableRead,
-        Serializable,
-        StrictSerializable,
-        StrongSessionSerializable,
-        StrongSessionSnapshotIsolation,
-        StrongSnapshotIsolation,
-        ReadAtomic,
-        Causal,
-        Pram,
-        MonotonicReads,
-        MonotonicWrites,
-        ReadYourWrites,
-        WritesFollowReads,
-    ];
+impl IsolationModel {
+    /// Returns all models.
+    pub fn all() -> impl Iterator<Item = Self> + Clone {
+        <Self as strum::VariantArray>::VARIANTS.iter().copied()
+    }
 
     /// Returns the model's name.
     pub fn as_str(self) -> &'static str {
         self.into()
     }
 
+    /// Returns whether the model needs the order of each client's transactions.
+    pub fn needs_sessions(self) -> bool {
+        self.bounds().1.demand().has_sessions()
+    }
+
+    /// Returns a model that this one implies, and one that implies it. They differ only for the
+    /// names that have no agreed meaning for transactions.
+    pub(super) fn bounds(self) -> (Self, Self) {
+        match self {
+            SessionSerializable => (Serializable, StrongSessionSerializable),
+            Sequential => (ReadUncommitted, StrongSessionSerializable),
+            Linearizable => (ReadUncommitted, StrictSerializable),
+            _ => (self, self),
+        }
+    }
+
     /// Returns the model's requirements.
     pub(super) fn demand(self) -> Demand {
-        let (level, order) = match self {
-            ReadUncommitted => (Level::Uncommitted, Order::Any),
-            ReadCommitted => (Level::Committed, Order::Any),
-            SnapshotIsolation => (Level::Snapshot, Order::Any),
-            RepeatableRead | Serializable => (Level::Serial, Order::Any),
-            StrictSerializable => (Level::Serial, Order::Realtime),
-            StrongSessionSerializable => (Level::Serial, Order::Process),
-            StrongSessionSnapshotIsolation => (Level::Snapshot, Order::Process),
-            StrongSnapshotIsolation => (Level::Snapshot, Order::Realtime),
-            ReadAtomic => return Demand::guaranteed(Guarantee::Atomic),
-            Causal => return Demand::guaranteed(Guarantee::Causal),
-            Pram => return Demand::guaranteed(Guarantee::Pram),
-            MonotonicReads => return Demand::guaranteed(Guarantee::MonotonicReads),
-            MonotonicWrites => return Demand::guaranteed(Guarantee::MonotonicWrites),
-            ReadYourWrites => return Demand::guaranteed(Guarantee::OwnWrites),
-            WritesFollowReads => return Demand::guaranteed(Guarantee::WritesFollowReads),
-        };
-        Demand::new(level, order)
+        let (acyclic, sees) = (Demand::new, Demand::guaranteed);
+        match self {
+            ReadUncommitted => acyclic(Level::Uncommitted, Order::Any),
+            StrongSessionReadUncommitted => acyclic(Level::Uncommitted, Order::Process),
+            StrongReadUncommitted => acyclic(Level::Uncommitted, Order::Realtime),
+            ReadCommitted => acyclic(Level::Committed, Order::Any),
+            StrongSessionReadCommitted => acyclic(Level::Committed, Order::Process),
+            StrongReadCommitted => acyclic(Level::Committed, Order::Realtime),
+            Prefix => acyclic(Level::Prefix, Order::Any),
+            SnapshotIsolation => acyclic(Level::Snapshot, Order::Any),
+            StrongSessionSnapshotIsolation => acyclic(Level::Snapshot, Order::Process),
+            StrongSnapshotIsolation => acyclic(Level::Snapshot, Order::Realtime),
+            RepeatableRead | Serializable | ViewSerializable => acyclic(Level::Serial, Order::Any),
+            StrongSessionSerializable => acyclic(Level::Serial, Order::Process),
+            StrictSerializable => acyclic(Level::Serial, Order::Realtime),
+            ReadAtomic => sees(Guarantee::Atomic),
+            Causal => sees(Guarantee::Causal),
+            Pram => sees(Guarantee::Pram),
+            MonotonicReads => sees(Guarantee::MonotonicReads),
+            MonotonicWrites => sees(Guarantee::MonotonicWrites),
+            ReadYourWrites => sees(Guarantee::OwnWrites),
+            WritesFollowReads => sees(Guarantee::WritesFollowReads),
+            MonotonicAtomicView => sees(Guarantee::AtomicView),
+            CursorStability => sees(Guarantee::Cursor),
+            MonotonicView | MonotonicSnapshotRead => sees(Guarantee::MonotonicView),
+            ConsistentView | ForwardConsistentView | ParallelSnapshotIsolation => {
+                sees(Guarantee::ConsistentView)
+            }
+            UpdateSerializable => sees(Guarantee::SerialUpdates),
+            CausalCerone => sees(Guarantee::Transitive),
+            UpdateAtomic => sees(Guarantee::UpdateAtomic),
+            AwditReadCommitted => sees(Guarantee::SessionView),
+            AwditReadAtomic => sees(Guarantee::SessionAtomic),
+            AwditCausal => sees(Guarantee::Convergent),
+            SessionSerializable | Sequential | Linearizable => self.bounds().0.demand(),
+        }
+    }
+
+    /// Returns the stricter model that AWDIT means by this one's name.
+    pub(super) fn namesake(self) -> Option<Self> {
+        match self {
+            ReadCommitted => Some(AwditReadCommitted),
+            ReadAtomic => Some(AwditReadAtomic),
+            Causal => Some(AwditCausal),
+            _ => None,
+        }
+    }
+
+    /// Says which definition is used, if other tools check something else under this name.
+    pub(super) fn definition(self) -> Option<&'static str> {
+        Some(match self {
+            ReadCommitted => "Adya's PL-2, as in Elle",
+            ReadAtomic => "Cerone's definition, without sessions",
+            Causal => "causal memory, in which each process may see its own order of writes",
+            AwditReadCommitted | AwditReadAtomic | AwditCausal => {
+                "AWDIT's definition, with one commit order that respects sessions"
+            }
+            MonotonicAtomicView => "Bailis's definition, of which Elle checks only a part",
+            CursorStability
+            | MonotonicView
+            | MonotonicSnapshotRead
+            | ConsistentView
+            | ForwardConsistentView
+            | UpdateSerializable => "Adya's definition, of which Elle checks only a part",
+            CausalCerone | UpdateAtomic | ParallelSnapshotIsolation | Prefix => {
+                "Cerone's definition, of which Elle checks only a part"
+            }
+            _ => return None,
+        })
     }
 
     /// Returns whether the model forbids this anomaly.
@@ -284,11 +251,13 @@ impl Consistency {
     }
 }
 
-impl FromStr for Consistency {
+impl FromStr for IsolationModel {
     type Err = UnknownConsistency;
 
     fn from_str(name: &str) -> Result<Self, UnknownConsistency> {
-        basics::Named::named(name).ok_or_else(|| UnknownConsistency {
+        let alias = ALIASES.iter().find(|(alias, _)| *alias == name);
+        let model = basics::Named::named(name).or(alias.map(|(_, model)| *model));
+        model.ok_or_else(|| UnknownConsistency {
             name: name.to_owned(),
         })
     }

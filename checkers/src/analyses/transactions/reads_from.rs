@@ -15,8 +15,8 @@ use std::collections::hash_map::Entry;
 use rustc_hash::FxHashMap;
 
 use super::cycles::Link;
+use super::demands::{Demand, Level, Order};
 use super::graph::{Derived, Graph, View};
-use super::models::{Demand, Level, Order};
 use super::objects::Objects;
 use super::parse::{NEVER, Txns};
 use super::versions::{Accesses, ObservedRead, Written};
@@ -174,8 +174,8 @@ impl ReadsFrom {
         found.filter(move |txn| *txn != NEVER && *txn != reader)
     }
 
-    /// Returns the shortest chain of reads-from and process-order edges from `from` to `to`.
-    pub fn path(&self, graph: &Graph, from: u32, to: u32) -> Vec<Link> {
+    /// Returns the shortest chain of reads from `from` to `to`, with process order if `in_sessions`.
+    pub fn path(&self, graph: &Graph, from: u32, to: u32, in_sessions: bool) -> Vec<Link> {
         let horizon = self.position(from);
         let mut next: FxHashMap<u32, Link> = FxHashMap::default();
         let mut left = VecDeque::from([to]);
@@ -194,7 +194,7 @@ impl ReadsFrom {
                 }
             }
             let mut before = graph.previous(txn);
-            while before != NEVER && step(before, EdgeKind::Process, 0) {
+            while in_sessions && before != NEVER && step(before, EdgeKind::Process, 0) {
                 before = graph.previous(before);
             }
         }

@@ -5,7 +5,7 @@ use histories::Packed;
 
 use super::graph::Edge;
 use super::initial::Initial;
-use super::parse::{NEVER, StepKind, Txns};
+use super::parse::{NEVER, Step, StepKind, Txns};
 use super::report::Report;
 use super::versions::{Accesses, ObservedRead, Open, Read, Versions, Written};
 use super::writes::{Writer, Writes};
@@ -17,8 +17,10 @@ const START: u32 = NEVER;
 
 /// The constraints that reads put on the order of writes.
 pub(super) struct Registers {
-    /// The reads, sorted by key and writer.
+    /// The reads in the order of their transactions and steps.
     reads: Vec<Found>,
+    /// The reads of each key, sorted by writer.
+    by_key: Groups<Found>,
     /// The committed transactions that wrote each key.
     writers: Groups<u32>,
     /// Keys whose initial value was read only by transactions that did not write them. Each has a
@@ -28,12 +30,13 @@ pub(super) struct Registers {
 }
 
 /// A read of another transaction's value or of the initial value.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy)]
 struct Found {
     key: u32,
     /// The writing transaction, or [`START`].
     source: u32,
     txn: u32,
+    step: u32,
     /// Whether the transaction had neither read nor written the key before.
     is_first: bool,
     /// Whether it writes the key too.
@@ -44,7 +47,8 @@ struct Found {
 #[derive(Debug, Default, Clone, Copy)]
 struct Own {
     written: Option<Packed>,
-    found: Option<Packed>,
+    /// The first value that it read, with its source.
+    found: Option<(Packed, Option<u32>)>,
     writes: u32,
     updates: bool,
 }
@@ -60,30 +64,23 @@ impl Registers {
             for step in txns.steps_of(txn, StepKind::Write) {
                 own[step.key as usize].updates = true;
             }
-            for step in steps {
-                let known = &mut own[step.key as usize];
-                match step.kind {
-                    StepKind::UnknownRead => {}
-                    StepKind::Write => {
-                        known.written = Some(step.value);
-                        known.writes += 1;
-                    }
-                    StepKind::Read => {
-                        let expected = known.written.or(known.found);
-                        if expected == Some(step.value) {
-                            continue;
+            for (step, &Step { key, kind, value }) in (0..).zip(steps) {
+                let known = &mut own[key as usize];
+                if kind == StepKind::Write {
+                    known.written = Some(value);
+                    known.writes += 1;
+                }
+                if kind != StepKind::Read || known.written == Some(value) {
+                    continue;
+                }
+                let is_first = known.written.is_none() && known.found.is_none();
+                let source = match known.found {
+                    Some((before, source)) if before == value && known.written.is_none() => source,
+                    _ => {
+                        if !is_first {
+                            report.contradicted(txns, (key, value), txn, known.written.is_some());
                         }
-                        if expected.is_some() {
-                            report.anomaly("internal", txns, Some(step.key), &[txn], |names| {
-                                let value = txns.value(step.value);
-                                format!(
-                                    "{} read {value}, and had read or written another",
-                                    names[0]
-                                )
-                            });
-                        }
-                        let (key, value) = (step.key, step.value);
-                        let source = source(
+                        source(
                             txns,
                             txn,
                             (key, value),
@@ -91,21 +88,21 @@ impl Registers {
                             &mut writes,
                             initial,
                             report,
-                        );
-                        if let Some(source) = source {
-                            reads.push(Found {
-                                key,
-                                source,
-                                txn,
-                                is_first: expected.is_none(),
-                                updates: known.updates,
-                            });
-                            if source != START {
-                                took_effect[source as usize] = true;
-                            }
-                        }
-                        known.found.get_or_insert(value);
+                        )
                     }
+                };
+                known.found.get_or_insert((value, source));
+                let Some(source) = source else { continue };
+                reads.push(Found {
+                    key,
+                    source,
+                    txn,
+                    step,
+                    is_first,
+                    updates: known.updates,
+                });
+                if source != START {
+                    took_effect[source as usize] = true;
                 }
             }
             for step in steps {
@@ -115,9 +112,10 @@ impl Registers {
         writes.report_ambiguous(report);
         let writers =
             writes.writers(|_, write, _| write.is_last && took_effect[write.txn as usize]);
-        reads.sort_unstable();
+        let by_key = Groups::by(txns.keys().len(), &reads, |read| read.key);
         let mut registers = Registers {
             reads,
+            by_key: by_key.sorted_by_key(|read| u64::from(read.source) << 32 | u64::from(read.txn)),
             writers,
             hubs: Vec::new(),
             txns: txns.len() as u32,
@@ -130,7 +128,8 @@ impl Registers {
     /// transaction's first access to the key.
     fn versions(&self) -> impl Iterator<Item = (u32, u32, impl Iterator<Item = &Found> + Clone)> {
         let versions = self
-            .reads
+            .by_key
+            .all()
             .chunk_by(|one, other| (one.key, one.source) == (other.key, other.source));
         versions.map(|reads| {
             let first = reads.iter().filter(|read| read.is_first);
@@ -206,17 +205,16 @@ impl Versions for Registers {
     }
 
     fn source(&self, txn: u32, key: u32) -> Option<u32> {
-        let reads = self.reads[self.reads.partition_point(|read| read.key < key)..].iter();
-        let mut reads = reads.take_while(|read| read.key == key);
-        let read = reads.find(|read| read.txn == txn && read.is_first)?;
-        Some(read.source).filter(|source| *source != START)
+        let mut reads = self.by_key.get(key).iter().filter(|read| read.txn == txn);
+        let source = reads.clone().find(|read| read.is_first)?.source;
+        (source != START && reads.all(|read| read.source == source)).then_some(source)
     }
 
     fn open(&self) -> Open {
         let reads = Groups::new(self.writers.len() as usize, |add| {
             for &Found {
                 key, txn, source, ..
-            } in self.reads.iter().filter(|read| read.is_first)
+            } in self.by_key.all().iter().filter(|read| read.is_first)
             {
                 add(key, Read { txn, source });
             }
@@ -230,6 +228,7 @@ impl Versions for Registers {
             for (place, read) in (0..).zip(&self.reads) {
                 let observed = ObservedRead {
                     txn: read.txn,
+                    step: read.step,
                     key: read.key,
                     found: (place, place + 1),
                     source: read.source,

@@ -2,8 +2,10 @@
 
 use histories::{Events, Operation, Packed, Value};
 
-use super::models::{Consistency, Demand, Level, Order, Ruling};
+use super::demands::{Demand, Guarantee, Level, Order, Ruling};
+use super::models::IsolationModel;
 use super::parse::Txns;
+use super::released::Consistency;
 use crate::analyses::descriptor::Descriptor;
 use crate::analyses::name_of;
 use crate::analyses::tally::{KEPT_MAX, Tally};
@@ -26,27 +28,31 @@ const NAMED_MAX: usize = 10;
 /// The anomalies found, and the requested models.
 pub(super) struct Report {
     pub tally: Tally,
-    wanted: Vec<Consistency>,
-    /// The models that the history can decide.
-    models: Vec<Consistency>,
+    wanted: Vec<IsolationModel>,
+    /// The models that are ranked: the common ones that the history can decide, and the wanted.
+    models: Vec<IsolationModel>,
     /// The kinds of anomalies found.
     shown: Vec<&'static str>,
+    has_real_time: bool,
 }
 
 impl Report {
-    pub fn new(analysis: &Descriptor, wanted: &[Consistency], events: &Events) -> Self {
+    pub fn new(analysis: &Descriptor, wanted: &[IsolationModel], events: &Events) -> Self {
         let mut tally = Tally::of(analysis, &COUNTS);
-        let mut models = Consistency::ALL.to_vec();
-        models.retain(|model| events.has_real_time() || model.demand().order != Order::Realtime);
+        let has_real_time = events.has_real_time();
+        let is_decidable =
+            |model: &IsolationModel| has_real_time || model.demand().order != Order::Realtime;
         let mut wanted = match wanted {
-            [] => vec![Consistency::default()],
+            [] => vec![IsolationModel::default()],
             models => models.to_vec(),
         };
         // What is left of such a model without real time can still be violated.
-        for model in wanted.iter_mut().filter(|it| !models.contains(it)) {
+        for model in wanted.iter_mut().filter(|model| !is_decidable(model)) {
             let rest = match model.demand().level {
-                Level::Serial => Consistency::StrongSessionSerializable,
-                _ => Consistency::StrongSessionSnapshotIsolation,
+                Level::Uncommitted => IsolationModel::StrongSessionReadUncommitted,
+                Level::Committed => IsolationModel::StrongSessionReadCommitted,
+                Level::Serial => IsolationModel::StrongSessionSerializable,
+                _ => IsolationModel::StrongSessionSnapshotIsolation,
             };
             tally.unknown(format!(
                 "{model} needs real time, which the history does not have (hint: \
@@ -54,20 +60,47 @@ impl Report {
             ));
             *model = rest;
         }
+        let is_ranked = |model: &IsolationModel| {
+            Consistency::try_from(*model).is_ok() || wanted.contains(model)
+        };
+        let models = IsolationModel::all()
+            .filter(is_ranked)
+            .filter(is_decidable)
+            .collect();
         Report {
             tally,
             wanted,
             models,
             shown: Vec::new(),
+            has_real_time,
         }
     }
 
-    pub fn models(&self) -> &[Consistency] {
+    pub fn models(&self) -> &[IsolationModel] {
         &self.models
     }
 
-    pub fn wanted(&self) -> &[Consistency] {
+    pub fn wanted(&self) -> &[IsolationModel] {
         &self.wanted
+    }
+
+    /// Returns what AWDIT means by the wanted names, if the history has its form.
+    pub fn namesakes(&self) -> impl Iterator<Item = IsolationModel> {
+        let wanted = self.wanted.iter().filter(|_| !self.has_real_time);
+        wanted.filter_map(|model| model.namesake())
+    }
+
+    /// Names a read that contradicts its own transaction. One that `misses_own_write` has a name of
+    /// its own where it is forbidden and the others are allowed.
+    pub fn internal(&mut self, misses_own_write: bool) -> &'static str {
+        let [narrow, wide] = [Guarantee::OwnSteps, Guarantee::OwnReads].map(Guarantee::anomaly);
+        if misses_own_write {
+            self.show(narrow);
+        }
+        match misses_own_write && self.is_forbidden(narrow) && !self.is_forbidden(wide) {
+            true => narrow,
+            false => wide,
+        }
     }
 
     /// Adds an anomaly. `text` gets the names of the transactions.
@@ -105,9 +138,7 @@ impl Report {
 
     /// Returns the operations to name for an anomaly. After too many of its kind, only counts it.
     fn note(&mut self, kind: &'static str, txns: &Txns<'_>, by: &[u32]) -> Option<Vec<Operation>> {
-        if !self.shown.contains(&kind) {
-            self.shown.push(kind);
-        }
+        self.show(kind);
         if self.tally.count(kind) >= KEPT_MAX {
             self.tally.add(kind, 1);
             return None;
@@ -116,8 +147,29 @@ impl Report {
         Some(by.map(|number| txns.operation(*number)).collect())
     }
 
+    fn show(&mut self, kind: &'static str) {
+        if !self.shown.contains(&kind) {
+            self.shown.push(kind);
+        }
+    }
+
     fn is_forbidden(&self, kind: &str) -> bool {
         self.wanted.iter().any(|model| model.forbids(kind))
+    }
+
+    /// Reports a read of a register by a transaction that had read or written another value there.
+    pub fn contradicted(
+        &mut self,
+        txns: &Txns<'_>,
+        (key, value): (u32, Packed),
+        reader: u32,
+        has_written: bool,
+    ) {
+        let kind = self.internal(has_written);
+        self.anomaly(kind, txns, Some(key), &[reader], |names| {
+            let value = txns.value(value);
+            format!("{} read {value}, and had read or written another", names[0])
+        });
     }
 
     /// Reports a read of a value that no transaction wrote.
@@ -182,7 +234,8 @@ impl Report {
 
     /// Returns the result. `ruling` gives each model's status according to the dependencies.
     pub fn finish(mut self, ruling: impl Fn(Demand) -> Ruling) -> Check {
-        let ruling = |model: Consistency| match self.shown.iter().any(|kind| model.forbids(kind)) {
+        let ruling = |model: IsolationModel| match self.shown.iter().any(|kind| model.forbids(kind))
+        {
             true => Ruling::Broken,
             false => ruling(model.demand()),
         };
@@ -202,7 +255,13 @@ impl Report {
                     .unknown(format!("{model} is not decided: {limit}"));
             }
         }
+        let definitions = Vec::from_iter(
+            self.wanted
+                .iter()
+                .filter_map(|model| self.define(*model, ruling)),
+        );
         let mut check = self.tally.finish();
+        check.details.extend(definitions);
         // The names of the literature mean little to most readers, so the pattern comes first.
         let first = check.findings.as_ref().and_then(|it| it.anomalies.first());
         if let Some(pattern) = first.filter(|it| it.is_violation).and_then(|it| it.pattern) {
@@ -224,27 +283,50 @@ impl Report {
             .push(format!("{held_against}; {}", summarize(&rulings)));
         check
     }
+
+    /// Says which definition a name stands for, and how the history fares under AWDIT's.
+    fn define(
+        &self,
+        model: IsolationModel,
+        ruling: impl Fn(IsolationModel) -> Ruling,
+    ) -> Option<String> {
+        let used = format!("{model} follows {}", model.definition()?);
+        let Some(namesake) = self
+            .namesakes()
+            .find(|other| model.namesake() == Some(*other))
+        else {
+            return Some(used);
+        };
+        let outcome = match ruling(namesake) {
+            Ruling::Holds => "holds",
+            Ruling::Broken => "is violated",
+            Ruling::Undecided(_) | Ruling::Skipped => "is not decided",
+        };
+        Some(format!(
+            "{used}; AWDIT's is stricter, and {outcome} (--consistency-model {namesake})"
+        ))
+    }
 }
 
 /// Of equivalent models, neither is stronger.
-fn is_stronger(one: Consistency, other: Consistency) -> bool {
+fn is_stronger(one: IsolationModel, other: IsolationModel) -> bool {
     let (one, other) = (one.demand(), other.demand());
     one != other && one.implies(other)
 }
 
 /// Returns the strongest models that hold.
-fn strongest(rulings: &[(Consistency, Ruling)]) -> Vec<Consistency> {
+fn strongest(rulings: &[(IsolationModel, Ruling)]) -> Vec<IsolationModel> {
     let holding = rulings
         .iter()
         .filter(|it| it.1 == Ruling::Holds)
         .map(|it| it.0);
-    let is_strongest = |model: &Consistency| !holding.clone().any(|it| is_stronger(it, *model));
+    let is_strongest = |model: &IsolationModel| !holding.clone().any(|it| is_stronger(it, *model));
     holding.clone().filter(is_strongest).collect()
 }
 
 /// Describes the strongest models that hold and the weakest that do not.
-fn summarize(rulings: &[(Consistency, Ruling)]) -> String {
-    let models = |predicate: fn(Ruling) -> bool| -> Vec<Consistency> {
+fn summarize(rulings: &[(IsolationModel, Ruling)]) -> String {
+    let models = |predicate: fn(Ruling) -> bool| -> Vec<IsolationModel> {
         let found = rulings.iter().filter(|(_, ruling)| predicate(*ruling));
         found.map(|(model, _)| *model).collect()
     };
@@ -253,6 +335,9 @@ fn summarize(rulings: &[(Consistency, Ruling)]) -> String {
     let undecided = models(|ruling| matches!(ruling, Ruling::Undecided(_)));
     if holding.len() == rulings.len() {
         return "nothing contradicts any model".to_owned();
+    }
+    if !models(|ruling| ruling == Ruling::Skipped).is_empty() {
+        return "stronger models are tried on so long a history only with --all".to_owned();
     }
     let weakest = broken.iter().filter(|model| {
         let mut others = broken.iter();
@@ -277,7 +362,7 @@ fn summarize(rulings: &[(Consistency, Ruling)]) -> String {
     parts.join("; ")
 }
 
-fn list<'a>(models: impl IntoIterator<Item = &'a Consistency>) -> String {
+fn list<'a>(models: impl IntoIterator<Item = &'a IsolationModel>) -> String {
     let names: Vec<&str> = models.into_iter().map(|model| model.as_str()).collect();
     names.join(", ")
 }

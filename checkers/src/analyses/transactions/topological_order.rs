@@ -142,6 +142,10 @@ impl TopologicalOrder {
         }
     }
 
+    pub fn ranks(&self) -> &[u32] {
+        &self.ranks
+    }
+
     pub fn rank(&self, node: u32) -> u32 {
         self.ranks[node as usize]
     }

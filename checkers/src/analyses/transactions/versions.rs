@@ -14,7 +14,7 @@ pub(super) trait Versions {
     fn readers(&self, _key: u32) -> Option<Readers> {
         None
     }
-    /// Returns the writer of the value that a transaction read from a register.
+    /// Returns the writer of the value that a transaction read from a register, if it read only one.
     fn source(&self, _txn: u32, _key: u32) -> Option<u32> {
         None
     }
@@ -48,7 +48,7 @@ pub(super) struct Read {
 
 /// The unambiguous reads and writes of all transactions.
 pub(super) struct Accesses {
-    /// The reads, by transaction.
+    /// The reads of each transaction, in order.
     pub reads: Groups<ObservedRead>,
     /// The writers of the values read, or `NEVER` for an unknown writer.
     pub found: Vec<u32>,
@@ -60,6 +60,8 @@ pub(super) struct Accesses {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct ObservedRead {
     pub txn: u32,
+    /// Its place among the steps of its transaction.
+    pub step: u32,
     pub key: u32,
     /// The range of [`Accesses::found`] that holds the writers of the values read.
     pub found: (u32, u32),

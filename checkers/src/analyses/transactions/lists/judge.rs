@@ -105,9 +105,10 @@ impl Judge<'_, '_> {
     ) -> bool {
         let key = found.key;
         let others = found.others;
-        if !found.fits {
+        if !(found.has_own && found.is_repeatable) {
+            let kind = self.report.internal(!found.has_own);
             self.report
-                .anomaly("internal", self.txns, Some(key), &[txn], |names| {
+                .anomaly(kind, self.txns, Some(key), &[txn], |names| {
                     format!(
                         "{} read {}, which does not fit what it read and appended before",
                         names[0],

@@ -14,13 +14,16 @@ pub(super) struct Own<'a> {
 
 /// A read of a list.
 pub(super) struct Found<'a, 'o> {
+    pub step: u32,
     pub key: u32,
     pub list: List<'a>,
     /// The list without the transaction's own appends at its end.
     pub others: List<'a>,
     pub own: &'o Own<'a>,
-    /// Whether the read is consistent with the transaction's earlier reads and appends.
-    pub fits: bool,
+    /// Whether the list ends with the transaction's earlier appends.
+    pub has_own: bool,
+    /// Whether the rest is what the transaction read before.
+    pub is_repeatable: bool,
 }
 
 /// Strips the reader's trailing appends. Also returns whether all were present and in order.
@@ -52,7 +55,7 @@ pub(super) fn each_found<'a>(
     for step in txns.steps_of(txn, StepKind::Write) {
         own[step.key as usize].updates = true;
     }
-    for step in steps {
+    for (place, step) in (0..).zip(steps) {
         let known = &mut own[step.key as usize];
         match step.kind {
             StepKind::UnknownRead => {}
@@ -61,11 +64,13 @@ pub(super) fn each_found<'a>(
                 let list = txns.list(step.value);
                 let (others, has_own) = without_own(list, &known.appended);
                 each(Found {
+                    step: place,
                     key: step.key,
                     list,
                     others,
                     own: known,
-                    fits: has_own && known.found.is_none_or(|before| before == others),
+                    has_own,
+                    is_repeatable: known.found.is_none_or(|before| before == others),
                 });
                 known.found.get_or_insert(others);
             }

@@ -5,19 +5,21 @@
 //!
 //! - read-uncommitted: the writes of a transaction are adjacent;
 //! - read-committed: each read sees the state after some earlier transactions;
-//! - snapshot isolation: all reads of a transaction see one such state, and no other transaction
-//!   writes the same keys between that state and the commit;
+//! - prefix: all reads of a transaction see one such state;
+//! - snapshot isolation: also, no other transaction writes its keys between that state and the commit;
 //! - serializable: all reads see the state just before the commit.
 //!
-//! The strong models also respect real-time or process order. [`guarantees`] has the weaker models,
-//! which only constrain the writes that a transaction must see.
+//! The strong models also respect real-time or process order. [`guarantees`] and [`visibility`] have
+//! the weaker models, which only constrain the writes that a transaction must see.
 
 use rayon::prelude::*;
 use seeds::{Purpose, Stream};
 
 use super::*;
+use demands::{Level, Order};
 
 mod guarantees;
+mod visibility;
 
 #[derive(Debug, Clone)]
 enum Act {
@@ -36,7 +38,7 @@ struct Txn {
 }
 
 /// All keys that are read or written.
-const KEYS: std::ops::RangeInclusive<u64> = 1..=2;
+const KEYS: std::ops::RangeInclusive<u64> = 1..=3;
 
 type State = BTreeMap<u64, Vec<u64>>;
 
@@ -140,20 +142,27 @@ fn writes_are_whole(all: &[Txn], order: &[&Txn], key: u64) -> bool {
 }
 
 /// Returns whether the model orders `one` before `other` because of their intervals.
-fn precedes(model: Consistency, one: &Txn, other: &Txn) -> bool {
+fn precedes(model: IsolationModel, one: &Txn, other: &Txn) -> bool {
     let is_earlier = one.outcome == "ok" && one.ends < other.begins;
-    match model {
-        Consistency::StrictSerializable | Consistency::StrongSnapshotIsolation => is_earlier,
-        Consistency::StrongSessionSerializable | Consistency::StrongSessionSnapshotIsolation => {
-            is_earlier && one.process == other.process
-        }
-        _ => false,
+    match model.demand().order {
+        Order::Realtime => is_earlier,
+        Order::Process => is_earlier && one.process == other.process,
+        Order::Any => false,
     }
 }
 
 /// Returns whether the model allows this commit order.
-fn is_legal(all: &[Txn], order: &[&Txn], objects: Objects, model: Consistency) -> bool {
-    if model == Consistency::ReadUncommitted {
+fn is_legal(all: &[Txn], order: &[&Txn], objects: Objects, model: IsolationModel) -> bool {
+    let is_early = |turn: usize| {
+        order[turn..]
+            .iter()
+            .any(|later| precedes(model, later, order[turn]))
+    };
+    if (0..order.len()).any(is_early) {
+        return false;
+    }
+    let level = model.demand().level;
+    if level == Level::Uncommitted {
         let mut keys = KEYS;
         return objects == Objects::Registers || keys.all(|key| writes_are_whole(all, order, key));
     }
@@ -167,24 +176,20 @@ fn is_legal(all: &[Txn], order: &[&Txn], objects: Objects, model: Consistency) -
     }
     order.iter().enumerate().all(|(turn, txn)| {
         let precedes = |other: &&Txn| precedes(model, other, txn);
-        if order[turn..].iter().any(precedes) {
-            return false;
-        }
         if txn.outcome != "ok" {
             return true;
         }
-        match model {
-            Consistency::ReadCommitted => reads_are_committed(txn, &states[..=turn], objects),
-            Consistency::SnapshotIsolation
-            | Consistency::StrongSnapshotIsolation
-            | Consistency::StrongSessionSnapshotIsolation => {
+        match level {
+            Level::Committed => reads_are_committed(txn, &states[..=turn], objects),
+            Level::Prefix | Level::Snapshot => {
                 let oldest = order[..turn].iter().rposition(precedes);
                 (oldest.map_or(0, |turn| turn + 1)..=turn).any(|snapshot| {
                     let meanwhile = order[snapshot..turn].iter();
                     let is_alone = meanwhile
                         .flat_map(|other| &other.acts)
                         .all(|act| !matches!(act, Act::Write(key, _) if writes(txn, *key)));
-                    is_alone && reads_fit(txn, &states[snapshot], objects)
+                    (is_alone || level == Level::Prefix)
+                        && reads_fit(txn, &states[snapshot], objects)
                 })
             }
             _ => reads_fit(txn, &states[turn], objects),
@@ -193,7 +198,7 @@ fn is_legal(all: &[Txn], order: &[&Txn], objects: Objects, model: Consistency) -
 }
 
 /// Returns whether the history satisfies a model that is defined by a commit order.
-fn holds(txns: &[Txn], objects: Objects, model: Consistency) -> bool {
+fn holds(txns: &[Txn], objects: Objects, model: IsolationModel) -> bool {
     any_order(txns, &|order| is_legal(txns, order, objects, model))
 }
 
@@ -327,6 +332,43 @@ fn history(stream: &mut Stream, objects: Objects, has_final_read: bool) -> Vec<T
     txns
 }
 
+/// Generates a read committed history in which each transaction sees a random set of earlier ones.
+/// These tell the weak models apart, which a store with one bug seldom does.
+fn partly_visible(stream: &mut Stream, objects: Objects) -> Vec<Txn> {
+    let (mut txns, mut next) = (Vec::<Txn>::new(), 0);
+    let mut states = vec![State::new()];
+    for turn in 0..4 + stream.below(2) as usize {
+        let mut seen = Vec::from_iter((0..turn).filter(|_| stream.chance(1, 2)));
+        let (mut acts, mut state) = (Vec::new(), states[turn].clone());
+        for _ in 0..=stream.below(4) {
+            let key = 1 + stream.below(*KEYS.end());
+            seen.extend((0..turn).filter(|_| stream.chance(1, 10)));
+            let source = seen
+                .iter()
+                .filter(|other| writes(&txns[**other], key))
+                .max();
+            let mut view = states[source.map_or(0, |source| source + 1)].clone();
+            acts.iter().for_each(|act| apply(&mut view, act, objects));
+            next += 1;
+            acts.push(match stream.chance(2, 5) {
+                true => Act::Write(key, next),
+                false => Act::Read(key, read(&view, key)),
+            });
+        }
+        acts.iter().for_each(|act| apply(&mut state, act, objects));
+        states.push(state);
+        let begins = 100 * stream.below(2) + 10 * turn as u64;
+        txns.push(Txn {
+            process: stream.below(4),
+            begins,
+            ends: begins + 1,
+            outcome: "ok",
+            acts,
+        });
+    }
+    txns
+}
+
 fn row(txns: &[Txn], objects: Objects) -> String {
     let act = |act: &Act| match (act, objects) {
         (Act::Write(key, value), Objects::Lists) => format!("a{key}={value}"),
@@ -356,7 +398,7 @@ fn row(txns: &[Txn], objects: Objects) -> String {
 }
 
 /// The number of invalid histories per model.
-type Blamed = BTreeMap<Consistency, u64>;
+type Blamed = BTreeMap<IsolationModel, u64>;
 
 fn add(mut one: Blamed, other: Blamed) -> Blamed {
     for (model, count) in other {
@@ -365,26 +407,33 @@ fn add(mut one: Blamed, other: Blamed) -> Blamed {
     one
 }
 
+/// Returns the models that have a definition.
+fn decided() -> impl Iterator<Item = IsolationModel> {
+    IsolationModel::all().filter(|model| model.bounds().0 == *model)
+}
+
 /// Asserts that the checker agrees with the oracle under every model.
 fn compare(txns: &[Txn], objects: Objects) -> Blamed {
     let row = row(txns, objects);
     let history = History::from_operations(&operations(&row));
-    let is_committed = holds(txns, objects, Consistency::ReadCommitted);
-    let is_blamed = |model: &Consistency| {
+    let is_committed = holds(txns, objects, IsolationModel::ReadCommitted);
+    let is_blamed = |model: &IsolationModel| {
         let check = judge_history(&history, objects, &[*model]);
         let is_blamed = check.verdict == Verdict::Invalid;
         let holds = match model.demand().guarantee {
-            Some(_) => is_committed && guarantees::hold(txns, objects, *model),
+            Some(_) if !is_committed => false,
+            Some(guarantee) if guarantee.is_by_process() => guarantees::hold(txns, objects, *model),
+            Some(_) => visibility::hold(txns, objects, *model),
             None => holds(txns, objects, *model),
         };
         assert_eq!(!is_blamed, holds, "{model}: {row}: {check:?}");
         is_blamed
     };
-    let blamed = Consistency::ALL.into_iter().filter(is_blamed);
+    let blamed = decided().filter(is_blamed);
     blamed.map(|model| (model, 1)).collect()
 }
 
-/// `TRANSACTIONS_HISTORIES` sets the number of random histories of each of the four kinds. It also
+/// `TRANSACTIONS_HISTORIES` sets the number of random histories of each kind. It also
 /// enables larger sizes in the exhaustive test.
 fn wanted() -> Option<u64> {
     std::env::var("TRANSACTIONS_HISTORIES").ok()?.parse().ok()
@@ -401,6 +450,21 @@ fn a_few_random_histories_agree_with_the_oracle() {
 }
 
 #[test]
+fn partly_visible_histories_agree_with_the_oracle() {
+    for objects in [Objects::Lists, Objects::Registers] {
+        let compare = |seed| {
+            let mut stream = Stream::new(seed, Purpose::Client, 2);
+            compare(&partly_visible(&mut stream, objects), objects)
+        };
+        let blamed = (0..wanted().unwrap_or(60))
+            .map(compare)
+            .fold(Blamed::new(), add);
+        println!("{objects:?}: invalid: {blamed:?}");
+        assert!(blamed[&IsolationModel::ReadAtomic] < blamed[&IsolationModel::ConsistentView]);
+    }
+}
+
+#[test]
 #[ignore = "slow"]
 fn random_histories_agree_with_the_oracle() {
     let histories = wanted().unwrap_or(500);
@@ -413,13 +477,13 @@ fn random_histories_agree_with_the_oracle() {
             let seeds = (0..histories).into_par_iter();
             let blamed = seeds.map(compare).reduce(Blamed::new, add);
             println!("{objects:?}: invalid among {histories} histories: {blamed:?}");
-            for model in Consistency::ALL {
+            for model in decided() {
                 let is_tried = blamed
                     .get(&model)
                     .is_some_and(|count| *count > histories / 1_000);
                 // Register reads cannot reveal interleaved writes.
                 let is_open =
-                    (objects, model) == (Objects::Registers, Consistency::ReadUncommitted);
+                    (objects, model.demand().level) == (Objects::Registers, Level::Uncommitted);
                 assert!(
                     is_tried || is_open,
                     "{model} was violated too rarely: {blamed:?}"

@@ -4,7 +4,7 @@
 use super::*;
 
 /// Returns whether `one` precedes `other` in the same process.
-fn precedes(one: &Txn, other: &Txn) -> bool {
+pub fn precedes(one: &Txn, other: &Txn) -> bool {
     one.process == other.process && one.outcome == "ok" && one.ends < other.begins
 }
 
@@ -16,7 +16,7 @@ fn reads_of_others(txn: &Txn, objects: Objects) -> Vec<(u64, &[u64])> {
 }
 
 /// Returns whether a transaction's reads agree with its own earlier reads and writes.
-fn agrees_with_itself(txn: &Txn, objects: Objects) -> bool {
+pub fn agrees_with_itself(txn: &Txn, objects: Objects) -> bool {
     let mut own = State::new();
     let mut known = State::new();
     txn.acts.iter().all(|act| {
@@ -37,7 +37,7 @@ fn agrees_with_itself(txn: &Txn, objects: Objects) -> bool {
     })
 }
 
-fn wrote(txn: &Txn, key: u64, value: u64) -> bool {
+pub fn wrote(txn: &Txn, key: u64, value: u64) -> bool {
     let mut acts = txn.acts.iter();
     acts.any(|act| matches!(act, Act::Write(of, it) if (*of, *it) == (key, value)))
 }
@@ -54,20 +54,19 @@ fn was_read_by(one: &Txn, other: &Txn, objects: Objects) -> bool {
 }
 
 /// Returns, for each transaction, which others it must see.
-fn seen(txns: &[Txn], objects: Objects, model: Consistency) -> Vec<Vec<bool>> {
+fn seen(txns: &[Txn], objects: Objects, model: IsolationModel) -> Vec<Vec<bool>> {
     let all = || 0..txns.len();
     let before = |one: usize, other: usize| precedes(&txns[one], &txns[other]);
     let same = |one: usize, other: usize| one == other || before(one, other);
     let read = |one: usize, other: usize| was_read_by(&txns[one], &txns[other], objects);
     let must = |one: usize, other: usize| match model {
-        Consistency::ReadAtomic => read(one, other),
-        Consistency::ReadYourWrites => before(one, other),
-        Consistency::MonotonicReads => all().any(|by| read(one, by) && before(by, other)),
-        Consistency::MonotonicWrites => all().any(|of| before(one, of) && read(of, other)),
-        Consistency::WritesFollowReads => {
+        IsolationModel::ReadYourWrites => before(one, other),
+        IsolationModel::MonotonicReads => all().any(|by| read(one, by) && before(by, other)),
+        IsolationModel::MonotonicWrites => all().any(|of| before(one, of) && read(of, other)),
+        IsolationModel::WritesFollowReads => {
             all().any(|by| read(one, by) && all().any(|of| same(by, of) && read(of, other)))
         }
-        Consistency::Pram => {
+        IsolationModel::Pram => {
             before(one, other)
                 || all().any(|of| same(one, of) && all().any(|by| read(of, by) && same(by, other)))
         }
@@ -76,7 +75,7 @@ fn seen(txns: &[Txn], objects: Objects, model: Consistency) -> Vec<Vec<bool>> {
     let mut seen: Vec<Vec<bool>> = all()
         .map(|other| all().map(|one| must(one, other)).collect())
         .collect();
-    if model == Consistency::Causal {
+    if model == IsolationModel::Causal {
         for through in all() {
             for other in all() {
                 if seen[other][through] {
@@ -97,7 +96,7 @@ fn is_legal(
     readers: &[&Txn],
     seen: &[Vec<bool>],
     objects: Objects,
-    model: Consistency,
+    model: IsolationModel,
 ) -> bool {
     let turn = |txn: &Txn| order.iter().position(|other| std::ptr::eq(*other, txn));
     let number = |txn: &Txn| {
@@ -110,13 +109,12 @@ fn is_legal(
         .enumerate()
         .flat_map(|(turn, one)| order[turn + 1..].iter().map(move |other| (*one, *other)));
     let keeps_processes = match model {
-        Consistency::ReadAtomic => false,
-        Consistency::MonotonicWrites | Consistency::Pram | Consistency::Causal => true,
+        IsolationModel::MonotonicWrites | IsolationModel::Pram | IsolationModel::Causal => true,
         _ => objects == Objects::Registers,
     };
     let keeps_reads = matches!(
         model,
-        Consistency::ReadAtomic | Consistency::Causal | Consistency::WritesFollowReads
+        IsolationModel::Causal | IsolationModel::WritesFollowReads
     );
     for (one, other) in pairs {
         if keeps_processes && precedes(other, one)
@@ -165,11 +163,11 @@ fn is_legal(
 }
 
 /// Returns whether a guarantee holds, assuming that read committed holds.
-pub fn hold(txns: &[Txn], objects: Objects, model: Consistency) -> bool {
+pub fn hold(txns: &[Txn], objects: Objects, model: IsolationModel) -> bool {
     let acknowledged: Vec<&Txn> = txns.iter().filter(|txn| txn.outcome == "ok").collect();
     let is_whole = !matches!(
         model,
-        Consistency::MonotonicWrites | Consistency::WritesFollowReads
+        IsolationModel::MonotonicWrites | IsolationModel::WritesFollowReads
     );
     if is_whole
         && !acknowledged
@@ -181,9 +179,7 @@ pub fn hold(txns: &[Txn], objects: Objects, model: Consistency) -> bool {
     let seen = seen(txns, objects, model);
     let mut sessions: Vec<Vec<&Txn>> = Vec::new();
     for txn in acknowledged {
-        let is_same = |session: &&mut Vec<&Txn>| {
-            model == Consistency::ReadAtomic || session[0].process == txn.process
-        };
+        let is_same = |session: &&mut Vec<&Txn>| session[0].process == txn.process;
         match sessions.iter_mut().find(is_same) {
             Some(session) => session.push(txn),
             None => sessions.push(vec![txn]),
