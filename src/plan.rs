@@ -17,7 +17,6 @@ pub(crate) mod lacks;
 mod liveness;
 pub(crate) mod make;
 pub(crate) mod model_program;
-pub(crate) mod named_models;
 mod names;
 pub(crate) mod obligations;
 pub(crate) mod options;

@@ -133,7 +133,8 @@ pub mod at_root {
         }
 
         pub fn consistency(nemesis: &[Event]) -> Vec<Consistency> {
-            Promise::recorded(nemesis).models
+            let models = Promise::recorded(nemesis).models.into_iter();
+            models.map(Consistency::implied_by).collect()
         }
 
         pub fn promised_while(nemesis: &[Event]) -> Option<String> {

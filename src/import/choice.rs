@@ -4,9 +4,9 @@ use std::fmt::Display;
 use std::str::FromStr;
 
 use basics::{Error, Named, Result};
-use checkers::analyses::Analysis;
+use checkers::NilReads;
+use checkers::analyses::{Analysis, IsolationModel};
 use checkers::models::{ModelKind, ModelOptions};
-use checkers::{Consistency, NilReads};
 use histories::{Format, History, Outcome, Tuples, Value};
 use workloads::Workload;
 use workloads::foreign::{self, Habit, Row};
@@ -18,7 +18,6 @@ use super::store::Test;
 use super::{arguments, balances, dialects, initial, records, rows, settings};
 use crate::notes::{Note, setup};
 use crate::plan::criteria::Criteria;
-use crate::plan::named_models::bounds;
 
 const BLANK_KEYS: &str = "a get returned \"\", which was never written, and none returned nil: keys \
                           start as \"\", as in Porcupine's histories (--initial nil overrides this)";
@@ -64,15 +63,10 @@ pub fn resolve(source: &Source<'_>, history: &mut History, form: Form) -> Result
     if let Some(test) = &test {
         rows::apply_options(test, row, &mut criteria);
     }
-    let models = options
-        .consistency_models
-        .iter()
-        .map(|name| consistency(name));
-    let models: Vec<Consistency> = models.collect::<Result<_, _>>()?;
-    if !models.is_empty() {
-        criteria.consistency = models;
+    for name in &options.consistency_models {
+        criteria.require(consistency(name)?);
     }
-    if !criteria.consistency.is_empty() && !criteria.has_transactions() {
+    if !criteria.isolation().is_empty() && !criteria.has_transactions() {
         return Err(Error::usage(
             "--consistency-model does nothing without the check list-append or rw-register",
         ));
@@ -136,7 +130,7 @@ pub fn resolve(source: &Source<'_>, history: &mut History, form: Form) -> Result
     }
     let mut readings = Vec::new();
     if let Some(test) = &test {
-        let mut is_promised = !criteria.consistency.is_empty();
+        let mut is_promised = !criteria.isolation().is_empty();
         if criteria.has_transactions() && !is_promised {
             let models = rows::consistency(test, row).map_err(|why| why.within(&file))?;
             is_promised = !models.is_empty();
@@ -266,15 +260,9 @@ fn misnamed<'a>(error: &impl Display, name: &str, known: impl Iterator<Item = &'
 }
 
 /// Parses a consistency model, also under the other names that Elle has for it.
-fn consistency(name: &str) -> Result<Consistency> {
-    Consistency::from_str(name).or_else(|error| match bounds(name) {
-        Some((weaker, stronger)) if weaker == stronger => Ok(weaker),
-        _ => Err(suggest(
-            &error,
-            name,
-            Consistency::ALL.map(Consistency::as_str),
-        )),
-    })
+fn consistency(name: &str) -> Result<IsolationModel> {
+    let known = IsolationModel::all().map(IsolationModel::as_str);
+    IsolationModel::from_str(name).map_err(|error| suggest(&error, name, known))
 }
 
 /// Returns true if a missing key reads as the empty string, as in Porcupine's histories. Those are

@@ -39,12 +39,14 @@ pub struct CheckOptions {
     /// Consistency model for the list-append and rw-register checks (repeatable): read-uncommitted,
     /// read-committed, snapshot-isolation, repeatable-read, serializable, strict-serializable,
     /// strong-session-serializable, strong-session-snapshot-isolation, strong-snapshot-isolation,
-    /// read-atomic, causal, pram, monotonic-reads, monotonic-writes, read-your-writes or
-    /// writes-follow-reads [default: the run's model, otherwise strict-serializable]
+    /// read-atomic, causal, pram, monotonic-reads, monotonic-writes, read-your-writes,
+    /// writes-follow-reads, any other of Elle's, awdit-read-committed, awdit-read-atomic or
+    /// awdit-causal [default: the run's model, otherwise strict-serializable]
     #[arg(long = "consistency-model", value_name = "MODEL")]
     pub consistency_models: Vec<String>,
     /// Report every key that is not linearizable instead of stopping at the first, and explain the
-    /// violation in full even if that takes longer than the verdict
+    /// violation in full even if that takes longer than the verdict. For transactions, look for the
+    /// strongest model that holds even in a long history
     #[arg(long)]
     pub all: bool,
     /// The file's format

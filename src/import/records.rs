@@ -4,7 +4,6 @@ use std::collections::{BTreeSet, HashSet};
 use std::path::{Path, PathBuf};
 
 use basics::{Error, Result};
-use checkers::Consistency;
 use checkers::models::ModelKind;
 use checkers::results::Report;
 use clap::Args;
@@ -208,7 +207,7 @@ pub fn require(history: &History, origin: Option<&Origin>, criteria: &Criteria) 
                 .with_hint("--model versioned-register; or --field ignore=PATH for each version"),
         );
     }
-    match criteria.consistency.iter().find(|it| needs_sessions(**it)) {
+    match criteria.isolation().iter().find(|model| model.needs_sessions()) {
         Some(model) if origin.lacks_sessions => Err(Error::usage(format!(
             "{model} needs the order of each client's operations, but the clients are not named, or \
              their operations overlap"
@@ -227,21 +226,6 @@ fn twin_key(history: &History) -> Option<i64> {
         .filter_map(|key| events.text(*key)?.parse().ok());
     let is_key = |it: &i64| (events.find(&Value::Int(*it))).is_some_and(|it| keys.contains(&it));
     numbers.filter(is_key).min()
-}
-
-fn needs_sessions(model: Consistency) -> bool {
-    use Consistency as Model;
-    !matches!(
-        model,
-        Model::ReadUncommitted
-            | Model::ReadCommitted
-            | Model::ReadAtomic
-            | Model::RepeatableRead
-            | Model::SnapshotIsolation
-            | Model::StrongSnapshotIsolation
-            | Model::Serializable
-            | Model::StrictSerializable
-    )
 }
 
 /// Returns what the verdict rests on, and the file and line of the operations that it names.

@@ -4,12 +4,12 @@ use std::collections::{BTreeSet, HashSet};
 
 use basics::{Error, Result};
 use checkers::Consistency;
+use checkers::analyses::IsolationModel;
 use histories::{History, Value};
 use workloads::foreign::{self, Habit, Row, Shape, Tool};
 
 use super::store::Test;
 use crate::plan::criteria::Criteria;
-use crate::plan::named_models::bounds;
 
 /// Other spellings of consistency models in the names of tests. `rc` is not one: it is also a
 /// release candidate.
@@ -146,7 +146,10 @@ pub fn consistency(test: &Test, row: Option<&Row>) -> Result<Vec<String>> {
     if models.is_empty() {
         models = test.option("expected-consistency-model").to_vec();
     }
-    if let Some(name) = models.iter().find(|name| bounds(name).is_none()) {
+    if let Some(name) = models
+        .iter()
+        .find(|name| name.parse::<IsolationModel>().is_err())
+    {
         let error = format!("the test expects {name}, which is no consistency model here");
         return Err(Error::usage(error).with_hint("--consistency-model"));
     }

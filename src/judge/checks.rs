@@ -2,12 +2,12 @@
 
 use std::time::Instant;
 
-use checkers::analyses::{Analysis, AnalysisContext};
+use checkers::analyses::{Analysis, AnalysisContext, IsolationModel};
 use checkers::judge::Judgement;
 use checkers::models::ModelKind;
 use checkers::results::Concern;
 use checkers::results::{Check, Counterexample};
-use checkers::{Cancel, Consistency, JudgeError, Limits, Verdict};
+use checkers::{Cancel, JudgeError, Limits, Verdict};
 
 use super::record::{Record, settled_index};
 use crate::plan::obligations::Obligation;
@@ -181,14 +181,14 @@ impl<'a> Search<'a> {
     fn context(
         &self,
         record: &Record<'a>,
-        consistency: &'a [Consistency],
+        isolation: &'a [IsolationModel],
         limits: &'a Limits,
     ) -> AnalysisContext<'a> {
         let criteria = record.criteria;
         let mut context = AnalysisContext::new(limits, self.cancel);
         context.initial = criteria.initial.as_ref();
         context.settled_index = settled_index(&record.nemesis);
-        context.consistency = consistency;
+        context.isolation = isolation;
         context.is_foreign = !record.is_run();
         context.forbids_stale_reads = criteria.linearizable;
         context.negative_balances = criteria.negative_balances;

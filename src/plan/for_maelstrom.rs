@@ -3,7 +3,7 @@
 pub(crate) mod make;
 pub(crate) mod options;
 
-use checkers::Consistency;
+use checkers::analyses::IsolationModel;
 use faults::kinds::{Action, Family, Kind};
 use faults::schedule::Schedule;
 use faults::{Direction, Peers};
@@ -13,7 +13,6 @@ use workloads::Workload;
 use super::PlanError;
 use super::format::Plan;
 use super::origin::Origin;
-use crate::plan::named_models;
 
 /// The system's name in plans and histories.
 pub const SYSTEM: &str = "maelstrom";
@@ -63,8 +62,8 @@ pub(super) fn validate(
         )));
     }
     for model in &options.consistency_models {
-        if named_models::bounds(model).is_none() {
-            let known = Consistency::ALL.map(Consistency::as_str);
+        if model.parse::<IsolationModel>().is_err() {
+            let known = IsolationModel::all().map(IsolationModel::as_str);
             return Err(PlanError::unknown("consistency model", model, known));
         }
     }

@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use checkers::Consistency;
+use checkers::analyses::IsolationModel;
 use checkers::models::ModelKind;
 use faults::Name;
 use faults::schedule::{Condition, Sign};
@@ -39,7 +39,7 @@ fn validate_mix(plan: &Plan) -> Result<(), PlanError> {
 fn validate_transactions(plan: &Plan, origin: Origin) -> Result<(), PlanError> {
     let (models, drawn) = (&plan.check.consistency, &plan.workload.transactions);
     for model in models {
-        Consistency::from_str(model).map_err(|error| PlanError::new(error.to_string()))?;
+        IsolationModel::from_str(model).map_err(|error| PlanError::new(error.to_string()))?;
     }
     drawn.validate().map_err(|why| {
         PlanError::new(format!("{}: {why}", origin.name("workload.transactions")))

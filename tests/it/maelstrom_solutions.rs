@@ -46,7 +46,7 @@ fn correct_solutions_pass_with_their_quirks() {
             &[
                 "read 0 from key",
                 "`null`",
-                "cursor-stability holds",
+                "cursor-stability follows",
                 "nothing with one node",
             ],
         ),
@@ -86,8 +86,8 @@ fn mistakes_are_named() {
             "quirks.py",
             "-w txn-rw-register --node-count 1 --time-limit 1 --rate 300 --key-count 1 --seed 1 \
              --consistency-models cursor-stability forgets",
-            3,
-            &["cursor-stability can only be shown by way of snapshot-isolation"],
+            1,
+            &["lost-update"],
         ),
     ]);
     whitewater(&["maelstrom", "test", "–node-count", "3"])

@@ -7,7 +7,6 @@ use checkers::{JudgeError, Verdict};
 use super::{Checker, Method, Obligation, Scope, Search};
 use crate::judge::promise::Promise;
 use crate::judge::record::Record;
-use crate::plan::named_models;
 
 pub(super) const CHECK: Checker = Checker {
     name: "analyses",
@@ -30,14 +29,6 @@ fn analyses(record: &Record<'_>, search: &mut Search<'_>) -> Result<Vec<Check>, 
             check.details.extend(promise.condition.clone());
             if record.conventions.are_violations_final {
                 search.cancel.note_violation();
-            }
-        }
-        if analysis.is_of_transactions() {
-            for (name, stronger) in &promise.proved_by_stronger {
-                context.consistency = std::slice::from_ref(stronger);
-                named_models::settle(&mut check, name, *stronger, || {
-                    analysis.check(&record.operations, &context)
-                });
             }
         }
         check
