@@ -31,6 +31,7 @@ impl<'a> List<'a> {
         List::of(Elements::Pair(pair))
     }
 
+    #[inline]
     pub(crate) fn of(elements: Elements<'a>) -> Self {
         let len = match elements {
             Elements::Pair(pair) => pair.len(),

@@ -125,13 +125,20 @@ impl Values {
         packed
     }
 
+    /// Makes room for more `lists`, which have these `elements` in all.
+    pub fn reserve(&mut self, lists: usize, elements: usize) {
+        self.numbers.reserve(lists);
+        self.stored.reserve(lists);
+        self.hashes.reserve(lists);
+        self.elements.reserve(elements);
+    }
+
     /// Packs many lists, faster than one by one.
     pub fn pack_lists<L: AsRef<[Packed]>>(
         &mut self,
         mut lists: impl Iterator<Item = L>,
     ) -> Vec<Packed> {
         let mut packed = Vec::with_capacity(lists.size_hint().0);
-        self.numbers.reserve(packed.capacity());
         loop {
             let batch = Vec::from_iter(lists.by_ref().take(PREFETCHED));
             if batch.is_empty() {

@@ -9,7 +9,7 @@
 //! the transaction -1 stands for any that aborted. A session's transactions are in the order of
 //! their first lines. Between sessions, the file has no order.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use super::error::{ReadError, ReadErrorKind};
@@ -56,7 +56,7 @@ pub(super) fn begins(text: &[u8]) -> bool {
 
 /// Splits off a number and the byte `end` after it. It may be a hash of 64 bits, with or without a
 /// sign.
-#[inline]
+#[inline(always)]
 fn number(text: &mut &[u8], end: u8) -> Option<i128> {
     let (mut plain, mut digits) = (0, 0);
     while digits < u64::MAX.ilog10() as usize
@@ -102,8 +102,9 @@ fn transactions(
     text: &str,
     table: &mut Values,
 ) -> Result<(Vec<Transaction>, Vec<Step>), ReadError> {
-    let (mut all, mut steps) = (Vec::<Transaction>::new(), Vec::new());
-    let mut places = HashMap::new();
+    let mut all: Vec<Transaction> = Vec::new();
+    let mut steps = Vec::with_capacity(text.len() / "r(0,0,0,0)\n".len());
+    let mut places = BTreeMap::new();
     let (mut last_id, mut at) = (ABORTED, 0);
     for (line, text) in (1_u32..).zip(lines(text)) {
         let refuse = |what| ReadErrorKind::Malformed(what).at_line(line as usize);
@@ -172,7 +173,7 @@ pub(super) fn read(text: &str, keeps_zeros: bool) -> Result<(History, Origin), R
         {
             step.value = Packed::NIL;
         }
-        let mut sessions = HashSet::new();
+        let mut sessions = BTreeSet::new();
         // Some files spell out the transaction that writes the initial values.
         all.retain(|txn| {
             let is_first = !txn.is_aborted && sessions.insert(txn.session);
@@ -205,6 +206,8 @@ pub(super) fn read(text: &str, keeps_zeros: bool) -> Result<(History, Origin), R
 /// Adds the invocation and the completion of each transaction.
 fn push_events(events: &mut Events, all: &[Transaction], steps: &[Step]) {
     let table = &mut events.table;
+    // A step has three elements, and is itself an element of two lists.
+    table.reserve(steps.len() + 2 * all.len(), 5 * steps.len());
     let [read, write] = ["r", "w"].map(|name| table.pack_text(name));
     let name = |step: &Step| if step.is_write { write } else { read };
     let mut packed = table.pack_lists(steps.iter().map(|step| [name(step), step.key, step.value]));

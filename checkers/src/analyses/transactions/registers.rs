@@ -58,7 +58,7 @@ impl Registers {
         let mut writes = Writes::of(txns, initial, report.wanted());
         let mut own = vec![Own::default(); txns.keys().len()];
         let mut took_effect: Vec<bool> = txns.all().iter().map(|txn| txn.is_ok()).collect();
-        let mut reads = Vec::new();
+        let mut reads = Vec::with_capacity(report.tally.count("reads") as usize);
         for txn in txns.acknowledged() {
             let steps = txns.steps(txn);
             for step in txns.steps_of(txn, StepKind::Write) {

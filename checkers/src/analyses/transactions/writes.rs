@@ -9,6 +9,9 @@ use super::report::Report;
 use crate::groups::Groups;
 use crate::words::amount;
 
+/// How many writes a lookup scans before it bisects.
+const NEARBY: usize = 6;
+
 /// A write of a value to a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Write {
@@ -36,7 +39,11 @@ enum Source {
 
 /// The writes to each key, sorted by value. Keys are used for a short time, so a lookup stays in
 /// the processor's cache, unlike one in a hash table of all writes.
-pub(super) struct Writes(Groups<Write>);
+pub(super) struct Writes {
+    by_key: Groups<Write>,
+    /// For each key, the place of the value that was last found.
+    last_found: Vec<u32>,
+}
 
 /// The writer of a value to a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -90,13 +97,21 @@ impl Writes {
                 };
             }
         }
-        Writes(by_key)
+        Writes {
+            by_key,
+            last_found: vec![0; txns.keys().len()],
+        }
     }
 
     /// Returns the writer of a value that was read, and marks the value as found.
     pub fn find(&mut self, key: u32, value: Packed) -> Writer {
-        let writes = self.0.get_mut(key);
-        let at = writes.partition_point(|write| write.value < value);
+        let writes = self.by_key.get_mut(key);
+        // Values mostly grow, so the next read finds a neighbour. A bisection misses the cache more.
+        let last = &mut self.last_found[key as usize];
+        let mut nearby = (*last as usize..writes.len()).take(NEARBY);
+        let at = nearby.find(|at| writes[*at].value == value);
+        let at = at.unwrap_or_else(|| writes.partition_point(|write| write.value < value));
+        *last = at as u32;
         let Some(first) = writes.get_mut(at).filter(|write| write.value == value) else {
             return Writer::Missing;
         };
@@ -111,7 +126,7 @@ impl Writes {
 
     /// Prevents `valid` if a read found a value that has several sources.
     pub fn report_ambiguous(&self, report: &mut Report) {
-        let found = self.0.all().iter().filter(|write| write.is_found);
+        let found = self.by_key.all().iter().filter(|write| write.is_found);
         match found.filter(|it| it.source == Source::Shared).count() {
             0 => {}
             count => report.tally.unknown(format!(
@@ -126,16 +141,16 @@ impl Writes {
     /// whether a read found the value.
     pub fn writers(&self, wanted: impl Fn(u32, &Write, bool) -> bool) -> Groups<u32> {
         let mut writers: Vec<(u32, u32)> = Vec::new();
-        for key in 0..self.0.len() {
+        for key in 0..self.by_key.len() {
             let begin = writers.len();
-            for equal in self.0.get(key).chunk_by(|a, b| a.value == b.value) {
+            for equal in self.by_key.get(key).chunk_by(|a, b| a.value == b.value) {
                 let writes = equal.iter().filter(|it| wanted(key, it, equal[0].is_found));
                 writers.extend(writes.map(|write| (key, write.txn)));
             }
             writers[begin..].sort_unstable();
         }
         writers.dedup();
-        Groups::new(self.0.len() as usize, |add| {
+        Groups::new(self.by_key.len() as usize, |add| {
             writers.iter().for_each(|(key, txn)| add(*key, *txn));
         })
     }
