@@ -220,7 +220,8 @@ pub fn require(history: &History, origin: Option<&Origin>, criteria: &Criteria) 
 /// Finds a key that is a number in one record and a text in another, as in CSV beside JSON.
 fn twin_key(history: &History) -> Option<i64> {
     let events = &history.events;
-    let keys = HashSet::<_>::from_iter((0..events.len()).map(|at| events.key(at)));
+    let keys = (0..events.len()).map(|at| events.key(at));
+    let keys = HashSet::<_>::from_iter(keys.filter(|key| !key.is_nil()));
     let numbers = keys
         .iter()
         .filter_map(|key| events.text(*key)?.parse().ok());
