@@ -195,7 +195,7 @@ fn what_a_store_says_decides_and_nothing_is_guessed() {
         ("txn-list-append", "", failed, SKEW, 1, "G2-item"),
         ("x", &command("-w txn-list-append"), "", SKEW, 1, "strict-serializable"),
         ("x", &command("--consistency-models=read-committed"), "", SKEW, 0, "read-committed"),
-        ("x", &map(":expected-consistency-model :prefix"), "", SKEW, 0, "prefix holds"),
+        ("x", &map(":expected-consistency-model :prefix"), "", SKEW, 0, "against prefix"),
         ("x", &map(":consistency-models [:odd]"), "", SKEW, 2, "expects odd"),
         ("yb si.append", "", "", SKEW, 0, "snapshot-isolation"),
         ("append serializable (Strong-SI)", "", "", SKEW, 3, "leaves open"),
