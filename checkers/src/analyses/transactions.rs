@@ -151,7 +151,12 @@ fn check_against(
         Objects::Registers => Box::new(Registers::new(&txns, &initial, &mut report)),
     };
     let graph = Graph::new(&txns, versions.hubs(), |add| versions.each_edge(add));
-    let is_brief = context.is_foreign && !context.limits.all && txns.len() > RANKED_TXNS_MAX;
+    // Scripts may read the ranking that comes with a released model.
+    let is_released = |model: &IsolationModel| Consistency::try_from(*model).is_ok();
+    let is_brief = context.is_foreign
+        && !models.iter().any(is_released)
+        && !context.limits.all
+        && txns.len() > RANKED_TXNS_MAX;
     let mut decisions =
         Decisions::new(&txns, &graph, &*versions, objects, &budget, report.wanted());
     decisions.decide_all(is_brief, &mut report);

@@ -112,9 +112,10 @@ fn a_verdict_on_awdits_form_names_both_definitions() {
 fn a_long_imported_history_is_ranked_only_on_request() {
     let steps = String::from_iter((0..=RANKED_TXNS_MAX).map(|txn| format!("r(1,0,0,{txn})\n")));
     let history = histories::read("h", steps.as_bytes(), None).expect("steps");
-    for (all, ending) in [
-        (false, "only with --all"),
-        (true, "nothing contradicts any model"),
+    for (model, all, ending) in [
+        (MonotonicAtomicView, false, "only with --all"),
+        (MonotonicAtomicView, true, "nothing contradicts any model"),
+        (ReadCommitted, false, "nothing contradicts any model"),
     ] {
         let (limits, cancel) = (
             Limits {
@@ -124,7 +125,7 @@ fn a_long_imported_history_is_ranked_only_on_request() {
             Cancel::new(),
         );
         let context = AnalysisContext {
-            isolation: &[ReadCommitted],
+            isolation: &[model],
             is_foreign: true,
             ..AnalysisContext::new(&limits, &cancel)
         };
