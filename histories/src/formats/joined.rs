@@ -14,13 +14,12 @@ pub(super) fn do_times_count(events: &Events, style: Style, has_indexes: bool) -
         Style::Edn if is_numbered => false,
         // The indexes were given after joining.
         Style::Json if is_numbered => has_seam(events) && has_early_answer(events),
-        _ if has_seam(events) => true,
-
         // Jepsen wrote no indexes at first.
         Style::Edn if !has_indexes => {
-            events.nemesis.is_empty() && has_early_answer(events) && can_be_sorted(events)
+            has_early_answer(events)
+                && (has_seam(events) || events.nemesis.is_empty() && can_be_sorted(events))
         }
-        _ => can_be_sorted(events),
+        _ => has_seam(events) || can_be_sorted(events),
     }
 }
 

@@ -125,11 +125,11 @@ impl Shape {
             _ if is_labelled(row, mapping) => true,
             Some(word) => self.is_about_run(row, word, mapping),
             None if number == 0 => {
-                !self.shares_content(row, mapping) && !(has(Role::Op) && has(Role::Return))
+                !(self.shares_content(row, mapping) || has(Role::Op) && has(Role::Return))
             }
             None => {
-                !CONTENTS.into_iter().chain(ENDINGS).any(has)
-                    && !(has(Role::Call) && has(Role::Client))
+                !(CONTENTS.into_iter().chain(ENDINGS).any(has)
+                    || has(Role::Call) && has(Role::Client))
             }
         };
         match marker {
