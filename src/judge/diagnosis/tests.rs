@@ -543,8 +543,7 @@ fn the_positions_of_a_replica_that_differs_make_no_read_stale() {
 
 #[test]
 fn a_cluster_without_progress_is_quoted() {
-    let steps =
-        "n1 kill; n1 write 3 ! busy; n1 write 4 ! late; n1 write 5 ! busy; recovery {:limit_ms 9}";
+    let steps = "n1 kill; n1 write 3 ! busy; n1 write 4 ! late; n1 write 5 ! busy; recovery {:limit_ms 9 :took_ms nil}";
     let remarks = diagnosis("register", &format!("{START}; {steps}")).remarks;
     assert_eq!(
         remarks.last().unwrap(),
