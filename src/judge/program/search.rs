@@ -1,7 +1,7 @@
 //! The question `search`, which lets a program look for linearizations next to its model.
 //!
-//! A search takes millions of steps, most of which depend on the one before. No pipe carries them
-//! as fast as a model takes them. An order that was found is cheap to verify.
+//! A search takes millions of steps, most of which depend on the one before. A round trip for each
+//! would cost far more than the step itself. An order that was found is cheap to verify.
 
 use basics::{Error, Result};
 use checkers::{Interval, Limits, Proposal};

@@ -216,6 +216,6 @@ pub(super) enum Ruling {
     Broken,
     /// A limit was reached.
     Undecided(Exhausted),
-    /// Nobody asked, and the history is long.
+    /// The model was not requested, and the history is too long to try it anyway.
     Skipped,
 }
