@@ -79,6 +79,7 @@ fn a_field_that_may_decide_is_read_or_refused() {
         (&read("result=1"), "--model register --format jsonl", 0, "result=result"),
         (&read("value=null seen=1"), REGISTER, 2, "--field result=NAME"),
         (&read("value=1 result=2"), REGISTER, 2, "--field result=result"),
+        (&read("value=null error=timeout"), REGISTER, 2, "another field that it did not"),
         (&read("value=1 k=x"), REGISTER, 2, "in the completion"),
         (&read("value=1 note=fine"), REGISTER, 0, "line 3: process 0 calls read, which returns 1"),
         (&events("add > amount=5; read > value=1"), "--model counter", 2, "ROLE=amount"),
@@ -95,6 +96,11 @@ fn no_order_is_made_up() {
     let raced = "0 :invoke write 1 :index 0 :time 1; 0 :ok write 1 :index 1 :time 5; \
                  1 :invoke read nil :index 2 :time 4; 1 :ok read nil :index 3 :time 6";
     let touching = events("write value=1 at=1 > at=2; read at=2 > at=3").replace("=0", "=a");
+    let nested = |outer: &str, inner: &str| (1..=6).fold(joined.replacen("process=0", "process=1", 2), |log, time| {
+        log.replace(&format!("at={time}"), &format!("{outer}={{'{inner}':{time}}}"))
+    });
+    let numbered = events("read index=0 > index=1; read index=2 > index=3; write value=1 index=0 > index=1")
+        .replacen("process=0", "process=1", 4);
     let idle = events("read at=0 > at=2; read at=2 > at=3");
     check(&[
         (&touching, REGISTER, 1, "INVALID"),
@@ -104,6 +110,14 @@ fn no_order_is_made_up() {
         (&format!("{split};{{'process':0,'ty"), REGISTER, 1, "torn"),
         (&joined, "--model register --field time=", 0, "order of the file"),
         (&joined.replace("at=", "tick="), REGISTER, 2, "--field time=NAME"),
+        (&joined.replace("at=", "elapsed_ms=").replacen("process=0", "process=1", 2), REGISTER, 2, "there is elapsed_ms"),
+        (&nested("meta", "ts"), REGISTER, 2, "there is meta.ts"),
+        (&nested("meta", "ts"), "--model register --field time=meta.ts", 1, "INVALID"),
+        (&nested("time", "secs"), REGISTER, 1, "order of their times"),
+        ("op=read start={'secs':1,'nanos':2} end={'secs':2}; op=write value=1 start={'nanos':5} end={'secs':1,'nanos':1}", REGISTER, 1, "INVALID"),
+        (&numbered, REGISTER, 2, "logs that were joined"),
+        (&numbered.replace("index", "seq"), REGISTER, 2, "logs that were joined"),
+        (&numbered, "--model register --field time=", 0, "order of the file"),
         (&joined.replace("at=", "seq="), REGISTER, 1, "order of their indexes"),
         (&split.replace("at=", "seq="), REGISTER, 2, "cannot be merged"),
         (&joined.replace("at=2", ""), REGISTER, 2, "has no time"),
@@ -127,6 +141,9 @@ fn metadata_gives_the_initial_value_and_hides_no_operation() {
         (&format!("type=meta config={{'init_value':7}};{record}"), REGISTER, 0, "VALID"),
         (&format!("started=0 client=3 first=7;{record}"), "--model kv --field initial=first", 0, "VALID"),
         (&format!("initial=7;{record}|initial=8;{record}"), REGISTER, 2, "--initial VALUE"),
+        ("# seed 3, initial value: 7; op,value,call,return; read,7,1,2", REGISTER, 0, "as the file says"),
+        ("# initial=7; op,value,call,return; read,,1,2; write,1,3,4; read,1,5,6", REGISTER, 1, "INVALID"),
+        (&format!("{read};done=true"), REGISTER, 1, "rows of metadata"),
         (&format!("{record} initial=7"), REGISTER, 2, "--initial VALUE"),
         (&format!("initial={{'1':7}};{keys}"), "--model kv", 0, "VALID"),
         (&format!("initial={{'1':7}};{keys}"), REGISTER, 2, "--model kv"),

@@ -47,7 +47,7 @@ pub(crate) fn repair_and_validate(
         let events = &mut history.events;
         let note = match &found.contradiction {
             Contradiction::TimeGoesBack { .. } if !is_by_index(events) => {
-                Some(sort_by_index(events))
+                Some(sort_by_index(events)?)
             }
             Contradiction::TimeGoesBack {
                 time_ns, before_ns, ..
@@ -61,11 +61,11 @@ pub(crate) fn repair_and_validate(
                 });
             }
             Contradiction::TimeGoesBack { .. } => Some(repair_times(events, present.indexes)?),
-            Contradiction::IndexGoesBack { .. } => Some(sort_by_index(events)),
+            Contradiction::IndexGoesBack { .. } => Some(sort_by_index(events)?),
             Contradiction::StillOpen { .. } if !present.processes => assign_processes(events),
             Contradiction::StillOpen { .. } => lift_drains(events),
             // New invocations would hide the order of the indexes.
-            Contradiction::NotInvoked { .. } if !is_by_index(events) => Some(sort_by_index(events)),
+            Contradiction::NotInvoked { .. } if !is_by_index(events) => Some(sort_by_index(events)?),
             Contradiction::NotInvoked { .. } => {
                 add_invocations(events).or_else(|| take_for_remarks(events))
             }
@@ -151,18 +151,21 @@ fn repair_times(events: &mut Events, indexed: bool) -> Result<String, ReadError>
 
 /// Sorts the events by index, for files that were sorted by another field. If an index repeats,
 /// the indexes do not number the events, and the file order is kept.
-fn sort_by_index(events: &mut Events) -> String {
+fn sort_by_index(events: &mut Events) -> Result<String, ReadError> {
     let mut order: Vec<usize> = (0..events.len()).collect();
     order.sort_by_key(|at| events.index(*at));
     let repeats = |pair: &[usize]| events.index(pair[0]) == events.index(pair[1]);
     if order.windows(2).any(repeats) {
         let timed = events.is_timed();
+        if !timed && joined::restarts_indexes(joined::stamps(events, |at| events.index(at))) {
+            return Err(ReadErrorKind::Malformed(joined::UNTIMED.to_owned()).nowhere());
+        }
         events.number_from(0);
         events.naming = Naming::Lines;
         if !timed {
             events.count_as_time();
         }
-        return "indexes repeat: the order of the file counts".to_owned();
+        return Ok("indexes repeat: the order of the file counts".to_owned());
     }
     let mut sorted = Events::new();
     for at in order {
@@ -170,7 +173,7 @@ fn sort_by_index(events: &mut Events) -> String {
         sorted.push_with_line(&events.get(at), events.annotation(at), line);
     }
     *events = sorted;
-    "the events are in another order than their indexes, which count".to_owned()
+    Ok("the events are in another order than their indexes, which count".to_owned())
 }
 
 fn is_by_index(events: &Events) -> bool {

@@ -2,10 +2,17 @@
 //! as when the logs of several clients are joined. The unit of time is not known, so the size of
 //! the step cannot tell.
 
+use std::collections::HashMap;
+use std::hash::Hash;
+
 use super::fields::Style;
 use crate::event::EventType;
 use crate::events::{Events, NEMESIS};
 use crate::naming::Naming;
+
+pub(super) const UNTIMED: &str = "the indexes start again with another client, as in logs that were \
+    joined, and there are no times to merge them by (hint: --field time=NAME, or --field time= if \
+    the clients really ran one after the other)";
 
 /// Returns true if the times give the order of the events, and the file does not.
 pub(super) fn do_times_count(events: &Events, style: Style, has_indexes: bool) -> bool {
@@ -13,7 +20,7 @@ pub(super) fn do_times_count(events: &Events, style: Style, has_indexes: bool) -
     match style {
         Style::Edn if is_numbered => false,
         // The indexes were given after joining.
-        Style::Json if is_numbered => has_seam(events) && has_early_answer(events),
+        Style::Json if is_numbered => has_early_answer(events) && has_seam(events),
         // Jepsen wrote no indexes at first.
         Style::Edn if !has_indexes => {
             has_early_answer(events)
@@ -23,18 +30,37 @@ pub(super) fn do_times_count(events: &Events, style: Style, has_indexes: bool) -
     }
 }
 
-/// Returns true if time steps back at a place that no client has events on both sides of.
-fn has_seam(events: &Events) -> bool {
-    let of_clients = || (0..events.len()).filter(|at| events.slots[*at] != NEMESIS);
-    let mut last_events = vec![0; events.processes.len()];
-    of_clients().for_each(|at| last_events[events.slots[at] as usize] = at);
+/// Returns the client and the stamp of each event of a client.
+pub(super) fn stamps<'a>(
+    events: &'a Events,
+    stamp: impl Fn(usize) -> u64 + Clone + 'a,
+) -> impl Iterator<Item = (u32, u64)> + Clone + 'a {
+    let of_clients = (0..events.len()).filter(|at| events.slots[*at] != NEMESIS);
+    of_clients.map(move |at| (events.slots[at], stamp(at)))
+}
+
+/// Returns the stamps before and after each place that no client has events on both sides of.
+pub(super) fn seams<C: Eq + Hash>(
+    stamps: impl Iterator<Item = (C, u64)> + Clone,
+) -> impl Iterator<Item = (u64, u64)> {
+    let last_events: HashMap<C, usize> = stamps.clone().map(|(client, _)| client).zip(0..).collect();
     let (mut reach, mut before) = (0, 0);
-    of_clients().any(|at| {
-        let is_seam = reach < at && events.times[at] < before;
-        reach = reach.max(last_events[events.slots[at] as usize]);
-        before = events.times[at];
-        is_seam
+    stamps.enumerate().filter_map(move |(at, (client, stamp))| {
+        let seam = (reach < at).then_some((before, stamp));
+        (reach, before) = (reach.max(last_events[&client]), stamp);
+        seam
     })
+}
+
+/// Returns true if each client's log was numbered alone, and then they were joined. After a single
+/// operation that proves nothing, since the clients may have taken turns.
+pub(super) fn restarts_indexes<C: Eq + Hash>(indexes: impl Iterator<Item = (C, u64)> + Clone) -> bool {
+    seams(indexes).any(|(before, after)| before.saturating_sub(after) > 1)
+}
+
+/// Returns true if time steps back at a seam.
+fn has_seam(events: &Events) -> bool {
+    seams(stamps(events, |at| events.times[at])).any(|(before, after)| after < before)
 }
 
 /// Returns true if an answer is older than an event that was logged before its request was sent.

@@ -129,10 +129,7 @@ impl Text<'_> {
         add: &mut dyn FnMut(Row<'_>) -> basics::Result<()>,
     ) -> Result<Surroundings, ReadError> {
         match self.layout {
-            Layout::Csv => Ok(Surroundings {
-                columns: csv::read(self.content(), mapping, add)?,
-                ..Surroundings::default()
-            }),
+            Layout::Csv => csv::read(self.content(), mapping, add),
             _ if self.is_edn() => edn::read(self.content(), add),
             _ => json::read(self.content(), mapping, add),
         }

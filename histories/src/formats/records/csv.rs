@@ -6,9 +6,10 @@ use csv::{ReaderBuilder, StringRecord};
 use super::mapping::Mapping;
 use super::names::{self, Role, is_in};
 use super::table::Row;
-use super::{Lines, malformed, malformed_at, times};
+use super::{Lines, Surroundings, malformed, malformed_at, times};
 use crate::formats::error::{ReadError, ReadErrorKind};
 use crate::json;
+use crate::scanner::Scanner;
 use crate::value::Value;
 
 const DELIMITERS: [u8; 4] = *b",;\t|";
@@ -91,12 +92,12 @@ pub(super) fn has_header(text: &str, mapping: &Mapping) -> bool {
     find_header(text, mapping).is_some()
 }
 
-/// Passes each row to `add`. Returns the names of the columns.
+/// Passes each row to `add`.
 pub(super) fn read(
     text: &str,
     mapping: &Mapping,
     add: &mut dyn FnMut(Row<'_>) -> Result<()>,
-) -> Result<Vec<String>, ReadError> {
+) -> Result<Surroundings, ReadError> {
     let header = find_header(text, mapping).ok_or_else(|| no_header(text))?;
     let names = Vec::from_iter(header.names.iter().map(|it| bare(it).to_owned()));
     let keys = Vec::from_iter(names.iter().map(|name| Value::from(&**name)));
@@ -113,7 +114,11 @@ pub(super) fn read(
             .read_record(&mut cells)
             .map_err(|it| refuse(Error::usage(it)))?
         {
-            return Ok(names);
+            return Ok(Surroundings {
+                columns: names,
+                members: initial_values(text, &header),
+                ..Surroundings::default()
+            });
         }
         let mut filled = cells.iter().map(bare).filter(|cell| !cell.is_empty());
         let is_remark = filled
@@ -156,6 +161,26 @@ pub(super) fn read(
         })
         .map_err(refuse)?;
     }
+}
+
+/// Finds settings such as `initial=7` in the titles above the header.
+fn initial_values(text: &str, header: &Header) -> Vec<(Value, Value)> {
+    let is_gap = |letter: char| letter.is_whitespace() || "#,;|\"".contains(letter);
+    let titles = text[..header.end].lines().rev().skip(1);
+    let settings = titles.flat_map(|title| {
+        let signs = title.match_indices(['=', ':']);
+        signs.map(|(at, _)| (&title[..at], title[at + 1..].trim_start()))
+    });
+    let initial = settings.filter_map(|(before, after)| {
+        let name = before.rsplit(is_gap).find(|word| !["", "value", "state"].contains(word))?;
+        names::is_of_initial(name).then_some(())?;
+        let value = match after.starts_with(['{', '[', '"']) {
+            true => json::next_value(&mut Scanner::lenient(after)).ok(),
+            false => value_of(after.split(is_gap).next()?, header).ok(),
+        };
+        Some((name.into(), value?))
+    });
+    initial.collect()
 }
 
 fn no_header(text: &str) -> ReadError {

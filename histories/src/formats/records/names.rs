@@ -149,7 +149,8 @@ const OF_EVENTS: [(Role, &str); 7] = [
 pub(super) const ANNOTATIONS: [&str; 4] = ["position", "as_of", "stale", "final?"];
 
 const TYPES: &str = "type kind event phase eventtype eventkind ev e t stage action status state";
-const TIMES: &str = "time t ts timestamp at when clock wall walltime mono monotonic unix datetime";
+const TIMES: &str = "time t ts timestamp at when clock wall walltime wallclock mono monotonic unix \
+                     datetime eventtime loggedat asctime";
 
 const CLIENTS: &str = "client process proc thread worker session clerk goroutine cid tid pid";
 

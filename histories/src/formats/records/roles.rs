@@ -12,7 +12,7 @@ use strum::{EnumCount, VariantArray};
 
 use super::mapping::Mapping;
 use super::names::{self, Known, Role, Scope, plain};
-use super::{calls, outcomes};
+use super::{calls, outcomes, times};
 use crate::value::Value;
 
 /// At most this many names are remembered, and this many unknown ones reported.
@@ -53,6 +53,8 @@ pub(super) struct Record<'a> {
     pub stranger: Option<Field<'a>>,
     /// The fields at the top that have no role.
     pub others: Vec<Field<'a>>,
+    /// The fields whose names say that no model needs them.
+    bystanders: Vec<Field<'a>>,
     /// The fields that the user mapped, and the maps around them.
     mapped: Vec<&'a Value>,
     opened: Vec<&'a Value>,
@@ -98,6 +100,19 @@ impl<'a> Record<'a> {
     /// Returns true if a field has this role.
     pub fn has(&self, role: Role) -> bool {
         self.fields[role as usize].is_some()
+    }
+
+    /// Returns the fields that are not read, and the members of those that are maps.
+    pub fn unread(&self) -> impl Iterator<Item = Field<'a>> {
+        self.others.iter().chain(&self.bystanders).flat_map(|&outer| {
+            let inner = names::members(outer.value).map(move |(name, value)| Field {
+                parent: outer.name,
+                name,
+                value,
+                ..outer
+            });
+            inner.chain([outer])
+        })
     }
 
     fn set(&mut self, role: Role, field: Field<'a>) {
@@ -216,6 +231,7 @@ impl<'m> Roles<'m> {
                     }
                 }
                 _ if is_opened => self.walk(record, name, value, scope),
+                Some(Role::Ignore) => record.bystanders.push(field),
                 Some(role) => record.set(role, field),
                 None if scope == Scope::Top => {
                     let is_bad_news = value.as_text().is_some_and(outcomes::is_bad_news);
@@ -290,6 +306,7 @@ impl<'m> Roles<'m> {
 fn role_with(role: Option<Role>, field: Field<'_>) -> Option<Role> {
     let is_top = field.scope == Scope::Top;
     match (role, field.value) {
+        (Some(Role::Call | Role::Return), value) if times::of_parts(value).is_some() => role,
         (Some(Role::Op | Role::Call), Value::Map(_)) if is_top => Some(Role::Input),
         (Some(Role::Return), Value::Map(_)) => Some(Role::Output),
         // Jepsen's `type`.

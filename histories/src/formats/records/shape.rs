@@ -25,14 +25,9 @@ const CONTENTS: [Role; 3] = [Role::Op, Role::Input, Role::Value];
 /// An event that has one of these belongs to an operation.
 const OF_OPERATIONS: [Role; 5] = [Role::Client, Role::Id, Role::Op, Role::Input, Role::Value];
 /// A row that has one of these may tell how an operation ended.
-const ENDINGS: [Role; 6] = [
-    Role::Return,
-    Role::Output,
-    Role::Result,
-    Role::Ok,
-    Role::Status,
-    Role::Error,
-];
+const ENDINGS: [Role; 3] = [Role::Return, Role::Output, Role::Result];
+/// These may also tell how the whole run ended, as in `{"done":true}`.
+const OUTCOMES: [Role; 3] = [Role::Ok, Role::Status, Role::Error];
 
 /// The place of an event in its operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -128,7 +123,10 @@ impl Shape {
                 !(self.shares_content(row, mapping) || has(Role::Op) && has(Role::Return))
             }
             None => {
+                let may_have_owner = self.owner.is_none()
+                    || name_beside(row, &self.marker, &OF_OPERATIONS, mapping).is_some();
                 !(CONTENTS.into_iter().chain(ENDINGS).any(has)
+                    || may_have_owner && OUTCOMES.into_iter().any(has)
                     || has(Role::Call) && has(Role::Client))
             }
         };

@@ -5,12 +5,12 @@ use std::borrow::Cow;
 
 use super::names::{self, Role, Scope};
 use super::shape::Shape;
-use super::{Layout, Mapping, Text, decode, read_texts};
+use super::{Layout, Mapping, Text, decode, outcomes, read_texts};
 use crate::drains::DRAIN;
 use crate::event::EventType;
-use crate::events::NEMESIS;
+use crate::events::{NEMESIS, Symbol};
 use crate::formats::error::{ReadError, ReadErrorKind};
-use crate::formats::{Format, detect, jsonl, pasted};
+use crate::formats::{Format, detect, joined, jsonl, pasted};
 use crate::history::History;
 use crate::naming::Naming;
 use crate::tuples::{QUERIES, Tuples};
@@ -102,9 +102,20 @@ fn may_lack_fields(history: &History, format: Format) -> bool {
     let answers = || all_of(EventType::Ok).filter(is_query);
     let lacks_results = || answers().next().is_some() && answers().all(is_nil);
     let has_cas = events.symbol("cas").is_some() && events.nemesis.is_empty();
+    let contradicts_type = |(at, error): &(u32, Symbol)| {
+        events.kinds[*at as usize] == EventType::Ok && outcomes::is_bad_news(events.symbol_name(*error))
+    };
+    if is_json && is_paired && !is_jepsens && events.errors.iter().any(contradicts_type) {
+        return true;
+    }
+    let may_be_joined = || {
+        is_paired && !events.is_timed() && joined::seams(joined::stamps(events, |_| 0)).next().is_some()
+    };
     ignored_roles(history).any(|role| match role {
+        None | Some(Role::Ignore) if is_jepsens => false,
+        // Any field may hold the times.
+        None | Some(Role::Ignore) if may_be_joined() => true,
         Some(Role::Ignore | Role::Node) => false,
-        None if is_jepsens => false,
         _ if is_json && is_paired => true,
         // Tests of Jepsen add what they like, and its checkers read none of it. So a field counts
         // only if it says what the standard ones do not.

@@ -24,6 +24,8 @@ struct Suspect {
     latest: Option<Time>,
     varies: bool,
     steps_back: bool,
+    /// Whether a completion had a later time in it than its invocation.
+    advances: bool,
     /// Whether a completion had another value than its invocation.
     changes: bool,
     /// Whether only a completion had a value.
@@ -45,12 +47,24 @@ impl Suspects {
             let may_be_key = !has_keys && matches!(field.value, Value::Int(_) | Value::Text(_));
             suspect.varies |= may_be_key
                 && suspect.first.get_or_insert_with(|| field.value.clone()) != field.value;
-            let time = Clock::default().parse(field.value);
-            suspect.steps_back |= time.is_some() && time < suspect.latest;
-            suspect.latest = time;
         }
         if let Some(end) = end.filter(|end| !is_unanswered(end)) {
             self.note_answer(call, end);
+        }
+    }
+
+    /// Looks for a clock in the next operation of a history that seems to have none.
+    pub fn note_untimed(&mut self, call: &Record<'_>, end: Option<&Record<'_>>) {
+        let time_in = |field: Field<'_>| Clock::default().parse(field.value);
+        for field in call.unread() {
+            let (path, time) = (field.to_string(), time_in(field));
+            let Some(suspect) = time.and_then(|_| self.named(&path)) else {
+                continue;
+            };
+            let ended = end.and_then(|end| end.unread().find(|other| other.to_string() == path));
+            suspect.advances |= ended.and_then(time_in) > time;
+            suspect.steps_back |= time < suspect.latest;
+            suspect.latest = time;
         }
     }
 
@@ -79,7 +93,7 @@ impl Suspects {
     pub fn like(&self, role: Role) -> BTreeSet<String> {
         let alike = self.0.iter().filter(|(_, suspect)| match role {
             Role::Key => suspect.varies && !suspect.changes,
-            Role::Time => suspect.steps_back && suspect.changes,
+            Role::Time => suspect.steps_back && suspect.advances,
             Role::Result => suspect.answers,
             Role::Swapped => suspect.answers && !suspect.is_general,
             _ => true,

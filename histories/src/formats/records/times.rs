@@ -4,6 +4,7 @@ use std::time::UNIX_EPOCH;
 
 use basics::{Error, Result};
 
+use super::names;
 use super::outcomes::word_of;
 use super::roles::Field;
 use crate::value::Value;
@@ -26,6 +27,7 @@ const AS_TEXT: &str = "use the file as it was recorded, or import the column as 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
     Number,
+    Seconds,
     Date,
     DateWithoutZone,
 }
@@ -124,6 +126,20 @@ pub(super) fn is_unset(value: &Value) -> bool {
     value.is_nil() || value.as_text().is_some_and(is_zero)
 }
 
+/// Reads a map of seconds and nanoseconds, as Rust's `Duration` and `SystemTime` and Protobuf's
+/// `Timestamp` are written.
+pub(super) fn of_parts(value: &Value) -> Option<Time> {
+    let parts = names::members(value).map(|(name, number)| {
+        let unit = match name.trim_end_matches("_since_epoch") {
+            "secs" | "seconds" => UNIT,
+            "nanos" => UNIT / 1_000_000_000,
+            _ => return None,
+        };
+        Some(Time::from(u32::try_from(number.as_int()?).ok()?) * unit)
+    });
+    parts.reduce(|sum, part| Some(sum? + part?))?
+}
+
 impl Clock {
     /// Reads the time in a field. `line` is given for a table.
     pub fn read(&mut self, field: Field<'_>, line: Option<u32>) -> Result<Time> {
@@ -133,6 +149,7 @@ impl Clock {
                 let text = word_of(value);
                 let read = self.number(&text, line).map(|time| (time, Kind::Number));
                 read.or_else(|| self.date(&text, line.is_some()))
+                    .or_else(|| Some((of_parts(value)?, Kind::Seconds)))
                     .ok_or_else(|| unreadable(field, &text))?
             }
         };
@@ -149,7 +166,7 @@ impl Clock {
     /// Reads a value that may or may not be a time.
     pub fn parse(&mut self, value: &Value) -> Option<Time> {
         let text = word_of(value);
-        self.number(&text, None).or_else(|| Some(date(&text)?.0))
+        self.number(&text, None).or_else(|| Some(date(&text)?.0)).or_else(|| of_parts(value))
     }
 
     fn date(&mut self, text: &str, is_in_table: bool) -> Option<(Time, Kind)> {

@@ -7,6 +7,7 @@ use basics::{Error, Result};
 use super::{Row, Table};
 use crate::event::EventType;
 use crate::formats::fields::{Fields, Style};
+use crate::formats::joined;
 use crate::formats::records::names::{self, Role};
 use crate::formats::records::outcomes::{self, Meaning, word_of};
 use crate::formats::records::pairs::{self, Doubt, Half, Order, Pair};
@@ -92,6 +93,11 @@ impl Table<'_> {
             return Ok(());
         }
         let order = pairs::stamp(&mut halves, self.lists == 1)?;
+        let indexes = halves.iter().filter_map(|half| Some((half.client, half.index?)));
+        let is_untold = self.mapping.path(Role::Time).is_none();
+        if order == Order::File && is_untold && joined::restarts_indexes(indexes) {
+            return Err((None, joined::UNTIMED.to_owned()));
+        }
         self.is_reordered = !halves.is_sorted_by_key(|half| half.time);
         halves.sort_by_key(|half| half.time);
         (1..)
@@ -99,7 +105,7 @@ impl Table<'_> {
             .for_each(|(position, half)| half.position = position);
         let pairs = pairs::pair(&halves)?;
         let is_instant = |(call, end): &Pair<'_>| end.is_none_or(|end| end.time == call.time);
-        let is_guessed = order == Order::Times && self.mapping.path(Role::Time).is_none();
+        let is_guessed = order == Order::Times && is_untold;
         let is_answered = pairs.iter().any(|(_, end)| end.is_some());
         if is_guessed && self.is_reordered && is_answered && pairs.iter().all(is_instant) {
             let what = "every completion has the time of its invocation, which may be a copy (hint: \
@@ -132,6 +138,9 @@ impl Table<'_> {
         let asked = self.roles.assign_event(&request, &call.marker, call.phase);
         let answered = end.map(|end| self.roles.assign_event(&reply, &end.marker, end.phase));
         self.suspects.note(&asked, answered.as_ref());
+        if self.order == Some(Order::File) {
+            self.suspects.note_untimed(&asked, answered.as_ref());
+        }
         let record = self.roles.join(asked, answered)?;
         let (file, line) = call.place;
         let row = Row {
