@@ -94,6 +94,10 @@ def serial_history(transactions: int) -> Iterator[str]:
             yield f"{kind}({key},{state[key]},{session},{txn})\n"
 
 
+def session_of(step: str) -> int:
+    return int(step.split(",")[2])
+
+
 def compare_times(tools: Tools, file: Path, level: str, repeats: int) -> None:
     columns = [("AWDIT", tools.theirs, level), *((name, tools.ours, name) for name in (level, f"awdit-{level}"))]
     seconds: dict[str, list[float]] = {name: [] for name, _, _ in columns}
@@ -114,15 +118,17 @@ def main() -> None:
     parser.add_argument("--folder", type=Path, default=Path("target/awdit"), help="keeps the histories")
     parser.add_argument("--levels", nargs="+", choices=LEVELS, default=LEVELS, help="the levels to time")
     parser.add_argument("--repeats", type=int, default=3, help="the best of this many times counts")
+    parser.add_argument("--by-session", action="store_true", help="list the transactions session by session")
     args = parser.parse_args()
     args.folder.mkdir(parents=True, exist_ok=True)
     tools = Tools(args.whitewater, args.awdit)
     if args.what == "verdicts":
         compare_verdicts(tools, args.folder, args.count)
         return
-    file = args.folder / f"serial-{args.count}.txt"
+    file = args.folder / f"{'sessions' if args.by_session else 'serial'}-{args.count}.txt"
     if not file.exists():
-        file.write_text("".join(serial_history(args.count)))
+        steps = serial_history(args.count)
+        file.write_text("".join(sorted(steps, key=session_of) if args.by_session else steps))
     for level in args.levels:
         compare_times(tools, file, level, args.repeats)
 

@@ -49,6 +49,8 @@ pub mod live;
 pub mod raft;
 
 pub mod judge;
+#[doc(hidden)]
+pub mod keys;
 
 mod explain;
 

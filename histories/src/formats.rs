@@ -196,7 +196,10 @@ impl<'a> Opened<'a> {
 
     fn all(self) -> Result<Vec<u8>, ReadError> {
         match self.rest {
-            Some((file, _)) => all(Cursor::new(self.bytes).chain(file)),
+            Some((file, metadata)) => {
+                let room = Vec::with_capacity(metadata.len().min(HISTORY_BYTES_MAX) as usize);
+                all_into(room, Cursor::new(self.bytes).chain(file))
+            }
             None => Ok(self.bytes),
         }
     }
@@ -246,7 +249,10 @@ impl<'a> Opened<'a> {
 
 /// Reads the source to its end. Fails if it exceeds `HISTORY_BYTES_MAX`.
 fn all(source: impl Read) -> Result<Vec<u8>, ReadError> {
-    let mut bytes = Vec::new();
+    all_into(Vec::new(), source)
+}
+
+fn all_into(mut bytes: Vec<u8>, source: impl Read) -> Result<Vec<u8>, ReadError> {
     let mut source = source.take(HISTORY_BYTES_MAX + 1);
     source.read_to_end(&mut bytes).map_err(unreadable)?;
     match bytes.len() as u64 > HISTORY_BYTES_MAX {

@@ -1,8 +1,6 @@
 //! All that the checks know about a history.
 
-use std::collections::HashSet;
-
-use checkers::Contention;
+use checkers::{Contention, keys};
 use histories::{Event, FaultSpan, History, Operation, Operations, RunInfo};
 use maelstrom::Challenge;
 use workloads::Workload;
@@ -143,8 +141,8 @@ impl<'a> Record<'a> {
             {
                 parts
             }
-            None if self.criteria.has_transactions() => keys_of_transactions(&self.operations),
-            _ => distinct_keys(&self.operations),
+            None if self.criteria.has_transactions() => keys::count_in_steps(&self.operations),
+            _ => keys::count(&self.operations),
         }
     }
 }
@@ -152,21 +150,4 @@ impl<'a> Record<'a> {
 /// Returns the event index by which the nodes have had time to converge.
 pub fn settled_index(nemesis: &[Event]) -> Option<u64> {
     Settled::last(nemesis).map(|noted| noted.index)
-}
-
-fn distinct_keys(operations: &Operations<'_>) -> u64 {
-    let keys = (0..operations.len()).map(|number| operations.packed(number).key);
-    keys.collect::<HashSet<_>>().len() as u64
-}
-
-/// Counts the distinct keys in the transactions' steps.
-fn keys_of_transactions(operations: &Operations<'_>) -> u64 {
-    let events = operations.events();
-    let invoked =
-        (0..operations.len()).map(|number| events.values()[operations.positions(number).0]);
-    let steps = invoked
-        .filter_map(|steps| events.list(steps))
-        .flat_map(|steps| steps.iter());
-    let keys = steps.filter_map(|step| events.list(step)?.get(1));
-    keys.collect::<HashSet<_>>().len() as u64
 }

@@ -34,6 +34,7 @@ mod reads_from;
 mod registers;
 mod released;
 mod report;
+mod serial;
 mod topological_order;
 mod versions;
 mod visibility;
@@ -47,6 +48,7 @@ use crate::limits::Budget;
 use crate::models::Object;
 use crate::results::{Check, Pattern, Verdict};
 use decide::Decisions;
+use demands::Ruling;
 use graph::Graph;
 use initial::Initial;
 use lists::Lists;
@@ -81,9 +83,9 @@ pub(super) static RW_REGISTER: Descriptor = Descriptor {
     patterns: PATTERNS,
 };
 
-/// If a longer imported history satisfies a weak model, the stronger ones are not tried. That would
-/// take many times as long as the verdict.
-const RANKED_TXNS_MAX: usize = 10_000;
+/// A longer history is first replayed ([`serial`]). If it is imported and satisfies a weak model,
+/// the stronger ones are not tried. That would take many times as long as the verdict.
+const LONG_TXNS: usize = 10_000;
 
 const PATTERNS: Patterns = &[
     ("G-single-realtime", Pattern::StaleRead),
@@ -146,6 +148,10 @@ fn check_against(
             .tally
             .unknown("no acknowledged transaction read anything");
     }
+    let is_long = txns.len() > LONG_TXNS && !context.limits.all;
+    if is_long && objects == Objects::Registers && serial::explains_reads(&txns, &initial) {
+        return report.finish(|_| Ruling::Holds);
+    }
     let versions: Box<dyn Versions> = match objects {
         Objects::Lists => Box::new(Lists::new(&txns, &initial, &mut report)),
         Objects::Registers => Box::new(Registers::new(&txns, &initial, &mut report)),
@@ -153,10 +159,7 @@ fn check_against(
     let graph = Graph::new(&txns, versions.hubs(), |add| versions.each_edge(add));
     // Scripts may read the ranking that comes with a released model.
     let is_released = |model: &IsolationModel| Consistency::try_from(*model).is_ok();
-    let is_brief = context.is_foreign
-        && !models.iter().any(is_released)
-        && !context.limits.all
-        && txns.len() > RANKED_TXNS_MAX;
+    let is_brief = is_long && context.is_foreign && !models.iter().any(is_released);
     let mut decisions =
         Decisions::new(&txns, &graph, &*versions, objects, &budget, report.wanted());
     decisions.decide_all(is_brief, &mut report);

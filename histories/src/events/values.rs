@@ -103,22 +103,8 @@ impl Values {
 
     /// Packs the elements added since `begin` as a list.
     pub fn end_list(&mut self, begin: usize) -> Packed {
-        let elements = &self.open[begin..];
-        let packed = self.find_list(elements).unwrap_or_else(|hash| {
-            let elements = &self.open[begin..];
-            let stored = match elements.iter().all(|element| small(*element).is_some()) {
-                true => {
-                    let from = to_offset(self.small.len());
-                    let numbers = elements.iter().copied().filter_map(small);
-                    self.small.extend(numbers);
-                    Stored::Small(from, elements.len() as u32)
-                }
-                false => {
-                    let from = to_offset(self.elements.len());
-                    self.elements.extend_from_slice(elements);
-                    Stored::List(from, elements.len() as u32)
-                }
-            };
+        let packed = self.find_list(&self.open[begin..]).unwrap_or_else(|hash| {
+            let stored = store_list(&self.open[begin..], &mut self.small, &mut self.elements);
             self.insert(hash, stored)
         });
         self.open.truncate(begin);
@@ -134,24 +120,19 @@ impl Values {
     }
 
     /// Packs many lists, faster than one by one.
-    pub fn pack_lists<L: AsRef<[Packed]>>(
-        &mut self,
-        mut lists: impl Iterator<Item = L>,
-    ) -> Vec<Packed> {
-        let mut packed = Vec::with_capacity(lists.size_hint().0);
-        loop {
-            let batch = Vec::from_iter(lists.by_ref().take(PREFETCHED));
-            if batch.is_empty() {
-                return packed;
-            }
-            let hashes = Vec::from_iter(batch.iter().map(|list| self.hash_of(list.as_ref())));
+    pub fn pack_lists(&mut self, lists: &[impl AsRef<[Packed]>]) -> Vec<Packed> {
+        let (mut packed, mut hashes) = (Vec::with_capacity(lists.len()), Vec::new());
+        for batch in lists.chunks(PREFETCHED) {
+            hashes.extend(batch.iter().map(|list| self.hash_of(list.as_ref())));
             self.numbers.prefetch(hashes.iter());
-            for list in batch {
-                let begin = self.begin();
-                self.open.extend_from_slice(list.as_ref());
-                packed.push(self.end_list(begin));
+            for (list, hash) in batch.iter().map(AsRef::as_ref).zip(hashes.drain(..)) {
+                packed.push(self.find_hashed_list(list, || hash).unwrap_or_else(|hash| {
+                    let stored = store_list(list, &mut self.small, &mut self.elements);
+                    self.insert(hash, stored)
+                }));
             }
         }
+        packed
     }
 
     /// Discards the elements added since `begin`.
@@ -335,13 +316,22 @@ impl Values {
     }
 
     fn find_list(&self, elements: &[Packed]) -> Result<Packed, Vacant> {
+        self.find_hashed_list(elements, || self.hash_of(elements))
+    }
+
+    #[inline]
+    fn find_hashed_list(
+        &self,
+        elements: &[Packed],
+        hash: impl Fn() -> u32,
+    ) -> Result<Packed, Vacant> {
         if let [first, second] = elements
             && let (Some(first), Some(second)) = (first.as_int(), second.as_int())
             && let Some(pair) = Packed::from_pair(first, second)
         {
             return Ok(pair);
         }
-        self.find_stored(self.hash_of(elements), |stored| match stored {
+        self.find_stored(hash(), |stored| match stored {
             Stored::List(from, len) => self.elements[range(from, len)] == *elements,
             Stored::Small(from, len) => {
                 let numbers = self.small[range(from, len)].iter();
@@ -388,6 +378,19 @@ impl Values {
             .find(hash, |number| is_match(self.stored[number as usize]));
         found.map(Packed::in_table).ok_or(Vacant(hash))
     }
+}
+
+/// Appends a list to the `numbers` if all its elements fit there, and else to the `elements`.
+#[inline]
+fn store_list(list: &[Packed], numbers: &mut Vec<u32>, elements: &mut Vec<Packed>) -> Stored {
+    if list.iter().all(|element| small(*element).is_some()) {
+        let from = to_offset(numbers.len());
+        numbers.extend(list.iter().copied().filter_map(small));
+        return Stored::Small(from, list.len() as u32);
+    }
+    let from = to_offset(elements.len());
+    elements.extend_from_slice(list);
+    Stored::List(from, list.len() as u32)
 }
 
 #[inline]

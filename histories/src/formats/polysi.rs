@@ -9,11 +9,12 @@
 //! the transaction -1 stands for any that aborted. A session's transactions are in the order of
 //! their first lines. Between sessions, the file has no order.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
 
 use super::error::{ReadError, ReadErrorKind};
 use super::records::Origin;
+use super::threads;
 use crate::event::{Event, EventType, Process};
 use crate::events::{Events, Packed, Values};
 use crate::history::History;
@@ -24,6 +25,9 @@ const UNTIMED: &str = "untimed";
 
 const ABORTED: i64 = -1;
 
+/// So many parsed lines stay in the processor's cache.
+const BATCH_LINES: usize = 1_024;
+
 impl Events {
     /// Returns false if only the events of each process are in their real order.
     pub fn has_real_time(&self) -> bool {
@@ -32,13 +36,38 @@ impl Events {
     }
 }
 
-#[derive(Clone, Copy)]
-struct Step {
+/// A line of the file.
+struct Line {
+    number: u32,
     is_write: bool,
-    key: Packed,
-    value: Packed,
-    /// The place of its transaction among all.
-    txn: u32,
+    key: i128,
+    value: i128,
+    session: u64,
+    txn: i64,
+}
+
+/// All steps as they appear in the invocations, and in the completions.
+type Steps = [Vec<Packed>; 2];
+
+/// The place of each transaction among all, by its number in the file.
+#[derive(Default)]
+struct Places {
+    /// Most numbers are higher than all before them, and need no lookup.
+    rising: Vec<(i64, usize)>,
+    others: HashMap<i64, usize>,
+}
+
+impl Places {
+    fn get_or_insert(&mut self, id: i64, new: usize) -> usize {
+        if self.rising.last().is_none_or(|(highest, _)| id > *highest) {
+            self.rising.push((id, new));
+            return new;
+        }
+        match self.rising.binary_search_by_key(&id, |(known, _)| *known) {
+            Ok(at) => self.rising[at].1,
+            Err(_) => *self.others.entry(id).or_insert(new),
+        }
+    }
 }
 
 struct Transaction {
@@ -46,6 +75,7 @@ struct Transaction {
     session: u64,
     line: u32,
     is_aborted: bool,
+    writes_only_zeros: bool,
     steps: Range<usize>,
 }
 
@@ -58,95 +88,139 @@ pub(super) fn begins(text: &[u8]) -> bool {
 /// sign.
 #[inline(always)]
 fn number(text: &mut &[u8], end: u8) -> Option<i128> {
-    let (mut plain, mut digits) = (0, 0);
-    while digits < u64::MAX.ilog10() as usize
-        && let Some(digit @ b'0'..=b'9') = text.get(digits)
-    {
-        plain = plain * 10 + u64::from(digit - b'0');
+    let (mut plain, mut digits) = (0_u64, 0);
+    while let Some(digit @ b'0'..=b'9') = text.get(digits) {
+        plain = plain.wrapping_mul(10).wrapping_add((digit - b'0').into());
         digits += 1;
     }
-    let len = digits + text[digits..].iter().position(|byte| *byte == end)?;
-    let field = &text.split_off(..=len)?[..len];
-    match 0 < digits && digits == len {
-        true => Some(plain.into()),
-        false => str::from_utf8(field).ok()?.trim().parse().ok(),
+    if (1..=u64::MAX.ilog10() as usize).contains(&digits) && text.get(digits) == Some(&end) {
+        *text = &text[digits + 1..];
+        return Some(plain.into());
     }
+    let len = memchr::memchr(end, text)?;
+    str::from_utf8(&text.split_off(..=len)?[..len])
+        .ok()?
+        .trim()
+        .parse()
+        .ok()
 }
 
-/// Returns a step with its session and transaction.
-fn parse(line: &str, table: &mut Values) -> Option<(Step, u64, i64)> {
-    let rest = &mut line.as_bytes();
+fn parse(text: &str, line: u32) -> Option<Line> {
+    let rest = &mut text.as_bytes();
     let start = rest.split_off(..2).filter(|start| begins(start))?;
-    let mut pack = |number: i128| match i64::try_from(number) {
+    let parsed = Line {
+        number: line,
+        is_write: start[0] == b'w',
+        key: number(rest, b',')?,
+        value: number(rest, b',')?,
+        session: number(rest, b',')?.try_into().ok()?,
+        txn: number(rest, b')')?.try_into().ok()?,
+    };
+    rest.is_empty().then_some(parsed)
+}
+
+/// Parses the lines, without the reads of aborted transactions.
+fn batches(text: &str) -> impl Iterator<Item = Result<Vec<Line>, ReadError>> + Clone {
+    let mut ends = (1..).zip(memchr::memchr_iter(b'\n', text.as_bytes()).chain([text.len()]));
+    let mut begin = 0;
+    std::iter::from_fn(move || {
+        let mut batch = (begin < text.len()).then(|| Vec::with_capacity(BATCH_LINES))?;
+        for (number, end) in ends.by_ref().take(BATCH_LINES) {
+            let line = &text[std::mem::replace(&mut begin, end + 1)..end];
+            match parse(line.trim_ascii(), number).or_else(|| parse(line.trim(), number)) {
+                Some(step) if step.txn == ABORTED && !step.is_write => {}
+                Some(step) => batch.push(step),
+                None if matches!(line.trim().as_bytes(), [] | [b'#', ..]) => {}
+                None => {
+                    let found = String::from_iter(line.trim().chars().take(60));
+                    let what = format!(
+                        "expected r(key,value,session,transaction) or w(…) with whole numbers, found {found:?}"
+                    );
+                    return Some(Err(ReadErrorKind::Malformed(what).at_line(number as usize)));
+                }
+            }
+        }
+        Some(Ok(batch))
+    })
+}
+
+/// Appends the steps of these lines.
+fn pack(lines: &[Line], keeps_zeros: bool, table: &mut Values, [asked, answered]: &mut Steps) {
+    let [read, write] = ["r", "w"].map(|name| table.pack_text(name));
+    let mut pack_number = |number: i128| match i64::try_from(number) {
         Ok(number) => table.pack_int(number),
         Err(_) => table.pack_text(&number.to_string()),
     };
-    let step = Step {
-        is_write: start[0] == b'w',
-        key: pack(number(rest, b',')?),
-        value: pack(number(rest, b',')?),
-        txn: 0,
-    };
-    let session = number(rest, b',')?.try_into().ok()?;
-    let id = number(rest, b')')?.try_into().ok()?;
-    rest.is_empty().then_some((step, session, id))
-}
-
-fn lines(text: &str) -> impl Iterator<Item = &str> {
-    let ends = memchr::memchr_iter(b'\n', text.as_bytes()).chain([text.len()]);
-    let mut begin = 0;
-    ends.map(move |end| text[std::mem::replace(&mut begin, end + 1)..end].trim())
+    let steps = Vec::from_iter(lines.iter().map(|line| {
+        let value = (keeps_zeros || line.value != 0).then(|| pack_number(line.value));
+        [
+            if line.is_write { write } else { read },
+            pack_number(line.key),
+            value.unwrap_or_default(),
+        ]
+    }));
+    let begin = answered.len();
+    answered.extend(table.pack_lists(&steps));
+    asked.extend(&answered[begin..]);
+    let reads = Vec::from_iter((0..lines.len()).filter(|at| !lines[*at].is_write));
+    let unanswered = Vec::from_iter(reads.iter().map(|at| [read, steps[*at][1], Packed::NIL]));
+    for (at, step) in reads.into_iter().zip(table.pack_lists(&unanswered)) {
+        asked[begin + at] = step;
+    }
 }
 
 fn transactions(
     text: &str,
+    keeps_zeros: bool,
     table: &mut Values,
-) -> Result<(Vec<Transaction>, Vec<Step>), ReadError> {
-    let mut all: Vec<Transaction> = Vec::new();
-    let mut steps = Vec::with_capacity(text.len() / "r(0,0,0,0)\n".len());
-    let mut places = BTreeMap::new();
+) -> Result<(Vec<Transaction>, Steps), ReadError> {
+    let count = memchr::memchr_iter(b'\n', text.as_bytes()).count() + 1;
+    // A step has three elements, and is itself an element of two lists.
+    table.reserve(count + count / 4, 5 * count);
+    let (mut all, mut owners) = (Vec::<Transaction>::new(), Vec::with_capacity(count));
+    let (mut steps, mut places) = ([count; 2].map(Vec::with_capacity), Places::default());
     let (mut last_id, mut at) = (ABORTED, 0);
-    for (line, text) in (1_u32..).zip(lines(text)) {
-        let refuse = |what| ReadErrorKind::Malformed(what).at_line(line as usize);
-        if text.is_empty() || text.starts_with('#') {
-            continue;
-        }
-        let (step, session, id) = parse(text, table).ok_or_else(|| {
-            let found = String::from_iter(text.chars().take(60));
-            refuse(format!(
-                "expected r(key,value,session,transaction) or w(…) with whole numbers, found {found:?}"
-            ))
-        })?;
-        at = match id {
-            ABORTED if !step.is_write => continue,
-            ABORTED => all.len(),
-            _ if id == last_id => at,
-            _ => *places.entry(id).or_insert(all.len()),
-        };
-        last_id = id;
-        steps.push(Step {
-            txn: at as u32,
-            ..step
-        });
-        match all.get_mut(at) {
-            None => all.push(Transaction {
-                session,
-                line,
-                is_aborted: id == ABORTED,
-                steps: 0..1,
-            }),
-            Some(known) if known.session == session => known.steps.end += 1,
-            Some(known) => {
-                return Err(refuse(format!(
+    threads::pipeline(batches(text), |lines| {
+        let lines = lines?;
+        pack(&lines, keeps_zeros, table, &mut steps);
+        for line in &lines {
+            let (id, session) = (line.txn, line.session);
+            at = match id {
+                ABORTED => all.len(),
+                _ if id == last_id => at,
+                _ => places.get_or_insert(id, all.len()),
+            };
+            last_id = id;
+            if at == all.len() {
+                all.push(Transaction {
+                    session,
+                    line: line.number,
+                    is_aborted: id == ABORTED,
+                    writes_only_zeros: true,
+                    steps: 0..0,
+                });
+            }
+            let txn = &mut all[at];
+            if txn.session != session {
+                let what = format!(
                     "transaction {id} is in session {session} here, and in session {} on line {} \
                      (hint: number the transactions across all sessions)",
-                    known.session, known.line
-                )));
+                    txn.session, txn.line
+                );
+                return Err(ReadErrorKind::Malformed(what).at_line(line.number as usize));
             }
+            txn.steps.end += 1;
+            txn.writes_only_zeros &= line.is_write & (line.value == 0);
+            owners.push(at as u32);
         }
-    }
+        Ok(())
+    })?;
     // The lines of transactions may interleave.
-    steps.sort_by_key(|step| step.txn);
+    if !owners.is_sorted() {
+        let mut order = Vec::from_iter(0..owners.len());
+        order.sort_by_key(|step| owners[*step]);
+        steps = steps.map(|packed| order.iter().map(|step| packed[*step]).collect());
+    }
     let mut begin = 0;
     for txn in &mut all {
         txn.steps = begin..begin + txn.steps.len();
@@ -158,7 +232,7 @@ fn transactions(
 /// Reads a history. Unless it `keeps_zeros`, 0 becomes nil, which is what our keys start as.
 pub(super) fn read(text: &str, keeps_zeros: bool) -> Result<(History, Origin), ReadError> {
     let mut events = Events::new();
-    let (mut all, mut steps) = transactions(text, &mut events.table)?;
+    let (mut all, steps) = transactions(text, keeps_zeros, &mut events.table)?;
     let mut origin = Origin::default();
     origin
         .assumptions
@@ -167,18 +241,11 @@ pub(super) fn read(text: &str, keeps_zeros: bool) -> Result<(History, Origin), R
         origin
             .assumptions
             .push("every key starts as 0, which is shown as nil".to_owned());
-        for step in steps
-            .iter_mut()
-            .filter(|step| step.value.as_int() == Some(0))
-        {
-            step.value = Packed::NIL;
-        }
         let mut sessions = BTreeSet::new();
         // Some files spell out the transaction that writes the initial values.
         all.retain(|txn| {
             let is_first = !txn.is_aborted && sessions.insert(txn.session);
-            let is_initial = |step: &Step| step.is_write && step.value.is_nil();
-            !(is_first && steps[txn.steps.clone()].iter().all(is_initial))
+            !(is_first && txn.writes_only_zeros)
         });
     }
     events.push(Event {
@@ -204,20 +271,12 @@ pub(super) fn read(text: &str, keeps_zeros: bool) -> Result<(History, Origin), R
 }
 
 /// Adds the invocation and the completion of each transaction.
-fn push_events(events: &mut Events, all: &[Transaction], steps: &[Step]) {
-    let table = &mut events.table;
-    // A step has three elements, and is itself an element of two lists.
-    table.reserve(steps.len() + 2 * all.len(), 5 * steps.len());
-    let [read, write] = ["r", "w"].map(|name| table.pack_text(name));
-    let name = |step: &Step| if step.is_write { write } else { read };
-    let mut packed = table.pack_lists(steps.iter().map(|step| [name(step), step.key, step.value]));
-    let outputs = table.pack_lists(all.iter().map(|txn| &packed[txn.steps.clone()]));
-    let reads = (0..steps.len()).filter(|at| !steps[*at].is_write);
-    let unanswered = table.pack_lists(reads.clone().map(|at| [read, steps[at].key, Packed::NIL]));
-    reads
-        .zip(unanswered)
-        .for_each(|(at, step)| packed[at] = step);
-    let inputs = table.pack_lists(all.iter().map(|txn| &packed[txn.steps.clone()]));
+fn push_events(events: &mut Events, all: &[Transaction], steps: &Steps) {
+    let [inputs, outputs] = steps.each_ref().map(|packed| {
+        let lists = Vec::from_iter(all.iter().map(|txn| &packed[txn.steps.clone()]));
+        events.table.pack_lists(&lists)
+    });
+    events.reserve(2 * all.len());
     let f = events.symbols.intern("txn");
     for ((txn, input), output) in all.iter().zip(inputs).zip(outputs) {
         let slot = events.processes.client_slot(txn.session);

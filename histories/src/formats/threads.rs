@@ -143,3 +143,19 @@ fn read_blocks<L: Lines>(blocks: &Mutex<(Blocks<impl Read>, usize)>, parts: &Syn
         }
     }
 }
+
+/// Passes each item to `consume`, while another thread produces the next ones, if the system grants it.
+pub(super) fn pipeline<T: Send>(
+    mut items: impl Iterator<Item = T> + Clone + Send,
+    consume: impl FnMut(T) -> Result<(), ReadError>,
+) -> Result<(), ReadError> {
+    const AHEAD_MAX: usize = 16;
+    let (mut ahead, (sender, receiver)) = (items.clone(), sync_channel(AHEAD_MAX));
+    let produce = move || ahead.all(|item| sender.send(item).is_ok());
+    thread::scope(
+        |scope| match thread::Builder::new().spawn_scoped(scope, produce) {
+            Ok(_) => receiver.into_iter().try_for_each(consume),
+            Err(_) => items.try_for_each(consume),
+        },
+    )
+}

@@ -82,6 +82,11 @@ impl<'a> Initial<'a> {
         self.start(key).value
     }
 
+    /// Returns the same packed, or `None` if the history never mentions it.
+    pub fn packed(&self, key: Packed) -> Option<Packed> {
+        self.start(key).packed
+    }
+
     /// Returns the initial elements of a list, with `None` for those absent from the history.
     pub fn list(&self, key: Packed) -> &[Option<Packed>] {
         &self.start(key).elements
@@ -90,7 +95,7 @@ impl<'a> Initial<'a> {
     /// Returns whether `value` is a register's initial value or one of a list's initial elements.
     pub fn has(&self, key: Packed, value: Packed) -> bool {
         match self.objects {
-            Objects::Registers => self.start(key).packed == Some(value),
+            Objects::Registers => self.packed(key) == Some(value),
             Objects::Lists => self.list(key).contains(&Some(value)),
         }
     }

@@ -145,11 +145,12 @@ pub(super) fn txns<'a>(
     let mut txns = Txns {
         operations,
         all: Vec::with_capacity(operations.len()),
-        steps: Vec::new(),
+        steps: Vec::with_capacity(count_steps(operations)),
         keys: Vec::new(),
     };
     let mut numbers: FxHashMap<Packed, u32> = FxHashMap::default();
     let events = operations.events();
+    let names = Names::new(events, objects);
     let (mut strange, mut reads, mut outcomes) = (0, 0, [0; 3]);
     for number in 0..operations.len() {
         let operation = operations.packed(number);
@@ -159,7 +160,7 @@ pub(super) fn txns<'a>(
         let begin = txns.steps.len();
         let is_read = steps.is_some_and(|steps| {
             steps.iter().all(|value| {
-                let step = step(events, value, answered.is_some(), objects);
+                let step = step(events, value, answered.is_some(), &names);
                 step.is_some_and(|(key, kind, value)| {
                     let next = numbers.len() as u32;
                     let key = *numbers.entry(key).or_insert_with(|| {
@@ -214,30 +215,54 @@ pub(super) fn txns<'a>(
     txns
 }
 
+fn count_steps(operations: &Operations<'_>) -> usize {
+    let inputs = (0..operations.len()).map(|number| operations.packed(number).input);
+    let lists = inputs.filter_map(|input| operations.events().list(input));
+    lists.map(|steps| steps.len()).sum()
+}
+
+/// The names of steps as the history has packed them, which are faster to compare than texts.
+struct Names {
+    objects: Objects,
+    reads: [Option<Packed>; 2],
+    writes: [Option<Packed>; 2],
+}
+
+impl Names {
+    fn new(events: &Events, objects: Objects) -> Self {
+        let packed = |name: &str| events.find(&name.into());
+        Names {
+            objects,
+            reads: ["r", "read"].map(packed),
+            writes: match objects {
+                Objects::Lists => [packed("append"), None],
+                Objects::Registers => ["w", "write"].map(packed),
+            },
+        }
+    }
+}
+
 fn step(
     events: &Events,
     step: Packed,
     is_known: bool,
-    objects: Objects,
+    names: &Names,
 ) -> Option<(Packed, StepKind, Packed)> {
     let step = events.list(step)?;
-    let f = events.text(step.get(0)?)?;
-    let key = step.get(1)?;
+    let (f, key) = (Some(step.get(0)?), step.get(1)?);
+    let kind = match (names.reads.contains(&f), is_known) {
+        (true, true) => StepKind::Read,
+        (true, false) => StepKind::UnknownRead,
+        _ => names.writes.contains(&f).then_some(StepKind::Write)?,
+    };
     let value = match step.len() {
         3 => step.get(2)?,
         // A read without a result may omit its value.
-        2 if !is_known && matches!(f, "r" | "read") => Packed::NIL,
+        2 if kind == StepKind::UnknownRead => Packed::NIL,
         _ => return None,
     };
+    // An unwritten list reads as nil or as an empty list.
     let is_list = || value.is_nil() || events.list(value).is_some();
-    match (f, objects) {
-        ("r" | "read", _) if !is_known => Some((key, StepKind::UnknownRead, value)),
-        // An unwritten list reads as nil or as an empty list.
-        ("r" | "read", Objects::Lists) if !is_list() => None,
-        ("r" | "read", _) => Some((key, StepKind::Read, value)),
-        ("append", Objects::Lists) | ("w" | "write", Objects::Registers) => {
-            Some((key, StepKind::Write, value))
-        }
-        _ => None,
-    }
+    (names.objects == Objects::Registers || kind != StepKind::Read || is_list())
+        .then_some((key, kind, value))
 }

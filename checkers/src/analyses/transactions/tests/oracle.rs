@@ -608,3 +608,27 @@ fn all_small_histories_agree_with_the_oracle() {
         }
     }
 }
+
+#[test]
+fn a_history_that_a_replay_explains_is_strictly_serializable() {
+    let (mut explained, objects) = (0, Objects::Registers);
+    each_choice_sequence(|choose| {
+        let drawn = chosen(&[2, 1], objects, choose);
+        let text = row(&drawn, objects);
+        let history = History::from_operations(&operations(&text));
+        let (operations, events) = (history.operations(), &history.events);
+        let txns = parse::txns(
+            &operations,
+            objects,
+            &mut Report::new(&RW_REGISTER, &[], events).tally,
+        );
+        if serial::explains_reads(&txns, &Initial::new(None, objects, events).unwrap()) {
+            assert!(
+                holds(&drawn, objects, IsolationModel::StrictSerializable),
+                "{text}"
+            );
+            explained += 1;
+        }
+    });
+    assert!(explained > 0);
+}

@@ -110,7 +110,8 @@ fn a_verdict_on_awdits_form_names_both_definitions() {
 
 #[test]
 fn a_long_imported_history_is_ranked_only_on_request() {
-    let steps = String::from_iter((0..=RANKED_TXNS_MAX).map(|txn| format!("r(1,0,0,{txn})\n")));
+    let steps =
+        String::from_iter((1..=LONG_TXNS).map(|txn| format!("r(1,7,0,{txn})\n"))) + "w(1,7,1,0)";
     let history = histories::read("h", steps.as_bytes(), None).expect("steps");
     for (model, all, ending) in [
         (MonotonicAtomicView, false, "only with --all"),
@@ -131,5 +132,23 @@ fn a_long_imported_history_is_ranked_only_on_request() {
         };
         let check = check(&history.operations(), Objects::Registers, &context);
         assert!(check.details.concat().ends_with(ending), "{check:?}");
+    }
+}
+
+#[test]
+fn a_long_serial_history_is_judged_to_its_last_read() {
+    let steps =
+        (1..=LONG_TXNS).map(|txn| format!("r(1,{},0,{txn})\nw(1,{txn},0,{txn})\n", txn - 1));
+    let steps = String::from_iter(steps) + "w(1,-5,0,-1)\n";
+    let last = LONG_TXNS as i64;
+    for (found, verdict) in [
+        (last, Verdict::Valid),
+        (last - 1, Verdict::Invalid),
+        (-5, Verdict::Invalid),
+    ] {
+        let text = format!("{steps}r(1,{found},0,0)");
+        let history = histories::read("h", text.as_bytes(), None).expect("steps");
+        let check = judge_history(&history, Objects::Registers, &[AwditReadAtomic]);
+        assert_eq!(check.verdict, verdict, "{found}");
     }
 }
