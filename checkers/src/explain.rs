@@ -44,6 +44,8 @@ use crate::results::{Check, CoreOperation, Counterexample};
 const TIME_MS_MAX: u64 = 3_000;
 /// The maximum number of configurations that a second opinion on the core may visit.
 const ORACLE_NODES_MAX: u64 = 50_000;
+/// With more moments before the violation, an external model is too slow to shrink all of them.
+const EXTERNAL_MOMENTS_MAX: usize = 16;
 
 /// Returns the check result of a violated part, and a few operations that contradict each other.
 ///
@@ -187,6 +189,12 @@ fn core_of<'m, M: Model>(
             let likely = dispatch::likely_event(model, &part, &left.with_nodes(budget.nodes))?;
             propose::suffix(&whole, likely + 1, left)
         });
+    }
+    if let Some(late) = event.filter(|event| model.is_external() && *event > EXTERNAL_MOMENTS_MAX) {
+        smallest.keep(propose::window(&whole, late, budget));
+        if smallest.is_short() {
+            return (smallest.best, event);
+        }
     }
     smallest.keep(propose::pinned(&whole, event, hint, budget));
     let mut near = event;

@@ -36,6 +36,8 @@ const GUARANTEES_MS_MIN: u64 = 360;
 const EXPLANATION_STEPS_MIN: u64 = 50_000;
 const GUARANTEES_STEPS_MIN: u64 = 10_000;
 const REGISTER_GUARANTEES_STEPS_MIN: u64 = 50_000;
+/// Each step of an external model takes a round trip for every process.
+const EXTERNAL_GUARANTEES_STEPS_MIN: u64 = 200;
 /// The register engines get through this many operations or nodes in the time of one step.
 const REGISTER_WORK_PER_STEP: u64 = 16;
 
@@ -198,6 +200,10 @@ fn judge<M: Model>(
             left.time_ms = left.time_ms.min(own_ms.max(GUARANTEES_MS_MIN));
             let budget = match part {
                 Subject::Register(_) => share(&left, REGISTER_GUARANTEES_STEPS_MIN),
+                Subject::Part(_) if model.is_external() && !limits.all => {
+                    let steps = EXTERNAL_GUARANTEES_STEPS_MIN.max(part.operations() as u64);
+                    Budget::new(&left, cancel).allowing(steps)
+                }
                 Subject::Part(_) => share(&left, GUARANTEES_STEPS_MIN),
             };
             found.guarantees = weaker::guarantees(model, operations, part, &budget);

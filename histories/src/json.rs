@@ -173,6 +173,14 @@ impl<'de> Deserialize<'de> for Value {
     }
 }
 
+impl Value {
+    /// Returns its form in JSON.
+    #[doc(hidden)]
+    pub fn to_json(&self) -> String {
+        serde_json::to_string(self).expect("every value has a form in JSON")
+    }
+}
+
 struct ValueVisitor;
 
 impl<'de> Visitor<'de> for ValueVisitor {

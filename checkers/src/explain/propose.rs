@@ -129,6 +129,31 @@ pub(super) fn pinned<'m, M: Model>(
     Some(shrink(found.or_else(by_suspects)?, &budget))
 }
 
+/// Finds a core among the calls from a pin to `event`. Unlike in a [`pair`], they keep their returns
+/// at first, so few orders are possible. That matters if each step of the model is slow.
+pub(super) fn window<'m, M: Model>(
+    whole: &Problem<'m, M>,
+    event: usize,
+    budget: &Budget,
+) -> Option<Shrunk<'m, M>> {
+    let last = whole
+        .moments
+        .get(event)
+        .filter(|moment| moment.returns)?
+        .call;
+    let budget = budget.with_nodes(PINNED_LARGE_NODES_MAX);
+    let found = whole
+        .pins(whole.begin_of(last))
+        .take(PINS_MAX)
+        .take_while(|_| budget.check().is_ok())
+        .find_map(|(pin, start)| {
+            whole
+                .pinned_at(pin, start, event + 1, |_| true)
+                .if_violated(&budget)
+        })?;
+    Some(shrink(found, &budget))
+}
+
 /// Finds a pin from which no pending operations can make the call that returns at `event` legal.
 fn pair<'m, M: Model>(
     whole: &Problem<'m, M>,

@@ -7,7 +7,7 @@ use std::fmt::Write;
 use basics::{Error, Result};
 use histories::records::Origin;
 use histories::{Operation, Outcome, Point, Value};
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 
 use crate::terminal::shortened;
@@ -20,40 +20,24 @@ pub(super) const INIT: &str = "{\"type\":\"init\"}\n";
 /// Returns the end of each question about an operation: its fields, and the closing brace.
 /// Fractions and large integers are strings, unless the `origin` knows better.
 pub(super) fn fields(operation: &Operation, with_process: bool, origin: Option<&Origin>) -> String {
-    #[derive(Serialize)]
-    #[serde(untagged)]
-    enum Json<'a> {
-        Literal(&'a RawValue),
-        Value(&'a Value),
-    }
-    #[derive(Serialize)]
-    struct Fields<'a> {
-        f: &'a str,
-        key: &'a Option<Value>,
-        input: Json<'a>,
-        /// Absent instead of null, so that a model cannot mistake it for a result.
-        #[serde(skip_serializing_if = "Option::is_none")]
-        output: Option<Json<'a>>,
-        unknown: bool,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        process: Option<u64>,
-    }
-    let json = |point: Option<Point>, value| {
-        let literal = || serde_json::from_str(origin?.literal(point?.index, value)?).ok();
-        literal().map_or(Json::Value(value), Json::Literal)
+    let json = |point: Option<Point>, value: &Value| {
+        let literal = || origin?.literal(point?.index, value);
+        literal().map_or_else(|| value.to_json(), str::to_owned)
     };
-    let is_known = operation.outcome == Outcome::Ok;
-    let fields = Fields {
-        f: &operation.f,
-        key: &operation.key,
-        input: json(Some(operation.invoked), &operation.input),
-        output: is_known.then(|| json(operation.ended, &operation.output)),
-        unknown: !is_known,
-        process: with_process.then_some(operation.process),
+    let f = Value::Text(operation.f.clone()).to_json();
+    let key = operation.key.as_ref().unwrap_or(&Value::Nil).to_json();
+    let input = json(Some(operation.invoked), &operation.input);
+    let outcome = match operation.outcome {
+        Outcome::Ok => format!(
+            r#""output":{},"unknown":false"#,
+            json(operation.ended, &operation.output)
+        ),
+        // The output is absent instead of null, so that a model cannot mistake it for a result.
+        _ => r#""unknown":true"#.to_owned(),
     };
-    let mut text = serde_json::to_string(&fields).expect("every value has a form in JSON");
-    text.remove(0);
-    text
+    let process = with_process.then(|| format!(r#","process":{}"#, operation.process));
+    let process = process.unwrap_or_default();
+    format!(r#""f":{f},"key":{key},"input":{input},{outcome}{process}}}"#)
 }
 
 pub(super) fn write_describe(fields: &str, out: &mut String) {

@@ -180,3 +180,33 @@ fn etcds_timeouts_are_resolved_only_as_far_as_the_watches_saw() {
         assert_eq!(times.collect::<Value>(), expected, "{ended:?}");
     }
 }
+
+#[test]
+fn a_late_violation_is_explained_by_the_operations_around_it() {
+    if !there_is("go", "version") {
+        return;
+    }
+    let folder = store();
+    let program = built(folder.path(), "package main");
+    let value = |appends| String::from_iter((1..=appends).map(|number| format!("{number},")));
+    let rounds = (1..=40).flat_map(|round| {
+        [
+            (2, format!("{round},"), String::new()),
+            (0, String::new(), value(round.min(39))),
+        ]
+    });
+    let records = (0..).zip(rounds).map(|(number, (op, argument, result))| {
+        let input = json!({"Op": op, "Key": "x", "Value": argument});
+        json!({"ClientId": 0, "Call": 2 * number, "Return": 2 * number + 1, "Input": input, "Output": {"Value": result}})
+    });
+    let verdict = check(&written(folder.path(), records), &program, &["--json"])
+        .expect(1)
+        .json();
+    assert_eq!(
+        verdict["counterexample"]["operations"]
+            .as_array()
+            .map(Vec::len),
+        Some(3),
+        "{verdict}"
+    );
+}
