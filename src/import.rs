@@ -153,6 +153,9 @@ impl Source<'_> {
         if history.header.run.is_none() && report.verdict == Verdict::Invalid {
             let own = options.workload.as_deref().filter(|_| choice.row.is_none());
             notes.extend(own.and_then(readings::namesake));
+            notes.extend(
+                initial::hint(&history, &criteria, report).filter(|_| choice.readings.is_empty()),
+            );
         }
         let is_by_line = choice.is_by_line && report.verdict != Verdict::Valid;
         notes.extend(is_by_line.then(|| BY_LINE.to_owned()));

@@ -3,10 +3,11 @@
 use histories::{EventType, Format, History, Process, Value};
 
 use super::arguments::READS;
+use crate::terminal::shortened;
 
 /// The example is from this many events at the start.
 const EVENTS_MAX: usize = 1_000;
-const VALUE_CHARS_MAX: usize = 60;
+const VALUE_COLUMNS_MAX: usize = 60;
 
 /// Returns the lines for the details of the verdict. A run's own history needs none.
 pub fn describe(history: &History, format: Format) -> Vec<String> {
@@ -64,11 +65,7 @@ fn example(history: &History) -> Option<String> {
     ))
 }
 
-/// Prints the beginning of a value.
+/// Prints a value, abridged.
 pub fn brief(value: &Value) -> String {
-    let text = value.to_string();
-    match text.char_indices().nth(VALUE_CHARS_MAX) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text,
-    }
+    shortened(&value.to_string(), VALUE_COLUMNS_MAX).into_owned()
 }

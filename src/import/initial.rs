@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 
 use basics::{Error, Result};
+use checkers::Pattern;
 use checkers::models::ModelKind;
+use checkers::results::Report;
 use histories::{EventType, History, Value};
 
 use super::example::brief;
@@ -45,12 +47,23 @@ pub fn apply(
     Ok(note)
 }
 
+/// Suggests a start from 0 if a violation may only be a read of that.
+pub fn hint(history: &History, criteria: &Criteria, report: &Report) -> Option<String> {
+    let is_unwritten_zero = report.counterexample.as_ref().is_some_and(|found| {
+        let culprit = found.core.get(found.culprit);
+        found.pattern == Some(Pattern::OutOfNowhere)
+            && culprit.is_some_and(|read| read.operation.output == Value::Int(0))
+    });
+    (criteria.initial.is_none() && (is_unwritten_zero || zeros(history, criteria).is_some()))
+        .then(|| "nothing had written the 0 that was read: --initial 0 starts from it".to_owned())
+}
+
 /// Parses the value of `--initial`.
 pub fn parse(text: &str) -> Result<Value> {
     // EDN would take the `:1` of `{"a":1}` for a keyword.
     let json = serde_json::from_str(text)
         .ok()
-        .filter(|_| text.starts_with("{\""));
+        .filter(|_| text.contains("\":"));
     json.map_or_else(|| histories::edn::parse_value(text), Ok)
         .map_err(|error| {
             Error::usage(format!("--initial {text}: {error}"))

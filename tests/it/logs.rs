@@ -84,7 +84,10 @@ fn a_field_that_may_decide_is_read_or_refused() {
         (&read("value=1 note=fine"), REGISTER, 0, "line 3: process 0 calls read, which returns 1"),
         (&events("add > amount=5; read > value=1"), "--model counter", 2, "ROLE=amount"),
         (&edn("write 1; read nil -> nil :result 1"), REGISTER, 0, "result=result"),
-        (&edn("write 1; read nil -> 1 :result 7"), REGISTER, 0, "ignored fields: result"),
+        (&edn("write 1; read nil -> 1 :result 7"), REGISTER, 2, "--field result=result"),
+        (&edn("0 :invoke read nil :index 0; 0 :ok read 1 :index 1 :result 7"), "--model register --initial 1", 0, "ignored fields: result"),
+        (&edn("write 1; read nil -> 1 :status :aborted"), REGISTER, 2, "another field"),
+        (&cas("error=mismatch"), REGISTER, 1, "INVALID"),
     ]);
 }
 
@@ -115,6 +118,7 @@ fn no_order_is_made_up() {
         (&nested("meta", "ts"), "--model register --field time=meta.ts", 1, "INVALID"),
         (&nested("time", "secs"), REGISTER, 1, "order of their times"),
         ("op=read start={'secs':1,'nanos':2} end={'secs':2}; op=write value=1 start={'nanos':5} end={'secs':1,'nanos':1}", REGISTER, 1, "INVALID"),
+        (&edn("1 :invoke read nil :time 50; 1 :ok read 1 :time 60; 0 :invoke write 1 :time 1; 0 :info write 1 :time 5"), REGISTER, 0, "merged"),
         (&numbered, REGISTER, 2, "logs that were joined"),
         (&numbered.replace("index", "seq"), REGISTER, 2, "logs that were joined"),
         (&numbered, "--model register --field time=", 0, "order of the file"),
@@ -143,6 +147,12 @@ fn metadata_gives_the_initial_value_and_hides_no_operation() {
         (&format!("initial=7;{record}|initial=8;{record}"), REGISTER, 2, "--initial VALUE"),
         ("# seed 3, initial value: 7; op,value,call,return; read,7,1,2", REGISTER, 0, "as the file says"),
         ("# initial=7; op,value,call,return; read,,1,2; write,1,3,4; read,1,5,6", REGISTER, 1, "INVALID"),
+        (&format!("type=init value=7;{read}"), REGISTER, 0, "as the file says"),
+        (&format!("key=x initial=7;{read}"), REGISTER, 0, "as the file says"),
+        (&format!("key=1 initial=7; key=c initial=8;{keys}"), "--model kv", 0, "as the file says"),
+        (&format!("key=c initial=7;{record} key=d"), "--model kv", 1, "as the file says"),
+        (&format!("{{:initial 7 :history [{}]}}", edn("read nil -> 7")), REGISTER, 0, "as the file says"),
+        (&events("read > value=0"), REGISTER, 1, "--initial 0"),
         (&format!("{read};done=true"), REGISTER, 1, "rows of metadata"),
         (&format!("{record} initial=7"), REGISTER, 2, "--initial VALUE"),
         (&format!("initial={{'1':7}};{keys}"), "--model kv", 0, "VALID"),

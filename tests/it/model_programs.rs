@@ -234,7 +234,14 @@ fn the_numbers_of_whole_records_arrive_as_numbers_unless_the_program_needs_strin
     let record = format!(r#"{{"Call":1.5,"Return":3.5,"Input":{input},"Output":0.25}}"#);
     let cell = input.replace('"', "\"\"");
     let table = format!("Call,Return,Input,Output\n1.5,3.5,\"{cell}\",\"0.25\"\n");
-    for (name, content) in [("history.json", record), ("history.csv", table)] {
+    let events = [("invoke", input), ("ok", "0.25")].map(|(kind, value)| {
+        format!(r#"{{"process":0,"type":"{kind}","f":"bid","value":{value}}}"#)
+    });
+    for (name, content) in [
+        ("history.json", record),
+        ("history.csv", table),
+        ("history.jsonl", events.join("\n")),
+    ] {
         let history = folder.path().join(name);
         fs::write(&history, content).unwrap();
         for (expected, output) in [(input, "0.25"), (quoted, "'0.25'")] {

@@ -65,7 +65,9 @@ pub(crate) fn repair_and_validate(
             Contradiction::StillOpen { .. } if !present.processes => assign_processes(events),
             Contradiction::StillOpen { .. } => lift_drains(events),
             // New invocations would hide the order of the indexes.
-            Contradiction::NotInvoked { .. } if !is_by_index(events) => Some(sort_by_index(events)?),
+            Contradiction::NotInvoked { .. } if !is_by_index(events) => {
+                Some(sort_by_index(events)?)
+            }
             Contradiction::NotInvoked { .. } => {
                 add_invocations(events).or_else(|| take_for_remarks(events))
             }

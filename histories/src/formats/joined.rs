@@ -43,7 +43,8 @@ pub(super) fn stamps<'a>(
 pub(super) fn seams<C: Eq + Hash>(
     stamps: impl Iterator<Item = (C, u64)> + Clone,
 ) -> impl Iterator<Item = (u64, u64)> {
-    let last_events: HashMap<C, usize> = stamps.clone().map(|(client, _)| client).zip(0..).collect();
+    let last_events: HashMap<C, usize> =
+        stamps.clone().map(|(client, _)| client).zip(0..).collect();
     let (mut reach, mut before) = (0, 0);
     stamps.enumerate().filter_map(move |(at, (client, stamp))| {
         let seam = (reach < at).then_some((before, stamp));
@@ -54,7 +55,9 @@ pub(super) fn seams<C: Eq + Hash>(
 
 /// Returns true if each client's log was numbered alone, and then they were joined. After a single
 /// operation that proves nothing, since the clients may have taken turns.
-pub(super) fn restarts_indexes<C: Eq + Hash>(indexes: impl Iterator<Item = (C, u64)> + Clone) -> bool {
+pub(super) fn restarts_indexes<C: Eq + Hash>(
+    indexes: impl Iterator<Item = (C, u64)> + Clone,
+) -> bool {
     seams(indexes).any(|(before, after)| before.saturating_sub(after) > 1)
 }
 
@@ -71,7 +74,7 @@ fn has_early_answer(events: &Events) -> bool {
         latest = events.times[at].max(latest);
         match (events.kinds[at], sent.get_mut(events.slots[at] as usize)) {
             (EventType::Invoke, Some(sent)) => *sent = latest,
-            (EventType::Ok, Some(sent)) => return events.times[at] < *sent,
+            (_, Some(sent)) => return events.times[at] < *sent,
             _ => {}
         }
         false

@@ -130,7 +130,7 @@ impl Text<'_> {
     ) -> Result<Surroundings, ReadError> {
         match self.layout {
             Layout::Csv => csv::read(self.content(), mapping, add),
-            _ if self.is_edn() => edn::read(self.content(), add),
+            _ if self.is_edn() => edn::read(self.content(), mapping, add),
             _ => json::read(self.content(), mapping, add),
         }
     }

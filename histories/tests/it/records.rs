@@ -427,3 +427,19 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn dotted_columns_are_members_of_a_whole_input_and_output() {
+    let history = read(&timed("Input.Amount,Output.Sum\n2,9"), &["whole"]).unwrap();
+    let Operation { input, output, .. } = history.operations().get(0);
+    let found = [
+        input.get("Amount"),
+        output.get("Sum"),
+        input.get("Output.Sum"),
+        input.get("Sum"),
+    ];
+    assert_eq!(
+        found.map(|value| value?.as_int()),
+        [Some(2), Some(9), Some(9), None]
+    );
+}

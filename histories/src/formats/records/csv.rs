@@ -172,7 +172,9 @@ fn initial_values(text: &str, header: &Header) -> Vec<(Value, Value)> {
         signs.map(|(at, _)| (&title[..at], title[at + 1..].trim_start()))
     });
     let initial = settings.filter_map(|(before, after)| {
-        let name = before.rsplit(is_gap).find(|word| !["", "value", "state"].contains(word))?;
+        let name = before
+            .rsplit(is_gap)
+            .find(|word| !["", "value", "state"].contains(word))?;
         names::is_of_initial(name).then_some(())?;
         let value = match after.starts_with(['{', '[', '"']) {
             true => json::next_value(&mut Scanner::lenient(after)).ok(),

@@ -1,4 +1,4 @@
-//! Recovers the fractions and large integers of whole records, which a [`Value`] keeps as text.
+//! Recovers the fractions and large integers for a user's model, which a [`Value`] keeps as text.
 //!
 //! A text was a number if the files have it without quotes. If they have it both ways, they are
 //! read once more, with a mark inside those quotes.
@@ -7,7 +7,7 @@ use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 
 use super::table::Table;
-use super::{Layout, Mapping, Origin, ReadError, Text, whole};
+use super::{Layout, Mapping, Origin, ReadError, Text};
 use crate::history::History;
 use crate::json;
 use crate::value::Value;
@@ -31,6 +31,12 @@ impl Origin {
     }
 }
 
+/// Returns true if a text in the history may have been such a number.
+pub(super) fn may_be_in(history: &History) -> bool {
+    let is_number = |text: &str| numbers(text).next() == Some(0..text.len());
+    history.events.table.texts().any(is_number)
+}
+
 /// Returns the values that have such numbers, in JSON, by the index of their event.
 pub(super) fn find(
     history: &History,
@@ -51,15 +57,12 @@ pub(super) fn find(
         .then(|| Table::read(&marked, mapping))
         .transpose()?;
     let events = &again.as_ref().map_or(history, |(again, _)| again).events;
-    let literals = events
-        .iter()
-        .filter(|event| &*event.f == whole::NAME)
-        .filter_map(|event| {
-            let mut written = Vec::new();
-            json::write(&event.value, &mut written);
-            let literal = rewrite(str::from_utf8(&written).ok()?, "\"", &bare, str::to_owned)?;
-            Some((event.index, literal.replace(MARK, "")))
-        });
+    let literals = events.iter().filter_map(|event| {
+        let mut written = Vec::new();
+        json::write(&event.value, &mut written);
+        let literal = rewrite(str::from_utf8(&written).ok()?, "\"", &bare, str::to_owned)?;
+        Some((event.index, literal.replace(MARK, "")))
+    });
     Ok(literals.collect())
 }
 

@@ -178,7 +178,8 @@ pub(super) fn plain(name: &str) -> impl Iterator<Item = char> {
 
 /// Returns true if `name` is one of the words of `list`.
 pub(super) fn is_in(list: &str, name: &str) -> bool {
-    list.split(' ').any(|word| word == name)
+    let mut words = list.as_bytes().split(|byte| *byte == b' ');
+    words.any(|word| word == name.as_bytes())
 }
 
 /// Returns the members of a map whose names are texts.

@@ -104,15 +104,18 @@ impl<'a> Record<'a> {
 
     /// Returns the fields that are not read, and the members of those that are maps.
     pub fn unread(&self) -> impl Iterator<Item = Field<'a>> {
-        self.others.iter().chain(&self.bystanders).flat_map(|&outer| {
-            let inner = names::members(outer.value).map(move |(name, value)| Field {
-                parent: outer.name,
-                name,
-                value,
-                ..outer
-            });
-            inner.chain([outer])
-        })
+        self.others
+            .iter()
+            .chain(&self.bystanders)
+            .flat_map(|&outer| {
+                let inner = names::members(outer.value).map(move |(name, value)| Field {
+                    parent: outer.name,
+                    name,
+                    value,
+                    ..outer
+                });
+                inner.chain([outer])
+            })
     }
 
     fn set(&mut self, role: Role, field: Field<'a>) {

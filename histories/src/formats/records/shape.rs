@@ -8,7 +8,7 @@ use super::mapping::Mapping;
 use super::names::{self, Role, is_in, plain};
 use super::outcomes::{self, word_of};
 use super::roles::follow;
-use super::{Text, json};
+use super::{Text, json, metadata};
 use crate::value::Value;
 
 /// The first operation must be among this many rows.
@@ -187,10 +187,13 @@ fn name_beside<'a>(
 
 /// Returns true if the row says that it is no operation of a client.
 fn is_labelled(row: &Value, mapping: &Mapping) -> bool {
-    names::members(row).any(|(name, value)| match value.as_text() {
-        Some("nemesis") if mapping.role_in_event(name) == Some(Role::Client) => true,
-        word => word.is_some_and(|word| is_in("type kind event", name) && is_in(METADATA, word)),
-    })
+    metadata::is_about_start(row, mapping)
+        || names::members(row).any(|(name, value)| match value.as_text() {
+            Some("nemesis") if mapping.role_in_event(name) == Some(Role::Client) => true,
+            word => {
+                word.is_some_and(|word| is_in("type kind event", name) && is_in(METADATA, word))
+            }
+        })
 }
 
 /// Returns the path of the row's type, if it is an event of an operation.

@@ -5,10 +5,10 @@ use std::borrow::Cow;
 
 use super::names::{self, Role, Scope};
 use super::shape::Shape;
-use super::{Layout, Mapping, Text, decode, outcomes, read_texts};
+use super::{Layout, Mapping, Text, decode, literals, outcomes, read_texts};
 use crate::drains::DRAIN;
 use crate::event::EventType;
-use crate::events::{NEMESIS, Symbol};
+use crate::events::NEMESIS;
 use crate::formats::error::{ReadError, ReadErrorKind};
 use crate::formats::{Format, detect, joined, jsonl, pasted};
 use crate::history::History;
@@ -48,7 +48,11 @@ pub(in crate::formats) fn review<'a>(
             ReadErrorKind::Unreadable(_) | ReadErrorKind::TooLong
         ),
     };
-    if is_settled || jsonl::has_header(beginning) {
+    let may_have_numbers = mapping.is_whole
+        && read
+            .as_ref()
+            .is_ok_and(|(history, _)| literals::may_be_in(history));
+    if (is_settled && !may_have_numbers) || jsonl::has_header(beginning) {
         return read;
     }
     let (bytes, was_parsed) = (load()?, read.as_ref().err().is_none_or(is_unordered));
@@ -63,6 +67,8 @@ pub(in crate::formats) fn review<'a>(
         }));
     }
     match (read, mapped) {
+        (_, Some(Ok(mapped))) if adds_numbers(&mapped.0) => Ok(mapped),
+        (read, _) if is_settled => read,
         (Ok(fast), Some(Ok((mapped, _)))) if adds_nothing(&fast.0, &mapped) => Ok(fast),
         (read, mapped) => mapped.unwrap_or(read),
     }
@@ -87,6 +93,16 @@ fn ignored_roles(history: &History) -> impl Iterator<Item = Option<Role>> {
     names.map(|name| names::known(name, Scope::Event).role)
 }
 
+/// Returns true if an `ok` has an error such as `timeout`, or that of a `cas` one such as `mismatch`.
+fn has_doubtful_success(history: &History) -> bool {
+    let events = &history.events;
+    events.errors.iter().any(|&(at, error)| {
+        let [f, error] = [events.fs[at as usize], error].map(|name| events.symbol_name(name));
+        events.kinds[at as usize] == EventType::Ok
+            && (outcomes::is_bad_news(error) || f == "cas" && outcomes::is_word(error))
+    })
+}
+
 /// Returns true if a field that was ignored may decide the verdict.
 fn may_lack_fields(history: &History, format: Format) -> bool {
     let events = &history.events;
@@ -102,21 +118,28 @@ fn may_lack_fields(history: &History, format: Format) -> bool {
     let answers = || all_of(EventType::Ok).filter(is_query);
     let lacks_results = || answers().next().is_some() && answers().all(is_nil);
     let has_cas = events.symbol("cas").is_some() && events.nemesis.is_empty();
-    let contradicts_type = |(at, error): &(u32, Symbol)| {
-        events.kinds[*at as usize] == EventType::Ok && outcomes::is_bad_news(events.symbol_name(*error))
-    };
-    if is_json && is_paired && !is_jepsens && events.errors.iter().any(contradicts_type) {
+    if is_json && is_paired && !is_jepsens && has_doubtful_success(history) {
         return true;
     }
     let may_be_joined = || {
-        is_paired && !events.is_timed() && joined::seams(joined::stamps(events, |_| 0)).next().is_some()
+        is_paired
+            && !events.is_timed()
+            && joined::seams(joined::stamps(events, |_| 0))
+                .next()
+                .is_some()
     };
     ignored_roles(history).any(|role| match role {
         None | Some(Role::Ignore) if is_jepsens => false,
         // Any field may hold the times.
         None | Some(Role::Ignore) if may_be_joined() => true,
         Some(Role::Ignore | Role::Node) => false,
+        Some(Role::Id | Role::Index) if events.is_timed() => false,
         _ if is_json && is_paired => true,
+        Some(_)
+            if is_paired && events.nemesis.is_empty() && matches!(events.naming, Naming::Lines) =>
+        {
+            true
+        }
         // Tests of Jepsen add what they like, and its checkers read none of it. So a field counts
         // only if it says what the standard ones do not.
         Some(Role::Swapped) => true,
@@ -130,6 +153,13 @@ fn may_lack_fields(history: &History, format: Format) -> bool {
     })
 }
 
+/// Returns true if mapping has kept the order, and recovered numbers for a user's model.
+fn adds_numbers(mapped: &History) -> bool {
+    mapped
+        .origin()
+        .is_some_and(|origin| origin.has_literals() && !origin.is_reordered)
+}
+
 /// Returns true if the other fields only confirm the order of the file. The fast reader keeps more
 /// of it: its indexes, its nemesis, and the order of events within one tick of a coarse clock.
 fn adds_nothing(fast: &History, mapped: &History) -> bool {
@@ -137,5 +167,6 @@ fn adds_nothing(fast: &History, mapped: &History) -> bool {
     let is_in_order = mapped.origin().is_some_and(|origin| !origin.is_reordered);
     let mut roles = ignored_roles(fast).flatten();
     (is_in_order || fast.events.is_timed())
+        && !has_doubtful_success(fast)
         && roles.all(|role| [Id, Ignore, Index, Node, Time].contains(&role))
 }

@@ -166,7 +166,9 @@ impl Clock {
     /// Reads a value that may or may not be a time.
     pub fn parse(&mut self, value: &Value) -> Option<Time> {
         let text = word_of(value);
-        self.number(&text, None).or_else(|| Some(date(&text)?.0)).or_else(|| of_parts(value))
+        self.number(&text, None)
+            .or_else(|| Some(date(&text)?.0))
+            .or_else(|| of_parts(value))
     }
 
     fn date(&mut self, text: &str, is_in_table: bool) -> Option<(Time, Kind)> {

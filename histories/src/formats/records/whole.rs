@@ -6,7 +6,7 @@ use std::ptr;
 use basics::{Error, Result};
 
 use super::mapping::Mapping;
-use super::names::Role;
+use super::names::{self, Role};
 use super::outcomes::{self, Meaning, Said};
 use super::roles::Record;
 use crate::value::Value;
@@ -61,6 +61,14 @@ pub(super) fn read<'a>(
         _ => &[],
     };
     let rest = members.iter().filter(|(_, value)| !is_frame(value));
-    let rest = Value::Map(rest.cloned().collect());
-    Ok(([key, Cow::Owned(rest.clone()), Cow::Owned(rest)], said))
+    // A table has the input's `Key` in the column `Input.Key`.
+    let [input, output] = [Role::Input, Role::Output].map(|role| {
+        let own = names::members(fields).filter_map(|(name, value)| {
+            let (outer, inner) = name.split_once('.')?;
+            let is_own = names::at_top(outer).role == Some(role) && fields.get(inner).is_none();
+            is_own.then(|| (inner.into(), value.clone()))
+        });
+        Cow::Owned(Value::Map(rest.clone().cloned().chain(own).collect()))
+    });
+    Ok(([key, input, output], said))
 }

@@ -93,7 +93,9 @@ impl Table<'_> {
             return Ok(());
         }
         let order = pairs::stamp(&mut halves, self.lists == 1)?;
-        let indexes = halves.iter().filter_map(|half| Some((half.client, half.index?)));
+        let indexes = halves
+            .iter()
+            .filter_map(|half| Some((half.client, half.index?)));
         let is_untold = self.mapping.path(Role::Time).is_none();
         if order == Order::File && is_untold && joined::restarts_indexes(indexes) {
             return Err((None, joined::UNTIMED.to_owned()));

@@ -104,7 +104,7 @@ impl Table<'_> {
         origin.initial = self
             .metadata
             .initial
-            .map(|value| metadata::with_keys_of(&history.events, value));
+            .map(|value| metadata::with_keys_of(&history.events, value, self.metadata.is_by_key));
         origin.is_reordered = self.is_reordered;
         origin.has_versions = self.calls.signs.contains(&Sign::Versions);
         Ok((history, origin))
