@@ -14,9 +14,11 @@ use crate::judge::checks::{digests, linearizability, positions};
 use crate::judge::failed_writes;
 use crate::judge::values::{is_refused, seen, written};
 use crate::symptom::{Symptom, SymptomKind};
+use crate::terminal::shortened;
 
 /// The most operations in a story. The proof lists all.
 const TOLD_MAX: usize = 4;
+const ELEMENT_COLUMNS_MAX: usize = 40;
 
 /// Returns the finding of the counterexample, or one for each kind of anomaly.
 pub(super) fn of_check(scene: &Scene<'_>, check: &Check) -> Vec<Finding> {
@@ -89,6 +91,7 @@ fn of_counterexample(scene: &Scene<'_>, found: &Counterexample) -> Option<Findin
     };
     let finding = refused_write(scene, culprit)
         .or_else(|| applied_twice(scene, &operations, culprit))
+        .or_else(|| met_itself(scene, &operations, culprit))
         .or_else(by_pattern)
         .or_else(by_fate)
         .or_else(|| {
@@ -199,7 +202,27 @@ fn refused_write(scene: &Scene<'_>, reader: &Operation) -> Option<Finding> {
     // A counter's sum may equal an increment by chance.
     (&*write.f != "add" || reader.output.as_list().is_some()).then(|| {
         let remark = "Either the system applied what it refused, or the client takes an unknown outcome for a failure.";
-        Finding { remarks: vec![remark.to_owned()], ..shown_by(scene, SymptomKind::RefusedWrite, &[write, reader.clone()]) }
+        let remark = repetition(&write).unwrap_or_else(|| remark.to_owned());
+        Finding { remarks: vec![remark], ..shown_by(scene, SymptomKind::RefusedWrite, &[write, reader.clone()]) }
+    })
+}
+
+/// A retried `delete` or `cas` that answers no may have found its own effect, and missed nothing.
+fn met_itself(scene: &Scene<'_>, operations: &[Operation], culprit: &Operation) -> Option<Finding> {
+    let is_denied = matches!(&*culprit.f, "delete" | "cas") && culprit.output == false.into();
+    Some(Finding {
+        remarks: vec![repetition(culprit).filter(|_| is_denied)?],
+        ..shown_by(scene, SymptomKind::Inconsistent, operations)
+    })
+}
+
+fn repetition(update: &Operation) -> Option<String> {
+    was_retried(update).then(|| {
+        format!(
+            "The {} went to {}. An early attempt may have taken effect, and a retry have given the answer.",
+            update.f,
+            update.path.join(", ")
+        )
     })
 }
 
@@ -224,6 +247,7 @@ fn applied_twice(
             SymptomKind::AppliedTwice,
             &[source.clone(), culprit.clone()],
         );
+        let twice = shortened(&twice.to_string(), ELEMENT_COLUMNS_MAX).into_owned();
         finding
             .remarks
             .push(format!("The answer has {twice} twice."));

@@ -550,3 +550,29 @@ fn a_cluster_without_progress_is_quoted() {
         "2 of 3 updates in that time got the error: busy"
     );
 }
+
+#[test]
+fn a_retry_that_may_have_met_its_own_effect_proves_no_loss() {
+    for (ending, symptom) in [
+        ("n1 delete nil -> false", "inconsistent answers"),
+        ("n1 cas [1 2] -> false", "inconsistent answers"),
+        (
+            "n1 cas [7 2] -> false; n1 get 2",
+            "refused write took effect",
+        ),
+    ] {
+        let mut history = history(
+            "kv",
+            &format!("n1 leads 2; n1 put 1; n1 kill; n1 leads 3; {ending}"),
+        );
+        for mut event in std::mem::take(&mut history.events).iter() {
+            if event.value == false.into() {
+                event.path = ["n1", "n2", "n1"].map(Into::into).into();
+            }
+            history.events.push(event);
+        }
+        let found = Diagnosis::of(&history, &report(&history)).expect(ending);
+        assert_eq!(found.fingerprint().to_string(), symptom, "{ending}");
+        assert!(found.remarks[0].contains("went to n1, n2, n1"), "{found:?}");
+    }
+}
