@@ -65,7 +65,8 @@ impl Retest {
         loop {
             let Rate { failed, runs } = tally.conclusive();
             let passed = runs - failed;
-            let changed = !is_confirmed && failed >= UNFAMILIAR_MAX;
+            let changed =
+                !is_confirmed && (failed >= UNFAMILIAR_MAX || failed > 0 && passed >= needed);
             let is_over = is_confirmed || changed || tally.inconclusive >= INCONCLUSIVE_MAX + runs;
             // If the failure is still there, the first runs usually show it.
             let wanted = if is_over {
@@ -162,6 +163,9 @@ impl fmt::Display for Retest {
         if self.changed && self.failed == 0 {
             return f.write_str("its plan still fails, but not as it did");
         }
+        if self.failed == 0 && self.passed == 0 {
+            return f.write_str("each run of its plan failed in another way or was undecided");
+        }
         write!(
             f,
             "its plan failed {} of {} runs",
@@ -231,6 +235,28 @@ mod tests {
             assert_eq!((now.failed, now.is_likely_gone()), expected);
             assert!(!now.is_fixed());
         }
+    }
+
+    #[test]
+    fn one_failure_of_a_new_kind_among_many_passes_confirms_nothing() {
+        let before = Retest {
+            measured: Rate {
+                failed: 10,
+                runs: 10,
+            },
+            ..Retest::default()
+        };
+        let (familiar, mut is_first) = (
+            [crate::symptom::tests::fingerprint("replicas-differ")].into(),
+            true,
+        );
+        let now = before.run(&Plan::default(), &familiar, &mut |_: &Plan| {
+            Some(std::mem::take(&mut is_first))
+        });
+        assert_eq!(
+            (now.failed, now.is_likely_gone(), now.is_fixed()),
+            (0, true, false)
+        );
     }
 
     #[test]

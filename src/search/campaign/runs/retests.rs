@@ -110,7 +110,7 @@ fn retest(
 /// control, in which the known one was gone.
 fn refutation(explanation: &Explanation, cell: &Cell, bench: &mut Bench) -> Option<String> {
     explanation.experiments.iter().find_map(|control| {
-        let plan = for_cell(Plan::parse(control.plan.as_ref()?).ok()?, cell).ok()?;
+        let plan = control_for_cell(Plan::parse(control.plan.as_ref()?).ok()?, cell)?;
         let rate = control.refutation(&plan, bench)?;
         Some(format!(
             "another problem may hide it: its symptom now shows {} too ({rate} runs, and {} before)",
@@ -118,6 +118,17 @@ fn refutation(explanation: &Explanation, cell: &Cell, bench: &mut Bench) -> Opti
             control.rate
         ))
     })
+}
+
+/// Returns `None` if today's options override one of the control's varied settings. It might then
+/// be the failing plan again.
+fn control_for_cell(old: Plan, cell: &Cell) -> Option<Plan> {
+    let settings = old.system.options.clone();
+    let plan = for_cell(old, cell).ok()?;
+    let definition = plan.system.definition().ok()?;
+    let mut varied = definition.vary.options.keys();
+    let is_unchanged = varied.all(|name| plan.system.options.get(name) == settings.get(name));
+    is_unchanged.then_some(plan)
 }
 
 /// Returns the place of a problem's cell, and its plan for that cell.
@@ -201,4 +212,35 @@ fn for_cell(old: Plan, cell: &Cell) -> Result<Plan> {
     }
     plan.validate().map_err(Error::usage)?;
     Ok(plan)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::plan::parse_options;
+
+    fn plan(options: &str) -> Plan {
+        let words = format!("--faults kill {options}");
+        let args = parse_options(&Vec::from_iter(words.split_whitespace())).unwrap();
+        Plan::make(&args.plan, Some(6_000), 1).unwrap()
+    }
+
+    #[test]
+    fn a_control_is_not_run_with_the_setting_that_it_lacks() {
+        let lease = "--system-option reads=lease";
+        for (control, today, is_run) in [("", lease, false), (lease, lease, true), ("", "", true)] {
+            let found = control_for_cell(plan(control), &Cell::new(plan(today), None));
+            assert_eq!(found.is_some(), is_run, "{control:?} under {today:?}");
+        }
+    }
+
+    #[test]
+    fn an_old_plan_keeps_its_workload_and_model() {
+        let old = plan("--workload kv");
+        let today = for_cell(old.clone(), &Cell::new(plan(""), None)).unwrap();
+        assert_eq!(
+            (today.workload, today.check.model),
+            (old.workload, old.check.model)
+        );
+    }
 }
