@@ -30,6 +30,7 @@ use seeds::{Purpose, Stream};
 use crate::record::Stopped;
 use crate::{Settings, Switch};
 use calls::files::Inodes;
+use calls::time::Timeout;
 use calls::timers::Timers;
 use clocks::Clocks;
 use image::Images;
@@ -81,6 +82,9 @@ struct World {
     /// The index of each host, by the name of its namespace.
     namespaces: BTreeMap<String, usize>,
     net: Net,
+    /// `SO_RCVTIMEO` and `SO_SNDTIMEO`, which the kernel would count in real time, by what `/proc`
+    /// calls the socket. All its descriptors share them.
+    socket_timeouts: BTreeMap<String, [Timeout; 2]>,
     timers: Timers,
     inodes: Inodes,
     images: Images,
@@ -126,6 +130,7 @@ pub fn supervise(settings: &Settings, program: Command, switch: Box<dyn Switch>)
         hosts: Vec::new(),
         namespaces: BTreeMap::new(),
         net,
+        socket_timeouts: BTreeMap::new(),
         timers: Timers::default(),
         inodes: Inodes::new(),
         images,

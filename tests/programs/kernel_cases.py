@@ -161,6 +161,55 @@ def datagrams():
 
 
 @case
+def timeouts_belong_to_the_socket():
+    with listener() as server:
+        server.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, struct.pack("ll", 0, 20_000))
+        client = socket.create_connection(server.getsockname())
+        select.select([server], [], [])
+        accepted = server.accept()[0]
+    yield outcome(accepted.dup().recv, 1), accepted.getsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, 16)
+    client.send(b"half")
+    select.select([accepted], [], [])
+    yield accepted.recv(8, socket.MSG_WAITALL)
+
+
+@case
+def a_read_waits_for_more_than_the_buffers_hold():
+    text, (one, two) = bytes(range(256)) * 9_000, pair()
+    writer = in_thread(lambda: one.sendall(text))
+    yield two.recv(len(text), socket.MSG_WAITALL) == text
+    writer.join()
+
+
+@case
+def connecting_until_the_server_listens():
+    client, server = socket.socket(), socket.socket()
+    server.bind(("127.0.0.1", 0))
+    yield [outcome(client.connect, server.getsockname()) for _ in range(2)]
+    server.listen()
+    yield outcome(client.connect, server.getsockname()), client.send(b"x"), server.accept()[0].recv(1)
+
+
+@case
+def interfaces():
+    address, mask = 0x8915, 0x891B
+    for request, name in (address, b"lo"), (mask, b"lo"), (address, b"none"):
+        yield outcome(fcntl.ioctl, socket.socket(), request, name.ljust(40, b"\0"))
+
+
+@case
+def large_folders():
+    with tempfile.TemporaryDirectory() as folder:
+        names = [f"{number:0200}" for number in range(400)]
+        for name in names[::2] + names[1::2]:
+            os.mknod(f"{folder}/{name}")
+        descriptor = os.open(folder, os.O_RDONLY)
+        order = list if "WHITEWATER_DETERMINISTIC" in os.environ else sorted
+        yield [order(os.listdir(descriptor)) == names for _ in range(2)]
+        yield outcome(os.fsync, descriptor), outcome(os.fsync, 999), outcome(os.fsync, os.pipe()[0])
+
+
+@case
 def futexes():
     futex, wait, wake = 202, 0, 1
     shared = mmap.mmap(-1, 4096)

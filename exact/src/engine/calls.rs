@@ -1,16 +1,18 @@
 //! What becomes of each system call. One that is not listed here is a gap.
 
 pub(super) mod aio;
+mod datagrams;
 pub(super) mod descriptors;
 mod disks;
 pub(super) mod files;
 pub(super) mod futexes;
 mod machine;
+mod options;
 mod polls;
 mod processes;
 pub(super) mod signals;
 mod sockets;
-mod time;
+pub(super) mod time;
 pub(super) mod timers;
 mod transfers;
 
@@ -150,7 +152,7 @@ fn handling(name: Sysno) -> Handling {
         rt_sigaction | rt_sigprocmask | rt_sigreturn | rt_sigpending | sigaltstack | clock_getres
         | restart_syscall => Free,
         // Files and descriptors.
-        lseek | pread64 | pwrite64 | preadv | pwritev | preadv2 | pwritev2 | copy_file_range | creat
+        lseek | pread64 | preadv | preadv2 | copy_file_range | creat
         | truncate | ftruncate | fallocate | fadvise64 | readahead | sync_file_range | access
         | faccessat | faccessat2 | getcwd | chdir | fchdir | mkdir | mkdirat
         | rmdir | rename | renameat | renameat2 | link | linkat | unlink | unlinkat | symlink
@@ -158,11 +160,12 @@ fn handling(name: Sysno) -> Handling {
         | fchownat | utime | utimes | futimesat | utimensat | getxattr | lgetxattr | fgetxattr
         | setxattr | lsetxattr | fsetxattr | listxattr | llistxattr | flistxattr | removexattr
         | lremovexattr | fremovexattr | mount | umount2 | fsopen | fsconfig | fsmount | move_mount
-        | chroot | dup | pipe | pipe2 | socketpair | ioctl | eventfd | eventfd2 | epoll_create
+        | chroot | dup | pipe | pipe2 | socketpair | eventfd | eventfd2 | epoll_create
         | epoll_create1 | epoll_ctl | timerfd_create | inotify_init | inotify_init1
         | inotify_add_watch | inotify_rm_watch => Free,
 
         open | openat => Quiet(World::open),
+        pwrite64 | pwritev | pwritev2 => Quiet(World::write_at),
         stat | lstat | fstat | newfstatat => Quiet(files::stat),
         statfs | fstatfs => Quiet(files::statfs),
         getdents64 => Quiet(files::list),
@@ -182,6 +185,7 @@ fn handling(name: Sysno) -> Handling {
         getsockname | getpeername => Quiet(World::socket_address),
         setsockopt => Quiet(World::set_option),
         getsockopt => Quiet(World::get_option),
+        ioctl => Quiet(World::ioctl),
         bind => Step(World::bind),
         listen => Step(World::listen),
         accept | accept4 => Step(World::accept),
@@ -224,6 +228,12 @@ pub(super) fn filter() -> Result<BpfProgram> {
         let has = |index, comparison, value: i32| {
             SeccompCondition::new(index, SeccompCmpArgLen::Dword, comparison, value as u64)
         };
+        let requests = options::FREE_REQUESTS
+            .map(|request| SeccompRule::new(vec![has(1, SeccompCmpOp::Eq, request)?]));
+        passed.insert(
+            libc::SYS_ioctl,
+            requests.into_iter().collect::<Result<_, _>>()?,
+        );
         // These pass unless they would wait.
         let commands = [libc::F_SETLKW, libc::F_OFD_SETLKW].map(|it| has(1, SeccompCmpOp::Ne, it));
         let commands = commands.into_iter().collect::<Result<_, _>>()?;

@@ -5,9 +5,11 @@
 
 mod messages;
 mod operations;
+pub(super) mod options;
 mod socket;
 mod tables;
 mod tcp;
+mod udp;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -24,7 +26,7 @@ use messages::Messages;
 use socket::{Role, Socket};
 use tcp::Tcp;
 
-pub(super) use socket::SocketId;
+pub(super) use socket::{Datagram, SocketId};
 
 /// The range of the time that a packet takes between hosts, if no fault delays it.
 const LATENCY_NS: std::ops::Range<u64> = 50_000..250_000;
@@ -250,7 +252,10 @@ impl Net {
         let segment = match body {
             Body::Udp(datagram) => {
                 self.messages.arrived_whole(from, to, &datagram, now_ns);
-                return self.queue_datagram(ends, datagram);
+                return self.queue_datagram(ends, datagram, now_ns);
+            }
+            Body::Tcp(segment) if segment.flags == udp::UNREACHABLE => {
+                return self.take_refusal(ends);
             }
             Body::Tcp(segment) => segment,
         };
@@ -328,7 +333,7 @@ impl Net {
                 .into_iter()
                 .for_each(|it| self.disown(it, true, now_ns));
         } else if let Some(ends) = ends {
-            self.disown(ends, has_unread || socket.options.resets_on_close, now_ns);
+            self.disown(ends, has_unread || socket.options.resets_on_close(), now_ns);
         }
     }
 

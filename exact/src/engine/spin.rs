@@ -78,7 +78,9 @@ impl World {
                 return Ok(Some(arrival));
             }
             let registers = id.registers();
-            states.push(state(&registers));
+            // Only the upper half decides which is least, since the other has leftovers that differ
+            // between processors.
+            states.push(state(&registers) << 32 | variables(id, &registers) >> 32);
             course.push(registers.rip);
             goal = goal.or_else(|| least_of_cycle(&states).map(|it| (it, 2 * states.len())));
             match goal {
@@ -164,6 +166,15 @@ fn state(it: &Registers) -> u64 {
     .hash(&mut hasher);
     [it.r8, it.r9, it.r10, it.r12, it.r13, it.r14, it.r15].hash(&mut hasher);
     (it.rip, it.eflags & ARITHMETIC_FLAGS).hash(&mut hasher);
+    hasher.finish()
+}
+
+/// Hashes the other places in which a computation may count: more registers, and the top of the stack.
+fn variables(id: Tracee, registers: &Registers) -> u64 {
+    const RED_ZONE_BYTES: u64 = 128;
+    let mut hasher = DefaultHasher::new();
+    let stack = id.read_words::<48>(registers.rsp.wrapping_sub(RED_ZONE_BYTES));
+    (registers.r11, id.float_registers(), stack.ok()).hash(&mut hasher);
     hasher.finish()
 }
 

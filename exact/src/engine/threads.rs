@@ -79,7 +79,7 @@ pub(super) struct Progress {
     pub stage: Stage,
     /// What its host's monotonic clock showed at its first attempt.
     pub began_ns: Option<u64>,
-    /// The bytes that it has written.
+    /// The bytes that it has written or read.
     pub written: usize,
     /// Whether what it waited for has happened.
     pub is_woken: bool,

@@ -1,5 +1,6 @@
 //! What a program's descriptors are, and whether a call on one would block.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::os::fd::{AsFd, OwnedFd};
 use std::rc::Rc;
@@ -40,8 +41,10 @@ pub struct Descriptor {
     kind: Kind,
     /// The supervisor's copy, once it has needed one.
     copy: Option<Rc<OwnedFd>>,
-    /// `SO_RCVTIMEO` and `SO_SNDTIMEO`, which the kernel would count in real time.
-    pub timeouts: [Timeout; 2],
+    /// What `/proc` called it at first.
+    link: String,
+    /// The entries of a folder that the kernel has listed and the program has not got, by name.
+    pub entries: BTreeMap<Vec<u8>, Vec<u8>>,
 }
 
 impl World {
@@ -56,10 +59,12 @@ impl World {
 
     pub(super) fn look_up(&mut self, call: &Call, fd: i32) -> nix::Result<&mut Descriptor> {
         if !self.process(call.process).descriptors.contains_key(&fd) {
+            let link = call.thread.link(&format!("fd/{fd}"));
             let descriptor = Descriptor {
-                kind: self.classify(&call.thread.link(&format!("fd/{fd}")))?,
+                kind: self.classify(&link)?,
                 copy: None,
-                timeouts: [Timeout::Never; 2],
+                link,
+                entries: BTreeMap::new(),
             };
             self.process(call.process)
                 .descriptors
@@ -120,6 +125,29 @@ impl World {
         Ok(Outcome::Run)
     }
 
+    /// Returns the timeouts of a call's first argument.
+    pub(super) fn timeouts(&mut self, call: &Call) -> nix::Result<[Timeout; 2]> {
+        let link = self.look_up(call, call.int(0))?.link.clone();
+        Ok(*self
+            .socket_timeouts
+            .get(&link)
+            .unwrap_or(&[Timeout::Never; 2]))
+    }
+
+    pub(super) fn set_timeouts(
+        &mut self,
+        call: &Call,
+        fd: i32,
+        timeouts: [Timeout; 2],
+    ) -> nix::Result<()> {
+        let link = self.look_up(call, fd)?.link.clone();
+        match timeouts {
+            [Timeout::Never, Timeout::Never] => self.socket_timeouts.remove(&link),
+            _ => self.socket_timeouts.insert(link, timeouts),
+        };
+        Ok(())
+    }
+
     /// Returns whether a call on its first argument may block.
     pub(super) fn may_block(&mut self, call: &Call, flags: i32) -> nix::Result<bool> {
         let status = fcntl(&*self.copy(call, call.int(0))?, FcntlArg::F_GETFL)?;
@@ -136,8 +164,7 @@ impl World {
 
     /// Ends a call that cannot go on now, or makes it wait for its first argument.
     pub(super) fn block(&mut self, call: &Call, events: PollFlags, flags: i32) -> Handled {
-        let timeouts = self.look_up(call, call.int(0))?.timeouts;
-        let timeout = timeouts[usize::from(events == PollFlags::POLLOUT)];
+        let timeout = self.timeouts(call)?[usize::from(events == PollFlags::POLLOUT)];
         if !self.may_block(call, flags)? || self.has_expired(call, timeout) {
             return Err(Errno::EAGAIN);
         }

@@ -5,6 +5,7 @@ use std::ffi::CStr;
 use nix::errno::Errno;
 use syscalls::Sysno;
 
+use super::descriptors::Kind;
 use super::{Call, DONE, Handled, Outcome, Then};
 use crate::engine::World;
 use crate::engine::kernel::page::SCRATCH;
@@ -13,6 +14,12 @@ use crate::relayed;
 impl World {
     /// Only a FUSE disk can lose what was not synced. Without one, the real sync is left out.
     pub(super) fn sync(&mut self, call: &Call) -> Handled {
+        if !call.is(Sysno::sync) {
+            let is_file = self.descriptor(call, 0)? == Kind::File;
+            (is_file || call.is(Sysno::syncfs))
+                .then_some(())
+                .ok_or(Errno::EINVAL)?;
+        }
         let end = if !self.has_disks || call.process == self.first {
             DONE
         } else if call.is(Sysno::sync) || call.is(Sysno::syncfs) {
@@ -36,7 +43,6 @@ impl World {
         if call.is(Sysno::sync) {
             return relay(call, &folder, relayed::SYNC, |_, _, _| DONE);
         }
-        self.descriptor(call, 0)?;
         let file = format!("/proc/self/fd/{}", call.int(0));
         relay(call, &file, relayed::SYNC, |_, _, result| {
             // Any other error is that of another file system, which does not know the attribute.

@@ -116,35 +116,41 @@ pub(super) fn statfs(_: &mut World, call: &Call) -> Handled {
     })
 }
 
+/// Lets the kernel list the whole folder, and then hands out its entries in order of name. After a
+/// rewind, the kernel lists them all again.
 pub(super) fn list(_: &mut World, call: &Call) -> Handled {
-    call.then(|_, call, result| {
-        if let Ok(length @ 1..) = usize::try_from(result) {
-            let entries = call.thread.read(call.args[1], length)?;
-            call.thread
-                .write(call.args[1], &sorted(&entries).ok_or(Errno::EIO)?)?;
+    call.then(|world, call, result| {
+        let Ok(length) = usize::try_from(result) else {
+            return Ok(Outcome::Return(result));
+        };
+        let entries = &mut world.look_up(call, call.int(0))?.entries;
+        if length > 0 {
+            let mut rest = &*call.thread.read(call.args[1], length)?;
+            entries.extend(std::iter::from_fn(|| next_entry(&mut rest)));
+            return Ok(Outcome::Again);
         }
-        Ok(Outcome::Return(result))
+        let (mut listed, room) = (Vec::new(), call.args[2] as u32 as usize);
+        while let Some(first) = entries
+            .first_entry()
+            .filter(|first| listed.len() + first.get().len() <= room)
+        {
+            listed.extend(first.remove());
+        }
+        if listed.is_empty() && !entries.is_empty() {
+            return Err(Errno::EINVAL);
+        }
+        call.thread.write(call.args[1], &listed)?;
+        Ok(Outcome::Return(listed.len() as i64))
     })
 }
 
-/// Sorts the entries of a folder by name. The last still tells where the next call goes on.
-fn sorted(mut rest: &[u8]) -> Option<Vec<u8>> {
-    let mut entries = Vec::new();
-    while !rest.is_empty() {
-        let length = u16::from_ne_bytes(*rest.get(ENTRY_LENGTH..)?.first_chunk()?);
-        let entry = rest.split_off(..usize::from(length))?;
-        entries.push((entry.get(ENTRY_NAME..)?.split(|it| *it == 0).next()?, entry));
-    }
-    let offsets = Vec::from_iter(entries.iter().map(|(_, entry)| &entry[8..ENTRY_LENGTH]));
-    entries.sort();
-    let entries = entries
-        .iter()
-        .zip(offsets)
-        .flat_map(|((name, entry), offset)| {
-            let inode = (u64::from(crc32fast::hash(name)) + 1).to_ne_bytes();
-            [&inode, offset, &entry[ENTRY_LENGTH..]].concat()
-        });
-    Some(entries.collect())
+/// Splits off an entry. Returns its name, and the entry with an inode number that only the name decides.
+fn next_entry(rest: &mut &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
+    let length = u16::from_ne_bytes(*rest.get(ENTRY_LENGTH..)?.first_chunk()?);
+    let entry = rest.split_off(..usize::from(length))?;
+    let name = entry.get(ENTRY_NAME..)?.split(|byte| *byte == 0).next()?;
+    let inode = (u64::from(crc32fast::hash(name)) + 1).to_ne_bytes();
+    Some((name.to_vec(), [&inode, &entry[inode.len()..]].concat()))
 }
 
 impl World {

@@ -7,16 +7,12 @@ use nix::poll::PollFlags;
 use syscalls::Sysno;
 
 use super::descriptors::Kind;
-use super::time::{Timeout, Unit};
 use super::{Call, DONE, Handled, Outcome};
+use crate::engine::World;
 use crate::engine::kernel::Tracee;
 use crate::engine::net::SocketId;
-use crate::engine::{NS_PER_MS, World};
 
 const TYPE_FLAGS: i32 = libc::SOCK_NONBLOCK | libc::SOCK_CLOEXEC;
-
-/// The size of both buffers, as programs see it.
-const BUFFER_BYTES: i32 = 212_992;
 
 pub(super) fn read_address(thread: Tracee, at: u64) -> nix::Result<SocketAddrV4> {
     let [a, b, high, low, ip @ ..] = thread.read_words::<1>(at)?[0].to_ne_bytes();
@@ -44,7 +40,7 @@ pub(super) fn write_address(
 }
 
 /// Writes as much as the length behind a pointer allows, and then `length` there.
-fn write_sized(
+pub(super) fn write_sized(
     thread: Tracee,
     at: u64,
     length_at: u64,
@@ -68,7 +64,7 @@ fn make_socket(flags: i32, then: super::Then) -> Handled {
 
 impl World {
     /// Returns the TCP or UDP socket in a call's first argument, or `None` for any other.
-    fn socket_of(&mut self, call: &Call) -> nix::Result<Option<SocketId>> {
+    pub(super) fn socket_of(&mut self, call: &Call) -> nix::Result<Option<SocketId>> {
         Ok(match self.descriptor(call, 0)? {
             Kind::Socket(socket) => Some(socket),
             _ => None,
@@ -151,6 +147,8 @@ impl World {
                 world.copy(call, call.int(0))?,
             );
             let peer = world.net.accept(listener, &copy, socket, world.now_ns)?;
+            let inherited = world.timeouts(call)?;
+            world.set_timeouts(call, fd as i32, inherited)?;
             write_address(call.thread, call.args[1], call.args[2], peer)?;
             Ok(Outcome::Return(fd))
         })
@@ -169,9 +167,16 @@ impl World {
             return self.net.set_peer(socket, to.ok()).and(DONE);
         }
         let has_waited = std::mem::replace(&mut self.thread(call.thread).progress.is_woken, true);
-        match self.net.connect(socket, &copy, to?, self.now_ns) {
-            Errno::EISCONN if has_waited => DONE,
-            state @ (Errno::EINPROGRESS | Errno::EALREADY) => {
+        let is_awaited = self.may_block(call, 0)?;
+        match self
+            .net
+            .connect(socket, &copy, to?, is_awaited, self.now_ns)
+        {
+            Ok(()) => DONE,
+            Err(Errno::ENOSYS) => {
+                self.gap(call, "connecting a socket again that has ended".to_owned())
+            }
+            Err(state @ (Errno::EINPROGRESS | Errno::EALREADY)) => {
                 let blocked = self.block(call, PollFlags::POLLOUT, 0);
                 blocked.map_err(|it| match it {
                     Errno::EAGAIN if has_waited => Errno::EINPROGRESS,
@@ -179,7 +184,7 @@ impl World {
                     other => other,
                 })
             }
-            error => Err(error),
+            Err(error) => Err(error),
         }
     }
 
@@ -204,76 +209,5 @@ impl World {
             peer.ok_or(Errno::ENOTCONN)?
         };
         write_address(call.thread, call.args[1], call.args[2], address).and(DONE)
-    }
-
-    pub(super) fn set_option(&mut self, call: &Call) -> Handled {
-        let (option, value_at) = ((call.int(1), call.int(2)), call.args[3]);
-        if let (libc::SOL_SOCKET, name @ (libc::SO_RCVTIMEO | libc::SO_SNDTIMEO)) = option {
-            let timeout = match Unit::Us.timeout(call, 3, None)? {
-                Timeout::After(0) => Timeout::Never,
-                other => other,
-            };
-            self.look_up(call, call.int(0))?.timeouts[usize::from(name == libc::SO_SNDTIMEO)] =
-                timeout;
-            return Ok(Outcome::Run);
-        }
-        let Some(socket) = self.socket_of(call)? else {
-            return Ok(Outcome::Run);
-        };
-        let value = call.thread.read_int(value_at).unwrap_or_default();
-        let options = self.net.options(socket)?;
-        match option {
-            (libc::SOL_SOCKET, libc::SO_LINGER) => {
-                options.resets_on_close = value != 0 && call.thread.read_int(value_at + 4)? == 0;
-            }
-            (libc::SOL_SOCKET, libc::SO_REUSEPORT) => options.shares_port = value != 0,
-            (libc::IPPROTO_TCP, libc::TCP_USER_TIMEOUT) => {
-                options.patience_ns = (value > 0).then(|| value as u64 * NS_PER_MS);
-            }
-            (libc::IPPROTO_IP, libc::IP_ADD_MEMBERSHIP) => {
-                return self.gap(call, "multicast".into());
-            }
-            _ => {}
-        }
-        options.values.insert(option, value);
-        DONE
-    }
-
-    pub(super) fn get_option(&mut self, call: &Call) -> Handled {
-        let Some(socket) = self.socket_of(call)? else {
-            return Ok(Outcome::Run);
-        };
-        let is_udp = self.net.is_udp(socket);
-        let value = match (call.int(1), call.int(2)) {
-            (libc::SOL_SOCKET, libc::SO_RCVTIMEO | libc::SO_SNDTIMEO) => return Ok(Outcome::Run),
-            (libc::SOL_SOCKET, libc::SO_ERROR) => {
-                self.net.take_error(socket).map_or(0, |it| it as i32)
-            }
-            (libc::SOL_SOCKET, libc::SO_DOMAIN) => libc::AF_INET,
-            (libc::SOL_SOCKET, libc::SO_TYPE) if is_udp => libc::SOCK_DGRAM,
-            (libc::SOL_SOCKET, libc::SO_TYPE) => libc::SOCK_STREAM,
-            (libc::SOL_SOCKET, libc::SO_PROTOCOL) if is_udp => libc::IPPROTO_UDP,
-            (libc::SOL_SOCKET, libc::SO_PROTOCOL) => libc::IPPROTO_TCP,
-            (libc::SOL_SOCKET, libc::SO_ACCEPTCONN) => self.net.has_caller(socket).is_ok().into(),
-            (libc::SOL_SOCKET, libc::SO_RCVBUF | libc::SO_SNDBUF) => BUFFER_BYTES,
-            (libc::IPPROTO_TCP, libc::TCP_INFO) => {
-                return self.refuse("TCP_INFO".into(), Errno::ENOPROTOOPT);
-            }
-            option => self
-                .net
-                .options(socket)?
-                .values
-                .get(&option)
-                .copied()
-                .unwrap_or_default(),
-        };
-        write_sized(
-            call.thread,
-            call.args[3],
-            call.args[4],
-            &value.to_ne_bytes(),
-            4,
-        )
-        .and(DONE)
     }
 }

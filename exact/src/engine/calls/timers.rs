@@ -236,10 +236,11 @@ impl World {
             let action = Action::Expire(self.copy(call, fd)?);
             self.timers.make(call, name, clock, action);
         }
+        let outcome = self.get_or_set(call, name, sets)?;
         if sets {
             Tracee::set_timer(&*self.copy(call, fd)?, false)?;
         }
-        self.get_or_set(call, name, sets)
+        Ok(outcome)
     }
 
     fn get_or_set(&mut self, call: &Call, name: Name, sets: bool) -> Handled {

@@ -1,18 +1,19 @@
 //! Reads and writes, in all their forms.
 
-use std::net::SocketAddrV4;
+use std::os::fd::AsRawFd;
 
 use nix::errno::Errno;
 use nix::fcntl::{FcntlArg, OFlag, fcntl};
 use nix::poll::PollFlags;
+use nix::sys::socket::{MsgFlags, recv};
 use syscalls::Sysno;
 
 use super::descriptors::Kind;
-use super::sockets::{read_address, write_address};
-use super::{Call, DONE, Handled, Outcome};
+use super::sockets::write_address;
+use super::{Call, Handled, Outcome};
 use crate::engine::World;
 use crate::engine::kernel::Tracee;
-use crate::engine::net::SocketId;
+use crate::engine::net::{Datagram, SocketId};
 use crate::engine::threads::State;
 
 /// The supervisor takes at most so much of a write at once.
@@ -21,22 +22,33 @@ const PART_BYTES_MAX: usize = 1 << 20;
 /// A pipe that is writable takes this much without blocking.
 const PIPE_ROOM_BYTES: usize = libc::PIPE_BUF;
 
-/// The interval at which `MSG_WAITALL` looks for more.
+const EMULATED_FLAGS: i32 = libc::MSG_DONTWAIT
+    | libc::MSG_NOSIGNAL
+    | libc::MSG_PEEK
+    | libc::MSG_WAITALL
+    | libc::MSG_WAITFORONE;
+const HARMLESS_FLAGS: i32 = libc::MSG_CMSG_CLOEXEC
+    | libc::MSG_CONFIRM
+    | libc::MSG_DONTROUTE
+    | libc::MSG_EOR
+    | libc::MSG_ZEROCOPY;
+
+/// The interval at which `MSG_WAITALL` with `MSG_PEEK` looks for more.
 const WAIT_ALL_NS: u64 = 200_000;
 
 /// The offsets of fields in a `mmsghdr`.
 const NAME_LENGTH: u64 = 8;
-const CONTROL_LENGTH: u64 = 40;
+const CONTROL: u64 = 32;
 const FLAGS: u64 = 48;
 const MESSAGE_LENGTH: u64 = 56;
 
 /// The arguments of a read or a write. Of several messages, it has the first.
-struct Transfer {
+pub(super) struct Transfer {
     thread: Tracee,
     buffers: Vec<(u64, usize)>,
-    flags: i32,
+    pub flags: i32,
     /// Points to the peer's address, or is 0.
-    address: u64,
+    pub address: u64,
     /// For a read, this points to the address's length.
     address_length: u64,
     /// Points to the `msghdr`, or is 0.
@@ -69,8 +81,10 @@ impl Transfer {
             is_batch: call.is(Sysno::recvmmsg) || call.is(Sysno::sendmmsg),
         };
         match Sysno::new(call.number as usize) {
-            Some(Sysno::read | Sysno::write) => {}
-            Some(Sysno::readv | Sysno::writev) => it.buffers = list(pointer, length)?,
+            Some(Sysno::read | Sysno::write | Sysno::pwrite64) => {}
+            Some(Sysno::readv | Sysno::writev | Sysno::pwritev | Sysno::pwritev2) => {
+                it.buffers = list(pointer, length)?
+            }
             Some(Sysno::recvfrom | Sysno::sendto) => {
                 (it.flags, it.address, it.address_length) = (call.int(3), address, address_length);
             }
@@ -92,7 +106,7 @@ impl Transfer {
     }
 
     /// Reads at most `limit` bytes, after the first `skip`.
-    fn gather(&self, mut skip: usize, limit: usize) -> nix::Result<Vec<u8>> {
+    pub fn gather(&self, mut skip: usize, limit: usize) -> nix::Result<Vec<u8>> {
         let mut bytes = Vec::new();
         for (address, length) in &self.buffers {
             let (begin, had) = (skip.min(*length), bytes.len());
@@ -109,27 +123,73 @@ impl Transfer {
         Ok(bytes)
     }
 
-    /// Hands a datagram over, as much of it as fits.
-    fn deliver(&self, from: SocketAddrV4, datagram: &[u8]) -> Handled {
-        let mut rest = datagram;
+    /// Writes bytes after the first `skip`. Returns how many found room.
+    fn scatter(&self, mut skip: usize, bytes: &[u8]) -> nix::Result<usize> {
+        let mut rest = bytes;
         for (address, length) in &self.buffers {
-            let part = rest
-                .split_off(..rest.len().min(*length))
-                .unwrap_or_default();
-            self.thread.write(*address, part)?;
-        }
-        write_address(self.thread, self.address, self.address_length, from)?;
-        if self.header != 0 {
-            let flags = if rest.is_empty() { 0 } else { libc::MSG_TRUNC };
-            self.thread.write_words(self.header + CONTROL_LENGTH, [0])?;
+            let begin = skip.min(*length);
+            skip -= begin;
+            let part = rest.split_off(..rest.len().min(length - begin));
             self.thread
-                .write(self.header + FLAGS, &flags.to_ne_bytes())?;
+                .write(address + begin as u64, part.unwrap_or_default())?;
         }
-        let tells_all = self.flags & libc::MSG_TRUNC != 0;
-        self.end(datagram.len() - if tells_all { 0 } else { rest.len() })
+        Ok(bytes.len() - rest.len())
     }
 
-    fn end(&self, bytes: usize) -> Handled {
+    /// Returns the control messages of a write.
+    pub fn controls(&self) -> nix::Result<Vec<u8>> {
+        if self.header == 0 {
+            return Ok(Vec::new());
+        }
+        let [at, length] = self.thread.read_words(self.header + CONTROL)?;
+        self.thread.read(at, (length as usize).min(PART_BYTES_MAX))
+    }
+
+    /// Hands a datagram and its control messages over, as much of them as fits.
+    pub fn deliver(&self, datagram: &Datagram, controls: &[Vec<u8>]) -> Handled {
+        let (taken, length) = (self.scatter(0, &datagram.bytes)?, datagram.bytes.len());
+        write_address(
+            self.thread,
+            self.address,
+            self.address_length,
+            datagram.from,
+        )?;
+        self.tell(if taken < length { libc::MSG_TRUNC } else { 0 }, controls)?;
+        self.end(if self.flags & libc::MSG_TRUNC != 0 {
+            length
+        } else {
+            taken
+        })
+    }
+
+    /// Writes the flags and control messages of a read, if it has a header.
+    fn tell(&self, mut flags: i32, controls: &[Vec<u8>]) -> nix::Result<()> {
+        if self.header == 0 {
+            return Ok(());
+        }
+        let ([at, room], mut told) = (self.thread.read_words(self.header + CONTROL)?, Vec::new());
+        for control in controls {
+            match told.len() + control.len() <= room as usize {
+                true => told.extend(control),
+                false => flags |= libc::MSG_CTRUNC,
+            }
+        }
+        self.thread.write(at, &told)?;
+        self.thread
+            .write_words(self.header + CONTROL, [at, told.len() as u64])?;
+        self.thread.write(self.header + FLAGS, &flags.to_ne_bytes())
+    }
+
+    /// Ends a read from TCP, which tells no sender.
+    pub fn end_without_sender(&self, bytes: usize) -> Handled {
+        if self.address != 0 {
+            self.thread.write(self.address_length, &[0; 4])?;
+        }
+        self.tell(0, &[])?;
+        self.end(bytes)
+    }
+
+    pub fn end(&self, bytes: usize) -> Handled {
         if self.is_batch {
             self.thread
                 .write(self.header + MESSAGE_LENGTH, &(bytes as u32).to_ne_bytes())?;
@@ -157,15 +217,11 @@ impl World {
                 transfer.end(transfer.length())
             }
             Kind::Signals => self.read_signals(call),
+            Kind::Socket(socket) if self.has_odd_flags(socket, &transfer) => {
+                self.refuse_flags(call, &transfer)
+            }
             Kind::Socket(socket) if self.net.is_udp(socket) => {
-                let (copy, peeks) = (
-                    self.copy(call, call.int(0))?,
-                    transfer.flags & libc::MSG_PEEK,
-                );
-                match self.net.take_datagram(socket, &copy, peeks != 0) {
-                    Some((from, datagram)) => transfer.deliver(from, &datagram),
-                    None => self.block(call, PollFlags::POLLIN, transfer.flags),
-                }
+                self.receive_datagram(call, socket, &transfer)
             }
             Kind::Socket(socket) => self.receive_stream(call, socket, &transfer),
             _ => {
@@ -180,26 +236,72 @@ impl World {
         }
     }
 
-    /// What has arrived waits in the kernel, in the Unix socket that stands for the connection.
-    fn receive_stream(&mut self, call: &Call, socket: SocketId, transfer: &Transfer) -> Handled {
-        let unread = Tracee::unread(&*self.copy(call, call.int(0))?);
-        let wants_more = transfer.flags & libc::MSG_WAITALL != 0 && unread < transfer.length();
-        if unread == 0 || wants_more && self.may_block(call, transfer.flags)? {
-            match (self.net.may_receive(socket, unread == 0)?, unread) {
-                (false, 0) => return DONE,
-                (false, _) => {}
-                (true, 0) if transfer.length() == 0 => return DONE,
-                (true, 0) => return self.block(call, PollFlags::POLLIN, transfer.flags),
-                (true, _) => return self.retry_after(WAIT_ALL_NS),
-            }
+    fn has_odd_flags(&self, socket: SocketId, transfer: &Transfer) -> bool {
+        let own = if self.net.is_udp(socket) {
+            libc::MSG_TRUNC
+        } else {
+            libc::MSG_MORE
+        };
+        transfer.flags & !(EMULATED_FLAGS | HARMLESS_FLAGS | own) != 0
+    }
+
+    fn refuse_flags(&mut self, call: &Call, transfer: &Transfer) -> Handled {
+        match transfer.flags & !(EMULATED_FLAGS | HARMLESS_FLAGS) {
+            // That queue is always empty.
+            libc::MSG_ERRQUEUE => Err(Errno::EAGAIN),
+            libc::MSG_FASTOPEN => self.refuse("MSG_FASTOPEN".to_owned(), Errno::EOPNOTSUPP),
+            flags => self.gap(call, format!("{} with the flags {flags:#x}", call.name())),
         }
-        if transfer.address == 0 || !call.is(Sysno::recvfrom) {
+    }
+
+    /// What has arrived waits in the kernel, in the Unix socket that stands for the connection. That
+    /// holds less than a read may wait for, so the supervisor then moves it in parts.
+    fn receive_stream(&mut self, call: &Call, socket: SocketId, transfer: &Transfer) -> Handled {
+        let (copy, peeks) = (
+            self.copy(call, call.int(0))?,
+            transfer.flags & libc::MSG_PEEK != 0,
+        );
+        let mut taken = self.thread(call.thread).progress.written;
+        let length = Tracee::unread(&copy).min(transfer.length() - taken);
+        let is_plain =
+            transfer.flags & libc::MSG_WAITALL == 0 && transfer.address == 0 && !transfer.is_batch;
+        if length > 0 && is_plain {
             return Ok(Outcome::Run);
         }
-        // TCP tells no sender.
-        call.thread.write(transfer.address_length, &[0; 4])?;
-        call.with(4, 0)
-            .then(|_, _, result| Ok(Outcome::Return(result)))
+        if length > 0 {
+            let mut bytes = vec![0; length];
+            let flags =
+                MsgFlags::from_bits_retain(transfer.flags & libc::MSG_PEEK | libc::MSG_DONTWAIT);
+            let length = recv(copy.as_raw_fd(), &mut bytes, flags)?;
+            taken += transfer.scatter(taken, &bytes[..length])?;
+        }
+        let is_content = taken > 0
+            && (transfer.flags & libc::MSG_WAITALL == 0
+                || !self.may_block(call, transfer.flags)?);
+        if is_content
+            || taken == transfer.length()
+            || !self.net.may_receive(socket, &copy, taken == 0)?
+        {
+            return transfer.end_without_sender(taken);
+        }
+        if peeks && taken > 0 {
+            return self.retry_after(WAIT_ALL_NS);
+        }
+        self.thread(call.thread).progress.written = taken;
+        match self.block(call, PollFlags::POLLIN, transfer.flags) {
+            Err(_) | Ok(Outcome::Instead(..)) if taken > 0 => transfer.end_without_sender(taken),
+            outcome => outcome,
+        }
+    }
+
+    /// The first program only stores what its disks are given, at real times.
+    pub(super) fn write_at(&mut self, call: &Call) -> Handled {
+        if call.process != self.first {
+            self.journal.add_bytes(&call.args[3].to_ne_bytes());
+            self.journal
+                .add_bytes(&Transfer::of(call)?.gather(0, usize::MAX)?);
+        }
+        Ok(Outcome::Run)
     }
 
     pub(super) fn send(&mut self, call: &Call) -> Handled {
@@ -212,19 +314,16 @@ impl World {
         }
         let transfer = Transfer::of(call)?;
         let outcome = match kind {
+            Kind::Socket(socket) if self.has_odd_flags(socket, &transfer) => {
+                return self.refuse_flags(call, &transfer);
+            }
             Kind::Socket(socket) if self.net.is_udp(socket) => {
-                let to =
-                    (transfer.address != 0).then(|| read_address(call.thread, transfer.address));
-                let datagram = transfer.gather(0, usize::MAX)?;
-                self.journal.add_bytes(&datagram);
-                self.net
-                    .send_datagram(socket, to.transpose()?, datagram, self.now_ns)?;
-                return transfer.end(transfer.length());
+                return self.send_datagram(call, socket, &transfer);
             }
             Kind::Socket(socket) => {
                 let copy = self.copy(call, call.int(0))?;
                 return self.send_in_parts(call, &transfer, |world, written| {
-                    let bytes = transfer.gather(written, world.net.room(socket)?)?;
+                    let bytes = transfer.gather(written, world.net.room(socket, &copy)?)?;
                     world.net.write(socket, &copy, &bytes, world.now_ns);
                     Ok(bytes)
                 });

@@ -60,7 +60,13 @@ pub fn prepare(settings: &Settings) -> io::Result<()> {
         .try_for_each(fs::create_dir_all)?;
     umask(Mode::S_IWGRP | Mode::S_IWOTH);
     let source = format!("/proc/self/fd/{}", folder.as_raw_fd());
-    Ok(mount(Some(&*source), FOLDER, none, MsFlags::MS_BIND, none)?)
+    Ok(mount(
+        Some(&*source),
+        FOLDER,
+        none,
+        MsFlags::MS_BIND | MsFlags::MS_REC,
+        none,
+    )?)
 }
 
 /// Starts the first program, which runs up to its first stop. This process must have one thread.

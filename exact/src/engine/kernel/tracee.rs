@@ -137,6 +137,16 @@ impl Tracee {
         }
     }
 
+    /// Returns the registers of the x87 and of SSE.
+    pub fn float_registers(self) -> ([u32; 32], [u32; 64]) {
+        // SAFETY: as for `registers`.
+        unsafe {
+            let mut registers: libc::user_fpregs_struct = std::mem::zeroed();
+            let _ = self.request(libc::PTRACE_GETFPREGS as _, 0, (&raw mut registers).cast());
+            (registers.st_space, registers.xmm_space)
+        }
+    }
+
     pub fn set_registers(self, registers: &Registers) {
         let from = std::ptr::from_ref(registers).cast_mut().cast();
         // SAFETY: the kernel only reads the struct.

@@ -6,12 +6,12 @@ use std::os::fd::{AsRawFd, OwnedFd};
 
 use nix::errno::Errno;
 use nix::sys::epoll::{EpollEvent, EpollFlags};
-use nix::sys::socket::{UnixAddr, connect, recv, setsockopt, sockopt};
+use nix::sys::socket::{UnixAddr, connect, getsockopt, recv, setsockopt, sockopt};
 
-use super::socket::{NO_ADDRESS, Options, QUIETLY, Role, Socket, SocketId};
+use super::options::Options;
+use super::socket::{Attempt, NO_ADDRESS, QUIETLY, Role, Socket, SocketId};
 use super::tcp::Tcp;
 use super::{Connection, Ends, Net, Owner};
-use crate::Body;
 use crate::engine::HOME;
 
 /// The ports that a host chooses from, as in Linux.
@@ -19,8 +19,6 @@ const FREE_PORTS: Range<u16> = 32_768..61_000;
 
 /// What the kernel holds for a program to read. It doubles this, and every machine allows the result.
 const KERNEL_BUFFER_BYTES: usize = 106_496;
-
-const DATAGRAM_BYTES_MAX: usize = 65_507;
 
 pub(super) fn hub_path() -> String {
     format!("{HOME}/hub")
@@ -32,7 +30,7 @@ impl Net {
     }
 
     /// Returns a socket, unless a program has closed one of its copies after it had ended.
-    fn socket(&mut self, id: SocketId) -> nix::Result<&mut Socket> {
+    pub(super) fn socket(&mut self, id: SocketId) -> nix::Result<&mut Socket> {
         self.sockets.get_mut(&id).ok_or(Errno::ENOTCONN)
     }
 
@@ -88,8 +86,32 @@ impl Net {
         Ok(&mut self.socket(id)?.options)
     }
 
-    pub fn take_error(&mut self, id: SocketId) -> Option<Errno> {
-        self.socket(id).ok()?.error.take()
+    /// Lets a connection follow options that have changed.
+    pub fn apply_options(&mut self, id: SocketId, now_ns: u64) {
+        if let Some(ends) = self.ends_of(id) {
+            self.pump(ends, now_ns);
+        }
+    }
+
+    /// Returns a socket's error, after which `poll` must no longer show it.
+    pub fn take_error(&mut self, id: SocketId, copy: &OwnedFd) -> Option<Errno> {
+        let error = self.socket(id).ok()?.error.take()?;
+        let _ = match self.is_udp(id) {
+            true => recv(copy.as_raw_fd(), &mut [0], QUIETLY).map(drop),
+            false => getsockopt(copy, sockopt::SocketError).map(drop),
+        };
+        Some(error)
+    }
+
+    pub fn is_read_shut(&self, id: SocketId) -> bool {
+        self.sockets
+            .get(&id)
+            .is_some_and(|socket| socket.is_read_shut)
+    }
+
+    pub fn unacknowledged_bytes(&mut self, id: SocketId) -> usize {
+        self.tcp(id)
+            .map_or(0, |(_, tcp)| tcp.unacknowledged_bytes())
     }
 
     /// Returns a socket's own address, and its peer's once it is connected.
@@ -101,7 +123,7 @@ impl Net {
     }
 
     /// Returns the sockets of a host that are bound to this address, and not to a TCP peer.
-    fn bound(
+    pub(super) fn bound(
         &self,
         host: usize,
         address: SocketAddrV4,
@@ -124,24 +146,31 @@ impl Net {
 
     pub fn bind(&mut self, id: SocketId, mut address: SocketAddrV4) -> nix::Result<()> {
         let it = self.socket(id)?;
-        let (host, is_udp, shares_port) = (it.host, it.is_udp(), it.options.shares_port);
+        let (host, binds_anywhere) = (it.host, it.options.binds_anywhere());
         if it.local.port() != 0 {
             return Err(Errno::EINVAL);
         }
-        if !address.ip().is_unspecified() && !self.is_own(host, *address.ip()) {
+        if !address.ip().is_unspecified() && !binds_anywhere && !self.is_own(host, *address.ip()) {
             return Err(Errno::EADDRNOTAVAIL);
         }
         if address.port() == 0 {
             address.set_port(self.free_port(host)?);
         }
-        if self
-            .bound(host, address, is_udp)
-            .any(|(_, it)| !(shares_port && it.options.shares_port))
-        {
-            return Err(Errno::EADDRINUSE);
-        }
+        self.require_port(id, address)?;
         self.socket(id)?.local = address;
         Ok(())
+    }
+
+    /// Fails if another socket keeps this one from an address.
+    fn require_port(&self, id: SocketId, address: SocketAddrV4) -> nix::Result<()> {
+        let socket = self.sockets.get(&id).ok_or(Errno::EINVAL)?;
+        let is_free = self
+            .bound(socket.host, address, socket.is_udp())
+            .all(|(other_id, other)| {
+                let is_listening = matches!(other.role, Role::Listening(_));
+                *other_id == id || socket.options.shares_port(&other.options, is_listening)
+            });
+        is_free.then_some(()).ok_or(Errno::EADDRINUSE)
     }
 
     fn free_port(&mut self, host: usize) -> nix::Result<u16> {
@@ -167,7 +196,7 @@ impl Net {
     }
 
     /// Gives a socket a port if it has none. Returns the ends of its way to `to`.
-    fn route(&mut self, id: SocketId, mut to: SocketAddrV4) -> nix::Result<Ends> {
+    pub(super) fn route(&mut self, id: SocketId, mut to: SocketAddrV4) -> nix::Result<Ends> {
         if to.ip().is_unspecified() {
             to.set_ip(Ipv4Addr::LOCALHOST);
         }
@@ -189,7 +218,12 @@ impl Net {
         }
         let socket = self.socket(id)?;
         match socket.role {
-            Role::Unconnected => socket.role = Role::Listening(Default::default()),
+            Role::Unconnected => {
+                let address = socket.local;
+                self.require_port(id, address)?;
+                self.socket(id)?.role = Role::Listening(Default::default());
+            }
+            Role::Datagrams(_) => return Err(Errno::EOPNOTSUPP),
             Role::Listening(_) => {}
             _ => return Err(Errno::EINVAL),
         }
@@ -199,6 +233,7 @@ impl Net {
     pub fn has_caller(&mut self, id: SocketId) -> nix::Result<bool> {
         match &self.socket(id)?.role {
             Role::Listening(queue) => Ok(!queue.is_empty()),
+            Role::Datagrams(_) => Err(Errno::EOPNOTSUPP),
             _ => Err(Errno::EINVAL),
         }
     }
@@ -216,7 +251,8 @@ impl Net {
         };
         let ends = queue.pop_front().ok_or(Errno::EAGAIN)?;
         recv(copy.as_raw_fd(), &mut [0], QUIETLY)?;
-        self.socket(id)?.options.patience_ns = self.socket(listener)?.options.patience_ns;
+        self.socket(id)?.options = self.socket(listener)?.options.clone();
+        self.socket(id)?.attempt = Attempt::Succeeded;
         self.attach(id, ends, now_ns)?;
         Ok(ends.2)
     }
@@ -231,41 +267,48 @@ impl Net {
         Ok(())
     }
 
-    /// Begins a connection, or tells how far it has come. Returns what a call would without blocking.
+    /// Begins a connection, or tells how far it has come. Returns what a call would without blocking,
+    /// or `ENOSYS` if the socket cannot begin another.
     pub fn connect(
         &mut self,
         id: SocketId,
         copy: &OwnedFd,
         to: SocketAddrV4,
+        is_awaited: bool,
         now_ns: u64,
-    ) -> Errno {
-        if let Some((_, tcp)) = self.tcp(id) {
-            return if tcp.is_open() {
-                Errno::EISCONN
-            } else {
-                Errno::EALREADY
-            };
+    ) -> nix::Result<()> {
+        if self.tcp(id).is_some_and(|(_, tcp)| !tcp.is_open()) {
+            return Err(Errno::EALREADY);
         }
-        let mut begin = || {
-            let socket = self.socket(id)?;
-            if !matches!(socket.role, Role::Unconnected) {
-                return Err(socket.error.take().unwrap_or(Errno::ECONNABORTED));
+        let socket = self.socket(id)?;
+        match (socket.attempt, &socket.role) {
+            (Attempt::Succeeded, _) | (_, Role::Listening(_)) => return Err(Errno::EISCONN),
+            (Attempt::None, Role::Unconnected) => {}
+            (Attempt::None, _) => return Err(Errno::ENOSYS),
+            (_, Role::Connected) => {
+                socket.attempt = Attempt::Succeeded;
+                return Ok(());
             }
-            let (ends, owner) = (self.route(id, to)?, Owner::Socket(id));
-            if self.connections.contains_key(&ends) {
-                return Err(Errno::EADDRNOTAVAIL);
+            _ => {
+                socket.attempt = Attempt::None;
+                return Err(self.take_error(id, copy).unwrap_or(Errno::ECONNABORTED));
             }
-            self.socket(id)?.clog(copy);
-            self.connections.insert(
-                ends,
-                Connection {
-                    tcp: Tcp::calling(),
-                    owner,
-                },
-            );
-            self.attach(id, ends, now_ns)
+        }
+        let (ends, owner) = (self.route(id, to)?, Owner::Socket(id));
+        if self.connections.contains_key(&ends) {
+            return Err(Errno::EADDRNOTAVAIL);
+        }
+        let socket = self.socket(id)?;
+        socket.attempt = if is_awaited {
+            Attempt::Awaited
+        } else {
+            Attempt::Pending
         };
-        begin().err().unwrap_or(Errno::EINPROGRESS)
+        socket.clog(copy);
+        let tcp = Tcp::calling();
+        self.connections.insert(ends, Connection { tcp, owner });
+        self.attach(id, ends, now_ns)?;
+        Err(Errno::EINPROGRESS)
     }
 
     pub fn shutdown(
@@ -276,7 +319,17 @@ impl Net {
         now_ns: u64,
     ) -> nix::Result<()> {
         let socket = self.socket(id)?;
+        if socket.is_udp() {
+            // This wakes a reader, even where it fails.
+            if reads {
+                socket.shut_reading();
+            }
+            return socket.peer.map(drop).ok_or(Errno::ENOTCONN);
+        }
         if let Role::Listening(queue) = &mut socket.role {
+            if !reads {
+                return Ok(());
+            }
             // This is how a thread ends the `accept` of another.
             let queue = std::mem::take(queue);
             socket.end(None);
@@ -297,22 +350,30 @@ impl Net {
     }
 
     /// Returns whether more can arrive. If the program has read all, it gets any error now.
-    pub fn may_receive(&mut self, id: SocketId, has_read_all: bool) -> nix::Result<bool> {
+    pub fn may_receive(
+        &mut self,
+        id: SocketId,
+        copy: &OwnedFd,
+        has_read_all: bool,
+    ) -> nix::Result<bool> {
         let socket = self.socket(id)?;
         match socket.role {
             Role::Connected => Ok(!socket.is_read_shut),
-            Role::Ended => socket
-                .error
-                .take_if(|_| has_read_all)
-                .map_or(Ok(false), Err),
+            // Whoever has seen the end of the stream learns of a reset only by writing.
+            Role::Ended
+                if !has_read_all || socket.is_read_shut || socket.error == Some(Errno::EPIPE) =>
+            {
+                Ok(false)
+            }
+            Role::Ended => self.take_error(id, copy).map_or(Ok(false), Err),
             _ => Err(Errno::ENOTCONN),
         }
     }
 
     /// Returns how many bytes a connection takes now.
-    pub fn room(&mut self, id: SocketId) -> nix::Result<usize> {
+    pub fn room(&mut self, id: SocketId, copy: &OwnedFd) -> nix::Result<usize> {
         let room = self.tcp(id).and_then(|(_, tcp)| tcp.room());
-        room.ok_or_else(|| self.take_error(id).unwrap_or(Errno::EPIPE))
+        room.ok_or_else(|| self.take_error(id, copy).unwrap_or(Errno::EPIPE))
     }
 
     /// Sends bytes for which there is room.
@@ -328,58 +389,5 @@ impl Net {
             self.sockets.entry(id).and_modify(|it| it.clog(copy));
         }
         self.pump(ends, now_ns);
-    }
-
-    pub fn set_peer(&mut self, id: SocketId, peer: Option<SocketAddrV4>) -> nix::Result<()> {
-        let ends = peer.map(|to| self.route(id, to)).transpose()?;
-        let socket = self.socket(id)?;
-        (socket.local, socket.peer) = (ends.map_or(socket.local, |it| it.1), ends.map(|it| it.2));
-        Ok(())
-    }
-
-    pub fn send_datagram(
-        &mut self,
-        id: SocketId,
-        to: Option<SocketAddrV4>,
-        datagram: Vec<u8>,
-        now_ns: u64,
-    ) -> nix::Result<()> {
-        if datagram.len() > DATAGRAM_BYTES_MAX {
-            return Err(Errno::EMSGSIZE);
-        }
-        let to = to.or(self.socket(id)?.peer).ok_or(Errno::EDESTADDRREQ)?;
-        let ends = self.route(id, to)?;
-        let (from, to) = (self.locate(ends.0, ends.1), self.locate(ends.0, ends.2));
-        self.messages.sent_whole(from, to, &datagram, now_ns);
-        self.transmit(ends, Body::Udp(datagram), now_ns);
-        Ok(())
-    }
-
-    pub(super) fn queue_datagram(&mut self, (host, to, from): Ends, datagram: Vec<u8>) {
-        let takes_it = |(_, it): &(_, &Socket)| it.peer.is_none_or(|it| it == from);
-        let id = self.bound(host, to, true).find(takes_it).map(|(id, _)| *id);
-        if let Some(socket) = id.and_then(|id| self.sockets.get_mut(&id))
-            && socket.ring()
-            && let Role::Datagrams(queue) = &mut socket.role
-        {
-            queue.push_back((from, datagram));
-            self.has_news = true;
-        }
-    }
-
-    pub fn take_datagram(
-        &mut self,
-        id: SocketId,
-        copy: &OwnedFd,
-        peeks: bool,
-    ) -> Option<(SocketAddrV4, Vec<u8>)> {
-        let Role::Datagrams(queue) = &mut self.socket(id).ok()?.role else {
-            return None;
-        };
-        if peeks {
-            return queue.front().cloned();
-        }
-        let _ = recv(copy.as_raw_fd(), &mut [0], QUIETLY);
-        queue.pop_front()
     }
 }

@@ -3,7 +3,7 @@
 //! A listener or a UDP socket is readable because it holds a byte for each thing in its queue. A
 //! socket that must not be writable has its tiny buffer filled with junk.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::net::{Ipv4Addr, Shutdown, SocketAddrV4};
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::os::unix::net::UnixStream;
@@ -12,6 +12,7 @@ use nix::errno::Errno;
 use nix::sys::epoll::{Epoll, EpollEvent, EpollFlags};
 use nix::sys::socket::{MsgFlags, recv, send};
 
+use super::options::Options;
 use super::tcp::Tcp;
 use super::{Ends, QUEUE_MAX};
 
@@ -35,6 +36,7 @@ pub(super) struct Socket {
     pub local: SocketAddrV4,
     pub peer: Option<SocketAddrV4>,
     pub error: Option<Errno>,
+    pub attempt: Attempt,
     is_clogged: bool,
     /// Whether the supervisor waits for room in its end.
     is_backlogged: bool,
@@ -47,17 +49,28 @@ pub(super) enum Role {
     Listening(VecDeque<Ends>),
     Connected,
     Ended,
-    Datagrams(VecDeque<(SocketAddrV4, Vec<u8>)>),
+    Datagrams(VecDeque<Datagram>),
 }
 
-#[derive(Default)]
-pub struct Options {
-    pub resets_on_close: bool,
-    pub shares_port: bool,
-    /// `TCP_USER_TIMEOUT`.
-    pub patience_ns: Option<u64>,
-    /// All that were set, by level and name, to be told again.
-    pub values: BTreeMap<(i32, i32), i32>,
+#[derive(Clone)]
+pub struct Datagram {
+    pub from: SocketAddrV4,
+    pub to: Ipv4Addr,
+    /// Whether `IP_PKTINFO` was on when it arrived.
+    pub has_route: bool,
+    pub bytes: Vec<u8>,
+}
+
+/// What `connect` has told the program.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Attempt {
+    /// There was none, or it has told of its failure.
+    None,
+    /// A call waits for the outcome.
+    Awaited,
+    /// The next call tells the outcome.
+    Pending,
+    Succeeded,
 }
 
 impl Socket {
@@ -75,6 +88,7 @@ impl Socket {
             local: NO_ADDRESS,
             peer: None,
             error: None,
+            attempt: Attempt::None,
             is_clogged: false,
             is_backlogged: false,
             is_read_shut: false,
@@ -93,6 +107,13 @@ impl Socket {
     pub fn clog(&mut self, copy: &OwnedFd) {
         if !std::mem::replace(&mut self.is_clogged, true) {
             let _ = send(copy.as_raw_fd(), &JUNK, QUIETLY);
+        }
+    }
+
+    fn unclog(&mut self) {
+        self.is_clogged = false;
+        if let Some(end) = &self.end {
+            let _ = recv(end.as_raw_fd(), &mut [0; JUNK.len()], QUIETLY);
         }
     }
 
@@ -116,7 +137,8 @@ impl Socket {
         let Some(end) = &self.end else {
             return false;
         };
-        tcp.patience_ns = self.options.patience_ns;
+        (tcp.patience_ns, tcp.keep_alive) = (self.options.patience_ns(), self.options.keep_alive());
+        tcp.syn_retries = self.options.of_tcp(libc::TCP_SYNCNT);
         let mut has_news = false;
         tcp.read(|bytes| match self.is_read_shut {
             true => bytes.len(),
@@ -135,8 +157,8 @@ impl Socket {
             let _ = ends.modify(end, &mut EpollEvent::new(events, id.0));
         }
         if self.is_clogged && tcp.is_writable() {
-            (self.is_clogged, has_news) = (false, true);
-            let _ = recv(end.as_raw_fd(), &mut [0; JUNK.len()], QUIETLY);
+            has_news = true;
+            self.unclog();
         }
         if !self.is_read_shut && tcp.is_at_end() {
             has_news = true;
@@ -147,8 +169,12 @@ impl Socket {
 
     /// Takes in that its connection is over. The program sees a hang-up.
     pub fn end(&mut self, error: Option<Errno>) {
-        // Whoever has seen the end of the stream learns of a reset only by writing.
-        self.error = error.filter(|_| !self.is_read_shut);
+        self.error = error;
+        // A hang-up cannot be undone, and a call that waits needs none. So the program can try again.
+        if self.attempt == Attempt::Awaited && self.is_clogged {
+            (self.role, self.peer) = (Role::Unconnected, None);
+            return self.unclog();
+        }
         (self.role, self.end, self.peer) = (Role::Ended, None, None);
     }
 }

@@ -1,7 +1,7 @@
 //! One end of a TCP connection, as a function of segments and time.
 //!
 //! It has what decides how a connection behaves under faults: the handshake, windows, slow start,
-//! and the timeouts and backoff of Linux. It has no keep-alive and no `TIME_WAIT`. Position 0 of a
+//! and the timeouts, backoff and keep-alive of Linux. It has no `TIME_WAIT`. Position 0 of a
 //! stream is its SYN, and the FIN follows its last byte.
 
 use std::collections::{BTreeMap, VecDeque};
@@ -11,7 +11,7 @@ use nix::errno::Errno;
 use crate::Segment;
 use crate::engine::{NS_PER_MS, NS_PER_S};
 
-const SEGMENT_BYTES: u64 = 1_460;
+pub(super) const SEGMENT_BYTES: u64 = 1_460;
 const SEND_BYTES: usize = 1 << 20;
 const RECEIVE_BYTES: u64 = 256 << 10;
 /// The unit of a segment's window.
@@ -36,11 +36,25 @@ enum Phase {
     Failed(Errno),
 }
 
+/// When an idle connection is probed, and after how many probes without an answer it fails.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct KeepAlive {
+    pub idle_ns: u64,
+    pub interval_ns: u64,
+    pub probes: u32,
+}
+
 #[derive(Debug)]
 pub(super) struct Tcp {
     phase: Phase,
     /// For how long data may go unacknowledged, if the program has said so.
     pub patience_ns: Option<u64>,
+    pub syn_retries: u32,
+    pub keep_alive: Option<KeepAlive>,
+    /// When the last segment arrived, how many probes were sent since, and when the last one was.
+    heard_ns: u64,
+    probes: u32,
+    probed_ns: u64,
 
     /// The bytes that are not acknowledged.
     outgoing: VecDeque<u8>,
@@ -95,6 +109,11 @@ impl Tcp {
         Tcp {
             phase: Phase::Calling,
             patience_ns: None,
+            syn_retries: SYN_RETRIES,
+            keep_alive: None,
+            heard_ns: 0,
+            probes: 0,
+            probed_ns: 0,
             outgoing: VecDeque::new(),
             written: 0,
             is_finished: false,
@@ -166,7 +185,40 @@ impl Tcp {
     }
 
     pub fn retry_ns(&self) -> Option<u64> {
-        self.retry_ns
+        self.retry_ns.or(self.probe_ns())
+    }
+
+    /// Returns when keep-alive is due. While something is unacknowledged, the retries take its place.
+    fn probe_ns(&self) -> Option<u64> {
+        let is_idle = self.is_open() && self.outcome().is_none() && self.retry_ns.is_none();
+        let rule = self.keep_alive.filter(|_| is_idle)?;
+        Some(match self.probes {
+            0 => self.heard_ns + rule.idle_ns,
+            _ => self.probed_ns + rule.interval_ns,
+        })
+    }
+
+    /// Returns a probe if one is due, or the reset after too many.
+    fn probe(&mut self, now_ns: u64) -> Option<Segment> {
+        self.probe_ns().filter(|due_ns| *due_ns <= now_ns)?;
+        let is_over = match self.patience_ns {
+            Some(patience_ns) => self.probes > 0 && now_ns - self.heard_ns >= patience_ns,
+            None => self.probes >= self.keep_alive?.probes,
+        };
+        if is_over {
+            self.phase = Phase::Failed(Errno::ETIMEDOUT);
+            return Some(self.segment(Segment::RST, Vec::new()));
+        }
+        (self.probes, self.probed_ns) = (self.probes + 1, now_ns);
+        // The peer has acknowledged this position, so it only does so again.
+        Some(Segment {
+            sequence: (self.next - 1) as u32,
+            ..self.segment(0, vec![0])
+        })
+    }
+
+    pub fn unacknowledged_bytes(&self) -> usize {
+        self.outgoing.len()
     }
 
     /// Returns how many bytes the program may write, or `None` if it never may again.
@@ -220,10 +272,13 @@ impl Tcp {
         if self.outcome().is_some() {
             return;
         }
+        (self.heard_ns, self.probes) = (now_ns, 0);
         if segment.has(Segment::RST) {
             let is_calling = self.phase == Phase::Calling;
             self.phase = Phase::Failed(if is_calling {
                 Errno::ECONNREFUSED
+            } else if self.has_peer_finished() {
+                Errno::EPIPE
             } else {
                 Errno::ECONNRESET
             });
@@ -321,7 +376,14 @@ impl Tcp {
             self.retries += 1;
             let is_over = match self.patience_ns {
                 Some(patience_ns) => now_ns - self.progress_ns >= patience_ns,
-                None => self.retries > if self.is_open() { RETRIES } else { SYN_RETRIES },
+                None => {
+                    self.retries
+                        > if self.is_open() {
+                            RETRIES
+                        } else {
+                            self.syn_retries
+                        }
+                }
             };
             if is_over {
                 (self.phase, self.owes_answer) = (Phase::Failed(Errno::ETIMEDOUT), false);
@@ -360,6 +422,7 @@ impl Tcp {
             let end_ns = self.patience_ns.map_or(at_ns, |it| self.progress_ns + it);
             self.retry_ns = Some(at_ns.min(end_ns));
         }
+        segments.extend(self.probe(now_ns));
         segments
     }
 

@@ -96,3 +96,39 @@ fn a_cut_is_retried_with_the_backoff_of_linux() {
         (Some(Err(Errno::ETIMEDOUT)), 127)
     );
 }
+
+#[test]
+fn keep_alive_ends_an_idle_connection_only_once_the_link_is_cut() {
+    for (patience_ns, end_s) in [
+        (None, 100 + 10 + 3 * 2),
+        (Some(11 * NS_PER_S), 100 + 10 + 2),
+    ] {
+        let (mut caller, mut answerer, mut now_ns) = (Tcp::calling(), Tcp::answering(), 0);
+        caller.patience_ns = patience_ns;
+        caller.keep_alive = Some(KeepAlive {
+            idle_ns: 10 * NS_PER_S,
+            interval_ns: 2 * NS_PER_S,
+            probes: 3,
+        });
+        while caller.outcome().is_none() {
+            now_ns = caller.retry_ns().unwrap_or(0);
+            for _ in 0..2 {
+                for segment in caller
+                    .emit(now_ns)
+                    .into_iter()
+                    .filter(|_| now_ns <= 100 * NS_PER_S)
+                {
+                    answerer.receive(segment, now_ns);
+                }
+                for segment in answerer.emit(now_ns) {
+                    caller.receive(segment, now_ns);
+                }
+            }
+        }
+        assert_eq!(
+            (caller.outcome(), now_ns / NS_PER_S),
+            (Some(Err(Errno::ETIMEDOUT)), end_s)
+        );
+        assert_eq!(answerer.received_bytes(), 0);
+    }
+}
