@@ -65,9 +65,27 @@ fn explain(original: &Record, replay: &Record) -> (String, &'static str) {
         && replay.asked_to_stop.is_some()
     {
         ("it was asked to stop".to_owned(), "let it run to its end")
+    } else if let Some(own) = changed
+        .iter()
+        .find(|path| **path == Path::new("whitewater"))
+    {
+        let cause = format!(
+            "whitewater changed: the original was made by the build of {}",
+            original.inputs[*own]
+        );
+        (
+            cause,
+            "replay it with that binary of Whitewater, and keep one beside the runs that it made",
+        )
     } else if !named.is_empty() {
         let remedy = "a seed belongs to one build; try another on many seeds, with `run --plan FILE --test-count N`";
         (format!("{} changed", named.join(", ")), remedy)
+    } else if let Some((old, new)) = moved_input(original, replay) {
+        let cause = format!("{} has moved to {}", old.display(), new.display());
+        (
+            cause,
+            "programs see their paths, so put the file where it was",
+        )
     } else if let Some(at) = preempted {
         let cause = format!("a loop had to be preempted by force after {at}");
         (cause, "let it sleep or yield while it waits")
@@ -86,11 +104,47 @@ fn explain(original: &Record, replay: &Record) -> (String, &'static str) {
     }
 }
 
+/// Finds a file that the two runs read under different paths.
+fn moved_input<'a>(original: &'a Record, replay: &'a Record) -> Option<(&'a Path, &'a Path)> {
+    let only_in = |one: &'a Record, other: &'a Record| {
+        one.inputs
+            .iter()
+            .filter(|(path, _)| !other.inputs.contains_key(*path))
+    };
+    only_in(original, replay).find_map(|(old, sum)| {
+        let (new, _) = only_in(replay, original).find(|(_, other)| *other == sum)?;
+        Some((&**old, &**new))
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use exact::record::Place;
 
     use super::*;
+
+    #[test]
+    fn a_moved_program_and_another_build_are_named() {
+        let reading = |(path, sum): (&str, &str)| {
+            let mut record = Record::default();
+            record.inputs.insert(path.into(), sum.to_owned());
+            record
+        };
+        for (old, new, cause) in [
+            (("/a/db", "1"), ("/b/db", "1"), "/a/db has moved to /b/db"),
+            (("/a/db", "1"), ("/b/db", "2"), "something real"),
+            (
+                ("whitewater", "9 bytes"),
+                ("whitewater", "8 bytes"),
+                "the build of 9 bytes",
+            ),
+        ] {
+            assert!(
+                explain(&reading(old), &reading(new)).0.contains(cause),
+                "{cause}"
+            );
+        }
+    }
 
     #[test]
     fn a_preemption_explains_only_a_later_difference() {

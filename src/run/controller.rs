@@ -5,6 +5,7 @@
 //! it takes them in the command's own process.
 
 pub(crate) mod delegate;
+mod old_paths;
 pub(crate) mod sandbox;
 mod steps;
 mod supervisor;

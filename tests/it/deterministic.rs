@@ -96,7 +96,9 @@ fn a_replay_of_etcd_has_the_same_history_and_logs() {
 #[test]
 #[ignore = "slow"]
 fn a_replay_repeats_disk_faults() {
-    if is_possible() && Path::new("/dev/fuse").exists() {
+    if !Path::new("/dev/fuse").exists() {
+        skip("disk faults need /dev/fuse");
+    } else if is_possible() {
         assert_repeats("--seed 2 --time 5s --profile disk");
     }
 }
@@ -125,14 +127,31 @@ fn the_seed_decides_the_history_and_the_user_does_not() {
 
 #[test]
 fn the_emulation_answers_as_the_kernel_does() {
+    assert_answers_agree("kernel_cases.py", "");
+}
+
+/// `SEQUENCES` sets their number.
+#[test]
+fn random_calls_are_answered_as_by_the_kernel() {
+    let count = std::env::var("SEQUENCES").unwrap_or("300".to_owned());
+    assert_answers_agree("random_calls.py", &format!("0 {count}"));
+}
+
+fn assert_answers_agree(script: &str, args: &str) {
     if !is_possible() || !there_is("python3", "--version") {
         return;
     }
     let (_lock, here) = (cluster_lock(), store());
-    let cases = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/programs/kernel_cases.py");
+    let cases = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("tests/programs")
+        .join(script);
     let [real, emulated] = [false, true].map(|is_deterministic| {
         let answers = here.path().join(format!("{is_deterministic}.txt"));
-        let command = format!("python3 '{}' > '{}' 2>&1", text(&cases), text(&answers));
+        let command = format!(
+            "python3 '{}' {args} > '{}' 2>&1",
+            text(&cases),
+            text(&answers)
+        );
         let (output, _) = run_test(&answers.with_extension(""), is_deterministic, &command);
         let answers = fs::read_to_string(answers).unwrap();
         assert!(answers.ends_with("all cases were asked\n"), "{answers}");
@@ -215,6 +234,45 @@ fn a_replay_names_the_first_step_that_differs_and_its_cause() {
     assert!(reason.ends_with("/input changed"), "{reason}");
 }
 
+#[test]
+fn a_replay_is_the_same_after_its_system_has_moved() {
+    if !is_possible() || !there_is("python3", "--version") {
+        return;
+    }
+    let (_lock, here) = (cluster_lock(), store());
+    let [old, new, store] = ["old", "a-new-place", "runs"].map(|name| here.path().join(name));
+    let definition = r#"
+        name = "idle"
+        program = { candidates = ["sh"] }
+        ports = { client = 8000 }
+        node = { args = ["{here}/serve", "{node.ip}"] }
+        ready = { ask = { http = { path = "/" } } }
+    "#;
+    fs::create_dir(&old).unwrap();
+    fs::write(old.join("system.toml"), definition).unwrap();
+    fs::write(
+        old.join("serve"),
+        "echo \"$0\"; exec python3 -m http.server --bind \"$1\"",
+    )
+    .unwrap();
+    let system = old.join("system.toml");
+    let options = "--deterministic --nodes 1 --faults none --time 100ms --tests true --system";
+    run_in(
+        &store,
+        &Vec::from_iter(options.split(' ').chain([text(&system)])),
+    )
+    .expect(0);
+    fs::rename(&old, &new).unwrap();
+    replay(
+        &only_run(&store),
+        &here.path().join("again"),
+        &["--here", text(&new)],
+    )
+    .expect(0)
+    .says(&["steps are the original's"]);
+    assert!(!old.exists());
+}
+
 /// Compiles a program in which the main thread does this until another has slept.
 fn waiting_loop(folder: &Path, body: &str) -> String {
     let source = format!(
@@ -265,6 +323,44 @@ fn a_loop_that_waits_without_a_call_repeats() {
     replay(&run, &here.path().join("b"), &[])
         .expect(0)
         .says(&["steps are the original's"]);
+}
+
+#[test]
+fn a_computation_outside_the_general_registers_is_no_wait() {
+    if !is_possible() {
+        return;
+    }
+    let (_lock, here) = (cluster_lock(), store());
+    // A thread that is taken out of a loop sleeps, which its clock shows.
+    let source = "#include <time.h>\nint main() { struct timespec a, b; volatile double sum = 0;\n\
+                  clock_gettime(CLOCK_MONOTONIC, &a); for (double x = 1; x < 1e8; x++) sum += 1 / x;\n\
+                  clock_gettime(CLOCK_MONOTONIC, &b);\n\
+                  return (b.tv_sec - a.tv_sec) * 1000000000 + b.tv_nsec - a.tv_nsec >= 200000; }";
+    run_test(&here.path().join("a"), true, &compiled(here.path(), source))
+        .0
+        .expect(0);
+}
+
+#[test]
+fn a_write_at_an_offset_is_part_of_the_digest() {
+    if !is_possible() {
+        return;
+    }
+    let (_lock, here) = (cluster_lock(), store());
+    let input = here.path().join("input");
+    let source = format!(
+        "#include <fcntl.h>\n#include <unistd.h>\nint main() {{ char byte; read(open({input:?}, 0), &byte, 1);\n\
+         return pwrite(open(\"/dev/null\", 1), &byte, 1, 0) != 1; }}"
+    );
+    fs::write(&input, "1").unwrap();
+    let (output, run) = run_test(
+        &here.path().join("a"),
+        true,
+        &compiled(here.path(), &source),
+    );
+    output.expect(0);
+    fs::write(&input, "2").unwrap();
+    replay(&run, &here.path().join("b"), &[]).expect(3);
 }
 
 #[test]

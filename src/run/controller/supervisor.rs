@@ -18,8 +18,8 @@ use nix::sched::{CpuSet, sched_getaffinity};
 use nix::unistd::Pid;
 use procfs::process::{Process, all_processes};
 
-use super::sandbox;
 use super::watchdog::Watchdog;
+use super::{old_paths, sandbox};
 use crate::notice::{Failure, Notice};
 use crate::plan::format::Plan;
 use crate::store::RunFolder;
@@ -140,6 +140,15 @@ pub fn serve() -> ExitCode {
 fn try_serve() -> Result<u8> {
     let settings = serde_json::from_str(&std::env::var(SETTINGS).unwrap_or_default());
     let settings: Settings = settings.or_usage(format!("{SUBCOMMAND} is for internal use"))?;
+    if let Some(original) = &settings.replay.original
+        && let Err(why) = old_paths::restore(original, &settings.folder)
+    {
+        // It can still run with the new paths, and its check says if that makes it differ.
+        Notice::Phase {
+            text: why.to_string(),
+        }
+        .print();
+    }
     let mut controller = Command::new("/proc/self/exe");
     controller
         .arg0("whitewater")
