@@ -14,6 +14,9 @@ use crate::model::Model;
 /// hard parts.
 const FIRST_NODES_PER_MOMENT: u64 = 64;
 const FIRST_NODES_MIN: u64 = 100_000;
+/// If all parts are short, a quicker round comes first, since a few hard ones would take most of the time.
+const SHORT_MOMENTS_MAX: usize = 1_000;
+const QUICK_NODES: u64 = 10_000;
 /// Among this many parts, starting the engines takes most of the time.
 pub(super) const MANY_PARTS: usize = 100;
 const TINY_CALLS_MAX: usize = 8;
@@ -41,7 +44,7 @@ enum Preference {
 /// Decides the parts. The violated ones come first, led by the one to report. Unless `limits.all` is
 /// set, parts that could not change that choice are left out.
 ///
-/// Hard parts wait for a second round, so that they cannot hide a plain violation in another.
+/// Hard parts wait for a later round, so that they cannot hide a plain violation in another.
 pub(super) fn decide_all<'p, M: Model>(
     model: &M,
     operations: &Operations<'_>,
@@ -113,15 +116,24 @@ pub(super) fn decide_all<'p, M: Model>(
     } else {
         Preference::Earliest
     };
-    let first = |part| decide(part, first_nodes(part), preference);
-    let mut decided = limits.in_parallel(parts, Subject::operations, first);
-    if parts.len() > 1 && !budget.has_stopped(u64::MAX) {
+    let are_short = parts.len() > 1
+        && parts
+            .iter()
+            .all(|part| part.moments().len() <= SHORT_MOMENTS_MAX);
+    let in_round = |round: u8, part| match round {
+        0 => decide(part, QUICK_NODES, preference),
+        1 => decide(part, first_nodes(part), preference),
+        _ => decide(part, u64::MAX, Preference::Largest),
+    };
+    let start = u8::from(!are_short);
+    let mut decided = limits.in_parallel(parts, Subject::operations, |part| in_round(start, part));
+    for round in (start + 1..=2).take_while(|_| parts.len() > 1 && !budget.has_stopped(u64::MAX)) {
         let hard = Vec::from_iter(decided.iter_mut().filter(|first| first.is_hard()));
         let waiting = Vec::from_iter(hard.iter().map(|first| first.part));
         let again = limits.in_parallel(
             &waiting,
             |part| part.operations(),
-            |part| decide(part, u64::MAX, Preference::Largest),
+            |part| in_round(round, *part),
         );
         for (first, again) in hard.into_iter().zip(again) {
             *first = again;
