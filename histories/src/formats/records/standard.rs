@@ -130,8 +130,8 @@ fn may_lack_fields(history: &History, format: Format) -> bool {
     };
     ignored_roles(history).any(|role| match role {
         None | Some(Role::Ignore) if is_jepsens => false,
-        // Any field may hold the times.
-        None | Some(Role::Ignore) if may_be_joined() => true,
+        // A field such as `elapsed` or `meta` may hold the times.
+        Some(Role::Ignore) if may_be_joined() => true,
         Some(Role::Ignore | Role::Node) => false,
         Some(Role::Id | Role::Index) if events.is_timed() => false,
         _ if is_json && is_paired => true,
