@@ -1,7 +1,7 @@
 //! The question `search`, which lets a program look for linearizations next to its model.
 //!
-//! A search takes millions of steps, most of which depend on the one before. A round trip for each
-//! would cost far more than the step itself. An order that was found is cheap to verify.
+//! A search calls the model's step function millions of times, mostly on the previous call's result.
+//! Sending each call through the pipe costs far more than the call. A linearization is cheap to verify.
 
 use basics::{Error, Result};
 use checkers::{Interval, Limits, Proposal};

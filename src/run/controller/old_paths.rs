@@ -1,7 +1,7 @@
 //! Shows a replay its programs at the paths that the original run had.
 //!
-//! A path reaches a program's memory and logs, so another one makes another run. All of this happens
-//! in the sandbox's mount namespace, and writes to no real folder.
+//! A path reaches a program's memory and logs, so a different path makes the replay diverge. The mounts are
+//! in the sandbox's mount namespace, and nothing is written to a real folder.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::{MetadataExt, symlink};

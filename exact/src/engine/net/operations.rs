@@ -359,7 +359,7 @@ impl Net {
         let socket = self.socket(id)?;
         match socket.role {
             Role::Connected => Ok(!socket.is_read_shut),
-            // Whoever has seen the end of the stream learns of a reset only by writing.
+            // After a FIN, reads return 0, and only a write reports a later reset.
             Role::Ended
                 if !has_read_all || socket.is_read_shut || socket.error == Some(Errno::EPIPE) =>
             {
