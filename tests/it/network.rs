@@ -49,8 +49,9 @@ const KINDS: [(&str, &str, &str); 12] = [
         "target = \"leader\"\nkbit_per_s = 500",
         "mean_us",
     ),
-    ("refuse-connections", "target = \"all\"", "refused"),
     ("reset-connections", "target = \"leader\"", "reset"),
+    // Last, since it leaves no connection for a later fault to act on.
+    ("refuse-connections", "target = \"all\"", "refused"),
 ];
 
 /// A schedule of one such fault after the other, a second each.
