@@ -57,7 +57,7 @@ def build_go(package: str, _gallery: Path, folder: Path, edits: list[Edit]) -> N
         overlay[str(packaged)] = str(copy)
     change(folder / "_library", edits)
     (folder / "overlay.json").write_text(json.dumps({"Replace": overlay}))
-    call(folder / "build", folder=folder, GOFLAGS="-overlay=overlay.json -ldflags=-w")
+    call(folder / "build", folder=folder, GOFLAGS="-overlay=overlay.json -ldflags=-compressdwarf=false")
 
 
 def build_python(gallery: Path, folder: Path, edits: list[Edit]) -> None:
@@ -81,7 +81,8 @@ def build_rust(gallery: Path, folder: Path, edits: list[Edit]) -> None:
     shutil.copytree(packaged, sources / "raft", copy_function=shutil.copy)
     change(sources / "raft", edits)
     command = "cargo build --release --quiet --example server --config patch.crates-io.raft.path='../raft'"
-    call(*command.split(), folder=sources / "server", CARGO_TARGET_DIR=str(built), CARGO_INCREMENTAL="1")
+    variables = {"CARGO_TARGET_DIR": str(built), "CARGO_INCREMENTAL": "1", "CARGO_PROFILE_RELEASE_DEBUG": "true"}
+    call(*command.split(), folder=sources / "server", **variables)
     program(folder).parent.mkdir(parents=True)
     shutil.copy(built / "release" / "examples" / "server", program(folder))
 

@@ -1,10 +1,11 @@
 """The two trials of a mutant: its own schedule, and a campaign that knows nothing of it."""
 
 import json
+import os
 import subprocess
 import time
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import Enum
 from functools import partial
 from pathlib import Path
@@ -36,6 +37,7 @@ class Result:
     check: str = ""
     cause: str = ""
     reason: str = ""
+    processor_seconds: float = 0  # of a campaign and its nodes; with several trials at once, also of others
 
 
 @dataclass(frozen=True)
@@ -76,9 +78,14 @@ class Trial:
         return Result(Outcome.MISSED, round(time.time() - began), reason=verdict["reason"] or "")
 
     def campaign(self, options: list[str]) -> Result:
-        began = time.time()
+        began, before = time.time(), os.times()
         system = self.server.folder / self.definition
         campaign = self.ask("campaign", "--system", system, *options, "--fail-fast", "--seed", str(self.seed))
+        after = os.times()
+        spent = after.children_user + after.children_system - before.children_user - before.children_system
+        return replace(self.judge(campaign, began), processor_seconds=round(spent, 1))
+
+    def judge(self, campaign: Json, began: float) -> Result:
         if any(run["interrupted"] for run in campaign["runs"]):
             raise Failure("the campaign was stopped")
         files = [
