@@ -7,7 +7,7 @@
 
 pub(crate) mod accepted;
 pub(crate) mod criteria;
-mod deterministic;
+pub(crate) mod deterministic;
 pub(crate) mod drivers;
 pub(crate) mod elections;
 pub(crate) mod for_maelstrom;

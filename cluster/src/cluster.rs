@@ -401,7 +401,7 @@ impl Cluster {
             .ok_or_else(|| ClusterError::NoSuchNode(name.to_string()))?;
         debug!(node = %name, limit_ms, "waiting until it is ready");
         self.control_entrance().run(|| {
-            let mut last_exit = None;
+            let (begun, mut last_exit) = (Instant::now(), None);
             loop {
                 let exit = node.exit();
                 if let Some(exit) = exit
@@ -428,7 +428,7 @@ impl Cluster {
                         },
                     });
                 }
-                thread::sleep(READINESS_POLL);
+                thread::sleep(exact::probe_pause(READINESS_POLL, begun));
             }
         })?
     }

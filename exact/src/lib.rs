@@ -31,7 +31,7 @@ use serde::{Deserialize, Serialize};
 pub use engine::supervise;
 pub use packet::{Body, Packet, Segment, Switch};
 pub use record::Record;
-pub use request::{Held, Plug, Request, Shift, is_inside};
+pub use request::{Held, Plug, Request, Shift, is_inside, probe_pause};
 
 /// Where traced programs see [`Settings::folder`]. Paths reach their logs, so it never changes.
 pub const FOLDER: &str = "/dev/shm/whitewater/run";

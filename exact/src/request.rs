@@ -3,6 +3,7 @@
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::sync::LazyLock;
+use std::time::{Duration, Instant};
 
 use basics::{Context, Error, Result};
 use faults::{Clock, Distortion};
@@ -17,6 +18,17 @@ pub(crate) const VARIABLE: &str = "WHITEWATER_DETERMINISTIC";
 pub fn is_inside() -> bool {
     static IS_INSIDE: LazyLock<bool> = LazyLock::new(|| std::env::var_os(VARIABLE).is_some());
     *IS_INSIDE
+}
+
+/// Returns the pause between the probes of a wait that began at this time. Under virtual time it
+/// grows, since a probe is over at once there and yet costs real time.
+#[doc(hidden)]
+pub fn probe_pause(usual: Duration, begun: Instant) -> Duration {
+    const PAUSE_MAX: Duration = Duration::from_millis(500);
+    match is_inside() {
+        true => (begun.elapsed() / 4).min(PAUSE_MAX).max(usual),
+        false => usual,
+    }
 }
 
 /// A request. Each names its answer, if it has one. Hosts are given by their names.

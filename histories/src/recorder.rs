@@ -184,6 +184,19 @@ impl Recorder {
     /// Fails if the header cannot be written or the writer thread cannot be spawned.
     pub fn start_as(
         encoding: Encoding,
+        out: impl Write + Send + 'static,
+        header: &Header,
+        clock: impl Fn() -> u64 + Send + Sync + 'static,
+        observer: Option<Observer>,
+    ) -> Result<Self, RecordError> {
+        Self::start_lingering(LINGER, encoding, out, header, clock, observer)
+    }
+
+    /// Like `start_as`, with the time for which the writer lets events gather.
+    #[doc(hidden)]
+    pub fn start_lingering(
+        linger: Duration,
+        encoding: Encoding,
         mut out: impl Write + Send + 'static,
         header: &Header,
         clock: impl Fn() -> u64 + Send + Sync + 'static,
@@ -209,7 +222,7 @@ impl Recorder {
         let write = {
             let failure = failure.clone();
             let pending = Pending::new(encoding);
-            move || write_events(&events, out, pending, observer, counts, &failure)
+            move || write_events(&events, linger, out, pending, observer, counts, &failure)
         };
         let writer = thread::Builder::new()
             .name("history-writer".to_owned())
@@ -393,6 +406,7 @@ impl Drop for Recorder {
 /// Runs the writer thread: writes batches of events until the queue closes or a write fails.
 fn write_events(
     queue: &Receiver<Placed>,
+    linger: Duration,
     mut out: impl Write,
     mut pending: Pending,
     mut observer: Option<Observer>,
@@ -403,7 +417,7 @@ fn write_events(
     let mut bytes = Vec::with_capacity(BATCH_BYTES_MAX);
     let mut open = true;
     while open {
-        match wait(queue, pending.due) {
+        match wait(queue, linger, pending.due) {
             Ok(first) => {
                 let mut next = Some(first);
                 while let Some((event, position)) = next {
@@ -509,7 +523,11 @@ impl Pending {
 ///
 /// Waking a writer that is blocked in `recv` costs the caller several times as much as the rest of
 /// recording. The writer therefore polls, and blocks only after an idle period.
-fn wait(queue: &Receiver<Placed>, due: Option<Instant>) -> Result<Placed, RecvTimeoutError> {
+fn wait(
+    queue: &Receiver<Placed>,
+    linger: Duration,
+    due: Option<Instant>,
+) -> Result<Placed, RecvTimeoutError> {
     for _ in 0..POLLS_MAX {
         match queue.try_recv() {
             Ok(event) => return Ok(event),
@@ -517,7 +535,7 @@ fn wait(queue: &Receiver<Placed>, due: Option<Instant>) -> Result<Placed, RecvTi
             Err(TryRecvError::Empty) if due.is_some_and(|due| Instant::now() >= due) => {
                 return Err(RecvTimeoutError::Timeout);
             }
-            Err(TryRecvError::Empty) => thread::sleep(LINGER),
+            Err(TryRecvError::Empty) => thread::sleep(linger),
         }
     }
     match due {

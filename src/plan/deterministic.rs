@@ -18,6 +18,16 @@ const INHERITED: [&str; 7] = [
     "GEM_PATH",
 ];
 
+/// Returns the operations a second that suit virtual time, in place of an ordinary run's; 0 is unlimited.
+/// Only work costs real time there, and no rate is too high for the cluster to be delivered in full.
+pub(crate) fn frugal_rate(usual: u64) -> u64 {
+    const RATES: (u64, u64) = (100, 300);
+    match usual {
+        0 => RATES.1,
+        _ => (usual / 5).clamp(RATES.0, RATES.1).min(usual),
+    }
+}
+
 /// The settings of a run that its seed repeats.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
@@ -43,6 +53,17 @@ impl Plan {
         });
     }
 
+    /// Returns the options of `replay` that lead to its failure in a debugger, if any can.
+    pub(crate) fn debugger_options(&self) -> Option<&'static str> {
+        match self.deterministic {
+            Some(_) => Some("--gdb"),
+            None => self
+                .real_option()
+                .is_none()
+                .then_some("--deterministic --gdb"),
+        }
+    }
+
     /// Returns how a deterministic run relates to an earlier one.
     pub(crate) fn replay(&self) -> Option<&exact::Replay> {
         Some(&self.deterministic.as_ref()?.replay)
@@ -60,7 +81,8 @@ impl Plan {
             && self.deterministic.as_ref().is_none_or(may_stop)
     }
 
-    pub(super) fn validate_deterministic(&self) -> Result<(), PlanError> {
+    /// Returns an option of the plan that needs a real network.
+    fn real_option(&self) -> Option<&'static str> {
         let real = [
             ("--hosts and --docker", !self.system.is_here()),
             ("--plain", self.sandbox == SandboxMode::Plain),
@@ -69,12 +91,14 @@ impl Plan {
                 self.network.backend == NetworkBackend::Bridge,
             ),
         ];
-        match real
-            .iter()
-            .find(|(_, is_asked)| *is_asked && self.deterministic.is_some())
-        {
+        real.into_iter()
+            .find_map(|(option, is_asked)| is_asked.then_some(option))
+    }
+
+    pub(super) fn validate_deterministic(&self) -> Result<(), PlanError> {
+        match self.real_option().filter(|_| self.deterministic.is_some()) {
             None => Ok(()),
-            Some((option, _)) => Err(PlanError::new(format!(
+            Some(option) => Err(PlanError::new(format!(
                 "a deterministic run has a virtual network on this machine, and so goes without {option}"
             ))),
         }

@@ -86,6 +86,16 @@ impl Plan {
         Ok(plan)
     }
 
+    /// Disables fault-injecting disks unless the schedule or a required fault needs them.
+    pub(crate) fn drop_unused_disks(&mut self) {
+        let drawn = self.schedule.faults.iter().map(|fault| fault.action.kind());
+        let mut kinds = drawn.chain(self.faults.must_have.iter().copied());
+        if !kinds.any(|kind| kind.needs_disk()) && self.schedule.awaited_operations().is_empty() {
+            (self.disk_faults, self.disk) = (false, Default::default());
+            self.faults.kinds.retain(|kind, _| !kind.needs_disk());
+        }
+    }
+
     /// Replaces the plan's schedule with an explicit one, given as TOML.
     ///
     /// # Errors

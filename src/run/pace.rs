@@ -8,6 +8,10 @@ use std::time::Duration;
 use crate::plan::elections::USUAL_MS;
 use crate::plan::format::Plan;
 
+/// Under virtual time, logs and roles are read and the history is written at most this often. Each
+/// look costs as much as a heartbeat of the cluster.
+pub const VIRTUAL_PERIOD: Duration = Duration::from_millis(50);
+
 /// The monitors give a node a second or more before they take it for silent.
 const STRETCHED_MAX: Duration = Duration::from_millis(500);
 

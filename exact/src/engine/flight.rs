@@ -166,10 +166,11 @@ impl World {
             if let Some(stopped) = kernel::try_wait(id) {
                 return Ok(Some(stopped));
             }
-            if !kernel::await_stop_or(&mut self.requests().1) {
-                return Ok(None);
+            match kernel::await_stop_or(&mut self.requests().1) {
+                Ok(0) => return Ok(None),
+                Ok(_) => _ = self.serve_disks()?,
+                Err(_) => {}
             }
-            self.serve_disks()?;
         }
     }
 

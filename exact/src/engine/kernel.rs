@@ -46,14 +46,15 @@ pub(super) fn try_wait(thread: Option<Tracee>) -> Option<(Tracee, Stop)> {
     wait_with(thread, libc::WNOHANG).ok().flatten()
 }
 
-/// Waits a moment for any stop or for one of these descriptors. Returns whether one may have come.
-pub(super) fn await_stop_or(descriptors: &mut [PollFd<'_>]) -> bool {
+/// Waits a moment for any stop or for one of these descriptors. Returns how many are ready, or
+/// `EINTR` if a stop may have come.
+pub(super) fn await_stop_or(descriptors: &mut [PollFd<'_>]) -> nix::Result<i32> {
     // SIGCHLD tells of a stop. It is blocked at all other times, so none is missed.
     ppoll(
         descriptors,
         Some(DISK_PATIENCE.into()),
         Some(SigSet::empty()),
-    ) != Ok(0)
+    )
 }
 
 fn wait_with(thread: Option<Tracee>, flags: i32) -> nix::Result<Option<(Tracee, Stop)>> {

@@ -12,7 +12,7 @@ use systems::definition::Status;
 use workloads::clients::Node;
 
 use crate::notes::roles::InferredLeader;
-use crate::run::pace::Pace;
+use crate::run::pace::{Pace, VIRTUAL_PERIOD};
 use crate::run::phase::{Phase, Signal};
 use crate::run::system::probe::{RoleProbe, Silence, runtime};
 
@@ -281,6 +281,11 @@ impl LeaderMonitor {
             (time_ms / POLLS_PER_ELECTION).clamp(POLL_MS_MIN, POLL_MS)
         });
         let pause = pace.stretch(Duration::from_millis(poll_ms));
+        let pause = if exact::is_inside() {
+            pause.max(VIRTUAL_PERIOD)
+        } else {
+            pause
+        };
         let runtime = runtime()?;
         let probes = Vec::from_iter(self.probes.iter().cloned().map(RoleProbe::for_polling));
         let mut reported = Reported(vec![None; self.nodes.len()]);
@@ -309,7 +314,8 @@ impl LeaderMonitor {
     /// Fails with each node's answer if there is no such leader within the limit.
     pub fn await_leader(&self, limit_ms: u64) -> Result<Leader> {
         let runtime = runtime()?;
-        let deadline = Instant::now() + Duration::from_millis(limit_ms);
+        let begun = Instant::now();
+        let deadline = begun + Duration::from_millis(limit_ms);
         loop {
             let (answers, _) = runtime.block_on(ask(&self.probes));
             let mut seen = Seen::default();
@@ -329,7 +335,7 @@ impl LeaderMonitor {
                     .within(none)
                     .with_hint("the nodes' logs are in the run folder"));
             }
-            let pause = Duration::from_millis(POLL_MS / 4);
+            let pause = exact::probe_pause(Duration::from_millis(POLL_MS / 4), begun);
             runtime.block_on(async { tokio::time::sleep(pause).await });
         }
     }

@@ -59,7 +59,8 @@ pub fn await_all(
     is_gone: &dyn Fn(&str) -> bool,
     is_over: &dyn Fn() -> bool,
 ) -> Vec<Option<Unready>> {
-    let end = Instant::now() + Duration::from_millis(limit_ms);
+    let begun = Instant::now();
+    let end = begun + Duration::from_millis(limit_ms);
     loop {
         let is_last = Instant::now() >= end;
         let problems = Vec::from_iter(nodes.iter().map(|(system, at)| ask(system, *at, is_last)));
@@ -68,6 +69,6 @@ pub fn await_all(
         {
             return problems;
         }
-        thread::sleep(POLL_INTERVAL);
+        thread::sleep(exact::probe_pause(POLL_INTERVAL, begun));
     }
 }

@@ -18,7 +18,7 @@ use super::{Untried, measure, settings};
 use crate::plan::format::Plan;
 use crate::plan::options::PlanArgs;
 use crate::plan::scenarios::{self, ScenarioPlan};
-use crate::plan::{self, DiskKind, PlanError};
+use crate::plan::{self, PlanError};
 use crate::search::inside::Inside;
 use crate::search::run_summary::RunSummary;
 
@@ -392,6 +392,7 @@ impl Experiments {
             let needs = settings::Needs {
                 load,
                 election_ms,
+                is_deterministic: plan.deterministic.is_some(),
                 snapshot_writes: timing.and_then(|it| it.snapshot_writes),
                 lag_writes: timing.and_then(|timing| {
                     timing.lag_writes(
@@ -513,14 +514,8 @@ impl Experiments {
 
     /// Disables fault-injecting disks unless the schedule or the user needs them.
     fn drop_unused_disks(&self, plan: &mut Plan) {
-        let mut drawn = plan.schedule.faults.iter().map(|fault| fault.action.kind());
-        let mut required = plan.faults.must_have.iter().copied();
-        if !drawn.any(Kind::needs_disk)
-            && !required.any(Kind::needs_disk)
-            && !self.typed.disk_faults
-        {
-            (plan.disk_faults, plan.disk) = (false, DiskKind::default());
-            plan.faults.kinds.retain(|kind, _| !kind.needs_disk());
+        if !self.typed.disk_faults {
+            plan.drop_unused_disks();
         }
     }
 }

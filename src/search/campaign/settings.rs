@@ -7,6 +7,7 @@ use systems::definition::{Definition, Setting};
 use workloads::Workload;
 
 use super::decks::Decks;
+use crate::plan::deterministic::frugal_rate;
 use crate::plan::format::{Plan, WorkloadPlan};
 use crate::plan::options::PlanArgs;
 
@@ -24,6 +25,7 @@ pub(super) struct Needs {
     pub snapshot_writes: Option<u64>,
     /// How many writes a node must miss to need a snapshot.
     pub lag_writes: Option<u64>,
+    pub is_deterministic: bool,
 }
 
 /// The values among which the settings of a load vary.
@@ -38,6 +40,10 @@ struct Cards {
 }
 
 impl Needs {
+    fn has_costly_lag(self) -> bool {
+        self.load == Load::Snapshots && self.lag_writes >= Some(COSTLY_LAG_WRITES)
+    }
+
     fn cards(self) -> Cards {
         let per_s = |rate: &u64| (rate * 1_000).div_ceil(self.election_ms.clamp(100, 500));
         let any = Cards {
@@ -71,7 +77,7 @@ impl Needs {
                 ..any
             },
             Load::Writes => writes(vec![writing.unwrap_or(most).clamp(least, most)]),
-            Load::Snapshots if self.lag_writes >= Some(COSTLY_LAG_WRITES) => Cards {
+            Load::Snapshots if self.has_costly_lag() => Cards {
                 // Systems batch what many clients write.
                 clients: &[50],
                 keys: &[100],
@@ -189,7 +195,10 @@ pub(super) fn vary_load(
     let Some(workload) = workloads::kinds::find(&load.name) else {
         return;
     };
-    let cards = needs.cards();
+    let mut cards = needs.cards();
+    if needs.is_deterministic && !needs.has_costly_lag() {
+        cards.rates = cards.rates.into_iter().map(frugal_rate).collect();
+    }
     // Each load has its own decks.
     let deck = |setting: &str| format!("{setting} of {}", needs.load);
     decks.vary(

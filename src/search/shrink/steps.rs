@@ -65,6 +65,10 @@ pub(crate) fn keep(plan: &Plan, original: &Original, is_kept: impl Fn(u64) -> bo
         plan.follow_election(election_ms);
     }
     (plan.duration_ms, plan.check.keep_going, plan.reproduces) = (duration_ms, false, None);
+    // Only under the supervisor do idle disks cost time.
+    if plan.deterministic.is_some() {
+        plan.drop_unused_disks();
+    }
     plan
 }
 

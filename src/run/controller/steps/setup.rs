@@ -178,5 +178,17 @@ pub(super) fn start_recorder(
         seed: plan.seed,
     };
     let clock = move || u64::try_from(clock.elapsed().as_nanos()).unwrap_or(u64::MAX);
-    Recorder::start_as(encoding, file, &Header { run: Some(run) }, clock, None).or_failed(problem)
+    let header = Header { run: Some(run) };
+    match exact::is_inside() {
+        true => Recorder::start_lingering(
+            crate::run::pace::VIRTUAL_PERIOD,
+            encoding,
+            file,
+            &header,
+            clock,
+            None,
+        ),
+        false => Recorder::start_as(encoding, file, &header, clock, None),
+    }
+    .or_failed(problem)
 }

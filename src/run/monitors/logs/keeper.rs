@@ -23,15 +23,13 @@ use crate::notes::inside::Assertions;
 use crate::notes::raft::RaftTrace;
 use crate::plan::format::Plan;
 use crate::run::clock::Clock;
-use crate::run::pace::Pace;
+use crate::run::pace::{Pace, VIRTUAL_PERIOD};
 use crate::run::system::System;
 use crate::store::RunFolder;
 use crate::store::log_times;
 
 /// The polling interval, and so the precision of log times.
 const PERIOD: Duration = Duration::from_millis(10);
-/// The same under virtual time, where a look at every log costs as much as a heartbeat of the cluster.
-const VIRTUAL_PERIOD: Duration = Duration::from_millis(50);
 
 /// Watches all logs of a run.
 pub struct Keeper {
