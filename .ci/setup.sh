@@ -13,6 +13,7 @@ say() { printf '\n== %s (%ss) ==\n' "$*" "$SECONDS"; }
 say "packages"
 wanted=()
 command -v cc >/dev/null || wanted+=(gcc libc6-dev)
+command -v gdb >/dev/null || wanted+=(gdb)
 command -v runuser >/dev/null || wanted+=(util-linux)
 command -v useradd >/dev/null || wanted+=(passwd)
 # The network's other back end, a reader of captures, and a program in one more language.

@@ -4,6 +4,8 @@
 use std::collections::HashMap;
 use std::io;
 use std::path::{Path, PathBuf};
+#[cfg(unix)]
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::thread::{self, ThreadId};
 use std::time::{Duration, Instant};
@@ -21,6 +23,10 @@ pub(crate) const ENDED_BY_SIGNAL: i32 = 130;
 /// Signals within this interval count as one: `timeout` signals its child and then the whole
 /// process group.
 const DEBOUNCE: Duration = Duration::from_millis(300);
+
+/// While this is set, Ctrl-C is meant for a child that shares the terminal, such as gdb.
+#[cfg(unix)]
+pub(crate) static IGNORES_CTRL_C: AtomicBool = AtomicBool::new(false);
 
 /// Tracks a stop request and forwards it to the active runs.
 #[derive(Debug, Clone, Default)]
@@ -62,7 +68,9 @@ impl Interrupt {
             let mut signals = signal(kind)?;
             runtime.spawn(async move {
                 while signals.recv().await.is_some() {
-                    shared.interrupt(kind != SignalKind::hangup());
+                    if kind != SignalKind::interrupt() || !IGNORES_CTRL_C.load(Ordering::Relaxed) {
+                        shared.interrupt(kind != SignalKind::hangup());
+                    }
                 }
             });
         }

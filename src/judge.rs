@@ -14,6 +14,7 @@ mod failed_writes;
 pub(crate) mod judgement;
 pub(crate) mod live;
 mod losses;
+pub(crate) mod moment;
 pub(crate) mod obligations;
 pub(crate) mod outcome;
 pub(crate) mod parts;

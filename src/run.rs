@@ -2,7 +2,7 @@
 //!
 //! This file is portable. The controller and all that it uses need Linux. Imports run one way:
 //! `clock`, `pace` and `phase` < `clients` and `nemesis` < `system` < `monitors` < `drivers` and
-//! `backends` < `controller`.
+//! `backends` < `controller` < `debugger`.
 
 #[cfg(target_os = "linux")]
 mod backends;
@@ -12,6 +12,8 @@ mod clients;
 mod clock;
 #[cfg_attr(not(target_os = "linux"), path = "run/elsewhere.rs")]
 pub(crate) mod controller;
+#[cfg(target_os = "linux")]
+pub(crate) mod debugger;
 #[cfg(target_os = "linux")]
 mod drivers;
 pub(crate) mod execution;
@@ -108,13 +110,7 @@ pub fn run(
     outcome.failure = (program_failure.clone().map(Into::into)).or(execution.failure);
     let early = parts_check.finish();
     match program_failure.map_or_else(|| judge_run(&outcome, early), Err) {
-        Ok((history, judged)) => {
-            let model = criteria::Criteria::of_plan(plan)
-                .ok()
-                .and_then(|it| it.model);
-            outcome.violations = Violations::find(&history, &judged.report, model.as_ref());
-            outcome.judged = Some((history, judged));
-        }
+        Ok(judged) => set_judged(&mut outcome, judged),
         Err(why) => {
             tracing::warn!(%why, "not judged");
             if plan.check.program.is_some() {
@@ -141,6 +137,37 @@ pub fn run(
     }
     let _ = std::fs::remove_file(outcome.folder.path().join(catalog::PROGRESS_FILE));
     Ok(outcome)
+}
+
+/// Judges a stored run again, so that its report can be written anew.
+pub(crate) fn reopen(run: &Path, plan: Plan) -> Result<Outcome> {
+    let folder = RunFolder::open(run)?;
+    // Only the verdict has what the controller told beside the history.
+    let verdict = std::fs::read(folder.verdict_path()).unwrap_or_default();
+    let told = &serde_json::from_slice::<serde_json::Value>(&verdict).unwrap_or_default()["run"];
+    let judged =
+        judge::judgement::judge_file(&crate::store::history_in(run), &plan, Default::default())?;
+    let mut outcome = Outcome {
+        folder,
+        plan,
+        judged: None,
+        failure: told["failure"].as_str().map(|text| text.to_owned().into()),
+        unavailable: serde_json::from_value(told["unavailable"].clone()).unwrap_or_default(),
+        stopped: told["stopped"] == true,
+        live: live::Findings::default(),
+        complaints: Vec::new(),
+        violations: Violations::default(),
+    };
+    set_judged(&mut outcome, judged);
+    Ok(outcome)
+}
+
+fn set_judged(outcome: &mut Outcome, (history, judged): (History, Judged)) {
+    let model = criteria::Criteria::of_plan(&outcome.plan)
+        .ok()
+        .and_then(|criteria| criteria.model);
+    outcome.violations = Violations::find(&history, &judged.report, model.as_ref());
+    outcome.judged = Some((history, judged));
 }
 
 /// The failure that `verdict.json` states until the final check has ended.

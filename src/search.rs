@@ -6,6 +6,7 @@
 
 pub(crate) mod bisect;
 pub(crate) mod campaign;
+pub(crate) mod capture;
 pub(crate) mod explain;
 pub(crate) mod goal;
 pub(crate) mod inside;

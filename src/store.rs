@@ -17,6 +17,7 @@ pub(crate) mod log_times;
 #[cfg(target_os = "linux")]
 mod masks;
 pub(crate) mod rewind;
+pub(crate) mod stack;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};

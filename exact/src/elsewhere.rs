@@ -1,5 +1,6 @@
 //! Stands in for the engine where it cannot run.
 
+use std::fs::File;
 use std::io;
 use std::process::Command;
 
@@ -8,7 +9,12 @@ use basics::{Error, Result};
 use crate::{Settings, Switch};
 
 /// Fails.
-pub fn supervise(_: &Settings, _: Command, _: Box<dyn Switch>) -> Result<u8> {
+pub fn supervise_with_debugger(
+    _: &Settings,
+    _: Command,
+    _: Box<dyn Switch>,
+    _: Option<File>,
+) -> Result<u8> {
     Err(Error::failed("deterministic runs need Linux on x86-64"))
 }
 

@@ -8,6 +8,7 @@
 mod calls;
 mod clocks;
 mod flight;
+mod halts;
 mod image;
 mod instructions;
 mod journal;
@@ -18,8 +19,10 @@ mod requests;
 mod spin;
 mod step;
 mod threads;
+mod traps;
 
 use std::collections::BTreeMap;
+use std::fs::File;
 use std::os::fd::AsFd;
 use std::process::Command;
 
@@ -27,12 +30,14 @@ use basics::{Context, Error, Result};
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use seeds::{Purpose, Stream};
 
+use crate::debugger::Reason;
 use crate::record::Stopped;
 use crate::{Settings, Switch};
 use calls::files::Inodes;
 use calls::time::Timeout;
 use calls::timers::Timers;
 use clocks::Clocks;
+use halts::Debugger;
 use image::Images;
 use journal::Journal;
 use kernel::{Stop, Tracee};
@@ -103,13 +108,16 @@ struct World {
     is_serving: bool,
     /// New threads that stopped before their parents did.
     early: BTreeMap<Tracee, Stop>,
+    debugger: Option<Debugger>,
 }
 
-/// Runs a program, and all that it starts, until it exits. Returns its exit code.
-///
-/// This process must have one thread, and PID, mount and network namespaces of its own. If the
-/// settings leave the nodes stopped, it never returns.
-pub fn supervise(settings: &Settings, program: Command, switch: Box<dyn Switch>) -> Result<u8> {
+/// Like [`supervise`](crate::supervise). With a socket, it halts and runs as a debugger orders.
+pub fn supervise_with_debugger(
+    settings: &Settings,
+    program: Command,
+    switch: Box<dyn Switch>,
+    debugger: Option<File>,
+) -> Result<u8> {
     let journal = Journal::begin(settings)?;
     kernel::prepare(settings).or_failed("failed to prepare a deterministic run")?;
     let images = Images::new().or_failed("failed to make the virtual clock")?;
@@ -143,11 +151,17 @@ pub fn supervise(settings: &Settings, program: Command, switch: Box<dyn Switch>)
         servants: Vec::new(),
         is_serving: false,
         early: BTreeMap::new(),
+        debugger: debugger.map(Debugger::new),
     };
     let ended = world.run(settings);
     let written = world.write_record();
     match ended.and_then(|code| written.map(|()| code))? {
-        Some(code) => Ok(code),
+        Some(code) => {
+            if let Some(debugger) = world.debugger {
+                debugger.tell_end();
+            }
+            Ok(code)
+        }
         None => loop {
             std::thread::park();
         },
@@ -161,6 +175,9 @@ impl World {
         self.adopt(self.first, host, None)?;
         self.thread(self.first).state = State::InKernel;
         self.settle()?;
+        if self.debugger.is_some() {
+            self.halt(self.first, Reason::Reached)?;
+        }
         let mut fork = settings.replay.fork;
         let mut ready = Vec::new();
         while self.exit_code.is_none() {
@@ -199,6 +216,9 @@ impl World {
     fn take_turn(&mut self, thread: Tracee) -> Result<()> {
         self.is_stirred = true;
         loop {
+            if self.debugger.is_some() {
+                self.begin_slice(thread)?;
+            }
             self.step(thread)?;
             self.settle()?;
             let can_run = self.threads.get(&thread).is_some_and(Thread::can_run);

@@ -1,171 +1,74 @@
-//! `whitewater replay --until`: stops a deterministic run at one moment, for a debugger.
+//! `whitewater replay --until` and `--gdb`: stops a deterministic run at one moment, for a debugger.
+
+#[cfg_attr(not(target_os = "linux"), path = "debugger/elsewhere.rs")]
+mod session;
 
 use std::path::Path;
-use std::process::Command;
-use std::time::Duration;
 
-use basics::{Context, Error, Result};
-use clap::Args;
-use exact::record::Stopped;
+use basics::{Error, Result};
+use clap::{ArgGroup, Args};
 
-use super::{interrupt, print};
 use crate::exit::Exit;
-use crate::interrupt::Interrupt;
-use crate::judge::repetition;
-use crate::notice::Notice;
+use crate::judge::judgement::judge_file;
+use crate::judge::moment::Until;
+use crate::judge::parts::Early;
 use crate::plan::format::Plan;
-use crate::report::progress::Display;
-use crate::run::controller;
-use crate::search::shrink::Original;
-use crate::store::RunFolder;
-use crate::terminal::one_line;
-use crate::units::time_ms;
-
-/// The interval at which stopped nodes look for Ctrl-C.
-const POLL: Duration = Duration::from_millis(100);
+use crate::store;
+pub(super) use session::{check_gdb, take_stack};
 
 /// Where a deterministic run is stopped, and what becomes of its nodes.
 #[derive(Debug, Clone, Default, PartialEq, Args)]
+#[command(group(ArgGroup::new("debugging").args(["until", "gdb", "listen"]).multiple(true).conflicts_with_all(["times", "json"])))]
 pub struct DebuggerArgs {
-    /// Stop all nodes of a deterministic run at this time of its history, or at `violation`
-    #[arg(long, value_name = "TIME", value_parser = moment, conflicts_with_all = ["times", "json"])]
-    until: Option<Moment>,
-    /// Then hand this node to gdb
-    #[arg(long, value_name = "NODE", requires = "until")]
-    gdb: Option<String>,
-    /// Or write its core into the new run's folder, using gdb
-    #[arg(long, value_name = "NODE", requires = "until", conflicts_with = "gdb")]
+    /// Stop a deterministic run at a time of its history, or at violation, failure, rule, assertion,
+    /// crash, op:INDEX or log:REGEX [default with --gdb or --listen: failure]
+    #[arg(long, value_name = "MOMENT")]
+    until: Option<Until>,
+    /// Then debug this node, or all, in gdb; the run can go on, also backward [default: the node
+    /// of that moment]
+    #[arg(long, value_name = "NODE")]
+    gdb: Option<Option<String>>,
+    /// Do not start gdb, but wait for it or an editor on this port of 127.0.0.1; 0 takes a free one
+    #[arg(long, value_name = "PORT")]
+    listen: Option<u16>,
+    /// Or write this node's core into the new run's folder, using gdb
+    #[arg(long, value_name = "NODE", requires = "until", conflicts_with_all = ["gdb", "listen"])]
     core: Option<String>,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq)]
-enum Moment {
-    At(u64),
-    Violation,
-}
-
-fn moment(text: &str) -> Result<Moment> {
-    match text {
-        "violation" => Ok(Moment::Violation),
-        _ => time_ms(text).map(Moment::At).map_err(Error::usage),
-    }
 }
 
 impl DebuggerArgs {
     pub(super) fn is_asked_for(&self) -> bool {
-        self.until.is_some()
+        *self != DebuggerArgs::default()
+    }
+
+    /// Fails if it is plain without a replay that the options cannot work.
+    pub(super) fn check(&self, plan: &Plan) -> Result<()> {
+        self.nodes(plan)?;
+        let needs_gdb = self.core.is_some() || self.gdb.is_some() && self.listen.is_none();
+        if needs_gdb { check_gdb() } else { Ok(()) }
     }
 
     /// Replays the run in `original` up to the moment.
-    pub(super) fn replay(&self, mut plan: Plan, original: &Path, store: &Path) -> Result<Exit> {
-        if let Some(node) = self
-            .node()
-            .filter(|it| plan.system.nodes.iter().all(|own| &**own != *it))
-        {
-            let known = plan.system.nodes.join(", ");
-            return Err(Error::usage(format!(
-                "the run has no node {node} (known: {known})"
-            )));
-        }
-        let at_ms = match self.until {
-            Some(Moment::At(at_ms)) => at_ms,
-            _ => Original::read(original, |_| Ok(()))?.violated_ms,
-        };
-        plan.deterministic
-            .iter_mut()
-            .for_each(|it| it.replay.until_ms = Some(at_ms));
-        let (folder, interrupt) = (RunFolder::for_plan(store, &plan)?, interrupt()?);
-        let display = std::cell::RefCell::new(Some(Display::new(plan.duration_ms)));
-        let (mut inspected, mut failure) = (None, None);
-        let inspect = &mut |stopped: Vec<Stopped>| {
-            display.take().into_iter().for_each(|it| it.finish());
-            let verified = repetition::verify(original, folder.path());
-            inspected =
-                Some(verified.and_then(|_| self.inspect(&stopped, at_ms, &folder, &interrupt)));
-            Some(String::new())
-        };
-        interrupt.set_run(Some(folder.path()));
-        controller::stop_for_debugger(&plan, &folder, inspect, &mut |notice| match notice {
-            Notice::Failed(why) => failure = Some(why.text.clone()),
-            _ => display
-                .borrow_mut()
-                .iter_mut()
-                .for_each(|it| it.show(notice)),
-        });
-        match (inspected, failure) {
-            (Some(inspected), _) => inspected.map(|()| Exit::Valid),
-            (None, Some(why)) => Err(Error::failed(why)),
-            (None, None) => Err(Error::usage(format!(
-                "no node was running at {} s",
-                at_ms as f64 / 1e3
+    pub(super) fn replay(&self, plan: &Plan, original: &Path, store: &Path) -> Result<Exit> {
+        let moments = self.until.as_ref().unwrap_or(&Until::Failure).moments(|| {
+            let (history, judged) =
+                judge_file(&store::history_in(original), plan, Early::default())?;
+            Ok((history, judged.report))
+        })?;
+        session::hold(self, plan, original, store, &moments).map(|()| Exit::Valid)
+    }
+
+    /// Returns the nodes that the options name, if they name any.
+    fn nodes(&self, plan: &Plan) -> Result<Option<Vec<String>>> {
+        let known = Vec::from_iter(plan.system.nodes.iter().map(ToString::to_string));
+        match self.gdb.clone().flatten().or(self.core.clone()) {
+            None => Ok(None),
+            Some(node) if known.contains(&node) => Ok(Some(vec![node])),
+            Some(all) if all == "all" && self.core.is_none() => Ok(Some(known)),
+            Some(node) => Err(Error::usage(format!(
+                "the run has no node {node} (known: {})",
+                known.join(", ")
             ))),
         }
-    }
-
-    fn node(&self) -> Option<&str> {
-        self.gdb.as_deref().or(self.core.as_deref())
-    }
-
-    fn inspect(
-        &self,
-        stopped: &[Stopped],
-        at_ms: u64,
-        folder: &RunFolder,
-        interrupt: &Interrupt,
-    ) -> Result<()> {
-        print(&format!(
-            "stopped at {} s, in {}\n",
-            at_ms as f64 / 1e3,
-            folder.path().display()
-        ));
-        for Stopped { node, program, pid } in stopped {
-            print(&format!(
-                "{node}  {}  gdb /proc/{pid}/exe {pid}\n",
-                one_line(program)
-            ));
-        }
-        let Some(node) = self.node() else {
-            print("Ctrl-C ends them\n");
-            while !interrupt.asked() {
-                std::thread::sleep(POLL);
-            }
-            return Ok(());
-        };
-        let own = Vec::from_iter(stopped.iter().filter(|it| it.node == node));
-        // A start script comes before the server that it runs.
-        let last = own
-            .last()
-            .ok_or_else(|| Error::usage(format!("{node} is down at that time")))?;
-        if self.gdb.is_some() {
-            return gdb(last.pid, &[]);
-        }
-        own.iter().enumerate().try_for_each(|(at, process)| {
-            let core = folder.path().join(format!("{node}.{at}.core"));
-            gdb(
-                process.pid,
-                &["-batch-silent", "-ex", &format!("gcore {}", core.display())],
-            )?;
-            print(&format!(
-                "core of {}: {}\n",
-                one_line(&process.program),
-                core.display()
-            ));
-            Ok(())
-        })
-    }
-}
-
-fn gdb(pid: i32, options: &[&str]) -> Result<()> {
-    let mut gdb = Command::new("gdb");
-    gdb.args(["-q", "-iex", "set sysroot /"]).args(options);
-    let status = gdb
-        .args([format!("/proc/{pid}/exe"), pid.to_string()])
-        .status();
-    match status
-        .or_failed("failed to start gdb")
-        .map_err(|it| it.with_hint("install it"))?
-    {
-        status if status.success() => Ok(()),
-        status => Err(Error::failed(format!("gdb ended with {status}"))),
     }
 }

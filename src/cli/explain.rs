@@ -1,5 +1,7 @@
 //! `whitewater explain`: what a failure needs, by experiment.
 
+mod stack;
+
 use std::path::PathBuf;
 
 use basics::{Error, Result};
@@ -20,7 +22,7 @@ use crate::search::runner::Runner;
 use crate::search::shrink::Original;
 use crate::search::trials::Bench;
 use crate::terminal::{hanging, one_line};
-use crate::units::{amount, time_ms};
+use crate::units::{amount, ms, time_ms};
 
 /// The options of `explain`.
 #[derive(Debug, Clone, Args)]
@@ -57,6 +59,7 @@ pub struct ExplainArgs {
 /// Makes the experiments, writes the minimal plan and prints what they showed.
 pub fn explain(args: &ExplainArgs) -> Result<Exit> {
     let mut original = Original::read(&args.run, |plan| args.programs.apply(plan, &args.run))?;
+    let (stored_plan, interrupt) = (original.plan.clone(), interrupt()?);
     if args.deterministic {
         original.plan.make_deterministic();
         original.plan.validate().map_err(Error::usage)?;
@@ -67,13 +70,26 @@ pub fn explain(args: &ExplainArgs) -> Result<Exit> {
         &original.plan,
         &args.store.store,
         args.jobs.jobs,
-        &interrupt()?,
+        &interrupt,
     )?;
     if let Some(diagnosis) = original.diagnosis.as_ref().filter(|_| !args.output.json) {
         print(&(diagnosis::text(diagnosis) + "\n"));
     }
+    let begun = std::time::Instant::now();
+    let taken = stack::take(args, stored_plan, &goal, &interrupt).unwrap_or_else(|why| {
+        super::remark(format!("no stack: {why}"));
+        None
+    });
+    taken
+        .iter()
+        .filter(|_| !args.output.json)
+        .for_each(|taken| print(&taken.text()));
     inform(format_args!("explaining {goal}"));
-    let mut bench = Bench::new(runner, goal.clone(), args.time);
+    let mut bench = Bench::new(
+        runner,
+        goal.clone(),
+        args.time - ms(begun.elapsed()).min(stack::budget_ms(args)),
+    );
     let on_step = &mut |plan: &Plan, rate| save_step(&original, &goal, plan, rate, &out);
     let Some(explanation) = explain::explain(&original, &goal, &mut bench, args.times, on_step)
     else {
@@ -84,6 +100,7 @@ pub fn explain(args: &ExplainArgs) -> Result<Exit> {
         print_json(&json!({
             "diagnosis": original.diagnosis,
             "explanation": explanation,
+            "stack": taken,
             "others": Vec::from_iter(bench.others.keys()),
             "plan": out.to_string_lossy(),
             "runs": bench.all.runs,

@@ -8,7 +8,7 @@ use clap::Args;
 use serde_json::json;
 
 use super::debugger::DebuggerArgs;
-use super::{complain, interrupt, print_json, print_verdict, remark, run};
+use super::{complain, interrupt, print_json, print_verdict, remark, run, undecided};
 use crate::exit::Exit;
 use crate::options::{OutputArgs, StoreArgs};
 use crate::plan::format::Plan;
@@ -16,12 +16,18 @@ use crate::plan::model_program::ModelProgram;
 use crate::plan::options::named_values;
 use crate::plan::relocate::{self, Moved, Places};
 use crate::report::progress::inform;
+use crate::report::replay_command;
 use crate::search::campaign::options::JobsArgs;
+use crate::search::capture::Capture;
 use crate::search::load;
 use crate::search::replay::{Replays, expect_steps, no_steps, stored_plan};
 use crate::search::run_summary::RunSummary;
 use crate::search::runner::Runner;
+use crate::search::shrink::Original;
 use crate::terminal::one_line;
+use crate::units::{amount, time_ms};
+
+const CAPTURE_MS: u64 = 300_000;
 
 /// The options of `replay`.
 #[derive(Debug, Clone, Args)]
@@ -32,6 +38,9 @@ pub struct ReplayArgs {
     /// Replay this many times and say how often it fails; keeps the runs that are not valid
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     pub times: Option<u64>,
+    /// Whether an ordinary failure is made deterministic.
+    #[command(flatten)]
+    pub capture: CaptureArgs,
     /// Where a deterministic run is stopped.
     #[command(flatten)]
     pub debugger: DebuggerArgs,
@@ -47,6 +56,20 @@ pub struct ReplayArgs {
     /// How the verdict is printed.
     #[command(flatten)]
     pub output: OutputArgs,
+}
+
+/// Whether an ordinary failure is made deterministic.
+#[derive(Debug, Clone, Default, PartialEq, Args)]
+pub struct CaptureArgs {
+    /// Try deterministic runs until one fails as this invalid run did, and keep that one
+    #[arg(long, conflicts_with = "times")]
+    deterministic: bool,
+    /// Time budget for that [default: 5m]
+    #[arg(long, value_name = "TIME", value_parser = time_ms, requires = "deterministic")]
+    time: Option<u64>,
+    /// Count every invalid run as the failure, whatever its symptom
+    #[arg(long, requires = "deterministic")]
+    any: bool,
 }
 
 /// Where a stored plan's programs are on this machine.
@@ -103,10 +126,14 @@ pub fn replay(args: &ReplayArgs) -> Result<Exit> {
     let mut plan = stored_plan(&args.run)?;
     args.programs.apply(&mut plan, &args.run)?;
     let has_steps = expect_steps(&mut plan, &args.run)?;
+    args.debugger.check(&plan)?;
+    if args.capture.deterministic && !has_steps {
+        return capture(args, plan);
+    }
     if args.debugger.is_asked_for() {
         return match has_steps {
-            true => args.debugger.replay(plan, &args.run, &args.store.store),
-            false => Err(no_steps("--until", &args.run)),
+            true => args.debugger.replay(&plan, &args.run, &args.store.store),
+            false => Err(no_steps("stopping at a moment", &args.run)),
         };
     }
     if plan.deterministic.is_some() && !has_steps && args.run.is_dir() {
@@ -128,6 +155,61 @@ pub fn replay(args: &ReplayArgs) -> Result<Exit> {
     Ok(replays
         .exit()
         .worse(made.map_or_else(complain, |()| Exit::Valid)))
+}
+
+/// Searches for a deterministic run with the original's failure, and debugs that if it is asked to.
+fn capture(args: &ReplayArgs, plan: Plan) -> Result<Exit> {
+    if args.run.is_file() {
+        let error =
+            Error::usage("--deterministic needs the folder of an invalid run, to know its failure");
+        return Err(
+            error.with_hint("for a plan, use `run --plan FILE --deterministic --test-count 20`")
+        );
+    }
+    let original = Original::of_plan(&args.run, plan.clone())?;
+    let (goal, store) = (&original.goal(args.capture.any), &args.store.store);
+    inform(format_args!("looking for a deterministic run with {goal}"));
+    let time_ms = args.capture.time.unwrap_or(CAPTURE_MS);
+    let captured = Capture {
+        goal,
+        store,
+        jobs: args.jobs.jobs,
+        time_ms,
+        interrupt: &interrupt()?,
+    }
+    .search(original)?;
+    let (Some(run), Some(folder)) = (&captured.run, captured.folder()) else {
+        return Ok(undecided(format!(
+            "{} (hint: a longer --time, or --any)",
+            captured.why_not_found()
+        )));
+    };
+    let shown = folder.to_string_lossy();
+    match args.output.json {
+        true => print_json(&json!({ "run": run, "runs": captured.runs })),
+        false => print_verdict(&format!(
+            "INVALID: {}\nfound in {}; every replay repeats it\nrun:    {}\ndebug:  {} --gdb\n",
+            one_line(&run.why()),
+            amount(captured.runs, "deterministic run"),
+            one_line(&shown),
+            one_line(&replay_command(&shown))
+        )),
+    }
+    match args.debugger.is_asked_for() {
+        true => args
+            .debugger
+            .replay(&exact_plan(folder, &plan)?, folder, store),
+        false => Ok(Exit::Violation),
+    }
+}
+
+/// Returns the plan that repeats a captured run. No stored plan has the secrets, but its `source` does.
+pub(super) fn exact_plan(run: &Path, source: &Plan) -> Result<Plan> {
+    let mut plan = Plan {
+        system: source.system.clone(),
+        ..stored_plan(run)?
+    };
+    expect_steps(&mut plan, run).map(|_| plan)
 }
 
 fn print_result(replays: &Replays, args: &ReplayArgs) {

@@ -145,6 +145,12 @@ fn tell(outcome: &Outcome, output: &OutputArgs) {
                 "to find its cause: whitewater explain {}",
                 outcome.folder.path().display()
             ));
+            if let Some(options) = outcome.plan.debugger_options() {
+                inform(format_args!(
+                    "to debug it: {} {options}",
+                    outcome.replay_command()
+                ));
+            }
         }
     }
     for complaint in &outcome.complaints {

@@ -296,7 +296,7 @@ released! {
     pub struct ReplayArgs => replay::ReplayArgs {
         run: PathBuf, times: Option<u64>, jobs: JobsArgs, store: StoreArgs, output: OutputArgs,
     }
-    and { programs: Default::default(), debugger: Default::default() }
+    and { programs: Default::default(), debugger: Default::default(), capture: Default::default() }
 }
 
 released! {

@@ -136,6 +136,7 @@ impl Page<'_> {
         );
         vec![
             rulings.blamed.first().map(raft::section),
+            folder.and_then(deterministic::stack),
             transactions
                 .as_ref()
                 .map(|it| cycle::transactions(facts, it)),
@@ -186,6 +187,9 @@ impl Page<'_> {
                 p.muted { (parts.details.join("; ")) }
             }
             pre.command title="repeats it; click to select" { (self.command) }
+            @if let (Some(options), Verdict::Invalid, true) = (self.plan.and_then(Plan::debugger_options), verdict, self.is_in_folder) {
+                p.muted { "Add " code { (options) } " to stop at the failure in a debugger." }
+            }
             @if verdict == Verdict::Invalid {
                 div.controls {
                     button #copy { "Copy as issue" } output #copied {}

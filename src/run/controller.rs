@@ -5,10 +5,10 @@
 //! it takes them in the command's own process.
 
 pub(crate) mod delegate;
-mod old_paths;
+pub(super) mod old_paths;
 pub(crate) mod sandbox;
 mod steps;
-mod supervisor;
+pub(super) mod supervisor;
 mod watchdog;
 
 use std::ffi::{OsStr, OsString};
@@ -32,7 +32,9 @@ pub(crate) fn run_stage(args: &[OsString]) -> Option<ExitCode> {
         [_, first, folder] if first == sandbox::SUBCOMMAND => {
             Some(sandbox::serve(Path::new(folder)))
         }
-        [_, first] if first == supervisor::SUBCOMMAND => Some(supervisor::serve()),
+        [_, first, debugger @ ..] if first == supervisor::SUBCOMMAND => {
+            Some(supervisor::serve(debugger.first().map(Path::new)))
+        }
         [_, first, version, folder] if first == delegate::SUBCOMMAND => Some(sandbox::exit_code(
             serve_library(version, Path::new(folder)),
         )),
@@ -91,19 +93,6 @@ pub fn execute(
     execution
 }
 
-/// Executes a deterministic run up to the time in its plan, and lets `inspect` have its nodes.
-pub(crate) fn stop_for_debugger(
-    plan: &Plan,
-    folder: &RunFolder,
-    inspect: supervisor::Inspect<'_>,
-    watch: &mut dyn FnMut(&Notice),
-) {
-    supervisor::execute(plan, folder, inspect, watch);
-    if let Err(why) = folder.mask_secrets() {
-        watch(&Notice::Failed(why.into()));
-    }
-}
-
 /// Executes the run with this executable, in a sandbox if it needs one and can have one.
 fn execute_here(
     plan: &Plan,
@@ -111,7 +100,7 @@ fn execute_here(
     watch: &mut dyn FnMut(&Notice),
 ) -> Option<(String, String)> {
     if plan.deterministic.is_some() {
-        return supervisor::execute(plan, folder, &mut |_| None, watch);
+        return supervisor::execute(plan, folder, None, watch);
     }
     let wants_sandbox = plan.sandbox == SandboxMode::Auto && backends::of(plan).wants_sandbox;
     let (mode, refused) = if wants_sandbox {

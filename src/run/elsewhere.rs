@@ -20,13 +20,3 @@ pub fn execute(_: &Plan, _: &RunFolder, _: &Interrupt, _: &mut dyn FnMut(&Notice
         ..Execution::default()
     }
 }
-
-/// Reports that too.
-pub(crate) fn stop_for_debugger(
-    _: &Plan,
-    _: &RunFolder,
-    _: &mut dyn FnMut(Vec<exact::record::Stopped>) -> Option<String>,
-    watch: &mut dyn FnMut(&Notice),
-) {
-    watch(&Notice::Failed(crate::run::NEEDS_LINUX.to_owned().into()));
-}

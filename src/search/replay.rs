@@ -40,7 +40,7 @@ pub(crate) fn no_steps(command: &str, run: &Path) -> Error {
     Error::usage(format!(
         "{command} needs the folder of a deterministic run that has ended, and {run} is none"
     ))
-    .with_hint("make one with `run --deterministic` or `campaign --deterministic`")
+    .with_hint("`replay --deterministic` makes one of an invalid run, and `run --deterministic` of any plan")
 }
 
 /// The runs of one plan.

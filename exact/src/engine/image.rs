@@ -108,6 +108,8 @@ impl World {
         let process = self.process(id);
         (process.page, process.reads_signals) = (index, false);
         process.descriptors.clear();
+        process.program = id.link("exe").into();
+        self.thread(id).watchpoints.clear();
         self.timers.forget(id, |it| !it.survives_exec());
         self.return_memory(id);
         self.is_unsettled = true;

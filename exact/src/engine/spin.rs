@@ -64,7 +64,11 @@ impl World {
     /// Looks at a busy thread if that is due. Returns `None` if it runs on.
     pub(super) fn probe(&mut self, id: Tracee, probes: &mut Probes) -> Result<Option<Arrival>> {
         let busy = probes.process.processor_time().saturating_sub(probes.began);
-        if busy < probes.next || self.is_within_call(id) {
+        let is_stepped = self
+            .debugger
+            .as_ref()
+            .is_some_and(|debugger| debugger.is_single_stepping);
+        if busy < probes.next || is_stepped || self.is_within_call(id) {
             return Ok(None);
         }
         let instructions = probes.next.as_micros() / TIME_PER_INSTRUCTION.as_micros();
@@ -135,7 +139,7 @@ impl World {
         }
         Ok(match self.await_stop(id)? {
             Arrival::At(_, Stop::Interrupted) => None,
-            Arrival::At(_, Stop::Signal(libc::SIGTRAP)) if steps => None,
+            Arrival::At(_, Stop::Signal(libc::SIGTRAP)) if steps && !self.has_met_trap(id) => None,
             arrival => Some(arrival),
         })
     }
@@ -174,7 +178,8 @@ fn variables(id: Tracee, registers: &Registers) -> u64 {
     const RED_ZONE_BYTES: u64 = 128;
     let mut hasher = DefaultHasher::new();
     let stack = id.read_words::<48>(registers.rsp.wrapping_sub(RED_ZONE_BYTES));
-    (registers.r11, id.float_registers(), stack.ok()).hash(&mut hasher);
+    let float = id.float_registers();
+    (registers.r11, float.st_space, float.xmm_space, stack.ok()).hash(&mut hasher);
     hasher.finish()
 }
 

@@ -77,6 +77,7 @@ impl World {
     }
 
     fn resume(&mut self, id: Tracee) -> Result<Arrival> {
+        let is_debugged = self.debugger.is_some() && self.threads[&id].process != self.first;
         // Only some processors can make `cpuid` fault, so that must leave no trace in the steps.
         for _ in 0..QUIET_CALLS_MAX {
             let thread = self.thread(id);
@@ -85,8 +86,16 @@ impl World {
                 Stage::Within(_) => Resume::ToEndOfCall,
                 _ => Resume::Freely,
             };
-            id.resume(how, std::mem::take(&mut thread.signal));
-            match self.await_stop(id)? {
+            let signal = std::mem::take(&mut thread.signal);
+            let runs_program = matches!(thread.progress.stage, Stage::After)
+                || signal != 0 && matches!(how, Resume::Freely);
+            let arrival = if runs_program && is_debugged {
+                self.run_with_traps(id, signal)?
+            } else {
+                id.resume(how, signal);
+                self.await_stop(id)?
+            };
+            match arrival {
                 Arrival::At(_, Stop::Signal(libc::SIGSEGV)) if self.emulate_cpuid(id) => {}
                 arrival => return Ok(arrival),
             }
@@ -143,6 +152,7 @@ impl World {
                 Ok(false)
             }
             Stop::Signal(signal) => {
+                self.halt_at_crash(id, signal)?;
                 self.thread(id).signal = signal;
                 Ok(true)
             }

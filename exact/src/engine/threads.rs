@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::os::fd::OwnedFd;
+use std::path::PathBuf;
 use std::rc::Rc;
 
 use basics::{Context, Result};
@@ -14,6 +15,7 @@ use super::calls::futexes::Waiter;
 use super::calls::{Call, Then};
 use super::kernel::{Registers, Stop, Tracee};
 use super::{World, stream};
+use crate::debugger::Trap;
 use crate::record::Place;
 
 /// The length of the instruction `syscall`.
@@ -47,6 +49,10 @@ pub(super) struct Thread {
     pub is_paused: bool,
     /// How many faults hold it back.
     pub holds: u32,
+    /// What its debug registers hold.
+    pub watchpoints: Vec<Trap>,
+    /// Under a debugger, the last slice in which it ran.
+    pub last_slice: Option<u64>,
 }
 
 pub(super) enum State {
@@ -101,6 +107,7 @@ pub(super) enum Stage {
 
 pub(super) struct Process {
     pub pidfd: OwnedFd,
+    pub program: PathBuf,
     /// The descriptors that it has used, until it closes them.
     pub descriptors: BTreeMap<i32, Descriptor>,
     pub contexts: Contexts,
@@ -182,6 +189,9 @@ impl World {
             let parent = parent.and_then(|it| self.processes.get(&it));
             let process = Process {
                 pidfd: id.pidfd().or_failed("failed to open a new process")?,
+                program: parent
+                    .map(|parent| parent.program.clone())
+                    .unwrap_or_default(),
                 descriptors: BTreeMap::new(),
                 contexts: Contexts::new(),
                 reads_signals: parent.is_some_and(|it| it.reads_signals),
@@ -207,6 +217,8 @@ impl World {
             busy_ns: 0,
             is_paused: false,
             holds: 0,
+            watchpoints: Vec::new(),
+            last_slice: None,
         };
         self.threads.insert(id, thread);
         Ok(())

@@ -1,4 +1,4 @@
-//! What only a deterministic run can show: the curve of `rewind`, and the messages between nodes.
+//! What only a deterministic run can show: a stack, the curve of `rewind`, and the messages between nodes.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -12,6 +12,7 @@ use super::facts::Facts;
 use super::frame::{RIGHT, Strips, WIDTH, axis_height, time_axis};
 use super::scale::{Px, TimeAxis, in_ms};
 use crate::store::rewind::Rewind;
+use crate::store::stack::Stack;
 use crate::units::amount;
 
 const NS_PER_MS: u64 = 1_000_000;
@@ -24,6 +25,18 @@ const LANE_HEIGHT: f64 = 54.0;
 const MARGIN_NS: u64 = 200 * NS_PER_MS;
 /// Of more messages than this, the latest are shown.
 const MESSAGES_MAX: usize = 1_500;
+
+/// The stack that `explain` has taken, if it has.
+pub(super) fn stack(folder: &Path) -> Option<Markup> {
+    let stack = Stack::read(folder)?;
+    Some(html! {
+        section #stack .wide {
+            h2 { "Where the failure showed in the code" }
+            p { "The stack " (stack.moment) "." }
+            pre.text { (stack.frames.join("\n")) }
+        }
+    })
+}
 
 /// How often the failure follows from each moment, if `rewind` has run.
 pub(super) fn rewind(facts: &Facts, folder: &Path) -> Option<Markup> {

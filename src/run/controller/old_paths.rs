@@ -21,14 +21,10 @@ const NONE: Option<&str> = None;
 /// If the replay's programs have only moved, puts them back and gives it the original's plan.
 pub(super) fn restore(original: &Path, replay: &Path) -> Result<()> {
     let (original, replay) = (RunFolder::open(original)?, RunFolder::open(replay)?);
-    let pairs = paths(&original)?.into_iter().zip(paths(&replay)?);
-    let moves: Option<BTreeMap<_, _>> = pairs
-        .filter(|(old, new)| old != new)
-        .map(|(old, new)| widest_move(old?, new?))
-        .collect();
-    let Some(moves) = moves.filter(|moves| !moves.is_empty()) else {
+    let moves = moves(&original, &replay)?;
+    if moves.is_empty() {
         return Ok(());
-    };
+    }
     for (old, new) in moves {
         show(&new, &old).or_failed(format_args!(
             "failed to show {} as {}",
@@ -37,6 +33,18 @@ pub(super) fn restore(original: &Path, replay: &Path) -> Result<()> {
         ))?;
     }
     bind(&original.plan_path(), &replay.plan_path()).or_failed("failed to show the original's plan")
+}
+
+/// Returns where each old path is now. Returns none unless all programs have only moved.
+pub(crate) fn moves(
+    original: &RunFolder,
+    replay: &RunFolder,
+) -> Result<BTreeMap<PathBuf, PathBuf>> {
+    let pairs = paths(original)?.into_iter().zip(paths(replay)?);
+    let moves = pairs
+        .filter(|(old, new)| old != new)
+        .map(|(old, new)| widest_move(old?, new?));
+    Ok(Option::from_iter(moves).unwrap_or_default())
 }
 
 fn paths(run: &RunFolder) -> Result<Vec<Option<PathBuf>>> {

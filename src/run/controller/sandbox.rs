@@ -6,10 +6,10 @@ use std::path::Path;
 use std::process::{ExitCode, Stdio};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use basics::{Context, Result};
-use cluster::{Mode, Sandbox, SandboxChild};
+use cluster::{Mode, Sandbox};
 
 use super::steps;
 use super::watchdog::{HEARTBEAT_INTERVAL, Watchdog};
@@ -33,22 +33,13 @@ pub(super) fn execute(
 ) -> Option<(String, String)> {
     let args = [OsString::from(SUBCOMMAND), folder.path().into()];
     let sandbox = Sandbox::new(args).env(plan.system.secret_variables());
-    let mut watchdog = Watchdog::new(plan);
-    follow(
-        sandbox,
-        &mut |_, time, has_heard| watchdog.waited(time, has_heard),
-        watch,
-    )
+    follow(sandbox, Some(Watchdog::new(plan)), watch)
 }
-
-/// Is told of each wait for a notice: how long it took, and whether one came. Returns the reason if
-/// the sandbox must be killed.
-type Guard<'a> = &'a mut dyn FnMut(&SandboxChild, Duration, bool) -> Option<String>;
 
 /// Does the rest of [`execute`], for any sandbox that prints notices.
 pub(super) fn follow(
     sandbox: Sandbox,
-    guard: Guard<'_>,
+    watchdog: Option<Watchdog>,
     watch: &mut dyn FnMut(&Notice),
 ) -> Option<(String, String)> {
     let mut child = match sandbox
@@ -72,7 +63,7 @@ pub(super) fn follow(
     if let Some(why) = child
         .stdout
         .take()
-        .and_then(|stdout| forward_notices(stdout, &child, guard, watch))
+        .and_then(|stdout| forward_notices(stdout, watchdog, watch))
     {
         // Do not wait: a process that hangs in the kernel may survive the kill.
         if let Err(error) = child.kill() {
@@ -90,11 +81,10 @@ pub(super) fn follow(
     Some((format!(" ({status})"), stderr_text))
 }
 
-/// Forwards the controller's notices until it exits. Returns the reason if the guard has one.
+/// Forwards the controller's notices until it exits. Returns the reason if the watchdog has one.
 fn forward_notices(
     stdout: impl Read + Send + 'static,
-    child: &SandboxChild,
-    guard: Guard<'_>,
+    mut watchdog: Option<Watchdog>,
     watch: &mut dyn FnMut(&Notice),
 ) -> Option<String> {
     let (read, lines) = mpsc::channel();
@@ -107,7 +97,10 @@ fn forward_notices(
     loop {
         let since = Instant::now();
         let line = lines.recv_timeout(HEARTBEAT_INTERVAL);
-        if let Some(why) = guard(child, since.elapsed(), line.is_ok()) {
+        if let Some(why) = watchdog
+            .as_mut()
+            .and_then(|watchdog| watchdog.waited(since.elapsed(), line.is_ok()))
+        {
             return Some(why);
         }
         match line {

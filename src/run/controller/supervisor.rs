@@ -5,18 +5,18 @@
 //!                                        └─────────────── traced ──────────┘
 //! ```
 
+use std::os::fd::OwnedFd;
 use std::os::linux::net::SocketAddrExt;
-use std::os::unix::net::{SocketAddr, UnixDatagram};
+use std::os::unix::net::{SocketAddr, UnixDatagram, UnixStream};
 use std::os::unix::process::CommandExt;
+use std::path::Path;
 use std::process::{Command, ExitCode};
 
 use basics::{Context, Result};
-use cluster::{Mode, Sandbox, SandboxChild};
-use exact::record::Stopped;
+use cluster::{Mode, Sandbox};
 use exact::{Record, Settings};
 use nix::sched::{CpuSet, sched_getaffinity};
 use nix::unistd::Pid;
-use procfs::process::{Process, all_processes};
 
 use super::watchdog::Watchdog;
 use super::{old_paths, sandbox};
@@ -37,15 +37,11 @@ const RUNS_PER_PROCESSOR_MAX: usize = 64;
 /// The refused calls that some programs cannot do without.
 const NEEDED_BY_SOME: [&str; 3] = ["io_uring_setup", "IPv6", "sendfile"];
 
-/// Gets the processes that a replay has left stopped, with the IDs that they have outside the
-/// sandbox. Returns why the run is over.
-pub(crate) type Inspect<'a> = &'a mut dyn FnMut(Vec<Stopped>) -> Option<String>;
-
-/// Like [`sandbox::execute`], under the supervisor.
+/// Like [`sandbox::execute`], under the supervisor. That takes orders from a debugger at this socket.
 pub(crate) fn execute(
     plan: &Plan,
     folder: &RunFolder,
-    inspect: Inspect<'_>,
+    debugger: Option<&Path>,
     watch: &mut dyn FnMut(&Notice),
 ) -> Option<(String, String)> {
     if let (_, Some(why)) = Mode::detect() {
@@ -71,19 +67,12 @@ pub(crate) fn execute(
         Ok(text) => text,
         Err(error) => return Some((format!(": {error}"), String::new())),
     };
-    let sandbox = Sandbox::new([SUBCOMMAND.into()]).env([(SETTINGS.to_owned(), text)]);
-    let guard = &mut |child: &SandboxChild, time, has_heard| {
-        if let Some(why) = watchdog.waited(time, has_heard) {
-            return Some(why);
-        }
-        settings.replay.until_ms?;
-        let mut stopped = Record::read(folder.path()).ok()??.stopped;
-        stopped.retain_mut(|it| outer_pid(child, it.pid).map(|pid| it.pid = pid).is_some());
-        Some(stopped)
-            .filter(|it| !it.is_empty())
-            .and_then(&mut *inspect)
-    };
-    sandbox::follow(sandbox, guard, watch)
+    let args = [SUBCOMMAND.into()]
+        .into_iter()
+        .chain(debugger.map(Into::into));
+    let sandbox = Sandbox::new(args).env([(SETTINGS.to_owned(), text)]);
+    // A debugger may halt the run for any time.
+    sandbox::follow(sandbox, debugger.is_none().then_some(watchdog), watch)
 }
 
 /// Returns the processor that the fewest deterministic runs use. The socket's name holds the claim.
@@ -97,26 +86,6 @@ fn claim_processor() -> Option<(usize, UnixDatagram)> {
         let name = SocketAddr::from_abstract_name(name).ok()?;
         Some((processor, UnixDatagram::bind_addr(&name).ok()?))
     })
-}
-
-/// Returns the ID that we know a process by, given the one that it has in the sandbox.
-fn outer_pid(sandbox: &SandboxChild, inner: i32) -> Option<i32> {
-    let parent = |pid: &i32| {
-        Process::new(*pid)
-            .and_then(|it| it.stat())
-            .ok()
-            .map(|it| it.ppid)
-    };
-    let is_it = |process: &Process| {
-        let ids = process
-            .status()
-            .ok()
-            .and_then(|it| it.nspid)
-            .unwrap_or_default();
-        let mut ancestors = std::iter::successors(Some(process.pid), parent);
-        ids.get(1) == Some(&inner) && ancestors.any(|it| it.unsigned_abs() == sandbox.pid())
-    };
-    all_processes().ok()?.flatten().find(is_it).map(|it| it.pid)
 }
 
 /// Returns what may explain why a run could not be made, to be added to that text.
@@ -133,13 +102,17 @@ pub(super) fn shortfalls(Record { shortfalls, .. }: &Record) -> String {
 }
 
 /// Inside the sandbox: runs the controller, and returns its exit code.
-pub fn serve() -> ExitCode {
-    try_serve().map_or_else(|error| sandbox::exit_code(Err(error)), ExitCode::from)
+pub fn serve(debugger: Option<&Path>) -> ExitCode {
+    try_serve(debugger).map_or_else(|error| sandbox::exit_code(Err(error)), ExitCode::from)
 }
 
-fn try_serve() -> Result<u8> {
+fn try_serve(debugger: Option<&Path>) -> Result<u8> {
     let settings = serde_json::from_str(&std::env::var(SETTINGS).unwrap_or_default());
     let settings: Settings = settings.or_usage(format!("{SUBCOMMAND} is for internal use"))?;
+    let debugger = debugger
+        .map(UnixStream::connect)
+        .transpose()
+        .or_failed("failed to reach the debugger")?;
     if let Some(original) = &settings.replay.original
         && let Err(why) = old_paths::restore(original, &settings.folder)
     {
@@ -153,9 +126,10 @@ fn try_serve() -> Result<u8> {
     controller
         .arg0("whitewater")
         .args([sandbox::SUBCOMMAND, exact::FOLDER]);
-    exact::supervise(
+    exact::supervise_with_debugger(
         &settings,
         controller,
         Box::<cluster::switch::Simulated>::default(),
+        debugger.map(|socket| OwnedFd::from(socket).into()),
     )
 }

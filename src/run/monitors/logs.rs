@@ -15,6 +15,7 @@ use std::path::Path;
 
 use crate::run::system::System;
 use crate::store::RunFolder;
+pub use assertions::failures_in;
 pub use crashes::is_tolerated;
 pub use excuses::Excuses;
 pub use keeper::Keeper;

@@ -49,6 +49,11 @@ impl Original {
             .and_then(|folder| folder.read_plan())
             .map_err(Error::usage)?;
         relocate(&mut plan)?;
+        Original::of_plan(run, plan)
+    }
+
+    /// The same for a run whose plan has been read.
+    pub fn of_plan(run: &Path, plan: Plan) -> Result<Self> {
         let (history, judged) = judge_file(&store::history_in(run), &plan, Early::default())?;
         match judged.report.verdict {
             Verdict::Invalid => Ok(Original::new(plan, &history, &judged.report)),

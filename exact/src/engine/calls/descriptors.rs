@@ -42,7 +42,7 @@ pub struct Descriptor {
     /// The supervisor's copy, once it has needed one.
     copy: Option<Rc<OwnedFd>>,
     /// What `/proc` called it at first.
-    link: String,
+    pub link: String,
     /// The entries of a folder that the kernel has listed and the program has not got, by name.
     pub entries: BTreeMap<Vec<u8>, Vec<u8>>,
 }

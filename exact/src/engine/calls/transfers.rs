@@ -9,12 +9,13 @@ use nix::sys::socket::{MsgFlags, recv};
 use syscalls::Sysno;
 
 use super::descriptors::Kind;
-use super::sockets::write_address;
+use super::sockets::{read_address, write_address};
 use super::{Call, Handled, Outcome};
+use crate::debugger::{Sink, Writes, Written};
 use crate::engine::World;
 use crate::engine::kernel::Tracee;
 use crate::engine::net::{Datagram, SocketId};
-use crate::engine::threads::State;
+use crate::engine::threads::{Stage, State};
 
 /// The supervisor takes at most so much of a write at once.
 const PART_BYTES_MAX: usize = 1 << 20;
@@ -292,6 +293,48 @@ impl World {
             Err(_) | Ok(Outcome::Instead(..)) if taken > 0 => transfer.end_without_sender(taken),
             outcome => outcome,
         }
+    }
+
+    /// Returns the write of this kind before which a thread stands, if it does.
+    pub(in crate::engine) fn next_write(&mut self, id: Tracee, wanted: Writes) -> Option<Written> {
+        let thread = self.thread(id);
+        let (call, progress) = (thread.call, &thread.progress);
+        let writes = [
+            Sysno::write,
+            Sysno::writev,
+            Sysno::sendto,
+            Sysno::sendmsg,
+            Sysno::sendmmsg,
+        ];
+        if !matches!(progress.stage, Stage::Before)
+            || progress.written > 0
+            || !writes.iter().any(|name| call.is(*name))
+        {
+            return None;
+        }
+        let (descriptor, transfer) = (call.int(0), Transfer::of(&call).ok()?);
+        let sink = match (self.descriptor(&call, 0).ok()?, wanted) {
+            (Kind::Socket(socket), Writes::ToSockets) => {
+                let (local, peer) = self.net.addresses(socket);
+                Sink::Socket {
+                    local,
+                    peer: read_address(id, transfer.address).ok().or(peer)?,
+                }
+            }
+            (kind, Writes::ToFiles)
+                if call.process != self.first
+                    && (kind == Kind::File || descriptor <= libc::STDERR_FILENO) =>
+            {
+                Sink::File(self.look_up(&call, descriptor).ok()?.link.clone().into())
+            }
+            _ => return None,
+        };
+        let text = String::from_utf8_lossy(&transfer.gather(0, usize::MAX).ok()?).into_owned();
+        Some(Written {
+            descriptor,
+            sink,
+            text,
+        })
     }
 
     /// The first program only stores what its disks are given, at real times.

@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::io;
+use std::ops::Range;
 use std::time::Duration;
 
 use nix::time::clock_getcpuclockid;
@@ -89,6 +90,30 @@ impl Tracee {
         );
         maps.lines()
             .any(|line| line.contains("w-s ") && line.contains(&below))
+    }
+
+    /// Returns whether a file below this folder is mapped at one of these addresses.
+    pub fn maps_file_below(self, folder: &str, addresses: Range<u64>) -> bool {
+        let (maps, below) = (
+            self.proc_text("maps").unwrap_or_default(),
+            format!(" {folder}/"),
+        );
+        maps.lines()
+            .filter(|line| line.contains(&below))
+            .any(|line| {
+                let mut bounds = line
+                    .split(['-', ' '])
+                    .map_while(|bound| u64::from_str_radix(bound, 16).ok());
+                bounds.next() < Some(addresses.end) && bounds.next() > Some(addresses.start)
+            })
+    }
+
+    /// Opens its memory. Writes to that reach its code too, even if it is not stopped.
+    pub fn memory(self) -> io::Result<fs::File> {
+        fs::File::options()
+            .read(true)
+            .write(true)
+            .open(format!("/proc/{}/mem", self.0))
     }
 
     pub fn activity(self) -> Activity {

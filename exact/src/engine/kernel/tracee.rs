@@ -138,12 +138,12 @@ impl Tracee {
     }
 
     /// Returns the registers of the x87 and of SSE.
-    pub fn float_registers(self) -> ([u32; 32], [u32; 64]) {
+    pub fn float_registers(self) -> libc::user_fpregs_struct {
         // SAFETY: as for `registers`.
         unsafe {
             let mut registers: libc::user_fpregs_struct = std::mem::zeroed();
             let _ = self.request(libc::PTRACE_GETFPREGS as _, 0, (&raw mut registers).cast());
-            (registers.st_space, registers.xmm_space)
+            registers
         }
     }
 
@@ -151,6 +151,27 @@ impl Tracee {
         let from = std::ptr::from_ref(registers).cast_mut().cast();
         // SAFETY: the kernel only reads the struct.
         let _ = unsafe { self.request(libc::PTRACE_SETREGS as _, 0, from) };
+    }
+
+    /// Returns the `si_code` of the signal that it is about to get.
+    pub fn signal_code(self) -> i32 {
+        // SAFETY: as for `registers`.
+        unsafe {
+            let mut info: libc::siginfo_t = std::mem::zeroed();
+            let _ = self.request(libc::PTRACE_GETSIGINFO as _, 0, (&raw mut info).cast());
+            info.si_code
+        }
+    }
+
+    pub fn set_debug_register(self, index: usize, value: u64) -> nix::Result<()> {
+        self.order(libc::PTRACE_POKEUSER as _, debug_register(index), value)
+    }
+
+    /// Returns DR6, whose lowest bits tell which debug registers have fired.
+    pub fn debug_status(self) -> u64 {
+        // SAFETY: the C library returns the word, and ignores the data.
+        unsafe { libc::ptrace(libc::PTRACE_PEEKUSER, self.0, debug_register(6), 0_u64) }
+            .cast_unsigned()
     }
 
     /// Overwrites eight bytes of code.
@@ -280,6 +301,10 @@ impl Tracee {
         let path = path.split(|it| *it == 0).next().unwrap_or_default();
         Ok(String::from_utf8_lossy(path).into_owned())
     }
+}
+
+fn debug_register(index: usize) -> u64 {
+    (std::mem::offset_of!(libc::user, u_debugreg) + 8 * index) as u64
 }
 
 fn whole(copied: nix::Result<usize>, length: usize) -> nix::Result<()> {

@@ -74,6 +74,16 @@ pub(super) struct Book {
     ignored: u64,
 }
 
+/// Returns the messages of the assertions that fail in one line.
+pub fn failures_in(line: &str) -> Vec<String> {
+    let mut book = Book::default();
+    book.read("", line);
+    book.early
+        .into_iter()
+        .map(|failure| failure.message)
+        .collect()
+}
+
 impl Book {
     /// Records the failures so far at once, and the others as they are found.
     pub fn record_into(&mut self, recorder: Arc<Recorder>) {
