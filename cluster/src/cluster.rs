@@ -428,7 +428,7 @@ impl Cluster {
                         },
                     });
                 }
-                thread::sleep(exact::probe_pause(READINESS_POLL, begun));
+                thread::sleep(exact::probe_pause(READINESS_POLL, begun..deadline));
             }
         })?
     }

@@ -1,6 +1,7 @@
 //! What the first traced program asks of the supervisor.
 
 use std::net::Ipv4Addr;
+use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
@@ -20,13 +21,16 @@ pub fn is_inside() -> bool {
     *IS_INSIDE
 }
 
-/// Returns the pause between the probes of a wait that began at this time. Under virtual time it
+/// Returns the pause between the probes of a wait. Under virtual time it
 /// grows, since a probe is over at once there and yet costs real time.
 #[doc(hidden)]
-pub fn probe_pause(usual: Duration, begun: Instant) -> Duration {
+pub fn probe_pause(usual: Duration, wait: Range<Instant>) -> Duration {
     const PAUSE_MAX: Duration = Duration::from_millis(500);
     match is_inside() {
-        true => (begun.elapsed() / 4).min(PAUSE_MAX).max(usual),
+        true => (wait.start.elapsed() / 4)
+            .min(PAUSE_MAX)
+            .min(wait.end - Instant::now())
+            .max(usual),
         false => usual,
     }
 }

@@ -83,6 +83,7 @@ pub(crate) enum Moment {
     /// The node prints this message, or gets a fatal signal.
     Crash {
         node: String,
+        died_of_signal: bool,
         message: String,
         noted_ns: u64,
     },
@@ -172,6 +173,7 @@ impl Moment {
         });
         let crash = node_exits::blamed(&nemesis, &faults).and_then(|exit| {
             Some(Moment::Crash {
+                died_of_signal: exit.note.code > Some(128),
                 message: exit.note.crash?.message,
                 node: exit.note.node,
                 noted_ns: exit.at_ns,

@@ -53,6 +53,9 @@ struct Stub<'a, 'b> {
     /// The code at each address that has had a breakpoint. gdb sets them anew at every stop, also
     /// when it has gone back to before their library was loaded.
     code: BTreeMap<u64, [u8; 4]>,
+    /// The process in which each address was first watched. gdb knows only its old value, and would
+    /// hide a write of another process that happens to equal it.
+    watched_in: BTreeMap<u64, i32>,
     resumption: Option<Resumption>,
 }
 
@@ -73,6 +76,7 @@ pub fn serve(
         threads: Vec::new(),
         traps: vec![Trap::Crash],
         code: BTreeMap::new(),
+        watched_in: BTreeMap::new(),
         resumption: None,
     };
     let farewell = stub.converse(connection);
@@ -202,7 +206,7 @@ impl Stub<'_, '_> {
             Some(Trap::Breakpoint { .. }) => StopReason::SwBreak(tid),
             Some(Trap::Watchpoint {
                 address, on_reads, ..
-            }) => {
+            }) if self.watched_in.get(&address) == Some(&self.timeline.halt().thread.process) => {
                 let kind = if on_reads {
                     WatchKind::ReadWrite
                 } else {
@@ -214,7 +218,7 @@ impl Stub<'_, '_> {
                     addr: address,
                 }
             }
-            Some(Trap::Crash) | None => {
+            _ => {
                 let signal = match self.timeline.halt().reason {
                     // The others have the same numbers in gdb as in Linux.
                     Reason::Crash(libc::SIGBUS) => Signal::SIGBUS,

@@ -6,7 +6,7 @@
 //! A loop that counts while it waits has no such state, and looks like a long computation. It is
 //! preempted by force, always at the same instruction. The run repeats unless the count matters.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::time::Duration;
 
@@ -60,6 +60,38 @@ pub(super) struct Loops {
     is_hopeless: bool,
 }
 
+/// Notices a loop that waits while a debugger traps it. Such a thread is never busy long enough for a probe.
+#[derive(Default)]
+pub(super) struct TrappedLoop {
+    /// How often a trap has found the same registers.
+    visits: BTreeMap<u64, u32>,
+    /// Once those look like a loop, the states of the following instructions.
+    states: Vec<u64>,
+    pub is_waiting: bool,
+}
+
+impl TrappedLoop {
+    const SUSPECT_VISITS: u32 = 20;
+    const LOOK_INSTRUCTIONS: usize = 2_000;
+
+    pub fn needs_single_steps(&self) -> bool {
+        !self.states.is_empty() && !self.is_waiting
+    }
+
+    pub fn add_trap(&mut self, id: Tracee) {
+        let registers = id.registers();
+        let visits = self.visits.entry(state(&registers)).or_default();
+        *visits += 1;
+        if *visits >= Self::SUSPECT_VISITS || self.needs_single_steps() {
+            self.states.push(whole_state(id, &registers));
+            self.is_waiting = least_of_cycle(&self.states).is_some();
+        }
+        if self.states.len() > Self::LOOK_INSTRUCTIONS {
+            *self = TrappedLoop::default();
+        }
+    }
+}
+
 impl World {
     /// Looks at a busy thread if that is due. Returns `None` if it runs on.
     pub(super) fn probe(&mut self, id: Tracee, probes: &mut Probes) -> Result<Option<Arrival>> {
@@ -82,9 +114,7 @@ impl World {
                 return Ok(Some(arrival));
             }
             let registers = id.registers();
-            // Only the upper half decides which is least, since the other has leftovers that differ
-            // between processors.
-            states.push(state(&registers) << 32 | variables(id, &registers) >> 32);
+            states.push(whole_state(id, &registers));
             course.push(registers.rip);
             goal = goal.or_else(|| least_of_cycle(&states).map(|it| (it, 2 * states.len())));
             match goal {
@@ -158,6 +188,11 @@ fn exit_of(round: &[u64]) -> Option<u64> {
     sorted.sort_unstable();
     let mut equals = sorted.chunk_by(PartialEq::eq);
     equals.find(|it| it.len() == 1).map(|it| it[0])
+}
+
+/// Only the upper half decides which is least, since the other has leftovers that differ between processors.
+fn whole_state(id: Tracee, registers: &Registers) -> u64 {
+    state(registers) << 32 | variables(id, registers) >> 32
 }
 
 /// Hashes the registers, without what single steps change.

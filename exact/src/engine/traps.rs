@@ -11,6 +11,7 @@ use basics::{Context, Result};
 use super::World;
 use super::flight::Arrival;
 use super::kernel::{Resume, Stop, Tracee};
+use super::spin::TrappedLoop;
 use crate::debugger::protocol::{Reason, Trap};
 
 const INT3: u8 = 0xcc;
@@ -67,12 +68,18 @@ impl World {
         self.thread(id).last_slice = Some(self.debugger().slice);
         // The instruction before which it has been trapped. At first it is still in the kernel.
         let mut trapped_at = None;
+        let mut trapped_loop = TrappedLoop::default();
         loop {
-            let (traps, steps) = (self.traps_of(id), self.debugger().run.step);
+            let (traps, steps) = match trapped_loop.is_waiting {
+                // It must be parked as in the original, or the thread that it waits for never runs.
+                true => (Vec::new(), None),
+                false => (self.traps_of(id), self.debugger().run.step),
+            };
             let steps = steps
                 .filter(|(thread, _)| *thread == id.0)
                 .map(|(_, count)| count);
             let is_single = steps.is_some()
+                || trapped_loop.needs_single_steps()
                 || trapped_at.is_some_and(|address| breakpoint_at(id, &traps, address).is_some());
             let breakpoints = match (is_single, trapped_at) {
                 (false, _) => Vec::from_iter(traps.iter().filter_map(|trap| match trap {
@@ -114,6 +121,7 @@ impl World {
             let Some(address) = trapped_at else {
                 return Ok(arrival);
             };
+            trapped_loop.add_trap(id);
             let mut fired = self.fired_watchpoints(id);
             fired.extend(breakpoint_at(id, &traps, address));
             let debugger = self.debugger();

@@ -73,11 +73,15 @@ pub(super) fn find(
             is_sdk && failures_in(line.text).contains(message)
         }),
         Moment::Crash {
+            died_of_signal,
             node,
             message,
             noted_ns,
         } => {
-            timeline.scope.hosts.push(node.clone());
+            timeline
+                .scope
+                .hosts
+                .extend(died_of_signal.then(|| node.clone()));
             find_line(timeline, *noted_ns, |line| {
                 let is_part =
                     line.text.len() >= CRASH_LINE_BYTES_MIN && message.contains(line.text);

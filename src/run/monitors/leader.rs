@@ -335,7 +335,7 @@ impl LeaderMonitor {
                     .within(none)
                     .with_hint("the nodes' logs are in the run folder"));
             }
-            let pause = exact::probe_pause(Duration::from_millis(POLL_MS / 4), begun);
+            let pause = exact::probe_pause(Duration::from_millis(POLL_MS / 4), begun..deadline);
             runtime.block_on(async { tokio::time::sleep(pause).await });
         }
     }

@@ -69,6 +69,6 @@ pub fn await_all(
         {
             return problems;
         }
-        thread::sleep(exact::probe_pause(POLL_INTERVAL, begun));
+        thread::sleep(exact::probe_pause(POLL_INTERVAL, begun..end));
     }
 }

@@ -17,6 +17,9 @@ use crate::debugger::protocol::{Order, Trap};
 /// The processor has four debug registers. The timeline needs one to find an old position again.
 const WATCHPOINTS_MAX: usize = 3;
 
+/// The kernel refuses a watchpoint from here on.
+const USER_ADDRESSES_END: u64 = 0x7fff_ffff_f000;
+
 pub(super) enum Amd64Linux {}
 
 impl Arch for Amd64Linux {
@@ -296,10 +299,15 @@ impl breakpoints::HwWatchpoint for Stub<'_, '_> {
             .iter()
             .filter(|trap| matches!(trap, Trap::Watchpoint { .. }))
             .count();
-        let fits = watchpoints(address, length, kind)
-            .nth(WATCHPOINTS_MAX - used)
-            .is_none();
+        let fits = address.saturating_add(length) < USER_ADDRESSES_END
+            && watchpoints(address, length, kind)
+                .nth(WATCHPOINTS_MAX - used)
+                .is_none();
         if fits {
+            let process = self.threads.first().ok_or(())?.process;
+            for byte in address..address + length {
+                self.watched_in.entry(byte).or_insert(process);
+            }
             self.traps.extend(watchpoints(address, length, kind));
         }
         Ok(fits)

@@ -12,10 +12,11 @@ use crate::engine::{NS_PER_S, World};
 /// A timer fires this much late, as in Linux.
 const SLACK_NS: u64 = 50_000;
 
-/// A thread that sleeps so briefly is polling. Go's `sysmon` does, for a third of all steps.
-const POLLING_NS: std::ops::Range<u64> = 10_000..SLACK_NS;
-/// Such a sleep takes this long, as on a kernel without high-resolution timers.
-const STRETCHED_NS: u64 = 4_000_000;
+/// Go's `sysmon` polls with this sleep, which would be a third of all steps. The sleeps of C libraries
+/// use another call, or ask for the time left.
+const SYSMON_SLEEP: Timeout = Timeout::After(20_000);
+/// So it takes as long as on a kernel without high-resolution timers.
+const STRETCHED_SLEEP: Timeout = Timeout::After(4_000_000);
 
 /// The unit of `times`.
 const TICK_NS: u64 = 10_000_000;
@@ -130,22 +131,20 @@ impl World {
     }
 
     pub(super) fn sleep(&mut self, call: &Call) -> Handled {
-        let (asked, left_at) = match Sysno::new(call.number as usize) {
+        let (timeout, left_at) = match Sysno::new(call.number as usize) {
             Some(Sysno::sched_yield) => return self.take_time(call, SLACK_NS, DONE),
-            Some(Sysno::nanosleep) => (Unit::Ns.timeout(call, 0, None)?, call.args[1]),
+            Some(Sysno::nanosleep) => match (Unit::Ns.timeout(call, 0, None)?, call.args[1]) {
+                (SYSMON_SLEEP, 0) => (STRETCHED_SLEEP, 0),
+                asked => asked,
+            },
             _ if call.int(1) & libc::TIMER_ABSTIME == 0 => {
                 (Unit::Ns.timeout(call, 2, None)?, call.args[3])
             }
             _ => (Unit::Ns.timeout(call, 2, clock_of(call.int(0)))?, 0),
         };
-        let timeout = match asked {
-            Timeout::After(ns) if POLLING_NS.contains(&ns) => Timeout::After(STRETCHED_NS),
-            other => other,
-        };
         match self.left_ns(call, timeout).ok_or(Errno::EFAULT)? {
             0 => DONE,
             left_ns if self.is_interrupted(call, None) => {
-                let left_ns = if timeout == asked { left_ns } else { 0 };
                 call.thread.write_words(left_at, Unit::Ns.words(left_ns))?;
                 Err(Errno::EINTR)
             }
