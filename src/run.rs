@@ -124,7 +124,8 @@ pub fn run(
                 .complaints
                 .extend(outcome.live.violation.iter().map(|violation| {
                     format!(
-                        "the live check found a violation ({violation}), but the history cannot be judged"
+                        "the live check found a violation ({violation}), but the history cannot \
+                         be checked"
                     )
                 }));
         }
@@ -171,7 +172,7 @@ fn set_judged(outcome: &mut Outcome, (history, judged): (History, Judged)) {
 }
 
 /// The failure that `verdict.json` states until the final check has ended.
-const UNJUDGED: &str = "the final check did not end (hint: whitewater check RUN-FOLDER)";
+const UNJUDGED: &str = "the final check did not end (hint: whitewater check RUN-DIR)";
 
 /// Reads and judges the history of a run.
 fn judge_run(run: &Outcome, early: judge::parts::Early) -> Result<(History, Judged)> {

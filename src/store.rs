@@ -59,7 +59,8 @@ pub enum StoreError {
     },
     /// The path is not a run folder.
     #[error(
-        "{} is not a run folder: it has no plan.toml (hint: `whitewater runs` lists the stored runs)",
+        "{} is not a run directory: it has no plan.toml (hint: `whitewater runs` lists the stored \
+         runs)",
         .0.display()
     )]
     NotARun(PathBuf),
@@ -336,6 +337,9 @@ mod tests {
     fn a_folder_without_a_plan_is_not_opened() {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let error = RunFolder::open(folder.path()).expect_err("empty");
-        assert!(error.to_string().contains("is not a run folder"), "{error}");
+        assert!(
+            error.to_string().contains("is not a run directory"),
+            "{error}"
+        );
     }
 }

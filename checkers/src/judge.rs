@@ -245,7 +245,8 @@ fn misfit<Op: Clone + Eq + std::hash::Hash>(decided: &[Decided<'_, Op>]) -> Opti
         more => format!(", nor for {}", amount(more as u64, "other key")),
     };
     Some(format!(
-        "{first}no order was found from the positions in the system's log{keys}; judged without them"
+        "{first}no order was found from the positions in the system's log{keys}; checked without \
+         them"
     ))
 }
 

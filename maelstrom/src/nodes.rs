@@ -168,7 +168,7 @@ impl Nodes {
                 return Err(Error::failed(late).with_hint(format!(
                     "it must write {{\"src\": \"{node}\", \"dest\": \"{client}\", \"body\": \
                      {{\"type\": \"init_ok\", \"in_reply_to\": …}}}} as one line, and flush its \
-                     standard output; its log is nodes/{node}/stderr.log in the run folder"
+                     standard output; its log is nodes/{node}/stderr.log in the run directory"
                 )));
             }
             self.inits.changed.wait_for(&mut state, POLL_INTERVAL);

@@ -46,8 +46,8 @@ pub struct Args {
     #[arg(long, value_name = "PORT", default_value_t = 8081)]
     peer_port: u16,
 
-    /// The folder for the log and the snapshot.
-    #[arg(long, value_name = "FOLDER", required_unless_present = "list_bugs")]
+    /// The directory for the log and the snapshot.
+    #[arg(long, value_name = "DIR", required_unless_present = "list_bugs")]
     data: Option<PathBuf>,
 
     /// Switch on a bug; may be repeated.
@@ -87,7 +87,7 @@ pub struct Args {
     #[arg(long, value_name = "N", default_value = "1")]
     log_format: LogFormat,
 
-    /// Whether the node states Raft's invariants as assertions of the Antithesis SDK.
+    /// Whether the node checks Raft's invariants with Antithesis SDK assertions.
     #[arg(long, value_name = "on|off", default_value = "off", value_parser = ["on", "off"])]
     assertions: String,
 

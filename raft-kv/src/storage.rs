@@ -56,7 +56,7 @@ pub enum StorageError {
     /// A file is corrupt.
     #[error(
         "{} is damaged at byte {offset}: {cause} (hint: this node must be given an empty data \
-         folder and join anew; its vote cannot be trusted)", .path.display()
+         directory and rejoin the cluster; its vote cannot be trusted)", .path.display()
     )]
     Damaged {
         /// The file.
@@ -271,7 +271,7 @@ fn replace(
     }
     let synced = files
         .sync_folder()
-        .map_err(failed("sync the folder of", &path));
+        .map_err(failed("sync the directory of", &path));
     match bugs.has(Bug::IgnoreFsyncError) {
         true => Ok(()),
         false => synced,

@@ -24,7 +24,7 @@ use crate::store;
 #[derive(Debug, Clone, Args)]
 #[non_exhaustive]
 pub struct BisectArgs {
-    /// A plan file, such as shrunk.toml, or a run folder
+    /// A plan file, such as shrunk.toml, or a run directory
     #[arg(value_name = "PLAN")]
     pub plan: PathBuf,
     /// A commit of this repository at which the plan passes
@@ -38,19 +38,19 @@ pub struct BisectArgs {
     /// A later commit at which it fails
     #[arg(long, value_name = "COMMIT", default_value = "HEAD")]
     pub bad: String,
-    /// The shell command that builds the system; it runs at the top of a temporary clone
+    /// The shell command that builds the system; it runs in the root of a temporary clone
     #[arg(long, value_name = "COMMAND")]
     pub build: Option<String>,
-    /// The node program that the build makes, from the top of the repository [default: the plan's]
+    /// Path of the built node program, relative to the repository root [default: the plan's]
     #[arg(long, value_name = "FILE")]
     pub binary: Option<PathBuf>,
     /// Bisect these node programs instead of commits, oldest first
     #[arg(long, value_name = "FILE", num_args = 2.., conflicts_with_all = ["good", "bad", "build", "binary"])]
     pub binaries: Vec<PathBuf>,
-    /// Number of runs that measure a failure rate
+    /// Number of runs used to measure a failure rate
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..))]
     pub times: u64,
-    /// Count every invalid run as the failure, whatever its symptom
+    /// Count any invalid run as a reproduction, whatever its symptom
     #[arg(long)]
     pub any: bool,
     /// How many runs go side by side.

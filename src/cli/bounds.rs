@@ -109,7 +109,7 @@ impl Bounds {
     /// Returns the budget left for the engines after reading the history.
     pub fn left(&self, limits: Limits) -> Limits {
         let mut watch = self.watch.lock();
-        watch.activity = "judging the history";
+        watch.activity = "checking the history";
         watch.deadline = watch.deadline.map(|deadline| deadline + GRACE);
         let time_ms = self.time.map_or(limits.time_ms, |time| {
             let left = time.saturating_sub(self.begin.elapsed());

@@ -44,7 +44,7 @@ fn tell(event: Event<'_>, args: &CampaignArgs, display: &mut Option<Display>) {
             shard.count
         )),
         Event::Resumed(folder, earlier) => say(format_args!(
-            "resuming {} after {} (--fresh starts anew)",
+            "resuming {} after {} (--fresh starts from scratch)",
             folder.display(),
             amount(earlier.runs.len() as u64, "run")
         )),

@@ -31,7 +31,7 @@ use crate::units::amount;
 /// `check`.
 #[derive(Debug, Clone, Args)]
 pub struct CheckArgs {
-    /// A history file, a run folder, a Jepsen store folder, or - for standard input
+    /// A history file, a run directory, a Jepsen store directory, or - for standard input
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
     /// How it is read and judged.
@@ -267,7 +267,9 @@ impl std::fmt::Display for Verified {
 /// The model that a certificate is about.
 fn model_of(criteria: &Criteria) -> Result<&ModelOptions> {
     criteria.model.as_ref().ok_or_else(|| {
-        Error::usage("a certificate proves an order, and the history is judged by no model")
-            .with_hint("--model")
+        Error::usage(
+            "a certificate proves an order, and the history is not checked against a model",
+        )
+        .with_hint("--model")
     })
 }

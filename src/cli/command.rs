@@ -38,9 +38,9 @@ pub enum Command {
     Replay(replay::ReplayArgs),
     /// List the stored runs with their verdicts
     Runs(runs::RunsArgs),
-    /// Search for bugs for a time, varying faults and settings
+    /// Search for bugs in many runs, varying faults and settings
     Campaign(CampaignArgs),
-    /// Join a campaign's shards, and tell new problems from known ones
+    /// Merge a campaign's shards and report which problems are new
     Merge(merge::MergeArgs),
     /// Find when the failure of a deterministic run became certain
     Rewind(rewind::RewindArgs),
@@ -48,7 +48,7 @@ pub enum Command {
     Explain(explain::ExplainArgs),
     /// Run the minimal plans of known problems as regression tests
     Regress(regress::RegressArgs),
-    /// Find a smaller plan that fails as an invalid run did
+    /// Reduce a failing run to a smaller plan with the same failure
     Shrink(shrink::ShrinkArgs),
     /// Find the first commit or binary at which a plan fails
     Bisect(bisect::BisectArgs),
@@ -58,7 +58,7 @@ pub enum Command {
     Demo(demo::DemoArgs),
     /// Show the stored runs in a browser
     Serve(serve::ServeArgs),
-    /// Search for every bug of raft-kv, and say how long each took
+    /// Search for each bug of raft-kv and report how long it took
     Zoo(zoo::ZooArgs),
     /// List or reproduce known behaviours of real systems
     Known(known::KnownArgs),
@@ -66,7 +66,7 @@ pub enum Command {
     Systems(systems::SystemsArgs),
     /// Create a commented definition for a new system
     Init(init::InitOptions),
-    /// Say what this machine allows, or try out a definition
+    /// Check what this machine supports, or test a definition
     Doctor(DoctorOptions),
     /// Clean up after killed runs: here, on hosts or in Docker
     Heal(HealArgs),
@@ -74,7 +74,7 @@ pub enum Command {
     Docs(manual::DocsArgs),
     /// Print a completion script for a shell
     Completions(manual::CompletionsArgs),
-    /// Write the man pages into a folder
+    /// Write the man pages into a directory
     Man(manual::ManArgs),
     /// Serve as a node of the built-in Raft key-value store
     RaftKv(raft_kv::cli::Args),
@@ -98,17 +98,17 @@ pub struct DoctorOptions {
 #[derive(Debug, Clone, Default, Args)]
 #[non_exhaustive]
 pub struct ExaminedArgs {
-    /// Start this system's cluster and try each statement of its definition; exit with code 2 if
-    /// one does not hold (see `whitewater docs doctor`)
+    /// Start this system's cluster and test each part of its definition; exit with code 2 if one
+    /// does not work (see `whitewater docs doctor`)
     #[arg(long, value_name = "NAME|FILE", conflicts_with_all = ["hosts", "docker", "require"])]
     pub system: Option<String>,
     /// Set an option of that definition; may be repeated
     #[arg(long, value_name = "NAME=VALUE", requires = "system")]
     pub system_option: Vec<String>,
-    /// The nodes' program, in place of the definition's
+    /// Use this node program instead of the one in the definition
     #[arg(long, value_name = "PATH", requires = "system")]
     pub binary: Option<String>,
-    /// Wait for a leader for five times this long [default: 3s]
+    /// The system's election timeout; doctor waits five times this long for a leader [default: 3s]
     #[arg(long, value_name = "TIME", requires = "system")]
     pub election_timeout: Option<String>,
 }
@@ -125,7 +125,7 @@ pub struct DoctorArgs {
     /// Check the Docker engine instead, using Whitewater's own container
     #[arg(long, conflicts_with = "hosts")]
     pub docker: bool,
-    /// Check only these fault kinds, separated by commas, on a temporary cluster; exit with code 4
+    /// Check only these fault types, separated by commas, on a temporary cluster; exit with code 4
     /// if one is unavailable
     #[arg(long, value_name = "KINDS", conflicts_with_all = ["json", "hosts", "docker"])]
     pub require: Option<String>,

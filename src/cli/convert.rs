@@ -25,23 +25,23 @@ use crate::plan::criteria::Criteria;
 #[derive(Debug, Clone, Args)]
 #[non_exhaustive]
 pub struct ConvertArgs {
-    /// A history file, a run folder, or - for standard input
+    /// A history file, a run directory, or - for standard input
     #[arg(value_name = "IN")]
     pub input: PathBuf,
     /// The output file; an existing file is overwritten only with --force
     #[arg(value_name = "OUT")]
     pub output: PathBuf,
-    /// More files. The last of all is OUT, and the others are one history, as for `check`
+    /// More files. The last file is then the output, and all others are read as one history
     #[arg(value_name = "MORE")]
     pub more_files: Vec<PathBuf>,
-    /// The format of IN, as `check --format` takes it
+    /// The format of IN, as for `check --format`
     #[arg(long, value_name = "FORMAT", default_value = "auto")]
     pub from: String,
     /// The format of OUT: jsonl, binary, jepsen-log, edn, elle-json or porcupine-kv; auto uses the
     /// extension: .jsonl, .bin, .log, .edn or .json
     #[arg(long, value_name = "FORMAT", default_value = "auto")]
     pub to: String,
-    /// Where keys are in IN, as `check --keys` takes it
+    /// Where to find keys in IN, as for `check --keys`
     #[arg(long, value_name = "PLACE", default_value = "auto")]
     pub keys: KeysArg,
     /// Meaning of a failed compare-and-set in IN, as for `check --failed-cas`

@@ -20,18 +20,22 @@ pub(super) use session::{check_gdb, take_stack};
 #[derive(Debug, Clone, Default, PartialEq, Args)]
 #[command(group(ArgGroup::new("debugging").args(["until", "gdb", "listen"]).multiple(true).conflicts_with_all(["times", "json"])))]
 pub struct DebuggerArgs {
-    /// Stop a deterministic run at a time of its history, or at violation, failure, rule, assertion,
-    /// crash, op:INDEX or log:REGEX [default with --gdb or --listen: failure]
+    /// Stop a deterministic run at a time in its history, or at an event
+    ///
+    /// The events are violation, failure, rule, assertion, crash, op:INDEX and log:REGEX. With
+    /// --gdb or --listen, the default is failure.
     #[arg(long, value_name = "MOMENT")]
     until: Option<Until>,
-    /// Then debug this node, or all, in gdb; the run can go on, also backward [default: the node
-    /// of that moment]
+    /// Debug this node, or all, in gdb; you can continue forward or backward [default: the node
+    /// where the event happened]
     #[arg(long, value_name = "NODE")]
     gdb: Option<Option<String>>,
-    /// Do not start gdb, but wait for it or an editor on this port of 127.0.0.1; 0 takes a free one
+    /// Wait for gdb or an editor on this port instead of starting gdb
+    ///
+    /// The port is on 127.0.0.1. Pass 0 to pick a free one.
     #[arg(long, value_name = "PORT")]
     listen: Option<u16>,
-    /// Or write this node's core into the new run's folder, using gdb
+    /// Use gdb to dump this node's core into the new run's directory
     #[arg(long, value_name = "NODE", requires = "until", conflicts_with_all = ["gdb", "listen"])]
     core: Option<String>,
 }

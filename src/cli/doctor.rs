@@ -70,7 +70,7 @@ fn require(kinds: &str) -> Result<Exit> {
         ..PlanArgs::default()
     };
     let plan = Plan::make(&args, Some(1), 0)?;
-    let store = tempfile::tempdir().or_failed("failed to make a folder")?;
+    let store = tempfile::tempdir().or_failed("failed to make a directory")?;
     let outcome = crate::run::run(&plan, store.path(), &interrupt()?, &mut |_| {})?;
     if let Some(why) = outcome.why_not_made() {
         return Err(Error::failed(why));

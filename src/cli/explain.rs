@@ -27,23 +27,23 @@ use crate::units::{amount, ms, time_ms};
 /// The options of `explain`.
 #[derive(Debug, Clone, Args)]
 pub struct ExplainArgs {
-    /// The folder of an invalid run
-    #[arg(value_name = "RUN-FOLDER")]
+    /// The directory of an invalid run
+    #[arg(value_name = "RUN-DIR")]
     run: PathBuf,
     /// Time budget
     #[arg(long, value_name = "TIME", value_parser = time_ms, default_value = "5m")]
     time: u64,
-    /// Number of runs of the minimal plan and of each control, as far as the time allows
+    /// Number of runs of the minimal plan and of each control experiment, if time allows
     #[arg(long, value_name = "N", default_value_t = TIMES, value_parser = clap::value_parser!(u64).range(1..=1_000))]
     times: u64,
-    /// Count every invalid run as the failure, whatever its symptom
+    /// Count any invalid run as a reproduction, whatever its symptom
     #[arg(long)]
     any: bool,
-    /// Experiment with deterministic runs, which pays for a rare failure or long timeouts [default:
-    /// if the run was one]
+    /// Use deterministic runs, which helps with rare failures and long timeouts [default: on if the
+    /// original run was deterministic]
     #[arg(long)]
     deterministic: bool,
-    /// Where to write the minimal plan [default: minimal.toml in the run folder]
+    /// Where to write the minimal plan [default: minimal.toml in the run directory]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
     #[command(flatten)]

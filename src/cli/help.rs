@@ -10,8 +10,8 @@ type Group = (&'static str, &'static str);
 /// Every command, in the order of the help.
 const COMMANDS: &[Group] = &[
     ("Test a system", "run init systems maelstrom"),
-    ("Test every night", "campaign merge"),
-    ("Judge a history", "check convert"),
+    ("Run nightly campaigns", "campaign merge"),
+    ("Check a history", "check convert"),
     (
         "Study a failure",
         "runs serve explain replay rewind shrink bisect regress",
@@ -25,7 +25,7 @@ Where to start:
   whitewater run                          test the built-in Raft store for 30 s
   whitewater docs raft                    validate your own Raft
   whitewater docs nightly                 set up the nightly job
-  whitewater docs judging                 judge a history that you recorded
+  whitewater docs judging                 check a history that you recorded
   whitewater COMMAND -h                   the main options; --help lists all
 
 Exit codes: 0 valid, 1 violation found, 2 usage or unreadable input,
@@ -102,7 +102,7 @@ const GUIDES: &[Guide] = &[
         main: "model workload model-program raft-trace format field check-time check-memory report json",
         headings: &[&[
             (
-                "What to judge by",
+                "Models and checks",
                 "model workload model-program check consistency-model initial linearizable \
                  negative-balances total-amount accounts ww-deps",
             ),

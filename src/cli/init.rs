@@ -23,17 +23,18 @@ pub struct InitOptions {
     /// Those of any definition.
     #[command(flatten)]
     pub args: InitArgs,
-    /// Describe the services of this Compose file, as groups of containers (see `whitewater docs
-    /// compose`)
+    /// Generate the definition from this Compose file, with its services as groups of containers
+    /// (see `whitewater docs compose`)
     #[arg(long, value_name = "FILE", conflicts_with_all = ["command", "nodes"])]
     pub compose: Option<PathBuf>,
-    /// Describe the nodes of this Procfile, which meet on localhost (see `whitewater docs localhost`)
+    /// Generate the definition from this Procfile, whose nodes talk over localhost (see
+    /// `whitewater docs localhost`)
     #[arg(long, value_name = "FILE", conflicts_with_all = ["command", "nodes", "compose"])]
     pub procfile: Option<PathBuf>,
     /// The command that starts one node on localhost; give it once for each node
     #[arg(long, value_name = "COMMAND", conflicts_with_all = ["command", "nodes", "compose", "procfile"])]
     pub node: Vec<String>,
-    /// Describe requests by this transport, in place of HTTP (see `whitewater docs transports`)
+    /// Send requests over this transport instead of HTTP (see `whitewater docs transports`)
     #[arg(long, value_name = "NAME", conflicts_with = "client")]
     pub transport: Option<InitTransport>,
 }
@@ -42,11 +43,11 @@ pub struct InitOptions {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 #[non_exhaustive]
 pub enum InitTransport {
-    /// gRPC, by a .proto file or by reflection
+    /// gRPC, using a .proto file or server reflection
     Grpc,
     /// Lines of text over TCP
     Lines,
-    /// Plain commands in the protocol of Redis
+    /// Plain commands in the Redis protocol
     Resp,
     /// The system's own command-line client
     Command,
@@ -74,7 +75,7 @@ pub struct InitArgs {
     /// starting from a generated Python skeleton [default: http]
     #[arg(long, value_name = "CLIENT")]
     pub client: Option<InitClient>,
-    /// The folder to write into
+    /// The directory to write into
     #[arg(long, value_name = "DIR", default_value = ".")]
     pub dir: PathBuf,
     /// Overwrite existing files

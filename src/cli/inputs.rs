@@ -41,8 +41,8 @@ impl Kind {
             Kind::Campaign => ("a campaign file", Some("campaign")),
             Kind::History => ("a history", Some("check")),
             Kind::Report => ("a report", None),
-            Kind::Run => ("a run's folder", Some("replay")),
-            Kind::Night => ("a campaign's folder", Some("runs --store")),
+            Kind::Run => ("a run's directory", Some("replay")),
+            Kind::Night => ("a campaign's directory", Some("runs --store")),
         }
     }
 }
@@ -113,7 +113,7 @@ impl Input {
         let folder = path.parent().filter(|it| !it.as_os_str().is_empty());
         let folder = folder.unwrap_or(Path::new("."));
         if kinds(folder).iter().any(|kind| wanted.contains(kind)) {
-            return Some(error.with_hint(format!("name its folder, {}", folder.display())));
+            return Some(error.with_hint(format!("name its directory, {}", folder.display())));
         }
         Some(match command {
             Some(it) => error.with_hint(format!("`whitewater {it} {}`", path.display())),

@@ -20,7 +20,7 @@ use crate::units::time_ms;
 #[derive(Debug, Clone, Args)]
 #[non_exhaustive]
 pub struct KnownArgs {
-    /// The behaviours to run [default: none, they are listed]
+    /// The behaviours to reproduce [default: list them]
     #[arg(value_name = "NAME")]
     pub behaviours: Vec<String>,
     /// Run all of them
@@ -30,7 +30,7 @@ pub struct KnownArgs {
     /// using micromamba, mamba, conda or pip
     #[arg(long, conflicts_with_all = ["runs", "time", "junit", "json"])]
     pub fetch: bool,
-    /// Instead of running one behaviour, print its recipe: a schedule file, with the command on top
+    /// Instead of running a behaviour, print its schedule file, headed by the command that runs it
     #[arg(long, conflicts_with_all = ["all", "fetch", "runs", "junit", "json"])]
     pub print: bool,
     /// The node program to try, of any version [default: each behaviour's own]

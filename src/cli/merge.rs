@@ -20,10 +20,11 @@ pub struct MergeArgs {
     /// Folders, archives (.tar, .tar.gz, .zip) or URLs that hold campaigns
     #[arg(value_name = "SOURCE", required = true)]
     pub sources: Vec<String>,
-    /// The folder for the summary and an example of each failure; a number is added if it is in use
+    /// The directory for the summary and an example of each failure; a number is added if it is in
+    /// use
     #[arg(long, value_name = "DIR", default_value = "merged")]
     pub out: PathBuf,
-    /// Where to write the JUnit XML [default: junit.xml in that folder]
+    /// Where to write the JUnit XML [default: junit.xml in that directory]
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
     /// How the summary is judged and published.

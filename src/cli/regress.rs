@@ -29,7 +29,7 @@ use crate::units::{ms, time_ms};
 /// The options of `regress`.
 #[derive(Debug, Clone, Args)]
 pub struct RegressArgs {
-    /// Plan files, folders of them, or the folder of a campaign
+    /// Plan files, directories of plan files, or a campaign directory
     #[arg(value_name = "PLAN", required = true)]
     plans: Vec<PathBuf>,
     /// Time budget for all plans
@@ -38,7 +38,7 @@ pub struct RegressArgs {
     /// Test this system or definition, with its accepted problems [default: the copy in each plan]
     #[arg(long, value_name = "NAME|FILE")]
     system: Option<String>,
-    /// Count the problems in this file, and do not fail for them
+    /// A file of accepted problems, which are counted but do not fail the command
     #[arg(long, value_name = "FILE")]
     accepted: Option<PathBuf>,
     #[command(flatten)]

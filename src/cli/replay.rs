@@ -32,10 +32,12 @@ const CAPTURE_MS: u64 = 300_000;
 /// The options of `replay`.
 #[derive(Debug, Clone, Args)]
 pub struct ReplayArgs {
-    /// The folder of the run to replay, or a plan file
-    #[arg(value_name = "RUN-FOLDER")]
+    /// The directory of the run to replay, or a plan file
+    #[arg(value_name = "RUN-DIR")]
     pub run: PathBuf,
-    /// Replay this many times and say how often it fails; keeps the runs that are not valid
+    /// Replay this many times and report the failure rate
+    ///
+    /// The runs that are not valid are kept.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     pub times: Option<u64>,
     /// Whether an ordinary failure is made deterministic.
@@ -61,13 +63,13 @@ pub struct ReplayArgs {
 /// Whether an ordinary failure is made deterministic.
 #[derive(Debug, Clone, Default, PartialEq, Args)]
 pub struct CaptureArgs {
-    /// Try deterministic runs until one fails as this invalid run did, and keep that one
+    /// Find and keep a deterministic run that reproduces this run's failure
     #[arg(long, conflicts_with = "times")]
     deterministic: bool,
-    /// Time budget for that [default: 5m]
+    /// Time budget for --deterministic [default: 5m]
     #[arg(long, value_name = "TIME", value_parser = time_ms, requires = "deterministic")]
     time: Option<u64>,
-    /// Count every invalid run as the failure, whatever its symptom
+    /// Count any invalid run as a reproduction, whatever its symptom
     #[arg(long, requires = "deterministic")]
     any: bool,
 }
@@ -75,17 +77,21 @@ pub struct CaptureArgs {
 /// Where a stored plan's programs are on this machine.
 #[derive(Debug, Clone, Default, Args)]
 pub struct ProgramArgs {
-    /// The node program on this machine; VERSION=FILE for each version to replace [default: the
-    /// plan's, or else found as `whitewater docs failures` says]
+    /// Path of the node program on this machine
+    ///
+    /// Give VERSION=FILE for each version to replace. Defaults to the plan's program. If that is
+    /// missing, Whitewater searches for it as `whitewater docs failures` describes.
     #[arg(long, value_name = "[VERSION=]FILE")]
     binary: Vec<PathBuf>,
-    /// The folder of the system's definition on this machine, which {here} stands for
+    /// The definition's directory on this machine, which replaces {here}
     #[arg(long, value_name = "DIR")]
     here: Option<PathBuf>,
-    /// Judge by the model that this program implements [default: the plan's model or program]
+    /// Check against the model that this program implements
+    ///
+    /// Defaults to the plan's model or model program.
     #[arg(long, value_name = "COMMAND")]
     model_program: Option<String>,
-    /// Give a secret option again, which no plan stores (repeatable)
+    /// Set a secret option, since plans do not store secrets (repeatable)
     #[arg(long = "system-option", value_name = "NAME=VALUE")]
     secrets: Vec<String>,
 }
@@ -160,8 +166,9 @@ pub fn replay(args: &ReplayArgs) -> Result<Exit> {
 /// Searches for a deterministic run with the original's failure, and debugs that if it is asked to.
 fn capture(args: &ReplayArgs, plan: Plan) -> Result<Exit> {
     if args.run.is_file() {
-        let error =
-            Error::usage("--deterministic needs the folder of an invalid run, to know its failure");
+        let error = Error::usage(
+            "--deterministic needs the directory of an invalid run, to know its failure",
+        );
         return Err(
             error.with_hint("for a plan, use `run --plan FILE --deterministic --test-count 20`")
         );

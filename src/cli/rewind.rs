@@ -23,16 +23,16 @@ use crate::store::{RunFolder, rewind};
 /// The options of `rewind`.
 #[derive(Debug, Clone, Args)]
 pub struct RewindArgs {
-    /// The folder of an invalid deterministic run
-    #[arg(value_name = "RUN-FOLDER")]
+    /// The directory of an invalid deterministic run
+    #[arg(value_name = "RUN-DIR")]
     pub run: PathBuf,
-    /// Number of moments to go on from
+    /// Number of points in time at which to branch off from the run
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = value_parser!(u64).range(2..=1_000))]
     pub moments: u64,
-    /// Number of other seeds to try from each moment
+    /// Number of other seeds to try from each point
     #[arg(long, value_name = "N", default_value_t = 8, value_parser = value_parser!(u64).range(1..=1_000))]
     pub seeds: u64,
-    /// Count every invalid run as the failure, whatever its symptom
+    /// Count any invalid run as a reproduction, whatever its symptom
     #[arg(long)]
     pub any: bool,
     /// Where the programs are on this machine.

@@ -27,7 +27,7 @@ pub struct ServeArgs {
 pub fn serve(args: &ServeArgs) -> Result<Exit> {
     let store = &args.store.store;
     if !store.is_dir() {
-        let error = Error::usage(format!("there is no folder {}", store.display()));
+        let error = Error::usage(format!("there is no directory {}", store.display()));
         return Err(error.with_hint("make a run first, or --store DIR"));
     }
     let Err(error) = TcpListener::bind((args.host, args.port)).and_then(|listener| {

@@ -26,19 +26,19 @@ use crate::units::{amount, ms};
 #[derive(Debug, Clone, Args)]
 #[non_exhaustive]
 pub struct ShrinkArgs {
-    /// The folder of an invalid run
-    #[arg(value_name = "RUN-FOLDER")]
+    /// The directory of an invalid run
+    #[arg(value_name = "RUN-DIR")]
     pub run: PathBuf,
     /// Time budget; the last quarter is reserved for measuring the result
     #[arg(long, value_name = "TIME", value_parser = time_ms, default_value = "10m")]
     pub time: u64,
-    /// Number of runs that measure the result, as far as the time allows
+    /// Number of runs used to measure the smaller plan's failure rate, if time allows
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..))]
     pub times: u64,
-    /// Count every invalid run as the failure, whatever its symptom
+    /// Count any invalid run as a reproduction, whatever its symptom
     #[arg(long)]
     pub any: bool,
-    /// Where to write the smaller plan [default: shrunk.toml in the run folder]
+    /// Where to write the smaller plan [default: shrunk.toml in the run directory]
     #[arg(long, value_name = "FILE")]
     pub out: Option<PathBuf>,
     /// Where the programs are on this machine.

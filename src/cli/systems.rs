@@ -153,7 +153,7 @@ fn describe_lack(lack: &Lacking) -> String {
     let scenarios = Vec::from_iter(lack.scenarios.iter().map(|it| it.name()));
     let states = Vec::from_iter(lack.states.iter().map(|it| it.name()));
     let mut text = format!("{}: {}", lack.field, lack.cost);
-    for (what, names) in [("not played", scenarios), ("not shown", states)] {
+    for (what, names) in [("not run", scenarios), ("not shown", states)] {
         if !names.is_empty() {
             text.push_str(&format!("; {what}: {}", names.join(", ")));
         }

@@ -41,7 +41,7 @@ pub struct ZooArgs {
     /// Set an option of raft-kv in those campaigns (repeatable), e.g. assertions=on
     #[arg(long = "system-option", value_name = "NAME=VALUE", requires = "drawn")]
     pub system_options: Vec<String>,
-    /// Run one thread at a time under virtual time, so that the seed repeats the history
+    /// Run one thread at a time in virtual time, so that the same seed gives the same history
     ///
     /// See `whitewater docs deterministic`.
     #[arg(long)]

@@ -27,9 +27,9 @@ pub fn infer(history: &mut History, criteria: &mut Criteria) -> Option<String> {
     if let Some((initial, rest)) = rest_to_judge(history, criteria) {
         history.events = rest.events;
         let note = format!(
-            "the first read does not show the initial balances, so the order is judged from that \
-             read, {initial}, and earlier operations count as of unknown outcome (--initial tells \
-             the start, as {{0 10, 1 10}})"
+            "the first read does not show the initial balances, so the order is checked from that \
+             read, {initial}, and earlier operations count as of unknown outcome (set them with \
+             --initial, e.g. {{0 10, 1 10}})"
         );
         criteria.initial = Some(initial);
         return Some(note);
@@ -37,7 +37,7 @@ pub fn infer(history: &mut History, criteria: &mut Criteria) -> Option<String> {
     (!criteria.analyses.is_empty()).then(|| {
         criteria.model = None;
         "the first read does not show the initial balances, so only totals and overdrafts are \
-         judged (--initial tells, as {0 10, 1 10})"
+         checked (set the balances with --initial, e.g. {0 10, 1 10})"
             .to_owned()
     })
 }

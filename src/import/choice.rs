@@ -56,7 +56,7 @@ pub fn resolve(source: &Source<'_>, history: &mut History, form: Form) -> Result
         (None, Some(test)) => {
             let told_by;
             (rows, told_by) = rows::of(test, history).map_err(|why| why.within(&file))?;
-            notes.push(format!("judged as {}, as told by {told_by}", rows[0]));
+            notes.push(format!("checked as {}, as told by {told_by}", rows[0]));
             (of_row(rows[0])?, Some(rows[0]))
         }
     };
@@ -107,7 +107,7 @@ pub fn resolve(source: &Source<'_>, history: &mut History, form: Form) -> Result
     }
     let kind = criteria.model.as_ref().map(|model| model.kind);
     if kind == Some(ModelKind::FifoQueue) && history.expand_drains() {
-        notes.push("each drain is judged as the dequeues it stands for".to_owned());
+        notes.push("each drain is checked as the dequeues it stands for".to_owned());
     }
     if matches!(options.nil_reads, NilReadsArg::Any) && !criteria.analyses.is_empty() {
         notes.push("--nil-reads applies only to a model, not to the checks".to_owned());

@@ -116,7 +116,7 @@ fn changes(criteria: &Criteria, habit: Option<Habit>, had_tuples: bool, may_have
         (may_have_tuples && criteria.is_of(Object::Set), take_keys_of_sets,
             "adds and results are tuples [key value]: the keys are taken from them"),
         (is_set_alone, doubt_unread_adds,
-            "adds after the last read are not judged, and count as of unknown outcome"),
+            "adds after the last read are not checked, and count as of unknown outcome"),
     ];
     let rows = rows.into_iter().filter(|(applies, ..)| *applies);
     rows.map(|(_, change, note)| (change, note)).collect()
@@ -165,7 +165,7 @@ fn require_lists(history: &History, criteria: &Criteria) -> Result<()> {
         true => Err(Error::usage(
             "a value is a set, #{…}, which does not show the order of the appends",
         )
-        .with_hint("record lists, or judge a set with --check set")),
+        .with_hint("record lists, or check a set with --check set")),
         false => Ok(()),
     }
 }

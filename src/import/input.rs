@@ -173,7 +173,7 @@ pub fn history_file(file: &Path) -> Result<PathBuf> {
             file.display(),
             target.display()
         ))
-        .with_hint("name the folder that it is in"));
+        .with_hint("name the directory that it is in"));
     }
     let ours = Some(history_in(file)).filter(|history| history.exists());
     let found = match file.is_dir() {
@@ -195,12 +195,12 @@ pub fn history_file(file: &Path) -> Result<PathBuf> {
     }
     found.ok_or_else(|| {
         Error::usage(format!(
-            "{}: is a folder with no history in it",
+            "{}: is a directory with no history in it",
             file.display()
         ))
         .with_hint(format!(
-            "a run folder has history.jsonl or history.bin, one of Jepsen's store {}; else name \
-             the file",
+            "a run directory has history.jsonl or history.bin, one of Jepsen's store {}; else \
+             name the file",
             store::FILES.join(", ")
         ))
     })

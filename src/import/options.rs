@@ -26,7 +26,7 @@ pub struct CheckOptions {
         conflicts_with_all = ["model", "workload", "checks", "consistency_models", "initial", "nil_reads"]
     )]
     pub model_program: Option<String>,
-    /// Judge as this workload does, e.g. set, queue, bank, list-append
+    /// Use this workload's checks, e.g. set, queue, bank, list-append
     #[arg(long, value_name = "WORKLOAD", conflicts_with_all = ["model", "checks"])]
     pub workload: Option<String>,
     /// A specialised check, with or without a model (repeatable): set, log, queue, unordered-queue,
@@ -72,7 +72,7 @@ pub struct CheckOptions {
     /// Compare numbers by value, so that 17, 17.0 and "17" are equal
     #[arg(long)]
     pub numbers_by_value: bool,
-    /// Make a stale read a violation to the check set-full, as Jepsen's `:linearizable?` does
+    /// Treat a stale read as a violation in the set-full check, like Jepsen's `:linearizable?`
     #[arg(long)]
     pub linearizable: bool,
     /// Allow the accounts of a bank to be overdrawn, as Jepsen's `:negative-balances?` does
@@ -84,8 +84,8 @@ pub struct CheckOptions {
     /// The accounts that a read of a bank may show, e.g. 0,1,2 [default: any]
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     pub accounts: Vec<String>,
-    /// Let the check kafka order sends by their offsets too, and allow cycles, as Jepsen's
-    /// `:ww-deps` does
+    /// In the kafka check, also order sends by their offsets and allow cycles, like Jepsen's
+    /// `:ww-deps`
     #[arg(long)]
     pub ww_deps: bool,
     /// How to read records of whole operations.

@@ -117,8 +117,8 @@ fn compare(
         return;
     };
     let reason = format!(
-        "the store leaves open how the test was judged: it is {verdict} as read here, but {other} \
-         with {option}"
+        "the store does not record how the test was checked: it is {verdict} as read here, but \
+         {other} with {option}"
     );
     for check in (report.checks.iter_mut()).filter(|it| it.verdict == Verdict::Invalid) {
         check.verdict = Verdict::Unknown;

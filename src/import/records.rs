@@ -45,7 +45,8 @@ pub struct RecordOptions {
     #[arg(long = "field", value_name = "ROLE=PATH", value_delimiter = ',')]
     #[arg(help_heading = HEADING)]
     pub fields: Vec<String>,
-    /// What an operation is called in the model (repeatable), e.g. 0=put,fetch=get
+    /// Map an operation name in your log to its name in the model (repeatable), e.g.
+    /// 0=put,fetch=get
     #[arg(long = "op", value_name = "WRITTEN=NAME", value_delimiter = ',')]
     #[arg(help_heading = HEADING)]
     pub operations: Vec<String>,
@@ -58,7 +59,7 @@ pub struct RecordOptions {
     )]
     #[arg(help_heading = HEADING)]
     pub statuses: Vec<String>,
-    /// A time of return that stands for none (repeatable), e.g. 0 or -1
+    /// A return time that means the operation never returned (repeatable), e.g. 0 or -1
     #[arg(long, value_name = "TIME", allow_hyphen_values = true)]
     #[arg(help_heading = HEADING)]
     pub no_return: Vec<String>,

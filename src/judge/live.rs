@@ -191,12 +191,14 @@ pub fn confirm(judged: Judged, findings: &Findings) -> Judged {
             UNCONFIRMED,
             format!("{found}, but the check of the whole history found none"),
         )
-        .with_hint("this is a defect of Whitewater: please report it, with the run folder"),
+        .with_hint("this is a defect of Whitewater: please report it, with the run directory"),
         Verdict::Unknown => Check::unknown(
             UNCONFIRMED,
             format!("{found}, which the check of the whole history could not confirm"),
         )
-        .with_hint("check the run folder again with higher limits (--check-time, --check-memory)"),
+        .with_hint(
+            "check the run directory again with higher limits (--check-time, --check-memory)",
+        ),
     };
     judged.with(check.with_concern(Concern::ClientData))
 }

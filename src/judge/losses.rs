@@ -132,7 +132,7 @@ fn unsynced_names(loss: &Losses) -> Option<String> {
         .collect();
     let list = listed(top.iter().map(|name| format!("`{name}`")))?;
     Some(format!(
-        "{list}, made or renamed, but the parent folder was not synced"
+        "{list}, made or renamed, but the parent directory was not synced"
     ))
 }
 

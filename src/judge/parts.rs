@@ -136,7 +136,8 @@ fn describe_split(judged: usize, parts: &Parts, total: &Total, operations: u64) 
     }
     if total.decided_parts > 0 {
         details.push(format!(
-            "the live check had decided {} with {}; `whitewater check RUN-FOLDER` judges all again",
+            "the live check had decided {} with {}; `whitewater check RUN-DIR` checks the whole \
+             history again",
             amount(total.decided_parts, "part"),
             amount(total.decided_operations, "operation"),
         ));
@@ -145,7 +146,7 @@ fn describe_split(judged: usize, parts: &Parts, total: &Total, operations: u64) 
         true => Check::valid(NAME),
         false => Check::unknown(
             NAME,
-            format!("the parts after the violation in part {judged} were not judged"),
+            format!("the parts after the violation in part {judged} were not checked"),
         ),
     }
     .with_details(details)

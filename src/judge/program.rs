@@ -36,8 +36,8 @@ use session::Stop;
 /// The search is cut off this fraction of the time limit after it, as an explanation is.
 const GRACE_PARTS: u32 = 10;
 
-const NO_KEYS: &str = "the history has keys, but the model program did not name one for every operation, \
-     so all operations were judged against one state";
+const NO_KEYS: &str = "the history has keys, but the model program did not name one for every \
+     operation, so all operations were checked against one state";
 const NO_UNKNOWN: &str = "the model program refused every step of unknown outcome; \
      it must accept one wherever some output is possible";
 const AS_STRINGS: &str = "the model program failed when it got fractions and integers beyond 63 bits \

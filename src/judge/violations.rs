@@ -130,7 +130,7 @@ impl Violations {
         let undecided = match self.undecided {
             0 => String::new(),
             undecided => {
-                format!("; {undecided} more not examined (`check --all` judges every key)")
+                format!("; {undecided} more not examined (`check --all` checks every key)")
             }
         };
         Some(format!(

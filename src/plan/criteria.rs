@@ -174,7 +174,8 @@ impl Criteria {
 fn model_named(name: &str) -> Result<Option<ModelKind>> {
     if name == MODEL_NAME {
         return Err(Error::usage(
-            "the run was judged by a model program, and checking a stored run starts none by itself",
+            "the run was checked by a model program, and checking a stored run starts none by \
+             itself",
         )
         .with_hint("--model-program COMMAND, which plan.toml has under [check.program]"));
     }

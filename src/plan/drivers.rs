@@ -22,10 +22,10 @@ const TESTS_MAX: usize = 500;
 /// The options for the user's own tests.
 #[derive(Debug, Clone, Default, Args)]
 pub struct TestArgs {
-    /// Drive the cluster with your own programs: a folder in the layout of an Antithesis test
-    /// template, or one shell command. Clients run beside them only with --workload (see
-    /// `whitewater docs inside`)
-    #[arg(long, value_name = "FOLDER|COMMAND")]
+    /// Drive the cluster with your own programs: a directory laid out like an Antithesis test
+    /// template, or one shell command. Whitewater's clients run as well only if you pass --workload
+    /// (see `whitewater docs inside`)
+    #[arg(long, value_name = "DIR|COMMAND")]
     pub tests: Option<String>,
     /// How long the run waits for a test whose result it needs [default: 10m]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
@@ -175,8 +175,8 @@ impl TestPlan {
         let path = Path::new(typed);
         let is_one_word = !typed.trim().contains(char::is_whitespace);
         if is_one_word && !path.is_dir() && cluster::programs::find(typed).is_none() {
-            let error = refusal(path, "there is no such folder or program");
-            return Err(error.with_hint("a program of this folder is written ./NAME"));
+            let error = refusal(path, "there is no such directory or program");
+            return Err(error.with_hint("write ./NAME for a program in the current directory"));
         }
         let folder = std::path::absolute(if path.is_dir() { path } else { Path::new(".") });
         self.folder = folder.map_err(|error| refusal(path, &error.to_string()))?;
@@ -217,7 +217,7 @@ impl TestPlan {
             let prefixes = PREFIXES.map(|it| it.0).join(", ");
             let error = refusal(
                 &self.folder,
-                "it has no tests, and neither have its folders",
+                "it has no tests, and neither do its subdirectories",
             );
             return Err(error.with_hint(format!("their names begin with {prefixes}")));
         }

@@ -98,7 +98,7 @@ pub enum SandboxMode {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum DiskKind {
-    /// Persists only the file, as POSIX guarantees. Its name needs an fsync of its folder.
+    /// Persists only the file, as POSIX guarantees. Its name needs an fsync of its directory.
     #[default]
     Strict,
     /// Also persists all earlier directory entries, as ext4 does.

@@ -71,7 +71,7 @@ const OF_ELECTING: &[Lack] = &[
     },
     Lack {
         field: "timing.election_ms",
-        cost: "a campaign must measure it first, and `run` plays no scenarios",
+        cost: "a campaign must measure it first, and `run` uses no scenarios",
         is_lacking: |it| it.timing.election_ms.is_none(),
         ..NOTHING
     },
@@ -90,7 +90,7 @@ const OF_ELECTING: &[Lack] = &[
     },
     Lack {
         field: "vary.options with an election timeout of 500 ms or less",
-        cost: "a campaign plays fewer scenarios in its time",
+        cost: "a campaign runs fewer scenarios in its time",
         is_lacking: |it| shortest_election_ms(it).is_some_and(|ms| ms > SHORT_ELECTION_MS),
         ..NOTHING
     },

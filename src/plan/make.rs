@@ -271,11 +271,11 @@ fn refuse_rhythm(args: &PlanArgs) -> Result<(), PlanError> {
     match typed.iter().find(|(_, typed)| *typed) {
         None => Ok(()),
         Some((option, _)) => Err(PlanError::new(format!(
-            "{option} says how faults are drawn, and the schedule is written by hand"
+            "{option} controls how faults are generated, but the schedule is written by hand"
         ))
         .with_hint(
             "leave the option out, or the schedule; `explicit = false` under [faults] in a plan \
-             file lets its schedule be drawn anew",
+             file lets its schedule be regenerated",
         )),
     }
 }

@@ -42,14 +42,14 @@ pub struct RunArgs {
 /// The options that define a run. All are optional.
 #[derive(Debug, Clone, Default, Args)]
 pub struct PlanArgs {
-    /// Read the plan from a TOML file, as found in a run folder; other options override it
+    /// Read the plan from a TOML file, as found in a run directory; other options override it
     #[arg(long, value_name = "FILE")]
     pub plan: Option<PathBuf>,
     /// A name from `whitewater systems`, or a definition such as ./mine.toml [default: raft-kv]
     #[arg(long, value_name = "NAME|FILE")]
     pub system: Option<String>,
-    /// In a system with groups, the only one that faults and scenarios hit. --nodes, --binary and
-    /// --versions are then for this group (see `whitewater docs groups`) [default: faults hit all]
+    /// In a system with groups, apply faults and scenarios only to this group. --nodes, --binary
+    /// and --versions then refer to it too (see `whitewater docs groups`) [default: all groups]
     #[arg(long, value_name = "NAME")]
     pub group: Option<String>,
     /// Number of nodes [default: the system's]
@@ -59,7 +59,7 @@ pub struct PlanArgs {
     /// commas (see `whitewater docs hosts`)
     #[arg(long, value_name = "HOSTS", value_delimiter = ',')]
     pub hosts: Vec<cluster::remote::Host>,
-    /// Keep each node's data below this folder of its host [default: a temporary one]
+    /// Store each node's data under this directory on its host [default: a temporary directory]
     #[arg(long, value_name = "DIR")]
     pub data_dir: Option<PathBuf>,
     /// Leave the data in --data-dir after the run
@@ -78,8 +78,8 @@ pub struct PlanArgs {
     /// The user's own tests.
     #[command(flatten)]
     pub tests: TestArgs,
-    /// Number of concurrent clients; with --tests alone, of parallel drivers [default: 10; 4
-    /// drivers]
+    /// Number of concurrent clients, or of parallel test drivers if only --tests drives the cluster
+    /// [default: 10 clients, 4 drivers]
     #[arg(long, value_name = "N")]
     pub clients: Option<u64>,
     /// Operations per second over all clients [default: as fast as the cluster answers]
@@ -91,11 +91,10 @@ pub struct PlanArgs {
     /// The fault profile: gentle, default, hostile, disk, clock or explore [default: default]
     #[arg(long, value_name = "NAME")]
     pub profile: Option<String>,
-    /// Kinds of faults with optional weights, e.g. kill,partition:3, or none [default: the
-    /// profile's]
+    /// Fault types with optional weights, e.g. kill,partition:3, or none [default: the profile's]
     #[arg(long, value_name = "KINDS")]
     pub faults: Option<String>,
-    /// Exit with code 4 before the run starts if any of these fault kinds is unavailable on this
+    /// Exit with code 4 before the run starts if any of these fault types is unavailable on this
     /// machine
     #[arg(long, value_name = "KINDS")]
     pub require: Option<String>,
@@ -165,14 +164,15 @@ pub struct PlanArgs {
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub timeout: Option<u64>,
     /// Time limit for the cluster to serve again after healing [default: set by the system
-    /// definition, otherwise the longest of 10s, three start-up times and five elections]
+    /// definition, otherwise the longest of 10s, three times the start-up time and five election
+    /// timeouts]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub recovery_limit: Option<u64>,
-    /// Time limit for an undisturbed majority to serve during faults, or `none` [default: for Raft,
-    /// ten election timeouts for each node of a majority, and at least the recovery limit]
+    /// Time limit for a majority that no fault affects to serve requests, or `none` [default: for
+    /// Raft, ten election timeouts for each node of a majority, and at least the recovery limit]
     #[arg(long, value_name = "TIME", value_parser = time_or_none_ms)]
     pub liveness_limit: Option<u64>,
-    /// How many operations must be acknowledged: `total`, or a share such as 0.9
+    /// How many operations must be acknowledged: `total`, or a fraction such as 0.9
     #[arg(long, value_name = "SHARE")]
     pub availability: Option<maelstrom::Availability>,
     /// Idle time between healing and the final reads [default: none]
@@ -182,12 +182,12 @@ pub struct PlanArgs {
     /// history and stop]
     #[arg(long)]
     pub keep_going: bool,
-    /// Count the problems in this file, and do not fail for them [default: NAME.accepted.toml beside
-    /// the definition]
+    /// A file of accepted problems, which are counted but do not fail the command
+    /// [default: NAME.accepted.toml next to the definition]
     #[arg(long, value_name = "FILE")]
     pub accepted: Option<PathBuf>,
-    /// Judge by the model that this program implements, instead of the workload's (see `whitewater
-    /// docs models`)
+    /// Check the history against the model that this program implements, instead of the workload's
+    /// model (see `whitewater docs models`)
     #[arg(long, value_name = "COMMAND")]
     pub model_program: Option<String>,
     /// Consistency model for list-append and rw-register, e.g. serializable (repeatable) [default:
@@ -199,14 +199,14 @@ pub struct PlanArgs {
     /// bit-flip or lying-fsync
     #[arg(long)]
     pub disk_faults: bool,
-    /// Whether fsync on those disks persists only the file, or also earlier directory entries as
-    /// ext4 does [default: strict]
+    /// Whether fsync on a fault-injecting disk persists only the file, or also earlier directory
+    /// entries as ext4 does [default: strict]
     #[arg(long, value_name = "KIND")]
     pub disk: Option<DiskKind>,
     /// Run on loopback addresses without namespaces; supports process faults only
     #[arg(long)]
     pub plain: bool,
-    /// Run one thread at a time under virtual time, so that the seed repeats the history
+    /// Run one thread at a time in virtual time, so that the same seed gives the same history
     ///
     /// See `whitewater docs deterministic`.
     #[arg(long)]
@@ -218,8 +218,8 @@ pub struct PlanArgs {
     /// kernel's with nf_tables, for partitions and resets at near-native speed [default: switch]
     #[arg(long, value_name = "KIND")]
     pub network: Option<NetworkBackend>,
-    /// Capture every frame between nodes and clients into packets.pcapng of the run folder; dropped
-    /// packets go to a separate interface
+    /// Capture every frame between nodes and clients into packets.pcapng of the run directory;
+    /// dropped packets go to a separate interface
     #[arg(long)]
     pub pcap: bool,
     /// Limits of the check.
@@ -234,7 +234,8 @@ pub struct ScenarioArgs {
     /// --profile explore]
     #[arg(long, value_name = "NAMES")]
     pub scenarios: Option<String>,
-    /// The system's shortest election timeout, which times the faults [default: the definition's]
+    /// The system's shortest election timeout, on which fault timing is based [default: the
+    /// definition's]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub election_timeout: Option<u64>,
 }

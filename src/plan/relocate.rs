@@ -171,7 +171,7 @@ fn find_here(system: &mut SystemPlan, places: &Places<'_>) -> Result<Option<Move
             .as_mut()
             .ok_or_else(|| refuse("the plan's system has no definition file"))?;
         let folder = std::path::absolute(typed).ok().filter(|it| it.is_dir());
-        *here = folder.ok_or_else(|| refuse("there is no such folder"))?;
+        *here = folder.ok_or_else(|| refuse("there is no such directory"))?;
         return Ok(None);
     }
     let names = named_files(system);

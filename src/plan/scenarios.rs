@@ -222,9 +222,9 @@ impl Plan {
         let group = main.each_group().into_iter().find(is_fit);
         let group = group.filter(|_| matches!(why, NoElections | FewNodes));
         let ways = [
-            (why == FewNodes).then(|| format!("--nodes {NODES_MIN} plays them")),
+            (why == FewNodes).then(|| format!("--nodes {NODES_MIN} runs them")),
             (group.and_then(|it| it.group))
-                .map(|it| format!("--group {it} plays them on that group")),
+                .map(|it| format!("--group {it} runs them on that group")),
         ];
         Some(Vec::from_iter(ways.into_iter().flatten()).join("; ")).filter(|it| !it.is_empty())
     }
@@ -235,7 +235,7 @@ impl Plan {
 pub(crate) enum NoScenarios {
     #[strum(to_string = "the system's definition says that it never elects a leader")]
     NoElections,
-    #[strum(to_string = "upgrades are drawn at fixed times")]
+    #[strum(to_string = "upgrades are scheduled at fixed times")]
     Upgrades,
     #[strum(to_string = "they need at least 3 nodes")]
     FewNodes,
@@ -271,11 +271,11 @@ pub(crate) fn refuse_unplayable(
 ) -> Result<(), PlanError> {
     let rhythm = args.has_rhythm().then_some(NoScenarios::Rhythm);
     if let Some(why) = plan.why_no_scenarios(sizes).or(rhythm) {
-        let error = PlanError::new(format!("no scenarios can be drawn: {why}"));
+        let error = PlanError::new(format!("no scenarios can be generated: {why}"));
         let hint = plan.way_to_scenarios(why);
         return Err(error.with_hint(
             hint.as_deref()
-                .unwrap_or("--scenarios none draws single faults"),
+                .unwrap_or("--scenarios none generates single faults"),
         ));
     }
     let fits = |it: &Scenario| sizes.iter().any(|nodes| plan.can_play(*it, *nodes));
@@ -299,7 +299,9 @@ pub(super) fn overlay(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError>
             (Some(scenarios), Some(time_ms)) => scenarios.timing.election_ms = time_ms,
             (None, Some(_)) if args.plan.is_some() && args.profile.is_none() => {
                 let error = PlanError::new("--election-timeout: the plan has its own times");
-                return Err(error.with_hint("add --profile or --scenarios to draw its faults anew"));
+                return Err(
+                    error.with_hint("add --profile or --scenarios to regenerate its faults")
+                );
             }
             _ => {}
         }

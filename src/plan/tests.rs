@@ -207,7 +207,10 @@ fn a_schedule_written_by_hand_is_kept_whatever_the_seed() {
             ..args
         };
         let error = Plan::make(&drawn, None, 1).expect_err("contradictory");
-        assert!(error.to_string().contains("--faults says how"), "{error}");
+        assert!(
+            error.to_string().contains("--faults controls how"),
+            "{error}"
+        );
     }
 }
 

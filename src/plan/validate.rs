@@ -134,7 +134,7 @@ impl Plan {
         match &self.system.data_dir {
             Some(_) if hosts == 0 => {
                 return Err(PlanError::new("--data-dir is for --hosts")
-                    .with_hint("on this machine, the data is in the run folder: see --store"));
+                    .with_hint("on this machine, the data is in the run directory: see --store"));
             }
             // A path on a Linux host, which Windows would call relative for lack of a drive.
             Some(folder) if !folder.has_root() => {

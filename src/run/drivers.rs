@@ -300,7 +300,7 @@ impl<'a> Drivers<'a> {
                     "the test {name} ended with exit status {status}{said}"
                 ));
                 let hint = format!(
-                    "{why}; its output is in the run folder, under {}",
+                    "{why}; its output is in the run directory, under {}",
                     ended.home
                 );
                 return Err(error.with_hint(hint));

@@ -271,7 +271,7 @@ impl System {
         if self.infers_leader() {
             text.push_str(": it has no [roles], so its leader is inferred");
         } else if self.definition.roles.is_none() && self.is_main {
-            text.push_str(": no leaders, so faults of the leader hit the first node drawn");
+            text.push_str(": no leaders, so faults aimed at the leader hit a randomly chosen node");
         }
         text
     }

@@ -169,7 +169,7 @@ impl Behaviour {
     /// Compares a run with the expected behaviour.
     fn judge(&self, outcome: &Outcome) -> Finding {
         let Some((_, judged)) = &outcome.judged else {
-            return Finding::new(Status::Failed, "nothing was judged");
+            return Finding::new(Status::Failed, "nothing was checked");
         };
         let report = &judged.report;
         let check = report.checks.iter().find(|check| check.name == self.check);

@@ -38,7 +38,7 @@ pub(crate) fn expect_steps(plan: &mut Plan, run: &Path) -> Result<bool> {
 pub(crate) fn no_steps(command: &str, run: &Path) -> Error {
     let run = run.display();
     Error::usage(format!(
-        "{command} needs the folder of a deterministic run that has ended, and {run} is none"
+        "{command} needs the directory of a deterministic run that has ended, and {run} is not one"
     ))
     .with_hint("`replay --deterministic` makes one of an invalid run, and `run --deterministic` of any plan")
 }

@@ -63,7 +63,7 @@ pub(super) fn page(store: &Path, folder: &Path, query: &str) -> io::Result<Strin
                 li { a href=(url(store, path)) { (path.strip_prefix(folder).unwrap_or(path).display()) } }
             }
         }
-        @if form.is_none() && paths.is_empty() { p { "This folder is empty." } }
+        @if form.is_none() && paths.is_empty() { p { "This directory is empty." } }
     };
     let head = html! { @if is_live { meta http-equiv="refresh" content="2"; } };
     Ok(document(&name(folder), &head, &body))

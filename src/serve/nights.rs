@@ -87,7 +87,7 @@ impl<'a> Nights<'a> {
         html! {
             @if !self.nights.is_empty() {
                 section #nights .wide {
-                    h2 { "Nights" }
+                    h2 { "Nightly campaigns" }
                     table {
                         thead { tr { @for name in ["verdict", "began (UTC)", "under test", "runs", "result"] { th { (name) } } } }
                         @for night in &self.nights {
@@ -104,7 +104,7 @@ impl<'a> Nights<'a> {
             }
             @if !problems.is_empty() {
                 section #history .wide {
-                    h2 { "Problems over the nights" }
+                    h2 { "Problems over time" }
                     @for of_system in problems.chunk_by(|one, other| one.system == other.system) {
                         (self.histories(of_system))
                     }

@@ -43,13 +43,13 @@ use workloads::clients::options::ClientOptions;
 
 groups::declare! {
 of_the_system {
-    /// Its name: letters, digits and dashes.
+    /// The system's name: letters, digits and dashes.
     pub name: String,
     /// A one-line description.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub about: String,
-    /// The workloads that it offers. The first is the default. A file that leaves this out offers
-    /// all that its client can run.
+    /// The workloads that the system supports. The first is the default. If omitted, all workloads
+    /// that its client can run are available.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(test, schemars(length(min = 1)))]
     pub workloads: Vec<String>,
@@ -65,14 +65,14 @@ of_the_system {
     /// The credentials of the client.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub login: Option<Login>,
-    /// The client that speaks to it. Without one, only `--tests` can drive the system.
+    /// The client that sends requests to the system. Without one, only `--tests` can drive it.
     #[serde(default = "no_client")]
     pub client: ClientOptions,
-    /// What the programs of `--tests` are told.
+    /// Settings for the programs that `--tests` runs.
     #[serde(default, skip_serializing_if = "is_default")]
     pub tests: Tests,
-    /// Groups of nodes by name, for a system whose nodes differ. Each describes its nodes in the
-    /// fields that a system without groups has at its top.
+    /// Named groups of nodes, for a system with different types of node. Each group describes its
+    /// nodes with the fields that are otherwise at the top level.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub groups: BTreeMap<String, Group>,
     /// The group that the client talks to. Required with several groups.
@@ -84,14 +84,14 @@ of_each_group {
     #[serde(default = "usual_nodes")]
     #[cfg_attr(test, schemars(range(min = 1, max = 31)))]
     pub nodes: u64,
-    /// Its program.
+    /// How to find the program that each node runs.
     #[serde(default, skip_serializing_if = "is_default")]
     pub program: Program,
     /// The image of the nodes' containers. Without `[program]`, they run its entry point.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<String>,
-    /// Files and folders of this machine (templates) to copy into each container, by their path
-    /// there.
+    /// Local files and directories to copy into each container. Each key is a path in the
+    /// container, and its value is the local path (a template).
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub copy: BTreeMap<String, String>,
     /// The program versions that upgrades and rollbacks switch between, by name. A run uses only
@@ -101,14 +101,15 @@ of_each_group {
     /// The ports of a node by name. Clients are served on `client`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub ports: BTreeMap<String, u16>,
-    /// Ports on 127.0.0.1 by name, which differ from node to node: the first node's, after which
-    /// they count up, or a list. Each leads to its node from every other, through the switch.
+    /// Named ports on 127.0.0.1 that differ from node to node. Give the first node's port, from
+    /// which the others count up, or an array with one port per node. Connections from other nodes
+    /// are forwarded to the port's node through Whitewater's switch.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub localhost: BTreeMap<String, NodePorts>,
-    /// Lists of nodes, by name.
+    /// Named lists of nodes for use in templates, such as a list of peers.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub lists: BTreeMap<String, List>,
-    /// Files that are written into every node's folder before its first start.
+    /// Files that are written into every node's directory before its first start.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<File>,
     /// Commands that run in order on a node before its first start.
@@ -120,13 +121,13 @@ of_each_group {
     /// The node's main process.
     #[serde(default)]
     pub node: Node,
-    /// Other processes on the node. Faults of the node hit them with the main one.
+    /// Other processes on the node. A fault on the node affects them along with the main process.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub beside: Vec<Step>,
     /// How the cluster is started.
     #[serde(default)]
     pub start: Start,
-    /// How the client and the probes speak TLS. Unset if they do not.
+    /// TLS settings for the client and the probes. Omit this table if they do not use TLS.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tls: Option<Tls>,
     /// The readiness check for a node.
@@ -135,16 +136,16 @@ of_each_group {
     /// The log lines that count as failures.
     #[serde(default, skip_serializing_if = "Logs::is_empty")]
     pub logs: Logs,
-    /// The crashes that are no violation.
+    /// The crashes that do not count as violations.
     #[serde(default, skip_serializing_if = "is_default")]
     pub crashes: Crashes,
     /// The violations that the system's own documentation describes. A verdict cites them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub documented: Vec<Documented>,
-    /// The log lines that tell of roles, votes and snapshots.
+    /// Patterns for the log lines that report role changes, votes and snapshots.
     #[serde(default, skip_serializing_if = "is_default")]
     pub events: Events,
-    /// The Raft trace that the nodes write. It stands in for `[roles]` and `[events]`.
+    /// Declares that the nodes write a Raft trace, which can replace `[roles]` and `[events]`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub raft: Option<Raft>,
     /// How to find the leader. Without it, the leader is inferred.
@@ -159,13 +160,13 @@ of_each_group {
     /// Administrative commands by name. The `command` fault runs one of them against a node.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub commands: BTreeMap<String, FaultCommand>,
-    /// The failpoints in its code. The `failpoint` fault arms one of them.
+    /// The failpoints in the system's code. The `failpoint` fault arms one of them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failpoints: Option<Failpoints>,
     /// The system's timing parameters.
     #[serde(default, skip_serializing_if = "is_default")]
     pub timing: Times,
-    /// When a node that lags needs a snapshot.
+    /// How far a node can lag before it needs a snapshot.
     #[serde(default, skip_serializing_if = "is_default")]
     pub snapshots: Snapshots,
     /// What the system promises about progress.
@@ -182,13 +183,14 @@ fn no_client() -> ClientOptions {
     ClientOptions::new(NoClient::default())
 }
 
-/// What the user's own test programs are told.
+/// Settings for the user's own test programs.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct Tests {
-    /// Further environment variables (templates, as for the first node that clients talk to).
+    /// Extra environment variables. The values are templates, filled in for the first node that
+    /// clients talk to.
     pub env: BTreeMap<String, String>,
 }
 
@@ -198,8 +200,8 @@ pub struct Tests {
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct Faults {
-    /// Fault kinds that the system does not tolerate or that do not apply to it, with the reason.
-    /// They are never drawn, and requesting one by name is an error.
+    /// Fault types that the system does not tolerate or that do not apply to it, each with the
+    /// reason. They are never generated, and requesting one by name is an error.
     #[cfg_attr(test, schemars(schema_with = "crate::schema::reasons_by_fault"))]
     pub exclude: BTreeMap<Kind, String>,
 }
@@ -218,12 +220,12 @@ pub struct Program {
     /// A subcommand of the current executable.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub embedded: Option<String>,
-    /// Paths, or names to look up in PATH and the `sbin` folders. The first that exists is used.
-    /// A `*` in a path matches any name, and the last match in sort order is used.
-    /// `{here}` is the folder of the definition's file.
+    /// Paths, or names to look up in PATH and the `sbin` directories. The first that exists is
+    /// used. A `*` in a path matches any name, and the last match in sort order is used. `{here}`
+    /// is the directory of the definition's file.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub candidates: Vec<String>,
-    /// How to ask for its version.
+    /// How to query the program's version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<Version>,
     /// How to install the program, such as `apt-get install etcd-server`.
@@ -236,7 +238,7 @@ pub struct Program {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Version {
-    /// The arguments that make it print its version.
+    /// The arguments that make the program print its version.
     #[serde(default = "version_args")]
     pub args: Vec<String>,
     /// Extracts the dotted version number from the output.
@@ -267,7 +269,8 @@ pub struct List {
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct Node {
-    /// The name by which a fault can kill or pause this program without the others of its node.
+    /// A name for this process, so that a fault can kill or pause it without affecting the node's
+    /// other processes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
     /// The program's arguments (templates).
@@ -278,7 +281,7 @@ pub struct Node {
     /// Extra arguments for all other nodes (templates).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub args_of_others: Vec<String>,
-    /// Extra arguments for each node in turn (templates), if they follow no pattern.
+    /// One array of extra arguments (templates) per node, for arguments that follow no pattern.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub args_of_each: Vec<Vec<String>>,
     /// Extra arguments for the first start of the first node (templates). They create the cluster,
@@ -288,7 +291,7 @@ pub struct Node {
     /// Extra environment variables (templates).
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub env: BTreeMap<String, String>,
-    /// The folder in which the program starts (a template).
+    /// The directory in which the program starts (a template).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub working_dir: Option<String>,
     /// The user name or ID that the node's processes appear to run as, for programs that refuse to
@@ -331,7 +334,7 @@ pub struct Step {
     /// The nodes that run the command.
     #[serde(default)]
     pub on: On,
-    /// In `[[beside]]`: the name by which a fault can kill or pause this program alone.
+    /// Only in `[[beside]]`: a name for this process, so that a fault can kill or pause it alone.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
     /// Environment variables of this command alone (templates).
@@ -372,7 +375,8 @@ impl On {
 pub struct Ready {
     /// The port, by name, that must accept connections.
     pub port: String,
-    /// Whether to rely on `ask` alone, for a server that dies of a connection without a request.
+    /// Whether to skip the port check and rely on `ask`. Use this for a server that crashes when a
+    /// connection closes without a request.
     #[serde(skip_serializing_if = "is_default")]
     pub only_ask: bool,
     /// A probe that must also succeed.
@@ -382,7 +386,8 @@ pub struct Ready {
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub limit_ms: u64,
     /// How long the cluster may take to recover after all faults are healed, in milliseconds.
-    /// Defaults to three times its start-up time, and at least ten seconds.
+    /// Defaults to the longest of ten seconds, three times its start-up time and five election
+    /// timeouts.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub recovery_limit_ms: Option<u64>,
@@ -394,7 +399,7 @@ pub struct Ready {
 #[serde(deny_unknown_fields, default)]
 pub struct Logs {
     /// Extra log files (templates). Standard output and standard error go to `stdout.log` and
-    /// `stderr.log` in the node's folder.
+    /// `stderr.log` in the node's directory.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<String>,
     /// Patterns for lines that indicate a failure, such as `panic: `.
@@ -427,19 +432,20 @@ impl Logs {
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Documented {
-    /// The symptoms that it has, such as `stale-read`.
+    /// The symptoms of the violation, such as `stale-read`.
     pub symptoms: Vec<String>,
     /// What the documentation says, as a sentence.
     pub behaviour: String,
-    /// Where it says so.
+    /// Where the documentation says so.
     pub source: String,
-    /// The setting that changes it, as a sentence.
+    /// The setting that changes the behaviour, as a sentence.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub remedy: Option<String>,
-    /// It does not apply if the run sets one of these system or client options to another value.
+    /// The system or client option values that this entry assumes. The entry does not apply if the
+    /// run sets one of them to another value.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub defaults: BTreeMap<String, String>,
-    /// Whether it applies only after a fault or a change of leader.
+    /// Whether this entry applies only after a fault or a leader change.
     #[serde(default, skip_serializing_if = "is_default")]
     pub after_failure: bool,
 }
@@ -450,8 +456,9 @@ pub struct Documented {
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct Crashes {
-    /// Patterns for crashes that are only counted. Each is searched in a crash's message and top
-    /// frame, as the verdict prints them. For any other exit, it is searched in the last log line.
+    /// Patterns for crashes that are counted but do not fail the run. They are matched against a
+    /// crash's message and top stack frame, as the verdict prints them. For any other exit, they
+    /// are matched against the last log line.
     pub tolerate: Vec<Pattern>,
 }
 

@@ -484,7 +484,7 @@ fn the_report_has_what_a_verdict_rests_on() {
     let set = "add 1; read nil -> [1]; read nil -> [1]; add 2";
     let blank = "get nil, :key 1 -> \"\", :key 1; put \"a\", :key 1";
     for (entries, more, words) in [
-        (&*bank, &["--check", "bank"][..], "judged from that read"),
+        (&*bank, &["--check", "bank"][..], "checked from that read"),
         (set, &["--check", "set"], "after the last read"),
         (blank, &["--model", "kv"], "--initial nil"),
         ("write 0", &[], "jepsen/register"),

@@ -79,7 +79,7 @@ fn untidy_files_are_read_and_repairs_are_reported() {
             done(0, "enqueue", "1", "1") + &done(0, "drain", "nil", "[1]"),
             "--workload queue",
             0,
-            "each drain is judged as the dequeues",
+            "each drain is checked as the dequeues",
         ),
         // A bank's initial balances come from its first read.
         (
@@ -164,12 +164,12 @@ fn folders_of_jepsens_store() {
     for folder in [named.clone(), named.join("latest")] {
         whitewater(&["check", text(&folder)])
             .expect(0)
-            .says(&["judged as jepsen/register"]);
+            .says(&["checked as jepsen/register"]);
     }
     let fork = "0\t:invoke\t:read\t[[:r 1 nil]]\n0\t:ok\t:read\t[[:r 1 nil]]\n\
                 0\t:invoke\t:write\t[[:w 1 1]]\n0\t:ok\t:write\t[[:w 1 1]]\n";
     let fork = whitewater(&["check", text(&test("long-fork", "history.txt", fork))]);
-    fork.says(&["judged as jepsen/long-fork"]);
+    fork.says(&["checked as jepsen/long-fork"]);
     // One of Jepsen's two checkers of queues asks that everything is delivered.
     let queue = "0\t:invoke\t:enqueue\t1\n0\t:ok\t:enqueue\t1\n\
                  0\t:invoke\t:enqueue\t2\n0\t:ok\t:enqueue\t2\n\

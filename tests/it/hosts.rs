@@ -284,7 +284,7 @@ fn when_agents_are_killed_the_run_is_unknown_and_everything_is_healed() {
     lab.whitewater(&heal).expect(0).says(&[
         "h1: /",
         "removed the table inet whitewater",
-        "removed the folder",
+        "removed the directory",
         "h2: nothing was left",
     ]);
     lab.assert_nothing_left();

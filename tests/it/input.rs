@@ -196,7 +196,7 @@ fn unusable_inputs_are_named() {
             .says(&[text(path)]);
         whitewater(&["replay", text(path)])
             .expect(2)
-            .says(&[text(path), "is not a run folder"]);
+            .says(&[text(path), "is not a run directory"]);
     }
     let file = folder.path().join("bytes");
     check(&file, &[0xfe, 0xed, 0, 1, 2, 3], &["--model", "register"])
@@ -473,7 +473,7 @@ fn ignored_fields_and_unreadable_input_are_reported() {
     }
     whitewater(&["check", text(folder.path()), "--model", "register"])
         .expect(2)
-        .says(&["is a folder with no history in it"]);
+        .says(&["is a directory with no history in it"]);
 }
 
 #[test]

@@ -129,7 +129,7 @@ fn a_node_is_not_blamed_for_a_replacement_that_the_others_cannot_finish() {
     fs::write(only_run(&runs).join("nodes/n1/data/log"), [1; 100]).unwrap();
     running.signal(Signal::SIGINT);
     let output = running.finish().expect(1);
-    let output = output.says(&["n1 does not serve", "n2 is not judged"]);
+    let output = output.says(&["n1 does not serve", "n2 is not checked"]);
     assert!(
         !output.to_string().contains("n2 does not serve"),
         "{output}"

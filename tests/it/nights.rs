@@ -105,7 +105,7 @@ fn yesterdays_shard_does_not_stand_in_for_tonights() {
     let problem = problems[0].as_str().unwrap();
     assert!(
         problems[1].is_null()
-            && problem.starts_with("shard 2/2 is missing in the night of ")
+            && problem.starts_with("shard 2/2 is missing in the campaign of ")
             && problem.ends_with("(seed 11; label v2; version v2)"),
         "{problems}"
     );

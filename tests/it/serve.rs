@@ -36,7 +36,7 @@ fn it_serves_the_store_and_no_path_leads_out_of_it() {
     );
     whitewater(&["serve", "--store", text(&inside)])
         .expect(2)
-        .says(&["there is no folder"]);
+        .says(&["there is no directory"]);
     let run = inside.join("a run");
     fs::create_dir_all(&run).unwrap();
     fs::write(&secret, "secret").unwrap();

@@ -145,7 +145,7 @@ fn every_workload_has_a_good_and_a_bad_history() {
             let folder = store();
             let files = [("jepsen.log", &*log), ("results.edn", &results)];
             let run = stored(folder.path(), "db", &entries.replace('X', value), &files);
-            check_all_forms(&run, code, &format!("judged as {name},"));
+            check_all_forms(&run, code, &format!("checked as {name},"));
             let copy = folder.path().join("copy");
             fs::copy(run.join("history.edn"), &copy).unwrap();
             check(&copy, &["--workload", &name]).expect(code);
@@ -198,7 +198,7 @@ fn what_a_store_says_decides_and_nothing_is_guessed() {
         ("x", &map(":expected-consistency-model :prefix"), "", SKEW, 0, "against prefix"),
         ("x", &map(":consistency-models [:odd]"), "", SKEW, 2, "expects odd"),
         ("yb si.append", "", "", SKEW, 0, "snapshot-isolation"),
-        ("append serializable (Strong-SI)", "", "", SKEW, 3, "leaves open"),
+        ("append serializable (Strong-SI)", "", "", SKEW, 3, "does not record"),
         ("counter", "", "", counted, 1, "too low"),
         ("counter", &map(":workload :g-counter"), "", counted, 0, "the test's options"),
         ("crdt counter", "", "", counted, 0, "pn-counter"),

@@ -122,7 +122,7 @@ pub fn named(name: &str) -> Result<&'static WorkloadKind> {
             "unknown workload `{name}`, expected one of {}",
             names().join(", ")
         ))
-        .with_hint(format!("`check --workload {row}` judges its histories")),
+        .with_hint(format!("`check --workload {row}` checks its histories")),
         None => Error::unknown("workload", name, names()),
     })
 }

@@ -105,7 +105,7 @@ fn judge(follower: &LivePositions, operations: &Operations<'_>, mut tally: Tally
     if readings.are_reads_likely_states() {
         check.details.push(
             "a read's position is the applied index here, and not that of the change which wrote \
-             the value: judged as \"as_of\", the name it should have"
+             the value: treated as \"as_of\", the name it should have"
                 .to_owned(),
         );
     }

@@ -357,12 +357,11 @@ impl<M: Model> Explainer<'_, '_, M> {
         let ago = self.gap(ended, reader.invoked);
         let shown = brief(&value.to_string());
         let before = match last_end {
-            Some(_) => format!("began after every write of {shown} had ended and"),
+            Some(_) => format!("came after every write of {shown}, and"),
             None => format!("(nothing writes {shown}, the initial value)"),
         };
         Some(format!(
-            "{late}: the write of {} by {} {before} ended \
-             {ago} before it began",
+            "{late}: the write of {} by {} {before} ended {ago} before this operation began",
             brief(&overwriter.value.to_string()),
             describe_process(&overwriter.operation)
         ))

@@ -268,8 +268,8 @@ fn a_stale_read_in_a_long_history_is_shown_alone() {
     assert!(found.core.iter().all(|core| !core.weakened));
     assert_eq!(
         found.explanation[0],
-        "stale read: the read of 150 by process 3 on n3 returned an overwritten value: the write of \
-         151 by process 0 on n0 began after every write of 150 had ended and ended 1 ms before it \
-         began"
+        "stale read: the read of 150 by process 3 on n3 returned an overwritten value: the write \
+         of 151 by process 0 on n0 came after every write of 150, and ended 1 ms before this \
+         operation began"
     );
 }

@@ -152,7 +152,7 @@ fn divide<M: Model>(
         if let Some(other) = entries.iter().find(|other| other.realm != first.realm)
             && key.is_some()
         {
-            let what = "two operations that are judged together are of different realms";
+            let what = "two operations that are checked together are of different realms";
             let shown = vec![model.describe(&first.op), model.describe(&other.op)];
             return Err(LawViolation::new(model, Law::Parts, what, None, shown));
         }

@@ -85,7 +85,7 @@ impl Model for FifoQueue {
             )),
             ("drain", _) => Err(operation.unknown(
                 "enqueue or dequeue (hint: a drain is many dequeues: record them one by one, or \
-                 judge it by the check queue)",
+                 use the queue check)",
             )),
             _ => Err(operation.unknown("enqueue or dequeue")),
         }

@@ -137,7 +137,7 @@ pub(super) fn watch_crashes(
 /// Returns the reason why disk faults are unavailable when they were not requested.
 pub(crate) fn no_disks() -> Unavailable {
     Unavailable {
-        cause: "the nodes' data folders are on this machine's own file system".into(),
+        cause: "the nodes' data directories are on this machine's own file system".into(),
         remedy: "run with --disk-faults".into(),
     }
 }

@@ -67,7 +67,7 @@ impl Threads for Simulated {
 
 pub(super) fn no_limits() -> Unavailable {
     Unavailable {
-        cause: "a deterministic run measures no processor time, memory or descriptors".into(),
+        cause: "a deterministic run measures no CPU time, memory or descriptors".into(),
         remedy: "run without --deterministic".into(),
     }
 }

@@ -70,7 +70,7 @@ pub(crate) fn attach(mount: OwnedFd, folder: &Path) -> Result<(), SystemCall> {
     use std::os::unix::ffi::OsStrExt;
     let path = CString::new(folder.as_os_str().as_bytes()).map_err(|_| {
         SystemCall::new(
-            "mount the disk over a folder with a zero in its name",
+            "mount the disk over a directory with a NUL byte in its name",
             Errno::EINVAL,
         )
     })?;

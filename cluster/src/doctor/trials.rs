@@ -229,7 +229,7 @@ fn try_deterministic() -> Result<u8, StageError> {
     let failed = |message| StageError { message, code: 1 };
     let folder = mkdtemp(&env::temp_dir().join("whitewater-trial-XXXXXX"));
     let settings = exact::Settings {
-        folder: folder.call("make a folder")?,
+        folder: folder.call("make a directory")?,
         limit_ms: u64::MAX,
         ..exact::Settings::default()
     };
@@ -268,7 +268,7 @@ fn try_disk() -> Result<(), ClusterError> {
     unshare_as_root(CloneFlags::CLONE_NEWNS, "create a mount namespace")?;
     make_mounts_private()?;
     let folder = env::temp_dir().join(format!("whitewater-trial-{}", process::id()));
-    fs::create_dir(&folder).call(format_args!("make the folder {}", folder.display()))?;
+    fs::create_dir(&folder).call(format_args!("make the directory {}", folder.display()))?;
     let outcome = disk::try_in(&folder, |mount, place| {
         let mut node = stage_command("trial").call("start a trial")?;
         node.arg(FUSE_INSIDE)

@@ -249,7 +249,7 @@ fn set_up_namespaces(name: &str) -> Result<(), SystemCall> {
 /// Mounts the node's disk on its working directory, the data folder, and changes into it. The mount
 /// leaves this namespace when its last process exits.
 fn enter_disk(mount: OwnedFd) -> Result<(), SystemCall> {
-    let folder = getcwd().call("find the data folder")?;
+    let folder = getcwd().call("find the data directory")?;
     debug!(folder = %folder.display(), "attaching the disk");
     attach(mount, &folder)?;
     chdir(&folder).call("go to the node's disk")?;

@@ -226,13 +226,13 @@ fn remove(folder: &Path, healed: &mut Healed) {
     match fs::remove_dir_all(folder) {
         Ok(()) => healed
             .done
-            .push(format!("removed the folder {}", folder.display())),
+            .push(format!("removed the directory {}", folder.display())),
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(error) => {
             let folder = folder.display();
             healed
                 .problems
-                .push(format!("failed to remove the folder {folder}: {error}"));
+                .push(format!("failed to remove the directory {folder}: {error}"));
         }
     }
 }

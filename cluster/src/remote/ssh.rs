@@ -160,13 +160,13 @@ impl Ssh<'_> {
                 self.no_connection("ssh exited without output".into())
             }
             Some(255) => self.no_connection(stderr),
-            Some(71) => self.no_agent(why("it has no folder for it"), tmpdir),
+            Some(71) => self.no_agent(why("it has no directory for it"), tmpdir),
             Some(73 | 74) => self.no_agent(why("this program did not arrive whole"), tmpdir),
             Some(75) => self.no_agent(
                 why("this program does not run there"),
-                "build it for the oldest libc among the hosts, or for musl \
-                 (`--target x86_64-unknown-linux-musl`); a temporary folder mounted noexec needs \
-                 another TMPDIR (sshd_config: `SetEnv TMPDIR=…`)",
+                "build it for the oldest libc among the hosts, or for musl (`--target \
+                 x86_64-unknown-linux-musl`); a temporary directory mounted noexec needs another \
+                 TMPDIR (sshd_config: `SetEnv TMPDIR=…`)",
             ),
             _ if stderr.contains("sudo") => {
                 self.no_agent(stderr, "`ssh HOST sudo -n true` must work")

@@ -101,7 +101,8 @@ impl TryFrom<String> for NameChange {
             }),
             _ => None,
         };
-        change.ok_or_else(|| basics::Error::usage(format!("{stored:?} is no change to a folder")))
+        change
+            .ok_or_else(|| basics::Error::usage(format!("{stored:?} is no change to a directory")))
     }
 }
 

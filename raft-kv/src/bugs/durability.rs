@@ -46,7 +46,7 @@ pub(super) const FACTS: &[Facts] = &[
     Facts {
         bug: Bug::RenameWithoutDirSync,
         name: "rename-without-dir-sync",
-        summary: "the folder is not synced after a snapshot and the new log are renamed into \
+        summary: "the directory is not synced after a snapshot and the new log are renamed into \
                   place",
         needs: "power loss on a majority after a snapshot",
         symptom: "acknowledged writes vanish",

@@ -35,10 +35,11 @@ pub struct RaftTraceArgs {
         requires = "raft_trace"
     )]
     waive: Vec<String>,
-    /// When a change of members takes effect: on-append or on-apply [default: on-append]
+    /// When a membership change takes effect: on-append or on-apply [default: on-append]
     #[arg(long, value_name = "WHEN", requires = "raft_trace")]
     raft_changes: Option<String>,
-    /// The field `time` of all nodes is from one clock, so stale reads can be told
+    /// Assume that all nodes take the `time` field from the same clock, so that stale reads can be
+    /// detected
     #[arg(long, requires = "raft_trace")]
     shared_clock: bool,
 }

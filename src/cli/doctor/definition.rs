@@ -21,7 +21,7 @@ pub(super) fn examine(system: &str, args: &ExaminedArgs, is_json: bool) -> Resul
     let mut store = tempfile::Builder::new()
         .prefix("whitewater-doctor-")
         .tempdir()
-        .or_failed("failed to make a folder")?;
+        .or_failed("failed to make a directory")?;
     let folder = RunFolder::for_plan(store.path(), &plan)?;
     examination::write(&folder, &[])?;
     let failure = controller::execute(&plan, &folder, &interrupt()?, &mut |_| {}).failure;

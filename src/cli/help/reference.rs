@@ -12,8 +12,12 @@ const HEAD: &str = "\
 
 <!-- Generated from the help: RENEW_OPTIONS=1 cargo test --lib reference -->
 
-A time has a unit: `30s`, `1500ms`, `15m`. So has a size: `2G` is 2,000,000,000 bytes, and `2GiB` is 2³¹.
-An option that several commands share is described under the first. These are for all commands:
+This page lists the options of every command, as `--help` prints them. An option that several commands share is
+described once, under the first command that has it.
+
+Times take a unit, as in `30s`, `1500ms` or `15m`. So do sizes: `2G` is 2,000,000,000 bytes, and `2GiB` is 2³¹ bytes.
+
+All commands accept these options:
 ";
 
 #[test]
@@ -54,13 +58,16 @@ fn options(command: &Command, seen: &mut Vec<String>) -> String {
     }
     let mut text = format!("\n{rows}");
     if is_campaign {
-        text += "\nAlso the options of [`run`](#run), but for `--test-count`. Unless it has `--fixed`, \
-                 these defaults differ:\n\n";
+        text += "\nIt also accepts the options of [`run`](#run), except `--test-count`. Unless you \
+                 pass `--fixed`, these defaults differ:\n\n";
         for (names, default) in CAMPAIGN_DEFAULTS {
             text += &format!("- `--{}`: {default}\n", names.replace(' ', "`, `--"));
         }
     } else if !shared.is_empty() {
-        text += &format!("\nAlso {}.\n", shared.join(", "));
+        text += &format!(
+            "\nShared options, described above: {}.\n",
+            shared.join(", ")
+        );
     }
     text
 }

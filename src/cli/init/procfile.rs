@@ -85,7 +85,7 @@ impl Commands {
         if nodes[0].iter().any(|word| {
             ["go", "cargo", "mvn", "gradle", "./gradlew", "npm", "make"].contains(&word.as_str())
         }) {
-            remarks.push("a node starts in its own empty folder, and often: build the program first, and name that".to_owned());
+            remarks.push("a node is restarted often, and runs in its own empty directory: build the program first, and name that".to_owned());
         }
         let nodes = paths::placed(&nodes, folder, here, &mut remarks)?;
         Ok(Commands { nodes, remarks })
@@ -132,7 +132,7 @@ impl Commands {
         }
         let _ = writeln!(
             text,
-            "\n# A node starts in {{data}}, its own empty folder, and must keep its state there.\n[node]\nargs = {}",
+            "\n# A node starts in {{data}}, its own empty directory, and must keep its state there.\n[node]\nargs = {}",
             Value::from(args.to_vec())
         );
         if self.nodes.iter().any(|words| words.len() > shared.len()) {

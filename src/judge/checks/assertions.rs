@@ -132,7 +132,7 @@ fn assertions(record: &Record<'_>) -> Option<Check> {
             "it was ended or restarted within a second; try that fault alone, earlier in the run",
         ),
         (Some(first), _) => Check::invalid(NAME, first.reason())
-            .with_hint("each program's lines are in the run folder, in its sdk.log"),
+            .with_hint("each program's lines are in the run directory, in its sdk.log"),
         (None, None) => Check::unknown(NAME, "the run ended before all assertions were read"),
         (None, Some(noted)) => match noted.unread.first() {
             Some(why) => Check::unknown(

@@ -12,7 +12,7 @@ use crate::notes::drivers::TestsOver;
 pub(crate) const NAME: &str = "assumptions";
 
 /// What the verdict of a run without clients must say.
-pub(crate) const NO_HISTORY: &str = "only the tests judged the data, and no history was checked";
+pub(crate) const NO_HISTORY: &str = "only the tests checked the data, and no history was checked";
 
 pub(super) const CHECK: Checker = Checker {
     name: NAME,

@@ -99,7 +99,7 @@ fn tests(record: &Record<'_>) -> Option<Check> {
             false => "it failed before any fault; ",
         };
         let hint = format!(
-            "{early}its output is in the run folder, under {}",
+            "{early}its output is in the run directory, under {}",
             failure.logs
         );
         Check::invalid(NAME, failure.reason).with_hint(hint)
@@ -146,7 +146,7 @@ fn completeness(template: &Tests, ended: &[TestEnded], over: Option<&TestsOver>)
         Some(Obstacle::AskedToStop) => ("the run was asked to stop", "let the run end by itself"),
         None if ended.iter().any(|test| test.end == TestEnd::Broken) => (
             "a broken test ended the run",
-            "its output is in the run folder, under tests",
+            "its output is in the run directory, under tests",
         ),
         None => (
             "the run ended before its tests did",

@@ -81,8 +81,8 @@ fn liveness(record: &Record<'_>) -> Option<Check> {
         details.extend(long.take(UNJUDGED_SHOWN_MAX).map(|it| {
             let (from, to) = (time(it.start), time(it.end));
             format!(
-                "not judged: no update succeeded from {from} to {to}, but no majority was surely \
-                 undisturbed for that long"
+                "not checked: no update succeeded from {from} to {to}, but no majority was known \
+                 to be free of faults for that long"
             )
         }));
         Check::valid(NAME).with_details(details)
@@ -145,7 +145,7 @@ impl Wait {
         let had_time = self.stall.waited_ms - self.stall.stalled_ms >= noted.limit_ms;
         let check = match (had_time, self.was_asked) {
             (false, _) if !self.is_open => return excused("a stall lengthened that limit"),
-            (true, false) => return excused("not judged, since clients did not ask each node"),
+            (true, false) => return excused("not checked, since clients did not ask each node"),
             (false, _) => stalled(NAME, self.stall),
             _ if self.stall.is_severe() => stalled(NAME, self.stall),
             _ if noted.is_assumed && !has_usual_failover(record) => Check::unknown(

@@ -43,7 +43,7 @@ fn logs(record: &Record<'_>) -> Option<Check> {
                 more => format!(" (and {more} more)"),
             };
             Check::invalid(NAME, format!("{}{more}", first.text))
-                .with_hint("the node's logs are in the run folder, under nodes")
+                .with_hint("the node's logs are in the run directory, under nodes")
         }
         (_, None, _) => missing(),
     };

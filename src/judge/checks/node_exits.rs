@@ -86,7 +86,7 @@ pub(crate) fn blamed<'a>(nemesis: &[Event], faults: &'a [FaultSpan]) -> Option<I
 
 fn hint(incident: &Incident<'_>) -> String {
     let Some(crash) = &incident.note.crash else {
-        return "the node's logs are in the run folder".to_owned();
+        return "the node's logs are in the run directory".to_owned();
     };
     match (crash.class, incident.doubt) {
         (Class::MemoryError, _) if crash.frame.is_none() => {

@@ -98,7 +98,7 @@ fn nodes(record: &Record<'_>) -> Option<Check> {
                 noted.limit_ms
             );
             let check = Check::invalid(NAME, reason);
-            check.with_hint("the nodes' logs are in the run folder, under nodes")
+            check.with_hint("the nodes' logs are in the run directory, under nodes")
         }
     };
     Some(check.with_details(details))

@@ -47,7 +47,7 @@ fn by_model(plan: &Plan, criteria: &Criteria) -> Result<Live> {
     let options = criteria.model.as_ref().ok_or_else(|| {
         let workload = &plan.workload.name;
         Error::usage(format!(
-            "the workload {workload} has no model: it is judged after the run"
+            "the workload {workload} has no model: it is checked after the run"
         ))
     })?;
     Live::built_in(options, limits(plan)).map_err(Error::usage)

@@ -37,7 +37,7 @@ impl PartsCheck {
                         let begun = Instant::now();
                         let has_advanced = (early.advance(&path, &criteria, &limits, &cancel))
                             .inspect_err(
-                                |error| tracing::debug!(%error, "no parts are judged early"),
+                                |error| tracing::debug!(%error, "no parts are checked early"),
                             )
                             .ok()?;
                         thread::park_timeout(match has_advanced {

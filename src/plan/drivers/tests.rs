@@ -85,6 +85,6 @@ fn clients_run_beside_tests_only_with_a_workload() {
     assert!(
         plan("no-such-tests", "")
             .unwrap_err()
-            .contains("no such folder")
+            .contains("no such directory")
     );
 }

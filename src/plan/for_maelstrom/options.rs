@@ -15,7 +15,7 @@ pub struct MaelstromCommand {
     /// The released options.
     #[command(flatten)]
     pub args: MaelstromArgs,
-    /// Run one thread at a time under virtual time, so that the seed repeats the history
+    /// Run one thread at a time in virtual time, so that the same seed gives the same history
     ///
     /// See `whitewater docs deterministic`.
     #[arg(long)]
@@ -103,7 +103,7 @@ pub struct MaelstromArgs {
     /// strict-serializable]
     #[arg(long, value_name = "MODELS", value_delimiter = ',')]
     pub consistency_models: Vec<String>,
-    /// How many operations must be acknowledged: `total`, or a share such as 0.9
+    /// How many operations must be acknowledged: `total`, or a fraction such as 0.9
     #[arg(long, value_name = "SHARE")]
     pub availability: Option<String>,
     /// How many keys are in use at once [default: the workload's own]

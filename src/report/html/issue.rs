@@ -23,7 +23,7 @@ pub(super) fn markdown(page: &Page<'_>, heading: Option<&Diagnosis>) -> String {
     parts.push(fenced("sh", page.command));
     parts.extend(page.plan.map(|plan| match plan.to_toml() {
         plan if plan.len() > PLAN_BYTES_MAX => {
-            "The plan is too long to paste: attach `plan.toml` from the run folder.".to_owned()
+            "The plan is too long to paste: attach `plan.toml` from the run directory.".to_owned()
         }
         plan => format!(
             "<details><summary>plan.toml, for whitewater run --plan</summary>\n\n{}\n\n</details>",

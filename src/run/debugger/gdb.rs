@@ -44,7 +44,7 @@ impl PrivateSocket {
                 .set_nonblocking(true)
                 .map(|()| PrivateSocket(listener, folder))
         };
-        bind().or_failed("failed to make a socket in the temporary folder")
+        bind().or_failed("failed to make a socket in the temporary directory")
     }
 
     pub fn path(&self) -> PathBuf {

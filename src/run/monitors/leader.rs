@@ -333,7 +333,7 @@ impl LeaderMonitor {
                 let none = format!("no leader within {limit_ms} ms of the start");
                 return Err(Error::failed(descriptions.join(", "))
                     .within(none)
-                    .with_hint("the nodes' logs are in the run folder"));
+                    .with_hint("the nodes' logs are in the run directory"));
             }
             let pause = exact::probe_pause(Duration::from_millis(POLL_MS / 4), begun..deadline);
             runtime.block_on(async { tokio::time::sleep(pause).await });

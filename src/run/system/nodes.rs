@@ -30,7 +30,7 @@ impl System {
         for path in [&place.folder, &place.data] {
             if path.to_str().is_none() {
                 let path = path.display();
-                return Err(Error::usage(format!("the folder {path} is not text")));
+                return Err(Error::usage(format!("the directory {path} is not text")));
             }
         }
         let version = self.versions.first().map(|(name, _)| name.as_str());

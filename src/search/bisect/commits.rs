@@ -52,7 +52,7 @@ impl Commits {
                 &format!("{first}..{last}"),
             ],
         )?;
-        let clone = tempfile::tempdir().or_usage("failed to create a folder for the builds")?;
+        let clone = tempfile::tempdir().or_usage("failed to create a directory for the builds")?;
         share(&root, clone.path())?;
         Ok(Commits {
             names: std::iter::once(first)

@@ -174,7 +174,7 @@ impl Experiments {
                 "given up: {names}; no run reached {state}, even with waits {PATIENCE_MAX} times as long"
             ),
             false => format!(
-                "rarely played: {names}; the definition tells of no snapshots \
+                "rarely run: {names}; the definition does not describe snapshots \
                  (hint: events.snapshot_installed, timing.snapshot_writes)"
             ),
         })

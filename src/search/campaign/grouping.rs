@@ -286,7 +286,7 @@ fn conclude(problem: &mut Problem, summary: &Summary) {
             None => "the time did not suffice".to_owned(),
         };
         problem.reason = Some(format!(
-            "not explained: {why} (hint: whitewater explain RUN-FOLDER)"
+            "not explained: {why} (hint: whitewater explain RUN-DIR)"
         ));
     }
 }

@@ -139,5 +139,5 @@ fn name(first: &Attempt, all: &[Attempt]) -> String {
         .map(|(name, values)| format!("; {name} {}", Vec::from_iter(values.clone()).join(", ")))
         .collect();
     let began = humantime::format_rfc3339_seconds(first.began);
-    format!("the night of {began} (seed {}{apart})", first.seed)
+    format!("the campaign of {began} (seed {}{apart})", first.seed)
 }

@@ -14,7 +14,9 @@ use crate::units::time_ms;
 /// The options of `campaign`.
 #[derive(Debug, Clone, Args)]
 pub struct CampaignArgs {
-    /// These options in TOML, with lists for several cells
+    /// A campaign file with these options in TOML
+    ///
+    /// A list of values creates one cell (a combination of options) for each value.
     #[arg(value_name = "FILE")]
     pub file: Option<PathBuf>,
     /// Maximum number of runs over all shards; with --time alone, as many as fit
@@ -37,22 +39,25 @@ pub struct CampaignArgs {
     /// Stop after the first run with a violation
     #[arg(long)]
     pub fail_fast: bool,
-    /// Keep the folders of valid runs too
+    /// Keep the directories of valid runs too
     #[arg(long)]
     pub keep_all: bool,
-    /// Write JUnit XML here [default: in the campaign's folder]
+    /// Write JUnit XML here [default: in the campaign's directory]
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
-    /// Largest share of the time for explaining new problems by experiment; 0% with --replays 0
+    /// Maximum percentage of the time to spend on experiments that explain new problems; 0% if you
+    /// pass --replays 0
     #[arg(long, value_name = "SHARE", value_parser = percent, default_value = "50%", default_value_if("replays", "0", "0%"))]
     pub explain: f64,
-    /// How often to replay the first run of each signature unchanged, within a quarter of the time
+    /// Replay the first run with each failure signature this many times, using at most a quarter of
+    /// the time
     #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true, value_parser = value_parser!(u64).range(..=1_000))]
     pub replays: u64,
     /// The system's version in summaries, e.g. its commit [default: its version and a checksum]
     #[arg(long, value_name = "TEXT")]
     pub label: Option<String>,
-    /// Start anew, even if the same command was stopped or killed within the last 12 hours
+    /// Start from scratch. Otherwise, a campaign resumes if the same command was stopped or killed
+    /// within the last 12 hours
     #[arg(long)]
     pub fresh: bool,
     /// How many runs go side by side.
@@ -82,8 +87,8 @@ pub struct CampaignArgs {
 #[derive(Debug, Clone, Default, Args)]
 #[non_exhaustive]
 pub struct JobsArgs {
-    /// Number of runs side by side [default: by the machine's load; for replay, rewind and bisect,
-    /// one per four processors]
+    /// Number of parallel runs [default: adapts to the machine's load; for replay, rewind and
+    /// bisect, one per four CPUs]
     #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..=256))]
     pub jobs: Option<u64>,
 }
@@ -92,19 +97,20 @@ pub struct JobsArgs {
 #[derive(Debug, Clone, Default, Args)]
 #[non_exhaustive]
 pub struct SpreadArgs {
-    /// Make only this machine's part of the runs
+    /// Run only shard I of N
     ///
-    /// I may count from 0 or 1. `whitewater docs ci` has the whole job.
+    /// I may count from 0 or 1. See `whitewater docs ci` for a complete CI job.
     #[arg(long, value_name = "I/N")]
     pub shard: Option<Shard>,
-    /// Number of shards, with the index from the variables of Kubernetes, Slurm, AWS Batch, GitLab,
-    /// Buildkite or GNU parallel
+    /// Number of shards. This shard's index is read from the environment variables of Kubernetes,
+    /// Slurm, AWS Batch, GitLab, Buildkite or GNU parallel
     #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..=10_000))]
     pub shards: Option<u64>,
-    /// Print a job that runs this campaign in --shards parts, and run nothing
+    /// Instead of running the campaign, print a job definition that runs it in --shards parts
     #[arg(long, value_name = "ENGINE")]
     pub emit: Option<Engine>,
-    /// With --emit github or gitlab: the job is for your own runners, which may run longer
+    /// With --emit github or gitlab: generate the job for self-hosted runners, which allow longer
+    /// jobs
     #[arg(long, requires = "emit")]
     pub self_hosted: bool,
 }
@@ -129,10 +135,11 @@ pub enum Engine {
 #[derive(Debug, Clone, Default, Args)]
 #[non_exhaustive]
 pub struct RetentionArgs {
-    /// Delete the store's campaigns of earlier nights that are older than this, e.g. 30d
+    /// Delete earlier campaigns from the store if they are older than this, e.g. 30d
     #[arg(long, value_name = "TIME", value_parser = age)]
     pub keep: Option<Duration>,
-    /// Delete the store's oldest nights, then repeated evidence, beyond this size, e.g. 10G
+    /// Limit the store to this size, e.g. 10G. Deletes the oldest campaigns first, then this
+    /// campaign's run directories, except for each failure's example
     #[arg(long, value_name = "SIZE", value_parser = size)]
     pub keep_size: Option<u64>,
 }
@@ -141,22 +148,25 @@ pub struct RetentionArgs {
 #[derive(Debug, Clone, Default, Args)]
 #[non_exhaustive]
 pub struct SummaryArgs {
-    /// An earlier night, whose problems count as known; a campaign runs their plans first
+    /// Compare with an earlier campaign, whose problems count as known
     ///
-    /// The folder, archive or URL of a campaign or a merge.
+    /// Give the directory, archive or URL of a campaign or a merge. A campaign runs the plans of
+    /// the known problems first.
     #[arg(long, value_name = "SOURCE")]
     pub against: Option<String>,
-    /// Share of undecided runs to tolerate, e.g. 2% [default: 0%; in a merge, that of the shards]
+    /// Percentage of undecided runs to tolerate, e.g. 2% [default: 0%; in a merge, the shards'
+    /// setting]
     #[arg(long, value_name = "SHARE", value_parser = percent)]
     pub undecided: Option<f64>,
-    /// Share of a cell's kinds of faults that may never take effect [default: 50% if the time ran
-    /// out; in a merge, that of the shards]
+    /// Tolerate this percentage of a cell's fault types never taking effect [default: 50% if the
+    /// time ran out; in a merge, the shards' setting]
     #[arg(long, value_name = "SHARE", value_parser = percent)]
     pub untried: Option<f64>,
-    /// Write a summary in Markdown, for a job's page
+    /// Write a Markdown summary to this file, e.g. for a CI job's page
     #[arg(long, value_name = "FILE")]
     pub summary: Option<PathBuf>,
-    /// At the end, store the folder as an archive under this URL, e.g. s3://bucket/night
+    /// At the end, upload the results directory as an archive under this URL, e.g.
+    /// s3://bucket/nightly
     #[arg(long, value_name = "URL")]
     pub upload: Option<String>,
 }

@@ -123,9 +123,11 @@ fn problems(summary: &Summary, link: Link<'_>) -> Markup {
                 @for line in experiments(summary) { p.muted { (line) } }
                 p.muted {
                     @if summary.against.is_some() {
-                        "KNOWN: an earlier night had it too. FIXED: its minimal plan passes now. REGRESSED: it fails again. "
-                        "QUIET: it did not show, and is not shown to be fixed. NOTRUN: this night did not try its faults."
-                    } @else { "No earlier night was compared (--against), so no problem is KNOWN." }
+                        "KNOWN: an earlier campaign had it too. FIXED: its minimal plan passes \
+                         now. REGRESSED: it fails again. "
+                        "QUIET: it did not occur, but is not proven fixed. NOTRUN: this campaign \
+                         did not try its faults."
+                    } @else { "No earlier campaign was compared (--against), so no problem is KNOWN." }
                 }
             }
         }

@@ -160,12 +160,12 @@ impl Problem {
         lines.extend(self.retest.has_runs().then(|| self.retest.to_string()));
         if self.status == Status::Known && self.retest.failed == 0 {
             lines.push(
-                "known by its symptom only: no plan of an earlier night has reproduced it"
+                "known by its symptom only: no plan of an earlier campaign has reproduced it"
                     .to_owned(),
             );
         }
         if self.status == Status::Fixed && !self.retest.is_fixed() {
-            lines.push("fixed on an earlier night, and not confirmed on this one".to_owned());
+            lines.push("fixed in an earlier campaign, and not confirmed in this one".to_owned());
         }
         lines.extend(self.reason.clone());
         if let (true, [first, others @ ..]) = (self.is_seen(), &self.fingerprints[..]) {

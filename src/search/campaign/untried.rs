@@ -68,7 +68,7 @@ impl Untried {
         names.sort_by_key(|name| name.parse::<faults::kinds::Kind>().ok());
         names.splice(idle.min(NAMED_MAX).., (idle > NAMED_MAX).then_some("…"));
         let text = format!(
-            "little was shown: in {}, {idle} of {all} kinds of faults never took effect ({}){policy}",
+            "low coverage: in {}, {idle} of {all} fault types never took effect ({}){policy}",
             amount(runs as u64, "run"),
             names.join(", ")
         );
@@ -78,7 +78,7 @@ impl Untried {
     /// Returns a line for each list that is not empty.
     pub(crate) fn lines(&self) -> impl Iterator<Item = String> {
         [
-            ("scenarios not played", &self.scenarios),
+            ("scenarios not run", &self.scenarios),
             ("faults not exercised", &self.faults),
         ]
         .into_iter()

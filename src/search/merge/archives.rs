@@ -42,7 +42,7 @@ impl Allowance {
         self.0.checked_sub(bytes).ok_or_else(|| {
             io::Error::other(format!(
                 "it unpacks to more than the limit of {GROWTH_MAX} times its size and {} GiB \
-                 (hint: if you trust it, unpack it and name the folder)",
+                 (hint: if you trust it, unpack it and name the directory)",
                 SPARE_BYTES >> 30
             ))
         })

@@ -125,7 +125,7 @@ fn hostile_text_forges_no_line_or_markup() {
         report::annotations(&summary),
         [
             "::error title=NEW <img>|\\n%3A%3Astop%3A%3A%25::1 of 1 in a; not explained: the campaign made no \
-             experiments (hint: whitewater explain RUN-FOLDER)"
+             experiments (hint: whitewater explain RUN-DIR)"
         ]
     );
     assert!(report::markdown(&summary).contains("| \\<img>\\|\\\\n"));
@@ -260,17 +260,16 @@ fn a_policy_decides_on_a_night_that_showed_little() {
         untried.faults.retain(|it| !exercised.contains(&&**it));
         untried.allowed_percent = allowed_percent;
         part.conclude();
-        assert_eq!(part.exit, Exit::Valid, "a shard alone is not judged");
+        assert_eq!(part.exit, Exit::Valid, "a shard alone is not checked");
         part
     };
-    let little =
-        "a: little was shown: in 2 runs, 2 of 3 kinds of faults never took effect (kill, pause)";
+    let little = "a: low coverage: in 2 runs, 2 of 3 fault types never took effect (kill, pause)";
     for (second, stored, typed, exit, first_line) in [
         ("partition", Some(50), None, Exit::Undecided, little),
         ("partition", Some(50), Some(100.0), Exit::Valid, little),
         ("partition", None, None, Exit::Valid, little),
         ("kill", Some(50), None, Exit::Valid, "4 runs made"),
-        ("kill", None, Some(0.0), Exit::Undecided, "a: little"),
+        ("kill", None, Some(0.0), Exit::Undecided, "a: low coverage"),
     ] {
         let mut all = join(vec![
             part("1/2", &["partition"], None),

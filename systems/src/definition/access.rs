@@ -10,8 +10,8 @@ use super::Definition;
 use crate::parse::{Invalid, Problem, invalid};
 use crate::scope::Scope;
 
-/// The `[tls]` table: the client and the probes speak TLS. If it is empty, they use the run's
-/// throw-away authority and its certificate for clients.
+/// The `[tls]` table: the client and the probes use TLS. If it is empty, they use the certificate
+/// authority (CA) and the client certificate that are generated for the run.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
@@ -20,29 +20,30 @@ pub struct Tls {
     /// The values that options must have for the table to apply, such as `{ tls = "on" }`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub when: BTreeMap<String, String>,
-    /// The ports that speak TLS, by name. Defaults to all.
+    /// The names of the ports that use TLS. Defaults to all.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ports: Option<Vec<String>>,
-    /// The PEM file of the authorities to trust. Defaults to the throw-away one.
+    /// The PEM file of the certificate authorities (CAs) to trust. Defaults to the CA that is
+    /// generated for the run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub authority: Option<String>,
     /// Whether the nodes' certificates are verified. Defaults to true.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub verify: Option<bool>,
-    /// The PEM file of the client's certificate. Defaults to the throw-away one if the authority
-    /// does, and otherwise to none.
+    /// The PEM file of the client's certificate. Defaults to a generated certificate if `authority`
+    /// is unset, and otherwise to none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub certificate: Option<String>,
-    /// The PEM file of its key. Defaults to the certificate's file.
+    /// The PEM file of the client's private key. Defaults to the certificate's file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub key: Option<String>,
     /// The name that a node's certificate must have (a template). Defaults to its address.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub server_name: Option<String>,
-    /// The common name in a node's throw-away certificate (a template). Defaults to its name.
+    /// The common name in a node's generated certificate (a template). Defaults to the node's name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub common_name: Option<String>,
-    /// The common name in the clients' throw-away certificate. Defaults to none.
+    /// The common name in the generated client certificate. Defaults to none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub client_common_name: Option<String>,
 }

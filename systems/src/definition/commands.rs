@@ -16,7 +16,8 @@ use super::probe::Probe;
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct FaultCommand {
-    /// What it does. Scenarios choose a command by this, or else try those that do not say.
+    /// The command's purpose. A scenario picks a command with the purpose that it needs. If there
+    /// is none, it tries the commands that omit this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, schemars(schema_with = "crate::schema::purposes"))]
     pub does: Option<Purpose>,

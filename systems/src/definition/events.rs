@@ -20,16 +20,17 @@ const CANDIDATE: &str = "candidate";
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct Events {
-    /// The node stands for election and votes for itself, not in a pre-vote. May have a group `term`.
+    /// The node starts an election (not a pre-vote) and votes for itself. May have a capture group
+    /// `term`.
     #[serde(skip_serializing_if = "Patterns::is_empty")]
     pub candidate: Patterns,
-    /// The node has won an election. May have a group `term`.
+    /// The node has won an election. May have a capture group `term`.
     #[serde(skip_serializing_if = "Patterns::is_empty")]
     pub leader: Patterns,
-    /// The node has become a follower. May have a group `term`.
+    /// The node has become a follower. May have a capture group `term`.
     #[serde(skip_serializing_if = "Patterns::is_empty")]
     pub follower: Patterns,
-    /// The node grants a vote, not a pre-vote. Needs the groups `candidate` and `term`.
+    /// The node grants a vote (not a pre-vote). Needs the capture groups `candidate` and `term`.
     #[serde(skip_serializing_if = "Patterns::is_empty")]
     pub vote: Patterns,
     /// The node has taken a snapshot.

@@ -13,12 +13,12 @@ use super::probe::{HttpProbe, Probe};
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Failpoints {
-    /// The library.
+    /// The failpoint library that the system uses.
     pub library: FailpointLibrary,
-    /// For gofail: the port, by name, on which it is to listen.
+    /// For gofail: the name of the port on which gofail should listen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub port: Option<String>,
-    /// The points to draw from. Without them, the first node is asked for its list.
+    /// The failpoints to choose from. If omitted, Whitewater asks the first node for its list.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub points: Vec<String>,
     /// For fail-rs: the request that lists the points, each at the start of a line.

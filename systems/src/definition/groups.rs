@@ -28,7 +28,7 @@ macro_rules! declare {
             pub group: Option<String>,
         }
 
-        /// A group of like nodes.
+        /// A group of nodes of the same type.
         #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
         #[cfg_attr(test, derive(schemars::JsonSchema))]
         #[serde(deny_unknown_fields)]
@@ -37,11 +37,11 @@ macro_rules! declare {
             /// The groups that must be ready before this one starts.
             #[serde(default, skip_serializing_if = "Vec::is_empty")]
             pub after: Vec<String>,
-            /// The names of its first nodes. The others are named after the group.
+            /// Names for the group's first nodes. Any remaining nodes are named after the group.
             #[serde(default, skip_serializing_if = "Vec::is_empty")]
             pub names: Vec<String>,
-            /// Further host names of each container, with `{node.name}` and `{node.id}`. All of them
-            /// also have the group's name.
+            /// Extra host names for each container, which may use `{node.name}` and `{node.id}`.
+            /// The group's name is also a host name of each of its containers.
             #[serde(default, skip_serializing_if = "Vec::is_empty")]
             pub aliases: Vec<String>,
             /// The faults that this group does not tolerate.

@@ -13,9 +13,11 @@ use crate::parse::{Invalid, Problem};
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct Liveness {
-    /// Whether the nodes use both. A connected majority must then also serve under a partial partition.
+    /// Whether the nodes use both PreVote and CheckQuorum. If so, a connected majority must also
+    /// serve requests during a partial partition.
     pub pre_vote_and_check_quorum: bool,
-    /// The values that options must have for that, such as `{ pre-vote = "on" }`.
+    /// The option values under which `pre_vote_and_check_quorum` applies, such as
+    /// `{ pre-vote = "on" }`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub when: BTreeMap<String, String>,
 }

@@ -11,10 +11,10 @@ use super::probe::Probe;
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Members {
-    /// Through the embedded system's API, which redirects to the leader and tells a refusal from an
-    /// unknown outcome.
+    /// Change members through raft-kv's API, which redirects to the leader and distinguishes a
+    /// refusal from an unknown outcome.
     RaftKv(RaftKvMembers),
-    /// Through requests given in the definition.
+    /// Change members through requests given in the definition.
     Requests(Box<MemberRequests>),
 }
 
@@ -42,12 +42,13 @@ pub struct MemberRequests {
     /// Like `is_member`, for a learner. Required if `learner` is set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub is_learner: Option<String>,
-    /// Like `is_member`, for a system that chooses its members' ids. Its first group is the node's
-    /// id, which `remove` gets as `{member.id}`. A removed node then returns only by replacement.
+    /// A regular expression like `is_member`, for a system that assigns member IDs itself. Its
+    /// first capture group is the node's ID, which `remove` can use as `{member.id}`. A removed
+    /// node can then rejoin only by being replaced.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub member_id: Option<String>,
-    /// Extra arguments with which an emptied node joins the running cluster (templates). It keeps
-    /// them for every later start. If this is unset, no node is replaced.
+    /// Extra arguments (templates) with which a node joins the running cluster after its data was
+    /// wiped. The node keeps them for every later start. If this is unset, no node is replaced.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub join_args: Option<Vec<String>>,
 }

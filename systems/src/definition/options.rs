@@ -28,14 +28,15 @@ pub struct SystemOption {
     /// Whether the value is kept out of plans, reports, logs and messages.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub secret: bool,
-    /// The environment variable that has the value. It makes the option secret.
+    /// The environment variable to read the value from. Setting this makes the option secret.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub env: Option<String>,
-    /// The file that has the value, such as `{here}/token`. It makes the option secret.
+    /// The file to read the value from, such as `{here}/token`. Setting this makes the option
+    /// secret.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
-    /// The only values that it takes, each with what `{option.NAME.FIELD}` stands for. A field that
-    /// a value lacks is empty.
+    /// The allowed values. Each maps to a table of fields, which templates use as
+    /// `{option.NAME.FIELD}`. A field that the chosen value does not define is empty.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub values: BTreeMap<String, BTreeMap<String, Piece>>,
 }
@@ -46,9 +47,9 @@ pub struct SystemOption {
 #[serde(untagged)]
 #[non_exhaustive]
 pub enum Piece {
-    /// A part of a text.
+    /// A string, which is substituted into the template.
     Text(String),
-    /// Words, which take the place of one word in a list.
+    /// Several strings, which replace one element of an array.
     Words(Vec<String>),
 }
 

@@ -16,9 +16,9 @@ use crate::parse::{Invalid, Problem, invalid};
 )]
 #[non_exhaustive]
 pub enum NodePorts {
-    /// The first node's. Each further node has the next.
+    /// The first node's port. The other nodes use the ports that follow it.
     From(u16),
-    /// Each node's.
+    /// One port per node.
     Each(Vec<u16>),
 }
 

@@ -19,9 +19,10 @@ pub enum Probe {
     Tcp(TcpProbe),
     /// A program and its arguments. It must exit with status 0, and its output is the response.
     Command(Vec<String>),
-    /// Words (templates) that are put to the program of `[client.program]`, which asks the node.
+    /// Strings (templates) that are sent to the program of `[client.program]`, which queries the
+    /// node.
     Client(Vec<String>),
-    /// A query (a template) that an SQL client puts to the node. The response is the first row,
+    /// A query (a template) that the SQL client sends to the node. The response is the first row,
     /// with `|` between its columns.
     Sql(String),
     /// The node's `role`, `term` and `commit` as JSON, from its Raft trace. It fails while the port
@@ -31,7 +32,7 @@ pub enum Probe {
     Grpc(Box<Call>),
     /// A line of text. The response is one line, or what arrives until `until` matches.
     Lines(Box<Call>),
-    /// A command in the protocol of Redis. The response is its string, or else JSON.
+    /// A command in the Redis protocol. A string reply is used as it is, and any other as JSON.
     Resp(Box<Call>),
 }
 

@@ -12,16 +12,17 @@ use super::{Definition, Extract, Probe, Roles, Test, is_default};
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct Raft {
-    /// When a change of members takes effect: `on-append` (the default) or `on-apply`.
+    /// When a membership change takes effect: `on-append` (the default) or `on-apply`.
     #[serde(skip_serializing_if = "is_default")]
     #[cfg_attr(test, schemars(with = "String"))]
     pub changes: Changes,
-    /// The rules that the system is known to break. A violation of them is listed, and fails no run.
+    /// The rules that the system is known to break. Their violations are listed but do not fail the
+    /// run.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(test, schemars(with = "Vec<String>"))]
     pub waive: Vec<Rule>,
-    /// Whether a run may have no trace, as when an option switches it on. It then stands in for
-    /// neither `[roles]` nor `[events]`.
+    /// Whether a run may have no trace, for example because tracing depends on an option. An
+    /// optional trace does not replace `[roles]` or `[events]`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub optional: bool,
 }

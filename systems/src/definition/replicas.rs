@@ -22,8 +22,8 @@ pub struct Replicas {
     /// named `position` selects the node's position in the log instead.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub digest: Option<Extract>,
-    /// The applied index that the digest belongs to. The node must read both at one instant, since
-    /// they are compared all through a run.
+    /// The applied index that the digest belongs to. The node must read the index and the digest
+    /// atomically, because digests are compared throughout the run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub position: Option<Extract>,
     /// A regular expression for earlier digests in the same response. In each match, the group

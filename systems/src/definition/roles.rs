@@ -41,7 +41,7 @@ pub struct Roles {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Extract {
-    /// A JSON pointer, such as `/header/raft_term`.
+    /// A JSON pointer, such as `/status/value`. Selects that part of the response.
     Pointer(String),
     /// A regular expression. Selects its first capture group, or else the whole match.
     Pattern(Pattern),

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Extract, On, Probe, Test};
 
-/// How the cluster is started. A step is a table, or only the words of its command.
+/// How the cluster is started. Each step is a table, or just a command as an array of strings.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
@@ -14,12 +14,12 @@ use super::{Extract, On, Probe, Test};
 pub struct Start {
     /// Whether each node must be ready before the next is prepared and started.
     pub one_by_one: bool,
-    /// Steps that run once, before any node has its files.
+    /// Steps that run once, before any node's files are written.
     #[serde(with = "listed", skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(test, schemars(with = "Vec<listed::Listed>"))]
     pub before: Vec<StartStep>,
-    /// Steps that run after every start of a node, which is not ready before they have succeeded.
-    /// A step that fails is repeated.
+    /// Steps that run after every start of a node. The node is ready only once they have succeeded.
+    /// A step that fails is retried.
     #[serde(with = "listed", skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(test, schemars(with = "Vec<listed::Listed>"))]
     pub each: Vec<StartStep>,
@@ -85,20 +85,21 @@ pub struct StartStep {
     /// A request, instead of `command`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ask: Option<Probe>,
-    /// The nodes that it runs for: by default all in `each`, and otherwise the first.
+    /// The nodes to run the step for. Defaults to all nodes in `each`, and otherwise to the first.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub on: Option<On>,
-    /// In `each`: whether it is left out once it has succeeded for the node.
+    /// Only in `each`: whether to skip the step once it has succeeded for the node.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub once: bool,
-    /// The step is repeated until its answer passes this test.
+    /// The step is repeated until its response passes this test.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub until: Option<Test>,
-    /// Parts of its answer by name, which become `{captured.NAME}`. A step for the first node
-    /// captures for all nodes and the client, and any other for each node its own value.
+    /// Parts of the response to save as `{captured.NAME}`. If the step runs for the first node
+    /// only, all nodes and the client share the value. Otherwise each node gets its own.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub capture: BTreeMap<String, Extract>,
-    /// How long it may take, in milliseconds: a minute by default. In `each`, this limits one attempt.
+    /// The step's timeout, in milliseconds. Defaults to one minute. In `each`, it applies to each
+    /// attempt.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub limit_ms: Option<u64>,
@@ -199,28 +200,28 @@ mod listed {
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct Restart {
-    /// After which exits.
+    /// Which exits cause a restart.
     pub when: RestartWhen,
     /// The time between the exit and the start, in milliseconds.
     #[cfg_attr(test, schemars(range(min = 10)))]
     pub delay_ms: u64,
-    /// So many exits in a row are a crash loop, which fails the run.
+    /// The number of consecutive exits that counts as a crash loop and fails the run.
     #[cfg_attr(test, schemars(range(min = 2)))]
     pub loop_exits: u64,
-    /// A row of exits ends when the node has run for this many milliseconds.
+    /// The count of consecutive exits is reset once the node has run for this many milliseconds.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub stable_ms: u64,
 }
 
-/// The exits that a start follows.
+/// Which exits cause a restart.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum RestartWhen {
-    /// Those by a signal, or with a status other than 0.
+    /// An exit by a signal, or with a status other than 0.
     OnFailure,
-    /// All.
+    /// Every exit.
     Always,
 }
 

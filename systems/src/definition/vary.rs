@@ -18,8 +18,8 @@ const START_ELECTIONS: u64 = 3;
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct Times {
-    /// The shortest time that followers wait for a silent leader, in milliseconds. 0 says that they
-    /// never replace it.
+    /// The shortest election timeout, in milliseconds. 0 means that followers never replace a
+    /// silent leader.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub election_ms: Option<Setting>,
     /// How long a node takes to start, in milliseconds.
@@ -54,9 +54,9 @@ pub enum Setting {
     Fixed(u64),
     /// The value of an option.
     Option {
-        /// Its name.
+        /// The name of the system option that sets this number.
         option: String,
-        /// Its default, if `[options]` does not declare it.
+        /// The option's default, if `[options]` does not declare it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         default: Option<u64>,
     },

@@ -7,9 +7,24 @@ const HEAD: &str = "\
 
 <!-- Generated from the types: RENEW_SCHEMA=1 cargo test -p systems schema -->
 
-[Systems](systems.md) explains these fields and has an example. A *template* takes
-[placeholders](systems.md#placeholders). A field in bold is required. A table that several fields take is listed
-under the first of them.
+This page lists every field of a system definition. [Systems](systems.md) explains how to write one, with an example.
+
+- Fields in **bold** are required.
+- A *template* is a string that may contain [placeholders](systems.md#placeholders).
+- The type *name → string* is a TOML table that maps names to strings, such as `env = { LOG = 'debug' }`.
+
+Some fields share a table format, which is described only once, under the name of one of them:
+
+| Format | Described under | Also used by |
+|---|---|---|
+| A request to a node (a *probe*) | [`commands.NAME.ask`](#commandsnameask) | every other `ask`, and the requests in `failpoints` and `members.requests` |
+| A part of a response | [`replicas.digest`](#replicasdigest) | `replicas.position`, `roles.term`, `roles.commit`, `roles.follows`, a start step's `capture` |
+| A test of a response | [`roles.leads`](#rolesleads) | a start step's `until` |
+| A command on a node | [`beside`](#beside) | `prepare`, `teardown` |
+| A start step | [`start.before`](#startbefore) | `start.each`, `start.bootstrap` |
+| A number that an option sets | [`snapshots.trailing_writes`](#snapshotstrailing_writes) | the fields of `timing` |
+| A client described by its requests | [`client.command`](#clientcommand) | `client.http`, `client.grpc`, `client.lines`, `client.resp` |
+| SQL settings | [`client.mysql.dialect`](#clientmysqldialect), [`client.mysql.shape`](#clientmysqlshape) | `client.postgres.dialect`, `client.postgres.shape` |
 ";
 
 /// Renders a section for each kind of table.
@@ -63,9 +78,10 @@ impl<'a> Page<'a> {
         let mut own = fields(table);
         if path == "groups.NAME" {
             own.retain(|(name, ..)| self.root["properties"][name].is_null() || *name == "nodes");
-            text += "Also the fields of the top level that describe nodes: see [Groups](groups.md).\n\n";
+            text +=
+                "A group also takes the top-level fields for nodes: see [Groups](groups.md).\n\n";
         } else if table["oneOf"].is_array() || table["maxProperties"] == 1 {
-            text += "One of these:\n\n";
+            text += "Set exactly one of these:\n\n";
         }
         for (name, field, is_required) in own {
             let path = format!("{path}.{name}");
@@ -97,7 +113,7 @@ impl<'a> Page<'a> {
         let mut kinds = Vec::from_iter(plain.into_iter().map(|it| self.plain(path, it)));
         if path.ends_with("exclude") {
             // Its keys are all kinds of faults.
-            kinds.push("text by kind".to_owned());
+            kinds.push("fault type → string".to_owned());
         } else if !tables.is_empty() {
             kinds.push(self.link(path, schema));
         }
@@ -112,14 +128,14 @@ impl<'a> Page<'a> {
         match schema["type"].as_str() {
             _ if !words.is_empty() => words.join(", "),
             _ if schema["$ref"].is_string() => self.kind(path, schema),
-            Some("array") => format!("list of {}", self.kind(path, &schema["items"])),
+            Some("array") => format!("array of {}", self.kind(path, &schema["items"])),
             Some("object") if values.is_object() => {
-                format!("{} by name", self.kind(&format!("{path}.NAME"), values))
+                format!("name → {}", self.kind(&format!("{path}.NAME"), values))
             }
             Some("object") => "table".to_owned(),
-            Some("string") => "text".to_owned(),
+            Some("string") => "string".to_owned(),
             Some(other) => other.to_owned(),
-            None if schema["type"].is_array() => "text or list".to_owned(),
+            None if schema["type"].is_array() => "string or array".to_owned(),
             None => "any".to_owned(),
         }
     }

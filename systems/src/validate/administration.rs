@@ -89,7 +89,7 @@ impl Definition {
             }
         }
         if requests.learner.is_some() != requests.is_learner.is_some() {
-            let why = "`learner` and `is_learner` go together: how a node loses its vote, and how that is seen";
+            let why = "`learner` and `is_learner` go together: one demotes a node to a learner, and the other detects that";
             return Err(invalid(field("learner"), why));
         }
         if requests.member_id.is_some() && requests.join_args.is_none() {

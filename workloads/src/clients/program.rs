@@ -56,7 +56,7 @@ use running::{RequestError, Running};
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct ProgramOptions {
-    /// The program and its arguments. In a definition `{here}` is the folder of its file.
+    /// The program and its arguments. In a definition `{here}` is the directory of its file.
     pub command: Vec<String>,
     /// The working directory, which may use `{here}`. Defaults to that of the harness.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -131,7 +131,7 @@ impl WorkloadKind {
     pub(super) fn validate(&self, usual: Option<&WorkloadKind>) -> Result<()> {
         let refuse = |why: &str| Err(Error::usage(why));
         if self.model.is_none() && self.checks.is_empty() {
-            return refuse("it has no model and no check, so nothing would judge it");
+            return refuse("it has no model and no check, so nothing would check it");
         }
         if self.required().next().is_none() {
             return refuse("it needs an operation that is not optional");

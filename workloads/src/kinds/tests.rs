@@ -45,7 +45,7 @@ fn a_workload_that_cannot_be_run_or_judged_is_refused() {
     for (workload, expected) in [
         (stack("set"), "there is a workload `set` already"),
         (stack("../a"), "letters, digits or dashes"),
-        (with(|it| it.model = None), "nothing would judge it"),
+        (with(|it| it.model = None), "nothing would check it"),
         (with(|it| it.optional = &["push", "pop"]), "not optional"),
         (
             with(|it| it.optional = &["peek"]),

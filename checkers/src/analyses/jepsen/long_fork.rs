@@ -45,7 +45,7 @@ fn check(ops: &[Op]) -> Check {
     }
     match doubt {
         Some(why) => tally.unknown(format!(
-            "{why}; --check rw-register judges any transactions"
+            "{why}; --check rw-register handles any transactions"
         )),
         None => tally.require("reads", "no read was answered"),
     }

@@ -143,7 +143,7 @@ impl<'a> Queue<'a> {
             match self.open {
                 0 => lost,
                 open => format!(
-                    "{lost}; as in Jepsen, {} of unknown outcome cannot excuse that",
+                    "{lost}; as in Jepsen, {} of unknown outcome cannot account for that",
                     amount(open, "dequeue")
                 ),
             }

@@ -107,7 +107,7 @@ pub(super) fn judge_unpolled(logs: &[Contents<'_>], consumers: &Consumers<'_>, t
     if let Some(first) = consumers.blank_polls.first() {
         let polls = amount(consumers.blank_polls.len() as u64, "successful poll");
         tally.unknown(format!(
-            "the file lacks the result of {polls}, first of {first}, so losses are not judged \
+            "the file lacks the result of {polls}, first of {first}, so losses are not checked \
              (Maelstrom 0.2.3 omits the final polls from history.edn: keep history.txt or \
              jepsen.log beside it)"
         ));

@@ -147,8 +147,8 @@ impl Words {
                     false => "has",
                 };
                 format!(
-                    "{other}{here} {has} position {position}, though {known} was known before it \
-                     began, from {one}{there}"
+                    "{other}{here} {has} position {position}, but before it began, position \
+                     {known} had already been reported by {one}{there}"
                 )
             }
         };

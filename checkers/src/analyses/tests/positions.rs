@@ -424,14 +424,16 @@ fn reasons_describe_the_contradiction() {
         (
             "n1 write k 17 _ 9, n2 write k 21 _ 7",
             Invalid,
-            "went back (1): key \"k\": the write of 21 through n2 (at 1.500 s) has position 7, though 9 was \
-             known before it began, from the write of 17 through n1 (at 0.500 s)",
+            "went back (1): key \"k\": the write of 21 through n2 (at 1.500 s) has position 7, \
+             but before it began, position 9 had already been reported by the write of 17 through \
+             n1 (at 0.500 s)",
         ),
         (
             "n1 write k 17 _ 9/9, n2 read k _ _ /8",
             Invalid,
-            "went back (1): key \"k\": the read through n2 (at 1.500 s) was answered from the state as of \
-             position 8, though 9 was known before it began, from the write of 17 through n1 (at 0.500 s)",
+            "went back (1): key \"k\": the read through n2 (at 1.500 s) was answered from the \
+             state as of position 8, but before it began, position 9 had already been reported by \
+             the write of 17 through n1 (at 0.500 s)",
         ),
         ("n1 write k 17 _ 9/9, n2 read k _ _ /8~", Valid, ""),
         // The read's position may really be `as_of`.

@@ -70,7 +70,7 @@ impl Target for Remote {
     fn disks(&self) -> Result<&dyn faults::Disks, Unavailable> {
         if self.lease.is_some() {
             return Err(needs_sandbox(
-                "the nodes' data folders are on their containers' own file systems",
+                "the nodes' data directories are on their containers' own file systems",
             ));
         }
         if !self

@@ -255,7 +255,7 @@ impl<'m> Calls<'m> {
             _ if is_no => false.into(),
             ("cas", _) if swapped == Some(false) => {
                 if result.is_some_and(|it| !is_zero(it)) {
-                    self.assume("the value that a failed cas returns is not judged");
+                    self.assume("the value that a failed cas returns is not checked");
                 }
                 false.into()
             }

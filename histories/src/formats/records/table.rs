@@ -310,13 +310,14 @@ impl<'m> Table<'m> {
         let (parts, said) = whole::read(row.record, record, self.mapping)?;
         if said.is_left_to_model && said.meaning <= Some(Meaning::Ok) {
             self.calls.assume(
-                "statuses and errors are for the model to judge, so their operations take effect \
-                 before they return (--status WORD=unknown, '*=unknown' or WORD=fail says otherwise)",
+                "statuses and errors are for the model to interpret, so their operations take \
+                 effect before they return (--status WORD=unknown, '*=unknown' or WORD=fail says \
+                 otherwise)",
             );
         }
         if said.meaning == Some(Meaning::Unknown) && is_answered {
             self.calls.assume(
-                "the model gets no output that tells of a timeout or another unknown outcome \
+                "the model gets no output that indicates a timeout or another unknown outcome \
                  (--status WORD=ok if that is the system's answer)",
             );
         }

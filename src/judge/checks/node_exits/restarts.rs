@@ -98,11 +98,9 @@ impl Restarts {
             [_, Some((reason, _))] => Check::unknown(NAME, format!("around a fault, {reason}")),
             _ => return None,
         };
-        Some(
-            check.with_hint(
-                "the node's logs are in the run folder; `node.restart` says what a loop is",
-            ),
-        )
+        Some(check.with_hint(
+            "the node's logs are in the run directory; `node.restart` says what a loop is",
+        ))
     }
 
     /// Returns each node's count of restarts, and then its first exits.

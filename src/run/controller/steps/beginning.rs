@@ -96,7 +96,7 @@ impl Run<'_> {
         let begun = Instant::now();
         while inferring.is_some_and(|group| group.leaders.leader().is_none()) && !self.is_over() {
             if begun.elapsed() >= INFERENCE_LIMIT {
-                return self.notifier.phase("no leader could be inferred yet, so faults of the leader hit the first node drawn");
+                return self.notifier.phase("no leader could be inferred yet, so faults aimed at the leader hit a randomly chosen node");
             }
             thread::sleep(self.pace.stretch(Duration::from_millis(POLL_MS)));
         }
@@ -113,7 +113,7 @@ impl Run<'_> {
              of the other nodes only",
             idle.join(", ")
         );
-        Err(Error::failed(why).with_hint("the nodes' logs in the run folder may say why"))
+        Err(Error::failed(why).with_hint("the nodes' logs in the run directory may say why"))
     }
 
     fn await_first_update(&self) -> Result<()> {

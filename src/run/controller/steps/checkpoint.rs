@@ -28,14 +28,18 @@ impl Run<'_> {
     pub(super) fn pass_checkpoint(&self, is_healed: bool, probes: &[&Probes<'_>]) {
         // A fault that could not be healed explains any problem.
         if !is_healed {
-            return self.note_skip("a checkpoint was left out: a fault could not be healed");
+            return self.note_skip(
+                "a health check between scenarios was skipped: a fault could not be healed",
+            );
         }
         let begun = Instant::now();
         let problem = match self.find_problem(probes) {
             Ok(problem) if !self.is_over() => problem,
             stopped => {
                 if let Err(error) = stopped {
-                    self.note_skip(&format!("a checkpoint was left out: {error}"));
+                    self.note_skip(&format!(
+                        "a health check between scenarios was skipped: {error}"
+                    ));
                 }
                 self.clients.hold(false);
                 return;

@@ -171,7 +171,7 @@ impl Run<'_> {
             // The run itself keeps this node down, and may have emptied it.
             if problem.is_some() && replaced.contains(&&*place.name) {
                 self.note_skip(&format!(
-                    "{} is not judged: its replacement needs a cluster that serves",
+                    "{} is not checked: its replacement needs a cluster that serves",
                     place.name
                 ));
                 continue;

@@ -355,7 +355,7 @@ fn a_system_that_tells_of_no_snapshots_does_not_begin_with_them() {
             .expect("options")
             .remarks()
             .concat()
-            .contains("rarely played: cut-snapshot")
+            .contains("rarely run: cut-snapshot")
     );
 }
 

@@ -21,13 +21,14 @@ pub struct Table {
     /// The name of the table gives it.
     #[serde(skip)]
     pub transport: Transport,
-    /// For `grpc`: the `.proto` file. Without it, the server is asked by reflection.
+    /// For `grpc`: the `.proto` file. If omitted, the client uses server reflection.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub proto: Option<String>,
-    /// For `grpc`: folders with the files that it imports, besides its own and those above that.
+    /// For `grpc`: extra directories to search for imports. The directory of the `.proto` file and
+    /// its parents are always searched.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub imports: Vec<String>,
-    /// For `lines`: what ends a request. Defaults to `"\n"`.
+    /// For `lines`: the terminator of a request. Defaults to `"\n"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub newline: Option<String>,
     /// For `lines`: a pattern that matches once an answer is complete. Defaults to the end of a line.
@@ -36,7 +37,7 @@ pub struct Table {
     /// For `lines`: a pattern that matches once the server has greeted a new connection.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub greeting: Option<Pattern>,
-    /// For `command`: the folder in which it starts.
+    /// For `command`: the working directory.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub working_dir: Option<String>,
     /// For `http` and `grpc`: headers of every request.
@@ -124,7 +125,8 @@ pub struct Operation {
     /// than `{old}`, the `cas` returns false. Otherwise this request is sent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<String>,
-    /// Values from that read's response, which become named placeholders in this request.
+    /// Values from the response to the `after` read, which become named placeholders in this
+    /// request.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub keep: BTreeMap<String, Source>,
 }
@@ -164,8 +166,8 @@ pub struct StaleForm {
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Answer {
-    /// The required status, such as `404`, `"NOT_FOUND"` or an exit code. Without it, a rule with
-    /// `ok` needs a status of success, and a rule with `is` takes any.
+    /// The required status, such as `404`, `"NOT_FOUND"` or an exit code. If omitted, a rule with
+    /// `ok` matches only a success status, and a rule with `is` matches any status.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub status: Option<Status>,
     /// A JSON pointer whose value must be present and not null.

@@ -47,7 +47,7 @@ pub struct Call {
     /// The port's name.
     #[serde(default = "client")]
     pub port: String,
-    /// The accepted statuses. Empty means those of success.
+    /// The accepted statuses. Empty means any success status.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub statuses: Vec<Status>,
 }

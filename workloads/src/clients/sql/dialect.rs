@@ -61,11 +61,12 @@ pub enum Promise {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct Dialect {
-    /// Statements at the beginning of every session.
+    /// Statements to run at the start of every session.
     pub session: Vec<String>,
     /// Whether every node accepts writes, not only a primary.
     pub any_node_writes: bool,
-    /// The documented guarantee of each level that differs from PostgreSQL's or MySQL's.
+    /// The consistency model that the database documents for each isolation level. List only the
+    /// levels that differ from PostgreSQL (for `client.postgres`) or MySQL (for `client.mysql`).
     pub promises: BTreeMap<Isolation, Promise>,
 }
 

@@ -41,7 +41,7 @@ pub(super) fn compile(file: &str, imports: &[String]) -> Result<DescriptorPool> 
         }
         open(Compiler::with_file_resolver(WithoutAnnotations(finder()))).map_err(|needed| {
             located.with_hint(format!(
-                "name its folder in `imports`; without it, {needed}"
+                "name its directory in `imports`; without it, {needed}"
             ))
         })
     })
