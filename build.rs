@@ -5,23 +5,22 @@ use std::{env, fs, io};
 
 fn main() -> io::Result<()> {
     println!("cargo::rerun-if-changed=build.rs");
-    println!("cargo::rerun-if-changed=docs");
+    println!("cargo::rerun-if-changed=docs/SUMMARY.md");
     set_linker_options();
     list_pages()
 }
 
-/// Writes the table that `whitewater docs` prints from.
+/// Writes the table that `whitewater docs` prints from, in the order of the book's contents.
 fn list_pages() -> io::Result<()> {
-    let mut rows = Vec::new();
-    for entry in fs::read_dir("docs")? {
-        let file = entry?.file_name().to_string_lossy().into_owned();
-        // SUMMARY.md is the book's table of contents.
-        if let Some(name) = file.strip_suffix(".md").filter(|it| *it != "SUMMARY") {
-            let path = format!(r#"concat!(env!("CARGO_MANIFEST_DIR"), "/docs/", {file:?})"#);
-            rows.push(format!("({name:?}, include_str!({path}))"));
-        }
-    }
-    rows.sort();
+    let contents = fs::read_to_string("docs/SUMMARY.md")?;
+    let links = contents
+        .lines()
+        .filter_map(|line| line.split_once("](")?.1.strip_suffix(')'));
+    let rows = Vec::from_iter(links.map(|link| {
+        format!(
+            r#"({link:?}, include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/", {link:?})))"#
+        )
+    }));
     let folder = env::var_os("OUT_DIR").unwrap_or_default();
     fs::write(
         Path::new(&folder).join("pages.rs"),

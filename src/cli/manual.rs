@@ -8,7 +8,7 @@ use clap::Args;
 use super::{help, print};
 use crate::exit::Exit;
 
-/// The name and the text of each page in docs/, as build.rs found them.
+/// The link and the text of each page in docs/SUMMARY.md.
 const PAGES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/pages.rs"));
 
 /// `docs`.
@@ -29,26 +29,40 @@ pub struct CompletionsArgs {
 /// `man`.
 #[derive(Debug, Clone, Args)]
 pub struct ManArgs {
-    /// The folder for the pages, e.g. ~/.local/share/man/man1
+    /// The directory for the pages, e.g. ~/.local/share/man/man1
     #[arg(value_name = "DIR")]
     folder: PathBuf,
 }
 
-/// Prints a page as Markdown. It may be named as links name it: `docs/faults.md#kinds`.
+/// Prints a page as Markdown. It may be named as links name it: `docs/faults.md#fault-types`.
 pub fn docs(args: &DocsArgs) -> Result<Exit> {
     let Some(link) = &args.page else {
-        for (name, text) in PAGES {
+        for (link, text) in PAGES {
+            let name = name_of(link);
             let title = text.lines().next().unwrap_or_default();
-            print(&format!("{name:<16}{}\n", title.trim_start_matches("# ")));
+            print(&format!("{name:<15} {}\n", title.trim_start_matches("# ")));
         }
         return Ok(Exit::Valid);
     };
-    let file = link.split('#').next().unwrap_or(link);
-    let name = file.trim_start_matches("docs/").trim_end_matches(".md");
-    let (_, text) = (PAGES.iter().find(|it| it.0 == name))
-        .ok_or_else(|| Error::unknown("page", name, PAGES.iter().map(|it| it.0)))?;
-    print(text);
+    let (name, names) = (
+        name_of(link),
+        Vec::from_iter(PAGES.iter().map(|(link, _)| name_of(link))),
+    );
+    let place = names.iter().position(|known| *known == name);
+    let place =
+        place.ok_or_else(|| Error::unknown("page", &name, names.iter().map(String::as_str)))?;
+    print(PAGES[place].1);
     Ok(Exit::Valid)
+}
+
+/// Returns `faults` for `docs/faults.md#targets`, and `rafts` for `../examples/rafts/README.md`.
+fn name_of(link: &str) -> String {
+    let file = link.split('#').next().unwrap_or(link);
+    let path = file
+        .trim_start_matches("../")
+        .trim_end_matches(".md")
+        .trim_end_matches("/README");
+    path.rsplit('/').next().unwrap_or(path).to_lowercase()
 }
 
 /// Prints a shell's completion script.

@@ -98,6 +98,18 @@ fn the_binary_has_the_manual() {
     for name in ["raft", "docs/raft.md", "raft.md#3-search"] {
         assert_eq!(whitewater(&["docs", name]).expect(0).stdout, page);
     }
+    let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs");
+    for entry in include_str!("../../docs/SUMMARY.md").split("](").skip(1) {
+        let link = entry.split(')').next().unwrap();
+        let page = fs::read_to_string(docs.join(link)).unwrap();
+        assert_eq!(
+            whitewater(&["docs", link]).expect(0).stdout.lines().next(),
+            page.lines().next()
+        );
+    }
+    whitewater(&["docs"])
+        .expect(0)
+        .says(&["\nbuilt-in-clients B", "\npython-kv "]);
     whitewater(&["docs", "glosary"])
         .expect(2)
         .says(&["did you mean `glossary`"]);
