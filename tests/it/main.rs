@@ -14,6 +14,7 @@ mod clocks;
 mod command_line;
 mod convert;
 mod crashes;
+mod debugger;
 mod definitions;
 mod deterministic;
 mod dialects;

@@ -76,6 +76,8 @@ pub fn command(args: &[&str]) -> Command {
     let mut command = Command::new(BINARY);
     // There, a campaign would print annotations.
     command.args(args).env_remove("GITHUB_ACTIONS");
+    // Most tests are about what was found, wherever it is printed. The module `screen` tests the default.
+    command.env("WHITEWATER_DETAILS", "1");
     command
 }
 
@@ -156,9 +158,15 @@ pub struct Running {
 impl Running {
     /// Starts a command.
     #[track_caller]
-    pub fn start(mut command: Command) -> Self {
+    pub fn start(command: Command) -> Self {
+        Running::with_input(command, Stdio::null())
+    }
+
+    /// The same with a standard input.
+    #[track_caller]
+    pub fn with_input(mut command: Command, input: Stdio) -> Self {
         let child = command
-            .stdin(Stdio::null())
+            .stdin(input)
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
             .process_group(0)
@@ -192,6 +200,20 @@ impl Running {
     /// Whether standard error has this text so far.
     pub fn has_said(&self, text: &str) -> bool {
         self.stderr.so_far().contains(text)
+    }
+
+    /// Returns its standard output, once that has this text.
+    #[track_caller]
+    pub fn await_printed(&self, text: &str) -> String {
+        while !self.stdout.so_far().contains(text) {
+            let may_come = self.stdout.is_open_for(LOOK) && Instant::now() < self.deadline;
+            assert!(
+                may_come || self.stdout.so_far().contains(text),
+                "never printed {text:?}: {}",
+                self.stderr.so_far()
+            );
+        }
+        self.stdout.so_far()
     }
 
     /// How often standard error has this text so far.

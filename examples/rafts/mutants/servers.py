@@ -56,9 +56,11 @@ def build_go(package: str, _gallery: Path, folder: Path, edits: list[Edit]) -> N
         shutil.copyfile(packaged, copy)
         overlay[str(packaged)] = str(copy)
     change(folder / "_library", edits)
-    for copy in map(Path, overlay.values()):
-        # Otherwise a debugger would show the lines of the packaged file.
-        copy.write_text(f"//line {copy}:2\n{copy.read_text()}")
+    # A debugger must show the edited lines. Go records the packaged path in place of the overlay's, but not of a link.
+    (folder / "_edited").symlink_to("_library")
+    for file in {edit.file for edit in edits}:
+        copy = folder / "_library" / file
+        copy.write_text(f"//line {folder / '_edited' / file}:2\n{copy.read_text()}")
     (folder / "overlay.json").write_text(json.dumps({"Replace": overlay}))
     call(folder / "build", folder=folder, GOFLAGS="-overlay=overlay.json -ldflags=-compressdwarf=false")
 
