@@ -43,6 +43,7 @@ use clap::{ArgMatches, FromArgMatches};
 use crate::exit::Exit;
 use crate::interrupt::Interrupt;
 use crate::report::progress::{self, say};
+use crate::report::screen::Extent;
 use crate::report::{colour, json};
 use crate::run::controller;
 use crate::terminal::{inert, one_message};
@@ -97,7 +98,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
         .iter()
         .skip(1)
         .filter(|it| {
-            !["-q", "--quiet", "--verbose"]
+            !["-q", "--quiet", "--details", "--verbose"]
                 .iter()
                 .any(|global| it == global)
         })
@@ -106,6 +107,13 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
         .map(|it| it.to_string_lossy().into_owned())
         .collect();
     progress::set_quiet(cli.global.quiet);
+    let wants_details = cli.global.details
+        || std::env::var_os("WHITEWATER_DETAILS").is_some_and(|value| value == "1");
+    progress::set_extent(if wants_details {
+        Extent::Whole
+    } else {
+        Extent::Screen
+    });
     // A node's standard error is its log.
     if !matches!(cli.command, Command::RaftKv(_)) {
         cluster::trace::init(cli.global.verbose);

@@ -27,6 +27,7 @@ use histories::{Format, History, Parts, Tuples};
 use crate::judge::judgement::{Judged, judge};
 use crate::judge::parts;
 use crate::plan::criteria::Criteria;
+use crate::report::screen::Extent;
 use crate::report::text;
 use choice::Choice;
 use input::{Form, Source, history_file};
@@ -56,9 +57,20 @@ impl Checked {
         self.judged.report.verdict
     }
 
-    /// Returns the report that `whitewater check` prints.
+    /// Returns the report that `whitewater check --details` prints.
     pub fn text(&self) -> String {
-        text::render(&self.judged, &self.history, &text::Context::default())
+        self.text_within(Extent::Whole)
+    }
+
+    pub(crate) fn text_within(&self, extent: Extent) -> String {
+        text::render_with_keys(
+            &self.judged,
+            &self.history,
+            &text::Context::default(),
+            None,
+            None,
+            extent,
+        )
     }
 }
 
@@ -257,7 +269,8 @@ fn note_number_format(history: &History, criteria: &Criteria, report: &mut Repor
     if let Some(text) = text
         && let Some(check) = report.checks.iter_mut().find(decides)
     {
-        check.details.push(text);
+        // A shortened verdict keeps the first details.
+        check.details.insert(0, text);
     }
 }
 

@@ -22,6 +22,11 @@ pub struct GlobalArgs {
     /// run, replay, maelstrom and check print only the verdict's line.
     #[arg(long, short, global = true)]
     pub quiet: bool,
+    /// Print all checks and tables of a failure, not one screen
+    ///
+    /// Setting the variable WHITEWATER_DETAILS to 1 does the same.
+    #[arg(long, global = true)]
+    pub details: bool,
     /// Trace each step to standard error
     ///
     /// A run's trace also goes into its trace.log. RUST_LOG selects other events.

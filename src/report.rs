@@ -12,6 +12,7 @@ pub(crate) mod messages;
 pub(crate) mod operations;
 pub(crate) mod progress;
 pub(crate) mod proof;
+pub(crate) mod screen;
 #[cfg(test)]
 mod tests;
 pub(crate) mod text;
@@ -22,6 +23,7 @@ use std::io::BufReader;
 
 use crate::judge::coverage::aims::Aims;
 use crate::judge::outcome::Outcome;
+use screen::Extent;
 
 /// Writes `verdict.json`, `report.html` and `messages.svg` into the run folder. Returns any error
 /// messages.
@@ -90,6 +92,10 @@ impl Outcome {
 
     /// Returns the text report, or `None` if nothing was checked.
     pub fn text(&self) -> Option<String> {
+        self.text_within(Extent::Whole)
+    }
+
+    pub(crate) fn text_within(&self, extent: Extent) -> Option<String> {
         let (history, judged) = self.judged.as_ref()?;
         let run = self.shown_path();
         let context = text::Context {
@@ -105,13 +111,16 @@ impl Outcome {
             failure: self.why_not_made(),
             unavailable: &self.unavailable,
         };
-        let aims = (!self.plan.scenes().is_empty()).then(|| Aims::of(&self.plan, history));
+        // A scenario that a violation cut short has not missed its state.
+        let has_aims = !self.plan.scenes().is_empty() && !self.live.stopped;
+        let aims = has_aims.then(|| Aims::of(&self.plan, history));
         Some(text::render_with_keys(
             judged,
             history,
             &context,
             self.violations.summary().as_deref(),
             aims.and_then(|it| it.describe()).as_deref(),
+            extent,
         ))
     }
 

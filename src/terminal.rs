@@ -14,11 +14,15 @@ const MESSAGE_BYTES_MAX: usize = 16_000;
 const COMMAND_MARKS: [&str; 3] = ["##[", "##vso[", "##teamcity["];
 
 /// Escapes control characters other than newline, bidirectional controls and all else that XML
-/// forbids, e.g. as `\u{1b}`.
+/// forbids, e.g. as `\u{1b}`. A tab becomes spaces.
 ///
 /// Values, node names and log lines may contain any of them.
 pub fn harmless(text: &str) -> Cow<'_, str> {
-    shown(text, |character| character.escape_unicode().to_string())
+    shown(text, |character| match character {
+        // Logs and stack traces are indented with tabs.
+        '\t' => "    ".to_owned(),
+        _ => character.escape_unicode().to_string(),
+    })
 }
 
 /// Like `harmless`, but for whole lines on their way to a job's log: none remains a command to the
@@ -167,7 +171,7 @@ mod tests {
         let rows = [
             ("plain, äöü 日本\nnext", "plain, äöü 日本\nnext"),
             ("\u{1b}[2J", "\\u{1b}[2J"),
-            ("a\tb\rc\u{7f}", "a\\u{9}b\\u{d}c\\u{7f}"),
+            ("a\tb\rc\u{7f}", "a    b\\u{d}c\\u{7f}"),
             ("\u{9b}31m", "\\u{9b}31m"),
             ("\u{202e}abc\u{2066}", "\\u{202e}abc\\u{2066}"),
         ];

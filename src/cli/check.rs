@@ -24,8 +24,8 @@ use crate::judge::violations::Violations;
 use crate::options::OutputArgs;
 use crate::plan::criteria::Criteria;
 use crate::plan::format::Plan;
-use crate::report::html;
 use crate::report::json::Document;
+use crate::report::{html, progress};
 use crate::units::amount;
 
 /// `check`.
@@ -106,7 +106,7 @@ fn show(args: &CheckArgs, checked: &Checked) -> Exit {
     if args.output.json {
         print_json(&Document::of_check(judged).with_history(history));
     } else {
-        print_verdict(&checked.text());
+        print_verdict(&checked.text_within(progress::extent()));
     }
     let exit = Exit::from(judged.report.verdict);
     let Some(file) = &args.report else {

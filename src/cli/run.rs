@@ -13,7 +13,7 @@ use crate::plan::for_maelstrom::options::MaelstromCommand;
 use crate::plan::format::Plan;
 use crate::plan::options::RunArgs;
 use crate::report::json::Document;
-use crate::report::progress::{Display, Outline, inform};
+use crate::report::progress::{Display, Outline, extent, inform};
 use crate::store::StoreError;
 use crate::units::amount;
 
@@ -137,7 +137,7 @@ fn announce(plan: &Plan) {
 /// Prints what is meant for people.
 fn tell(outcome: &Outcome, output: &OutputArgs) {
     if !output.json
-        && let Some(text) = outcome.text()
+        && let Some(text) = outcome.text_within(extent())
     {
         print_verdict(&text);
         if outcome.exit() == Exit::Violation {
@@ -165,6 +165,6 @@ fn tell(outcome: &Outcome, output: &OutputArgs) {
             "could not be made"
         };
         remark(format!("the run {what}: {failure}"));
-        remark(format!("its folder is {}", outcome.shown_path()));
+        remark(format!("its directory is {}", outcome.shown_path()));
     }
 }

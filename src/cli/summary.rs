@@ -1,12 +1,16 @@
 //! Publishes the summary of `campaign` and `merge`.
 
+use std::io::{IsTerminal, stdout};
 use std::path::Path;
+
+use checkers::Verdict;
 
 use super::{print, remark};
 use crate::exit::Exit;
 use crate::options::OutputArgs;
 use crate::report::json;
-use crate::report::progress::annotate;
+use crate::report::progress::{annotate, extent};
+use crate::report::screen::Extent;
 use crate::search::campaign::Summary;
 use crate::search::campaign::options::SummaryArgs;
 use crate::search::campaign::report;
@@ -23,13 +27,7 @@ pub fn publish(
     let mut complaints = results::write(summary, folder, junit, args);
     print(&match output.json {
         true => json::to_text(summary) + "\n",
-        false => format!(
-            "{}report:   {}\nevidence: {}\njunit:    {}\n",
-            report::render(summary),
-            folder.join("report.html").display(),
-            folder.display(),
-            junit.display()
-        ),
+        false => text(summary, folder, junit),
     });
     // For shards, the merge annotates.
     if summary.shard.is_none() && std::env::var_os("GITHUB_ACTIONS").is_some_and(|it| it == "true")
@@ -48,4 +46,19 @@ pub fn publish(
     } else {
         summary.exit.worse(Exit::NotRun)
     }
+}
+
+fn text(summary: &Summary, folder: &Path, junit: &Path) -> String {
+    let paths = format!(
+        "report:   {}\nevidence: {}\njunit:    {}\n",
+        folder.join("report.html").display(),
+        folder.display(),
+        junit.display()
+    );
+    if summary.verdict != Verdict::Invalid || extent() == Extent::Whole {
+        return report::render(summary) + &paths;
+    }
+    // Scripts may read the columns of this table.
+    let table = (!stdout().is_terminal()).then(|| report::run_table(summary, Extent::Screen));
+    table.unwrap_or_default() + &report::ending(summary, folder, paths)
 }

@@ -4,10 +4,11 @@ use checkers::results::Report;
 use histories::History;
 use maud::{Markup, html};
 
+use super::screen::{Extent, Passage, Rank};
 use super::transactions::Violation;
 use crate::judge::diagnosis::Diagnosis;
 use crate::symptom::SymptomKind;
-use crate::terminal::{hanging, one_line};
+use crate::terminal::hanging;
 
 /// Returns the diagnosis, with what a check of transactions adds. Of a history from another tool,
 /// only that is known.
@@ -35,20 +36,24 @@ pub(super) fn heading(history: &History, report: &Report) -> Option<Diagnosis> {
 }
 
 pub(crate) fn text(diagnosis: &Diagnosis) -> String {
-    let paragraph = |text: &str| hanging("", &one_line(text));
+    Extent::Whole.render(passages(diagnosis))
+}
+
+pub(super) fn passages(diagnosis: &Diagnosis) -> Vec<Passage> {
     let (title, notes) = (&diagnosis.title, diagnosis.notes());
     if diagnosis.story.is_empty() {
-        return paragraph(&format!("{title}. {}", notes.join(" ")));
+        return vec![Rank::Essential.text(hanging("", &format!("{title}. {}", notes.join(" "))))];
     }
-    let mut text = paragraph(&format!("{title}."));
-    text.extend(
-        diagnosis
-            .story
-            .iter()
-            .map(|line| hanging(&format!("{:>11}  ", line.time()), &one_line(&line.text))),
-    );
-    text.extend(notes.iter().map(|note| paragraph(note)));
-    text
+    let story = diagnosis
+        .story
+        .iter()
+        .map(|line| hanging(&format!("{:>11}  ", line.time()), &line.text));
+    vec![
+        Rank::Essential.text(hanging("", &format!("{title}."))),
+        Rank::Proof.entries(story).around(diagnosis.story.len() - 1),
+        // They qualify the story, which could mislead without them.
+        Rank::Essential.entries(notes.iter().map(|note| hanging("", note))),
+    ]
 }
 
 pub(crate) fn markup(diagnosis: &Diagnosis) -> Markup {

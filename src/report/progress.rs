@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
+use super::screen::Extent;
 use crate::notice::{Notice, OnlineProgress, Progress};
 use crate::plan::format::Plan;
 use crate::terminal::{inert, one_line, one_message, shortened, width};
@@ -25,6 +26,21 @@ pub(crate) fn set_quiet(is_quiet: bool) {
 
 pub(crate) fn is_quiet() -> bool {
     IS_QUIET.load(Ordering::Relaxed)
+}
+
+/// Whether `--details` was given.
+static IS_WHOLE: AtomicBool = AtomicBool::new(false);
+
+pub(crate) fn set_extent(extent: Extent) {
+    IS_WHOLE.store(extent == Extent::Whole, Ordering::Relaxed);
+}
+
+pub(crate) fn extent() -> Extent {
+    if IS_WHOLE.load(Ordering::Relaxed) {
+        Extent::Whole
+    } else {
+        Extent::Screen
+    }
 }
 
 /// Prints a progress line, unless `--quiet` was given.
@@ -249,7 +265,7 @@ fn checked(live: &OnlineProgress) -> String {
     if live.undecided_keys > 0 {
         text.push_str(&format!(" but for {}", amount(live.undecided_keys, "key")));
         if let Some(why) = &live.undecided_why {
-            text.push_str(&format!(" ({why}; judged after the run)"));
+            text.push_str(&format!(" ({why}; checked after the run)"));
         }
     }
     if live.is_behind {
@@ -329,7 +345,7 @@ mod tests {
             ),
             (
                 live(0, 2, false),
-                "checked through t = 0.9 s ✓ but for 2 keys (too much memory; judged after the run)",
+                "checked through t = 0.9 s ✓ but for 2 keys (too much memory; checked after the run)",
             ),
             (
                 OnlineProgress {

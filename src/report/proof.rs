@@ -1,18 +1,18 @@
 //! The proof of a violation as text: its operations, why they contradict each other, and the
 //! cluster around them.
 
-use std::fmt::Write;
 use std::ops::Range;
 
 use checkers::results::{Counterexample, Report};
 use histories::{History, Operation, Outcome, Point};
 
 use super::context::{describe_fault, faults_between};
+use super::screen::{Extent, Passage, Rank};
 use super::transactions::Violation;
 use crate::judge::words::{describe_in, describe_operation};
 use crate::notes::roles::{Leader, Roles};
 use crate::notes::versions::{told_at, versions};
-use crate::terminal::{COLUMNS, hanging, harmless, one_line, shortened, width};
+use crate::terminal::{COLUMNS, hanging, one_line, shortened, width};
 use crate::units::amount;
 
 /// The maximum width of an operation's timeline.
@@ -35,17 +35,33 @@ const STATEMENT_COLUMNS_MAX: usize = 270;
 
 /// The operations or transactions that contradict each other, and why.
 pub(super) fn render(report: &Report, history: &History) -> String {
+    Extent::Whole.render(passages(report, history))
+}
+
+pub(super) fn passages(report: &Report, history: &History) -> Vec<Passage> {
     let operations = report
         .counterexample
         .as_ref()
         .map(|found| explain(found, history));
     let transactions = Violation::first(&report.checks, history)
         .map(|found| explain_transactions(&found, history));
-    operations.into_iter().chain(transactions).collect()
+    operations
+        .into_iter()
+        .chain(transactions)
+        .flatten()
+        .collect()
+}
+
+/// A run has a story and an HTML report, which say the same as the asides.
+fn rank_of_asides(history: &History) -> Rank {
+    match history.header.run {
+        Some(_) => Rank::Detail,
+        None => Rank::Aside,
+    }
 }
 
 /// Renders a counterexample with its explanation and the cluster state around it.
-fn explain(counterexample: &Counterexample, history: &History) -> String {
+fn explain(counterexample: &Counterexample, history: &History) -> Vec<Passage> {
     let operations: Vec<&Operation> = counterexample
         .core
         .iter()
@@ -59,7 +75,7 @@ fn explain(counterexample: &Counterexample, history: &History) -> String {
         1 => "this operation cannot have happened".to_owned(),
         count => format!("these {count} operations contradict each other"),
     };
-    let mut text = match &counterexample.key {
+    let title = match &counterexample.key {
         Some(key) => {
             let key = key.to_string();
             format!("\nOn key {} {what}:\n\n", shortened(&key, KEY_COLUMNS_MAX))
@@ -101,43 +117,56 @@ fn explain(counterexample: &Counterexample, history: &History) -> String {
     let pictures: Vec<[String; 2]> = std::iter::once(heads)
         .chain(lanes.skip(shown.start).take(shown.len()))
         .collect();
-    text.push_str(&table(&rows, &pictures));
+    let mut lines = table(&rows, &pictures);
+    let mut passages = vec![
+        Rank::Essential.text(title + &lines.remove(0)),
+        Rank::Proof
+            .entries(lines)
+            .around(counterexample.culprit.saturating_sub(shown.start)),
+    ];
     if shown.len() < operations.len() {
         let left_out = operations.len() - shown.len();
-        let _ = writeln!(text, "  … and {left_out} more, all of them with --json");
+        passages.push(Rank::Essential.text(format!(
+            "  … and {left_out} more, all of them with --json\n"
+        )));
     }
     if !counterexample.explanation.is_empty() {
-        text.push_str("\nWhy:\n");
-        for line in &counterexample.explanation {
-            text.push_str(&bullet(line));
-        }
+        passages.push(Rank::Essential.text("\nWhy:\n"));
+        passages
+            .push(Rank::Proof.entries(counterexample.explanation.iter().map(|line| bullet(line))));
     }
-    text.push_str("\nWeaker guarantees:\n");
-    for line in still_holds(counterexample) {
-        text.push_str(&bullet(&line));
-    }
-    text.push_str(&around(&operations, counterexample.culprit, history));
-    text
+    let weaker = String::from_iter(still_holds(counterexample).iter().map(|line| bullet(line)));
+    let asides = [
+        format!("\nWeaker guarantees:\n{weaker}"),
+        around(&operations, counterexample.culprit, history),
+    ];
+    passages.extend(asides.map(|text| rank_of_asides(history).text(text)));
+    passages
 }
 
 /// Renders a violation's transactions with their explanation and the cluster state around them.
-fn explain_transactions(violation: &Violation<'_>, history: &History) -> String {
+fn explain_transactions(violation: &Violation<'_>, history: &History) -> Vec<Passage> {
     let count = amount(violation.transactions.len() as u64, "transaction");
-    let mut text = format!("\n{}, shown by {count}:\n", violation.title());
-    for transaction in &violation.transactions {
-        text.push('\n');
-        text.push_str(&hanging("  ", &harmless(&transaction.title())));
-        for statement in &transaction.statements {
-            let statement = shortened(statement, STATEMENT_COLUMNS_MAX);
-            text.push_str(&hanging("      ", &harmless(&statement)));
-        }
-    }
-    text.push_str("\nWhy:\n");
-    text.extend(violation.anomaly.reasons().into_iter().map(bullet));
+    let transactions = violation.transactions.iter().flat_map(|transaction| {
+        let statements = transaction.statements.iter();
+        let statements = statements
+            .map(|statement| hanging("      ", &shortened(statement, STATEMENT_COLUMNS_MAX)));
+        std::iter::once(format!("\n{}", hanging("  ", &transaction.title()))).chain(statements)
+    });
     let operations = violation.transactions.iter().map(|it| &it.operation);
     let mut operations: Vec<&Operation> = operations.collect();
     operations.sort_by_key(|it| it.ended.unwrap_or(it.invoked).index);
-    text + &around(&operations, operations.len().saturating_sub(1), history)
+    vec![
+        Rank::Essential.text(format!("\n{}, shown by {count}:\n", violation.title())),
+        Rank::Proof.entries(transactions),
+        Rank::Essential.text("\nWhy:\n"),
+        Rank::Proof.entries(violation.anomaly.reasons().into_iter().map(bullet)),
+        rank_of_asides(history).text(around(
+            &operations,
+            operations.len().saturating_sub(1),
+            history,
+        )),
+    ]
 }
 
 /// Returns the range of operations to show: all of them, or those nearest to the culprit.
@@ -191,9 +220,9 @@ fn fit(rows: &mut [[String; 6]], wanted: usize) -> usize {
 }
 
 /// Renders a table with each column as wide as its widest cell. Times are right-aligned.
-fn table(rows: &[[String; 6]], pictures: &[[String; 2]]) -> String {
+fn table(rows: &[[String; 6]], pictures: &[[String; 2]]) -> Vec<String> {
     let widths = [&widths(rows)[..], &widths(pictures)[..]].concat();
-    let mut text = String::new();
+    let mut lines = Vec::new();
     for (row, picture) in rows.iter().zip(pictures) {
         let mut line = " ".repeat(SPACE);
         for (column, cell) in row.iter().chain(picture).enumerate() {
@@ -203,9 +232,9 @@ fn table(rows: &[[String; 6]], pictures: &[[String; 2]]) -> String {
                 _ => line.extend([cell, &*pad]),
             }
         }
-        let _ = writeln!(text, "{}", line.trim_end());
+        lines.push(format!("{}\n", line.trim_end()));
     }
-    text
+    lines
 }
 
 fn widths<const N: usize>(rows: &[[String; N]]) -> [usize; N] {

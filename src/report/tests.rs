@@ -7,6 +7,7 @@ use checkers::{Cancel, Limits};
 use histories::History;
 
 use super::json::{self, Document};
+use super::screen::Extent;
 use super::{html, text};
 use crate::campaign::RunSummary;
 use crate::judge::judgement::{Judged, judge, lacking_kinds};
@@ -59,6 +60,22 @@ fn assert_changed_run(name: &str, history: History, change: fn(&mut Outcome)) {
     };
     change(&mut outcome);
     assert_eq!(super::write(&outcome), [""; 0]);
+    let screen = outcome
+        .text_within(Extent::Screen)
+        .unwrap()
+        .replace(&outcome.shown_path(), "runs/run-7");
+    let is_invalid = screen.starts_with("INVALID");
+    assert_eq!(is_invalid, screen.contains("--details"));
+    if is_invalid {
+        assert!(screen.lines().count() <= 33, "{screen}");
+    }
+    if name == "stale_read" {
+        let page = include_str!("../../docs/output.md");
+        assert!(
+            page.contains(&screen),
+            "docs/output.md should show:\n{screen}"
+        );
+    }
     let read = |name| std::fs::read_to_string(path.join(name)).unwrap();
     let reports = [
         ("text", outcome.text().unwrap()),

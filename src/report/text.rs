@@ -7,6 +7,7 @@ use checkers::Verdict;
 use checkers::results::{Check, Report};
 use histories::History;
 
+use super::screen::{Extent, Passage, Rank};
 use super::{diagnosis, messages, operations, proof};
 use crate::judge::accepted;
 use crate::judge::coverage::KindCoverage;
@@ -43,7 +44,7 @@ pub struct Context<'a> {
 
 /// Renders the report, with a trailing newline.
 pub fn render(judged: &Judged, history: &History, context: &Context<'_>) -> String {
-    render_with_keys(judged, history, context, None, None)
+    render_with_keys(judged, history, context, None, None, Extent::Whole)
 }
 
 /// Renders the report with a summary of all violated keys, and one of the scenarios' states.
@@ -53,7 +54,79 @@ pub(crate) fn render_with_keys(
     context: &Context<'_>,
     violated: Option<&str>,
     aims: Option<&str>,
+    extent: Extent,
 ) -> String {
+    let report = &judged.report;
+    // Any other verdict rests on all that was checked.
+    let extent = if report.verdict == Verdict::Invalid {
+        extent
+    } else {
+        Extent::Whole
+    };
+    let mut passages = vec![Rank::Essential.text(opening(judged, history, context))];
+    if let Some(heading) = diagnosis::heading(history, report) {
+        passages.push(Rank::Essential.text("\n"));
+        passages.extend(diagnosis::passages(&heading));
+    }
+    passages.extend(proof::passages(report, history));
+    passages.extend(violated.map(|keys| Rank::Detail.text(format!("\n{}", hanging("", keys)))));
+    passages.push(Rank::Essential.text("\n"));
+    let stated = report
+        .reason
+        .as_deref()
+        .filter(|_| context.failure.is_none() || report.verdict == Verdict::Invalid);
+    for check in &report.checks {
+        let (row, details) = match (check.verdict, &history.header.run) {
+            (Verdict::Invalid, Some(_))
+                if report.counterexample.is_some() && check.reason.as_deref() != stated =>
+            {
+                (Rank::Essential, Rank::Detail)
+            }
+            (Verdict::Invalid, Some(_)) => (Rank::Essential, Rank::Support),
+            // These say how the file was read, on which the verdict may depend.
+            (Verdict::Invalid, None) => (Rank::Essential, Rank::Proof),
+            _ => (Rank::Detail, Rank::Detail),
+        };
+        passages.extend([
+            row.text(check_row(check, stated)),
+            details.entries(check_details(check)),
+        ]);
+    }
+    passages.extend((extent == Extent::Screen).then(|| other_checks(report)));
+    passages.push(Rank::Detail.text(statistics(judged, history, context, aims)));
+    for (name, value) in [
+        ("run:", &context.run),
+        ("report:", &context.report),
+        ("again:", &context.again),
+    ] {
+        passages.extend(
+            value
+                .iter()
+                .map(|value| Rank::Essential.text(format!("{name:<8}{}\n", one_line(value)))),
+        );
+    }
+    extent.render(passages)
+}
+
+/// Counts the checks that a screen has no row for.
+fn other_checks(report: &Report) -> Passage {
+    let with = |verdict| {
+        report
+            .checks
+            .iter()
+            .filter(move |check| check.verdict == verdict)
+    };
+    let unknown =
+        String::from_iter(with(Verdict::Unknown).map(|check| format!(", {} unknown", check.name)));
+    let valid = with(Verdict::Valid).count();
+    Rank::Essential.text(hanging(
+        "  other checks: ",
+        &format!("{valid} valid{unknown} (--details prints everything)"),
+    ))
+}
+
+/// Returns the headline, and what limits it.
+fn opening(judged: &Judged, history: &History, context: &Context<'_>) -> String {
     let report = &judged.report;
     let mut text = headline(report, context.failure);
     if report.verdict == Verdict::Valid && context.failure.is_none() && context.run.is_some() {
@@ -73,21 +146,18 @@ pub(crate) fn render_with_keys(
             .iter()
             .map(|line| hanging("", &one_line(line))),
     );
-    text.extend(
-        diagnosis::heading(history, report)
-            .map(|heading| format!("\n{}", diagnosis::text(&heading))),
-    );
-    text.push_str(&proof::render(report, history));
-    text.extend(violated.map(|keys| format!("\n{}", hanging("", &one_line(keys)))));
-    text.push('\n');
-    let stated = report
-        .reason
-        .as_deref()
-        .filter(|_| context.failure.is_none() || report.verdict == Verdict::Invalid);
-    for check in &report.checks {
-        text.push_str(&check_lines(check, stated));
-    }
-    text.push_str(&operations::table(&operations::by_type(history)));
+    text
+}
+
+/// Returns the counts of operations, faults and messages.
+fn statistics(
+    judged: &Judged,
+    history: &History,
+    context: &Context<'_>,
+    aims: Option<&str>,
+) -> String {
+    let report = &judged.report;
+    let mut text = operations::table(&operations::by_type(history));
     let has_only_tests = (history.header.run.as_ref()).is_some_and(|it| it.clients == 0);
     let load = if has_only_tests {
         "tests"
@@ -121,15 +191,6 @@ pub(crate) fn render_with_keys(
             text,
             "the run was ended early, {why}: the verdict covers the history up to then"
         );
-    }
-    for (name, value) in [
-        ("run", &context.run),
-        ("report", &context.report),
-        ("again", &context.again),
-    ] {
-        if let Some(value) = value {
-            let _ = writeln!(text, "{:<8}{}", format!("{name}:"), one_line(value));
-        }
     }
     text
 }
@@ -210,21 +271,29 @@ pub fn headline(report: &Report, failure: Option<&str>) -> String {
     }
 }
 
-/// A check's row. A reason that the headline has stated is not repeated.
 pub(crate) fn check_lines(check: &Check, stated: Option<&str>) -> String {
+    check_row(check, stated) + &String::from_iter(check_details(check))
+}
+
+/// A check's row. A reason that the headline has stated is not repeated.
+fn check_row(check: &Check, stated: Option<&str>) -> String {
     let mut text = format!("  {:<16} {:<8}", check.name, check.verdict);
     if let Some(reason) = check.reason.as_deref().filter(|it| Some(*it) != stated) {
         let _ = write!(text, " {}", one_line(reason));
     }
     text.truncate(text.trim_end().len());
     text.push('\n');
+    text
+}
+
+fn check_details(check: &Check) -> impl Iterator<Item = String> {
     let hint = check.hint.iter();
     let hint = hint.map(|hint| Cow::Owned(format!("hint: {hint}")));
     let details = check.details.iter().flat_map(|detail| detail.lines());
-    for line in details.map(Cow::Borrowed).chain(hint) {
-        text.push_str(&hanging(&" ".repeat(28), &harmless(&line)));
-    }
-    text
+    details
+        .map(Cow::Borrowed)
+        .chain(hint)
+        .map(|line| hanging(&" ".repeat(28), &line))
 }
 
 /// Renders a row per injected or unavailable fault kind. Empty if there are none.

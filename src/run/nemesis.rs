@@ -216,7 +216,17 @@ pub fn describe(fault: &Fault) -> String {
     let aim = Parameters::of(&fault.parameters).describe("on ", &fault.targets);
     let doubt = match (fault.phase, fault.effective) {
         (FaultPhase::Heal, Some(false)) => " (it had no effect)".to_owned(),
-        (FaultPhase::Error, _) => format!(" ({})", fault.evidence),
+        (FaultPhase::Error, _) => {
+            let errors = fault
+                .evidence
+                .get("errors")
+                .and_then(|errors| errors.as_list());
+            let errors = errors
+                .into_iter()
+                .flatten()
+                .filter_map(|error| error.as_text());
+            errors.map(|error| format!(" ({error})")).collect()
+        }
         _ => String::new(),
     };
     format!("{what} {}{aim}{doubt}", fault.kind)

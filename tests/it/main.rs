@@ -60,6 +60,7 @@ mod report;
 mod runs;
 mod scenarios;
 mod schema;
+mod screen;
 mod serve;
 mod sql;
 mod stores;

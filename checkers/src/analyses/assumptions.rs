@@ -157,7 +157,31 @@ fn overlaps(span: &FaultSpan, operation: &Operation) -> bool {
 fn errors(evidence: &Value) -> String {
     match notes::read(evidence) {
         Some(Failure { errors }) if !errors.is_empty() => errors.join("; "),
-        _ => evidence.to_string(),
+        _ => in_words(evidence),
+    }
+}
+
+/// Says `n1 (0 hits)` for the evidence `{"n1" {"hits" 0}}`.
+fn in_words(evidence: &Value) -> String {
+    let entry = |(name, value): &(Value, Value)| {
+        let name = in_words(name);
+        match value {
+            Value::Map(_) | Value::List(_) => format!("{name} ({})", in_words(value)),
+            Value::Int(count) if name == "hits" => format!("{count} hits"),
+            _ => format!("{name}: {}", in_words(value)),
+        }
+    };
+    match evidence {
+        Value::Map(entries) if !entries.is_empty() => {
+            Vec::from_iter(entries.iter().map(entry)).join(", ")
+        }
+        Value::List(values) if !values.is_empty() => {
+            Vec::from_iter(values.iter().map(in_words)).join(", ")
+        }
+        Value::Text(text) => text.to_string(),
+        Value::Int(number) => number.to_string(),
+        Value::Bool(truth) => if *truth { "yes" } else { "no" }.to_owned(),
+        _ => "nothing recorded".to_owned(),
     }
 }
 
@@ -167,8 +191,10 @@ fn without_effect(span: &FaultSpan) -> Option<String> {
         (Some((_, why)), _) => format!("failed: {}", errors(why)),
         _ if span.effective != Some(false) => return None,
         (_, Some(why)) => format!("had no effect: {why}"),
-        _ if span.heal_evidence.is_nil() => format!("had no effect: {}", span.inject_evidence),
-        _ => format!("had no effect: {}", span.heal_evidence),
+        _ if span.heal_evidence.is_nil() => {
+            format!("had no effect: {}", in_words(&span.inject_evidence))
+        }
+        _ => format!("had no effect: {}", in_words(&span.heal_evidence)),
     };
     let (id, kind, targets) = (span.id, &span.kind, span.targets.join(", "));
     Some(format!("fault {id} ({kind} on {targets}) {what}"))

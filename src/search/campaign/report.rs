@@ -1,5 +1,7 @@
 //! A campaign's summary as text, as Markdown for job pages, and as GitHub annotations.
 
+mod text;
+
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -8,113 +10,22 @@ use checkers::Verdict;
 
 use super::crash_points::CrashPoints;
 use super::reservations::Reservation;
+use crate::report::diagnosis;
 use crate::report::markdown::{escaped, fenced};
 use crate::report::text::not_tried;
-use crate::report::{diagnosis, replay_command};
 use crate::search::campaign::{
     PLANS_FOLDER, Problem, RUNS_UNLIMITED, Reach, SUMMARY_FILE, Status, Summary,
 };
 use crate::search::run_summary::{RunSummary, Study};
 use crate::store;
-use crate::terminal::{hanging, harmless, one_line, shortened, width};
+use crate::terminal::{harmless, one_line, shortened};
 use crate::units::amount;
+pub(crate) use text::{ending, render, run_table};
 
 /// The most runs that are listed. `campaign.json` has all.
 const LISTED_MAX: usize = 40;
 /// With this, the listed reports fit GitHub's limit of 1 MiB for a job summary.
 const REPORT_CHARS_MAX: usize = 8_000;
-const INDENT: &str = "       ";
-
-/// Renders the summary as text.
-pub(crate) fn render(summary: &Summary) -> String {
-    let mut lines = summary.caveats();
-    let is_short = summary.merged == 0 && summary.runs.len() <= LISTED_MAX;
-    let listed: Vec<_> = summary
-        .runs
-        .iter()
-        .filter(|run| is_short || run.verdict == Verdict::Unknown)
-        .collect();
-    if !listed.is_empty() {
-        lines.push("seed        verdict   operations  seconds  what".to_owned());
-        lines.extend(
-            listed
-                .iter()
-                .take(LISTED_MAX)
-                .flat_map(|run| run_lines(run, summary)),
-        );
-        lines.extend(more(listed.len()));
-        lines.push(String::new());
-    }
-    lines.extend(headlines(summary));
-    let titles = summary.groups.iter().map(|problem| width(&problem.title));
-    let columns = titles.max().unwrap_or(0).min(80);
-    for problem in &summary.groups {
-        lines.push(format!(
-            "{:<6} {:<columns$}  {}",
-            problem.status,
-            problem.title,
-            problem.describe()
-        ));
-        lines.extend(
-            problem
-                .folder
-                .iter()
-                .map(|folder| format!("{INDENT}{}", folder.display())),
-        );
-        let plan = problem
-            .explanation
-            .as_ref()
-            .map(|_| format!("minimal plan: {PLANS_FOLDER}/{}", problem.plan_name()));
-        for detail in problem.details().into_iter().chain(plan) {
-            lines.extend(
-                hanging(INDENT, &one_line(&detail))
-                    .lines()
-                    .map(String::from),
-            );
-        }
-    }
-    lines.extend(notes(summary));
-    lines.iter().map(|line| one_line(line) + "\n").collect()
-}
-
-fn run_lines(run: &RunSummary, summary: &Summary) -> Vec<String> {
-    let seconds = run.elapsed_ms as f64 / 1e3;
-    let mut lines = vec![format!(
-        "{:<11} {:<9} {:>10}  {seconds:>7.1}  {}",
-        run.seed,
-        run.verdict.as_str(),
-        run.operations,
-        run.why()
-    )];
-    if run.verdict != Verdict::Valid {
-        let scenarios: Vec<&str> = run.scenarios.iter().map(|it| it.name()).collect();
-        let details = [
-            (
-                "cell:",
-                if summary.cells.len() > 1 {
-                    run.cell.clone()
-                } else {
-                    String::new()
-                },
-            ),
-            ("with:", run.settings.clone()),
-            ("after:", scenarios.join(", ")),
-            (
-                "again:",
-                (run.folder.as_ref())
-                    .map(|it| replay_command(&it.to_string_lossy()))
-                    .unwrap_or_default(),
-            ),
-        ];
-        lines.extend(
-            details
-                .iter()
-                .filter(|(_, text)| !text.is_empty())
-                .map(|(name, text)| format!("{:<43}{name:<7}{text}", "")),
-        );
-    }
-    lines
-}
 
 fn more(count: usize) -> Option<String> {
     (count > LISTED_MAX).then(|| format!("and {} more in {SUMMARY_FILE}", count - LISTED_MAX))

@@ -172,7 +172,13 @@ fn a_fault_with_no_chance_to_act_is_accepted() {
 #[test]
 fn an_ineffective_fault_is_reported_even_if_another_worked() {
     let mut idle = fault("kill", Some((1, Some(2))), Some(false));
-    idle.heal_evidence = "pid 7 was already gone".into();
+    idle.heal_evidence = Value::Map(vec![(
+        "n1".into(),
+        Value::Map(vec![
+            ("hits".into(), 0.into()),
+            ("fired".into(), Value::Bool(false)),
+        ]),
+    )]);
     let faults = [idle, fault("kill", Some((1, Some(9))), Some(true))];
     let history = History::from_operations(&operations(CONTENDED));
     let check = assumptions(
@@ -187,7 +193,7 @@ fn an_ineffective_fault_is_reported_even_if_another_worked() {
         [
             "write: 1 acknowledged",
             "read: 1 acknowledged",
-            "fault 1 (kill on n1) had no effect: \"pid 7 was already gone\""
+            "fault 1 (kill on n1) had no effect: n1 (0 hits, fired: no)"
         ]
     );
 }

@@ -1,0 +1,177 @@
+//! Fits a report on one screen by leaving out its least important lines.
+
+use std::ops::Range;
+
+use crate::terminal::{COLUMNS, width};
+
+/// A screen has 35 rows, and a command adds two with what to do next.
+const ROWS: usize = 33;
+
+/// How much of a failure is printed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Extent {
+    Screen,
+    Whole,
+}
+
+/// The order in which passages make room.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Rank {
+    /// Never on the screen.
+    Detail,
+    /// Left out whole if there is no room.
+    Aside,
+    /// Shortened, down to nothing.
+    Support,
+    /// Shortened, down to one entry.
+    Proof,
+    Essential,
+}
+
+/// Consecutive entries of a report, each of one or more whole lines.
+#[derive(Debug)]
+pub(crate) struct Passage {
+    rank: Rank,
+    entries: Vec<String>,
+    /// The entry that is left out last.
+    focus: usize,
+    shown: Range<usize>,
+}
+
+impl Rank {
+    pub fn text(self, text: impl Into<String>) -> Passage {
+        self.entries([text.into()])
+    }
+
+    pub fn entries(self, entries: impl IntoIterator<Item = String>) -> Passage {
+        let entries = Vec::from_iter(entries);
+        Passage {
+            rank: self,
+            focus: 0,
+            shown: 0..entries.len(),
+            entries,
+        }
+    }
+}
+
+impl Passage {
+    pub fn around(self, focus: usize) -> Self {
+        Passage { focus, ..self }
+    }
+
+    fn text(&self) -> String {
+        let gap = |count: usize| match count > 0 && self.rank > Rank::Aside {
+            true => format!("  … {count} more\n"),
+            false => String::new(),
+        };
+        gap(self.shown.start)
+            + &self.entries[self.shown.clone()].concat()
+            + &gap(self.entries.len() - self.shown.end)
+    }
+
+    fn rows(&self) -> usize {
+        self.text()
+            .lines()
+            .map(|line| width(line).div_ceil(COLUMNS).max(1))
+            .sum()
+    }
+
+    fn can_shrink(&self) -> bool {
+        match self.rank {
+            Rank::Detail | Rank::Aside => !self.shown.is_empty(),
+            // The mark for a gap takes a row too.
+            Rank::Support => self.rows() > 1,
+            Rank::Proof => self.shown.len() > 1 && self.rows() > 2,
+            Rank::Essential => false,
+        }
+    }
+
+    fn shrink(&mut self) {
+        let Range { start, end } = self.shown;
+        self.shown = match self.rank {
+            Rank::Detail | Rank::Aside => 0..0,
+            _ if start + 1 == end => 0..0,
+            _ if self.focus.abs_diff(start) > self.focus.abs_diff(end - 1) => start + 1..end,
+            _ => start..end - 1,
+        };
+    }
+}
+
+impl Extent {
+    pub fn render(self, mut passages: Vec<Passage>) -> String {
+        if self == Extent::Screen {
+            passages.retain(|passage| passage.rank > Rank::Detail);
+            // Measuring again after each of thousands of entries would take long.
+            for passage in passages
+                .iter_mut()
+                .filter(|passage| passage.rank < Rank::Essential)
+            {
+                while passage.shown.len() > ROWS {
+                    passage.shrink();
+                }
+            }
+            while passages.iter().map(Passage::rows).sum::<usize>() > ROWS {
+                let shrinkable = passages.iter_mut().filter(|passage| passage.can_shrink());
+                match shrinkable
+                    .max_by_key(|passage| (std::cmp::Reverse(passage.rank), passage.rows()))
+                {
+                    Some(longest) => longest.shrink(),
+                    None => break,
+                }
+            }
+        }
+        passages.iter().map(Passage::text).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn lines(rank: Rank, count: usize) -> Passage {
+        rank.entries((0..count).map(|number| format!("{rank:?} {number}\n")))
+    }
+
+    #[test]
+    fn a_screen_keeps_the_focus_and_counts_what_it_leaves_out() {
+        for (count, focus) in (1..45).flat_map(|count| (0..count).map(move |focus| (count, focus)))
+        {
+            let text = Extent::Screen.render(vec![
+                lines(Rank::Essential, 20),
+                lines(Rank::Proof, count).around(focus),
+            ]);
+            assert_eq!(text.lines().count(), ROWS.min(20 + count), "{text}");
+            assert!(text.contains(&format!("Proof {focus}\n")), "{text}");
+            let gaps = text.lines().filter_map(|line| {
+                line.strip_prefix("  … ")?
+                    .strip_suffix(" more")?
+                    .parse::<usize>()
+                    .ok()
+            });
+            assert_eq!(gaps.sum::<usize>() + text.matches("Proof").count(), count);
+        }
+    }
+
+    #[test]
+    fn lower_ranks_make_room_first() {
+        let ranks = [
+            Rank::Detail,
+            Rank::Aside,
+            Rank::Support,
+            Rank::Proof,
+            Rank::Essential,
+        ];
+        for (extent, each, shown) in [
+            (Extent::Screen, 5, [0, 5, 5, 5, 5]),
+            (Extent::Screen, 12, [0, 0, 8, 12, 12]),
+            (Extent::Screen, 40, [0, 0, 0, 1, 40]),
+            (Extent::Whole, 40, [40; 5]),
+        ] {
+            let text = extent.render(ranks.map(|rank| lines(rank, each)).into());
+            assert_eq!(
+                ranks.map(|rank| text.matches(&format!("{rank:?}")).count()),
+                shown
+            );
+        }
+    }
+}

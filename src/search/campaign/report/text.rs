@@ -1,0 +1,240 @@
+//! A campaign's summary for a terminal: whole, or its problems on one screen.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use checkers::Verdict;
+
+use super::{LISTED_MAX, Reservation, headlines, more, notes};
+use crate::report::screen::{Extent, Rank};
+use crate::report::text::not_tried;
+use crate::report::{diagnosis, replay_command};
+use crate::search::campaign::{PLANS_FOLDER, Problem, Summary};
+use crate::search::run_summary::RunSummary;
+use crate::terminal::{hanging, one_line, width};
+
+const INDENT: &str = "       ";
+/// The problems beyond these get only their row on the screen.
+const DESCRIBED_MAX: usize = 3;
+
+/// Renders the whole summary.
+pub(crate) fn render(summary: &Summary) -> String {
+    let mut text = joined(summary.caveats())
+        + &run_table(summary, Extent::Whole)
+        + &joined(headlines(summary));
+    for problem in &summary.groups {
+        text += &problem_row(problem, summary);
+        text.extend(problem_details(problem));
+    }
+    text + &joined(notes(summary))
+}
+
+/// Renders the problems of the campaign in `folder` on one screen, which ends with `paths`.
+pub(crate) fn ending(summary: &Summary, folder: &Path, paths: String) -> String {
+    let mut passages = vec![Rank::Essential.text(joined(headlines(summary)))];
+    let (described, listed) = summary
+        .groups
+        .split_at(summary.groups.len().min(DESCRIBED_MAX));
+    for problem in described {
+        passages.push(Rank::Essential.text(problem_row(problem, summary)));
+        passages.push(Rank::Proof.entries(problem_details(problem)));
+        let story = problem.diagnosis.iter().filter(|_| problem.is_seen());
+        passages.push(
+            Rank::Aside.entries(story.map(|story| format!("\n{}\n", diagnosis::text(story)))),
+        );
+    }
+    passages.push(Rank::Proof.entries(listed.iter().map(|problem| problem_row(problem, summary))));
+
+    let lost = BTreeSet::from_iter(
+        summary
+            .runs
+            .iter()
+            .filter_map(|run| not_tried(&run.unavailable)),
+    );
+    let warnings = Reservation::all(summary)
+        .into_iter()
+        .filter(|reservation| reservation.is_warning);
+    let limits = summary
+        .problems
+        .iter()
+        .cloned()
+        .chain(summary.caveats())
+        .chain(lost)
+        .chain(warnings.map(|warning| warning.text));
+    passages.push(Rank::Proof.entries(limits.map(|line| joined([line]))));
+
+    let example = summary
+        .groups
+        .iter()
+        .find_map(|problem| problem.folder.as_ref());
+    let next = example.map(|run| format!("again:    {}", replay_command(&run.to_string_lossy())));
+    let details = format!("details:  {}", folder.join("summary.txt").display());
+    passages.push(Rank::Essential.text(joined(next.into_iter().chain([details])) + &paths));
+    Extent::Screen.render(passages)
+}
+
+/// Lists all runs of a short campaign, and the undecided ones of a long one.
+pub(crate) fn run_table(summary: &Summary, extent: Extent) -> String {
+    let is_short = summary.merged == 0 && summary.runs.len() <= LISTED_MAX;
+    let listed = Vec::from_iter(
+        summary
+            .runs
+            .iter()
+            .filter(|run| is_short || run.verdict == Verdict::Unknown),
+    );
+    if listed.is_empty() {
+        return String::new();
+    }
+    let rows = listed
+        .iter()
+        .take(LISTED_MAX)
+        .flat_map(|run| run_lines(run, summary, extent));
+    format!(
+        "seed        verdict   operations  seconds  what\n{}\n",
+        joined(rows.chain(more(listed.len())))
+    )
+}
+
+fn joined(lines: impl IntoIterator<Item = String>) -> String {
+    lines
+        .into_iter()
+        .map(|line| one_line(&line) + "\n")
+        .collect()
+}
+
+fn problem_row(problem: &Problem, summary: &Summary) -> String {
+    let titles = summary.groups.iter().map(|problem| width(&problem.title));
+    let columns = titles.max().unwrap_or(0).min(80);
+    joined([format!(
+        "{:<6} {:<columns$}  {}",
+        problem.status,
+        problem.title,
+        problem.describe()
+    )])
+}
+
+fn problem_details(problem: &Problem) -> impl Iterator<Item = String> {
+    let example = problem
+        .folder
+        .iter()
+        .map(|folder| joined([format!("{INDENT}{}", folder.display())]));
+    let plan = problem
+        .explanation
+        .as_ref()
+        .map(|_| format!("minimal plan: {PLANS_FOLDER}/{}", problem.plan_name()));
+    example.chain(
+        problem
+            .details()
+            .into_iter()
+            .chain(plan)
+            .map(|detail| hanging(INDENT, &detail)),
+    )
+}
+
+fn run_lines(run: &RunSummary, summary: &Summary, extent: Extent) -> Vec<String> {
+    let seconds = run.elapsed_ms as f64 / 1e3;
+    let mut lines = vec![format!(
+        "{:<11} {:<9} {:>10}  {seconds:>7.1}  {}",
+        run.seed,
+        run.verdict.as_str(),
+        run.operations,
+        run.why()
+    )];
+    if run.verdict != Verdict::Valid && extent == Extent::Whole {
+        let scenarios: Vec<&str> = run.scenarios.iter().map(|it| it.name()).collect();
+        let details = [
+            (
+                "cell:",
+                if summary.cells.len() > 1 {
+                    run.cell.clone()
+                } else {
+                    String::new()
+                },
+            ),
+            ("with:", run.settings.clone()),
+            ("after:", scenarios.join(", ")),
+            (
+                "again:",
+                (run.folder.as_ref())
+                    .map(|it| replay_command(&it.to_string_lossy()))
+                    .unwrap_or_default(),
+            ),
+        ];
+        lines.extend(
+            details
+                .iter()
+                .filter(|(_, text)| !text.is_empty())
+                .map(|(name, text)| format!("{:<43}{name:<7}{text}", "")),
+        );
+    }
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::plan::format::Plan;
+    use crate::search::campaign::{CellSummary, RUNS_UNLIMITED};
+
+    fn campaign_with(problems: usize) -> String {
+        let name = "hashicorp-raft/register/explore";
+        let cell = CellSummary {
+            name: name.into(),
+            system: "hashicorp-raft".into(),
+            version: "09a8496c".into(),
+            weight: 1,
+            options: Vec::new(),
+        };
+        let mut summary = Summary::new(1, RUNS_UNLIMITED, vec![cell]);
+        (summary.unfinished, summary.elapsed_ms, summary.operations) = (false, 19_000, 7_274);
+        let run = |verdict| RunSummary {
+            verdict,
+            cell: name.into(),
+            ..RunSummary::of_plan(&Plan::default())
+        };
+        summary.runs = [Verdict::Valid, Verdict::Invalid, Verdict::Invalid]
+            .map(run)
+            .into();
+        let story = [
+            (8_094, "fault 9: partition of n2, until 9.47 s"),
+            (8_969, "n3 is seen to lead term 23"),
+            (9_511, "fault 10: partition of n3"),
+            (11_050, "n1 is seen to lead term 28"),
+            (
+                11_344_u64,
+                "n3 and n2 have reported different states for log position 941",
+            ),
+        ];
+        let problem = json!({
+            "title": "replicas differ", "cells": [name], "rate": {"failed": 2, "runs": 3}, "folder": "merged/F1",
+            "reason": "not explained: the campaign made no experiments (hint: whitewater explain RUN-DIR)",
+            "diagnosis": {
+                "symptom": {"kind": "replicas-differ"}, "title": "The replicas differ", "remarks": [],
+                "story": story.map(|(ms, text)| json!({"at_ns": ms * 1_000_000, "text": text})),
+            },
+        });
+        summary.groups = vec![serde_json::from_value(problem).unwrap(); problems];
+        ending(&summary, Path::new("merged"), String::new())
+    }
+
+    #[test]
+    fn the_manual_shows_what_a_campaign_prints() {
+        let (page, text) = (include_str!("../../../../docs/output.md"), campaign_with(1));
+        assert!(page.contains(&text), "docs/output.md should show:\n{text}");
+    }
+
+    #[test]
+    fn many_problems_fit_a_screen_and_all_are_counted() {
+        for problems in 1..50 {
+            let text = campaign_with(problems);
+            let left_out = problems - text.matches("NEW").count();
+            assert!(text.lines().count() <= 33, "{text}");
+            assert!(
+                left_out == 0 || text.contains(&format!("… {left_out} more")),
+                "{text}"
+            );
+        }
+    }
+}

@@ -1,0 +1,64 @@
+//! What a failure prints without `--details`.
+
+use std::fs;
+
+use crate::support::{Output, Running, cluster_lock, command, store, text};
+
+fn by_default(words: &str, path: &std::path::Path) -> Output {
+    let mut command = command(&Vec::from_iter(words.split(' ').chain([text(path)])));
+    command.env_remove("WHITEWATER_DETAILS");
+    Running::start(command).finish().expect(1)
+}
+
+#[test]
+fn a_long_proof_is_shortened_unless_details_are_asked_for() {
+    let here = store();
+    let file = here.path().join("cycle.edn");
+    // Each transaction misses the append of the next, around a ring.
+    let events = [("invoke", "nil"), ("ok", "[]")].into_iter().flat_map(|(phase, read)| {
+        (0..10).map(move |own| {
+            let next = (own + 1) % 10;
+            format!("{{:process {own} :type :{phase} :f :txn :value [[:r {next} {read}] [:append {own} 1]]}}\n")
+        })
+    });
+    fs::write(&file, String::from_iter(events)).unwrap();
+    let brief = by_default("check --check list-append", &file);
+    assert!(brief.stdout.lines().count() <= 35, "{brief}");
+    brief.says(&["Why:", " more\n", "list-append      invalid", "--details"]);
+    let whole = by_default("check --details --check list-append", &file);
+    assert_eq!(whole.stdout.matches(", committed").count(), 10, "{whole}");
+}
+
+#[test]
+fn a_failed_run_and_a_failed_campaign_end_within_a_screen() {
+    let (_lock, here) = (cluster_lock(), store());
+    let options = "--nodes 3 --rate 40 --system-option trace=on --bug ack-before-commit --faults none --store";
+    let run = by_default(&format!("run --time 10m {options}"), here.path());
+    assert!(
+        run.stdout.lines().count() <= 33 && !run.stdout.contains("p50"),
+        "{run}"
+    );
+    run.says(&["raft             invalid", "\nagain:  whitewater replay"]);
+
+    let campaign = by_default(
+        &format!("campaign --fixed --runs 1 --run-time 1m --explain 0% {options}"),
+        here.path(),
+    );
+    let (table, ending) = campaign.stdout.split_once("\n\n").unwrap();
+    assert!(
+        table.starts_with("seed        verdict") && ending.lines().count() <= 35,
+        "{campaign}"
+    );
+    let after = |label| {
+        ending
+            .lines()
+            .find_map(|line| line.strip_prefix(label))
+            .unwrap()
+    };
+    assert!(fs::exists(after("again:    whitewater replay ")).unwrap());
+    assert!(
+        fs::read_to_string(after("details:  "))
+            .unwrap()
+            .contains(after("NEW"))
+    );
+}
