@@ -196,7 +196,7 @@ fn capture(args: &ReplayArgs, plan: Plan) -> Result<Exit> {
         true => print_json(&json!({ "run": run, "runs": captured.runs })),
         false => print_verdict(&format!(
             "INVALID: {}\nfound in {}; every replay repeats it\nrun:    {}\ndebug:  {} --gdb\n",
-            one_line(&run.why()),
+            one_line(run.why()),
             amount(captured.runs, "deterministic run"),
             one_line(&shown),
             one_line(&replay_command(&shown))

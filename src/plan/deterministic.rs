@@ -53,6 +53,15 @@ impl Plan {
         });
     }
 
+    /// Saves the third of a deterministic run's steps in which Go's threads only wake each other.
+    pub(crate) fn use_one_go_thread(&mut self) {
+        if let Some(deterministic) = &mut self.deterministic {
+            deterministic
+                .env
+                .insert("GOMAXPROCS".to_owned(), "1".to_owned());
+        }
+    }
+
     /// Returns the options of `replay` that lead to its failure in a debugger, if any can.
     pub(crate) fn debugger_options(&self) -> Option<&'static str> {
         match self.deterministic {

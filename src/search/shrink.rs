@@ -3,7 +3,7 @@
 //! A plan fails with a probability, so each step is decided by a sequential test over repeated
 //! runs. The search starts from guesses that the failing run suggests, and then takes single steps.
 
-mod guesses;
+pub(super) mod guesses;
 pub(crate) mod original;
 mod removals;
 pub(crate) mod steps;
@@ -27,7 +27,7 @@ const SEEDS_MAX: u64 = 8;
 const SEARCH_PERCENT: u64 = 75;
 
 /// About what a run takes besides its workload.
-const OVERHEAD_MS: u64 = 3_000;
+pub(super) const OVERHEAD_MS: u64 = 3_000;
 /// A guess with this many faults counts as twice as expensive.
 const DOUBLING_FAULTS: u64 = 10;
 

@@ -362,13 +362,9 @@ impl Experiments {
         if let Some(nodes) = self.decks.deal("nodes", &self.sizes) {
             plan.system.set_nodes(Some(nodes as u64));
         }
-        // Go's threads spend a third of all steps on waking each other. Some races need two of them.
-        if let Some(deterministic) = &mut plan.deterministic
-            && let Some(threads) = self.decks.deal("Go threads", &["1", "1", "1", "2"])
-        {
-            deterministic
-                .env
-                .insert("GOMAXPROCS".to_owned(), threads.to_owned());
+        // Some races need two threads.
+        if plan.deterministic.is_some() && self.decks.deal("Go threads", &[1, 1, 1, 2]) == Some(1) {
+            plan.use_one_go_thread();
         }
         let urgent = self.is_for_failpoints().then_some(State::FailpointFired);
         let hopeless = self.hopeless_states();

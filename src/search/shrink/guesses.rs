@@ -14,14 +14,14 @@ const WINDOWS_MAX: usize = 8;
 /// How long the nodes stay down when all are stopped, since nothing happens meanwhile.
 const OUTAGE_MS: u64 = 200;
 
-pub(super) struct Guess {
+pub(crate) struct Guess {
     pub plan: Plan,
     /// By how much its cost is multiplied after so many runs without a failure.
     pub doubt: fn(u64) -> u64,
 }
 
 /// Returns the guesses that can be run, each once.
-pub(super) fn all(original: &Original) -> Vec<Guess> {
+pub(crate) fn all(original: &Original) -> Vec<Guess> {
     let mut ids: Vec<u64> = original.played.keys().copied().collect();
     ids.sort_by_key(|id| original.played[id].begin_ms);
     let mut suspects = Vec::from_iter(

@@ -67,6 +67,10 @@ pub(crate) fn keep(plan: &Plan, original: &Original, is_kept: impl Fn(u64) -> bo
     (plan.duration_ms, plan.check.keep_going, plan.reproduces) = (duration_ms, false, None);
     // Only under the supervisor do idle disks cost time.
     if plan.deterministic.is_some() {
+        // A fault that needs them may have been added since they were dropped.
+        if !plan.disk_faults {
+            (plan.disk_faults, plan.disk) = (original.plan.disk_faults, original.plan.disk);
+        }
         plan.drop_unused_disks();
     }
     plan
