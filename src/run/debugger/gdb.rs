@@ -30,6 +30,10 @@ const STACK_COMMANDS: [&str; 3] = [
     "backtrace 60",
 ];
 
+/// Go prints a panic on another stack than the goroutine's. At any other moment, the first command fails and ends the script.
+const BACK_TO_GO_PANIC: &str =
+    "select-frame function runtime.printpanics\ntbreak runtime.gopanic\nreverse-continue\n";
+
 /// A listening socket that only this user can reach.
 pub(super) struct PrivateSocket(UnixListener, TempDir);
 
@@ -124,8 +128,12 @@ pub(crate) fn stack(mut session: Session<'_>) -> Result<Stack> {
         tempfile::tempfile().or_failed(PROBLEM)?,
     );
     let copy = output.try_clone().or_failed(PROBLEM)?;
+    let script = tempfile::NamedTempFile::new()
+        .and_then(|script| std::fs::write(&script, BACK_TO_GO_PANIC).map(|()| script))
+        .or_failed("failed to write a script for gdb")?;
     attach(&mut session, &program, |gdb| {
-        gdb.args(["-batch", "-nx"])
+        gdb.args(["-batch", "-nx", "-x"])
+            .arg(script.path())
             .args(STACK_COMMANDS.iter().flat_map(|command| ["-ex", command]));
         gdb.stdin(Stdio::null()).stdout(copy).stderr(Stdio::null());
     })?;
