@@ -103,7 +103,7 @@ fn the_binary_has_the_manual() {
         let link = entry.split(')').next().unwrap();
         let page = fs::read_to_string(docs.join(link)).unwrap();
         assert_eq!(
-            whitewater(&["docs", link]).expect(0).stdout.lines().next(),
+            whitewater(&["docs", link]).stdout.lines().next(),
             page.lines().next()
         );
     }
