@@ -271,12 +271,8 @@ pub fn headline(report: &Report, failure: Option<&str>) -> String {
     }
 }
 
-pub(crate) fn check_lines(check: &Check, stated: Option<&str>) -> String {
-    check_row(check, stated) + &String::from_iter(check_details(check))
-}
-
 /// A check's row. A reason that the headline has stated is not repeated.
-fn check_row(check: &Check, stated: Option<&str>) -> String {
+pub(crate) fn check_row(check: &Check, stated: Option<&str>) -> String {
     let mut text = format!("  {:<16} {:<8}", check.name, check.verdict);
     if let Some(reason) = check.reason.as_deref().filter(|it| Some(*it) != stated) {
         let _ = write!(text, " {}", one_line(reason));
@@ -286,7 +282,7 @@ fn check_row(check: &Check, stated: Option<&str>) -> String {
     text
 }
 
-fn check_details(check: &Check) -> impl Iterator<Item = String> {
+pub(crate) fn check_details(check: &Check) -> impl Iterator<Item = String> {
     let hint = check.hint.iter();
     let hint = hint.map(|hint| Cow::Owned(format!("hint: {hint}")));
     let details = check.details.iter().flat_map(|detail| detail.lines());

@@ -62,3 +62,20 @@ fn a_failed_run_and_a_failed_campaign_end_within_a_screen() {
             .contains(after("NEW"))
     );
 }
+
+#[test]
+fn a_failed_raft_trace_fits_a_screen_and_keeps_its_hint() {
+    let here = store();
+    for node in 0..8 {
+        // Long names make the lines about the events and the stray output wrap.
+        let file = here.path().join(format!("{}{node}.jsonl", "n".repeat(150)));
+        let leads = format!(r#"{{"node":{node},"event":"role","role":"leader","term":5}}"#);
+        fs::write(file, leads + "\nPASS\n").unwrap();
+    }
+    let brief = by_default("check --raft-trace", here.path());
+    assert!(brief.stdout.lines().count() <= 35, "{brief}");
+    brief.says(&["both led term 5", " more\n", "hint: if these", "--details"]);
+    let whole = by_default("check --details --raft-trace", here.path());
+    assert!(whole.stdout.lines().count() > 35, "{whole}");
+    whole.says(&["not checked without `read`"]);
+}

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Instant;
 
 use basics::{Context, Error, Named, Result};
+use checkers::Verdict;
 use checkers::raft::{Changes, Rule, Settings};
 use checkers::results::Report;
 use clap::Args;
@@ -17,8 +18,10 @@ use crate::exit::Exit;
 use crate::import::raft_trace;
 use crate::judge::checks::raft::{Rulings, located};
 use crate::plan::format::Plan;
+use crate::report::progress::extent;
+use crate::report::screen::{Extent, Rank};
 use crate::report::{html, text};
-use crate::terminal::{hanging, one_line};
+use crate::terminal::hanging;
 use crate::units::{ms, precise_seconds};
 
 /// The options of `check` for Raft traces.
@@ -138,22 +141,33 @@ pub(super) fn check(args: &CheckArgs) -> Result<Exit> {
 }
 
 fn describe(report: &Report, rulings: &Rulings) -> String {
-    let mut lines = text::headline(report, None);
+    let check = &report.checks[0];
+    let mut passages = vec![Rank::Essential.text(text::headline(report, None))];
     if let Some(first) = rulings.blamed.first() {
-        for cited in &first.evidence {
+        let events = first.evidence.iter().map(|cited| {
             let time =
                 String::from_iter(cited.time_ns.map(|time_ns| precise_seconds(time_ns) + "  "));
-            lines += &hanging(
-                &format!("  {time}"),
-                &one_line(&format!(
-                    "{}:{}: {}",
-                    cited.file,
-                    cited.line,
-                    located(cited)
-                )),
-            );
-        }
-        lines += &hanging("", &one_line(&rulings.gravity(first)));
+            let event = format!("{}:{}: {}", cited.file, cited.line, located(cited));
+            hanging(&format!("  {time}"), &event)
+        });
+        // The last event is the one that breaks the rule.
+        let culprit = first.evidence.len().saturating_sub(1);
+        passages.push(Rank::Proof.entries(events).around(culprit));
+        passages.push(Rank::Essential.text(hanging("", &rulings.gravity(first))));
     }
-    lines + "\n" + &text::check_lines(&report.checks[0], report.reason.as_deref())
+    let mut details = Vec::from_iter(text::check_details(check));
+    // The hint comes last, but must not be cut: it names the usual cause of a false alarm.
+    let hint = details.pop_if(|_| check.hint.is_some());
+    passages.extend([
+        Rank::Essential.text("\n"),
+        Rank::Essential.text(text::check_row(check, report.reason.as_deref())),
+        Rank::Support.entries(details),
+        Rank::Essential.entries(hint),
+    ]);
+    // Any other verdict rests on all that was checked.
+    if report.verdict != Verdict::Invalid || extent() == Extent::Whole {
+        return Extent::Whole.render(passages);
+    }
+    passages.push(Rank::Essential.text("  (--details prints everything)\n"));
+    Extent::Screen.render(passages)
 }
