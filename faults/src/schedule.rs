@@ -103,7 +103,7 @@ impl fmt::Display for ScheduleError {
 
 /// A validation error in one entry of a schedule.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("schedule[{entry}].{field}: {why}")]
+#[error("schedule[{entry}]{}: {why}", field_suffix(.field))]
 pub struct Problem {
     /// The 0-based index of the entry.
     pub entry: usize,
@@ -111,6 +111,15 @@ pub struct Problem {
     pub field: &'static str,
     /// The reason it is invalid.
     pub why: String,
+}
+
+/// A time has two spellings, such as `for` and `for_ms`, and a parsed entry no longer knows which
+/// one the user wrote. The reason says which time is meant.
+fn field_suffix(field: &str) -> String {
+    match field {
+        "at_ms" | "for_ms" => String::new(),
+        _ => format!(".{field}"),
+    }
 }
 
 impl From<ScheduleError> for basics::Error {

@@ -196,7 +196,8 @@ pub struct PlanArgs {
     pub consistency_models: Vec<String>,
     /// Give each node a fault-injecting disk and add the faults power-loss, crash-point,
     /// torn-write, io-error, disk-full and slow-fsync. Not needed if --faults names one of these,
-    /// bit-flip or lying-fsync
+    /// or one that destroys synced data: lying-fsync, bit-flip, truncate-file, delete-file or
+    /// restore-data
     #[arg(long)]
     pub disk_faults: bool,
     /// Whether fsync on a fault-injecting disk persists only the file, or also earlier directory

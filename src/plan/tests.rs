@@ -228,7 +228,7 @@ fn a_mistyped_schedule_names_file_line_and_field() {
         (format!("{SCENARIO}\nseed = 3"), "file.toml:"),
         (
             SCENARIO.replace("5s", "50s"),
-            "schedule[0].for_ms: ends at 53000 ms",
+            "schedule[0]: ends at 53000 ms",
         ),
     ] {
         let (_folder, path) = file(&text);

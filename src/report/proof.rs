@@ -147,6 +147,13 @@ fn explain(counterexample: &Counterexample, history: &History) -> Vec<Passage> {
 /// Renders a violation's transactions with their explanation and the cluster state around them.
 fn explain_transactions(violation: &Violation<'_>, history: &History) -> Vec<Passage> {
     let count = amount(violation.transactions.len() as u64, "transaction");
+    // The checker keeps only the first transactions of a long cycle.
+    let witnesses = match &violation.anomaly.cycle {
+        Some(cycle) if cycle.rest.is_some() => {
+            format!("a longer cycle that begins with these {count}")
+        }
+        _ => count,
+    };
     let transactions = violation.transactions.iter().flat_map(|transaction| {
         let statements = transaction.statements.iter();
         let statements = statements
@@ -157,7 +164,7 @@ fn explain_transactions(violation: &Violation<'_>, history: &History) -> Vec<Pas
     let mut operations: Vec<&Operation> = operations.collect();
     operations.sort_by_key(|it| it.ended.unwrap_or(it.invoked).index);
     vec![
-        Rank::Essential.text(format!("\n{}, shown by {count}:\n", violation.title())),
+        Rank::Essential.text(format!("\n{}, shown by {witnesses}:\n", violation.title())),
         Rank::Proof.entries(transactions),
         Rank::Essential.text("\nWhy:\n"),
         Rank::Proof.entries(violation.anomaly.reasons().into_iter().map(bullet)),

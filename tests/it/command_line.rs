@@ -137,3 +137,30 @@ fn every_page_that_a_message_names_exists() {
         assert!(is_listed, "no page {name}");
     }
 }
+
+/// Returns the help of one option, without its line breaks.
+fn help_of(subcommand: &str, option: &str) -> String {
+    let help = whitewater(&[subcommand, "--help"]).expect(0).stdout;
+    let (_, rest) = help.split_once(&format!("\n      {option}")).unwrap();
+    let entry = rest.split("\n      --").next().unwrap();
+    Vec::from_iter(entry.split_whitespace()).join(" ")
+}
+
+#[test]
+fn the_help_of_disk_faults_names_every_fault_that_needs_a_disk() {
+    let help = help_of("run", "--disk-faults");
+    let kinds = <faults::kinds::Kind as strum::VariantArray>::VARIANTS;
+    for kind in kinds.iter().filter(|kind| kind.needs_disk()) {
+        assert!(help.contains(&kind.to_string()), "{kind}: {help}");
+    }
+}
+
+#[test]
+fn the_help_of_cause_points_to_the_list_of_causes() {
+    let help = help_of("runs", "--cause");
+    let (_, rest) = help.split_once("`whitewater docs ").unwrap();
+    let (page, _) = rest.split_once('`').unwrap();
+    whitewater(&["docs", page])
+        .expect(0)
+        .says(&["two-leaders", "follower-read"]);
+}

@@ -10,18 +10,38 @@ fn by_default(words: &str, path: &std::path::Path) -> Output {
     Running::start(command).finish().expect(1)
 }
 
+/// Each transaction misses the append of the next, around a ring.
+fn ring(length: usize) -> String {
+    let events = [("invoke", "nil"), ("ok", "[]")].into_iter().flat_map(|(phase, read)| {
+        (0..length).map(move |own| {
+            let next = (own + 1) % length;
+            format!("{{:process {own} :type :{phase} :f :txn :value [[:r {next} {read}] [:append {own} 1]]}}\n")
+        })
+    });
+    events.collect()
+}
+
+#[test]
+fn a_cycle_that_is_listed_in_part_says_so() {
+    let here = store();
+    let file = here.path().join("cycle.edn");
+    for (length, heading) in [
+        (10, "shown by 10 transactions:"),
+        (
+            12,
+            "shown by a longer cycle that begins with these 10 transactions:",
+        ),
+    ] {
+        fs::write(&file, ring(length)).unwrap();
+        by_default("check --check list-append", &file).says(&[heading]);
+    }
+}
+
 #[test]
 fn a_long_proof_is_shortened_unless_details_are_asked_for() {
     let here = store();
     let file = here.path().join("cycle.edn");
-    // Each transaction misses the append of the next, around a ring.
-    let events = [("invoke", "nil"), ("ok", "[]")].into_iter().flat_map(|(phase, read)| {
-        (0..10).map(move |own| {
-            let next = (own + 1) % 10;
-            format!("{{:process {own} :type :{phase} :f :txn :value [[:r {next} {read}] [:append {own} 1]]}}\n")
-        })
-    });
-    fs::write(&file, String::from_iter(events)).unwrap();
+    fs::write(&file, ring(10)).unwrap();
     let brief = by_default("check --check list-append", &file);
     assert!(brief.stdout.lines().count() <= 35, "{brief}");
     brief.says(&["Why:", " more\n", "list-append      invalid", "--details"]);

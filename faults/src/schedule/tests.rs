@@ -315,19 +315,19 @@ fn validation_names_the_entry_and_the_field() {
     );
     check_edit(
         |p| p.for_ms = 0,
-        "schedule[1].for_ms: a fault must last at least 1 ms",
+        "schedule[1]: a fault must last at least 1 ms",
     );
     check_edit(
         |p| p.for_ms = 8_001,
-        "schedule[1].for_ms: ends at 10001 ms, after the run's 10000 ms",
+        "schedule[1]: ends at 10001 ms, after the run's 10000 ms",
     );
     check_edit(
         |p| p.for_ms = u64::MAX,
-        "schedule[1].for_ms: ends at 18446744073709551615 ms, after the run's 10000 ms",
+        "schedule[1]: ends at 18446744073709551615 ms, after the run's 10000 ms",
     );
     check_edit(
         |p| p.at_ms = 10_000,
-        "schedule[1].at_ms: begins after the run's 10000 ms",
+        "schedule[1]: begins after the run's 10000 ms",
     );
     check_edit(
         |p| p.order[0] = "n7".into(),
@@ -364,7 +364,7 @@ fn validation_names_the_entry_and_the_field() {
     check_edit(
         |p| (p.id, p.for_ms) = (1, 0),
         "schedule[1].id: 1 is the id of an earlier fault too; \
-         schedule[1].for_ms: a fault must last at least 1 ms",
+         schedule[1]: a fault must last at least 1 ms",
     );
 }
 

@@ -9,7 +9,9 @@ use super::Summary;
 use super::reservations::Reservation;
 use crate::search::junit::document;
 
-/// Renders one test case per cell and one per failure, with names that stay from night to night.
+/// Renders one test case per cell, one per failure, and one more if the campaign is incomplete.
+///
+/// A failure is named by its signature, so one bug can appear under several names.
 pub(crate) fn render(summary: &Summary) -> Result<String, SerializeError> {
     let mut suite = TestSuite::new("whitewater");
     let error = |message: String| {

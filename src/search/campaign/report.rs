@@ -81,13 +81,17 @@ fn headlines(summary: &Summary) -> [String; 2] {
     ]
 }
 
-/// Returns what limits the verdict.
-fn notes(summary: &Summary) -> Vec<String> {
-    let lost: BTreeSet<String> = summary
+/// Returns a line for each set of faults that the machine did not allow.
+fn unavailable_faults(summary: &Summary) -> BTreeSet<String> {
+    summary
         .runs
         .iter()
         .filter_map(|run| not_tried(&run.unavailable))
-        .collect();
+        .collect()
+}
+
+/// Returns what limits the verdict.
+fn notes(summary: &Summary) -> Vec<String> {
     let untried = summary
         .untried
         .iter()
@@ -96,7 +100,7 @@ fn notes(summary: &Summary) -> Vec<String> {
         let lines = Reach::lines(states).into_iter();
         lines.map(|line| summary.about(cell, &line))
     });
-    let mut notes: Vec<String> = lost
+    let mut notes: Vec<String> = unavailable_faults(summary)
         .into_iter()
         .chain(
             Reservation::all(summary)

@@ -1,13 +1,11 @@
 //! A campaign's summary for a terminal: whole, or its problems on one screen.
 
-use std::collections::BTreeSet;
 use std::path::Path;
 
 use checkers::Verdict;
 
-use super::{LISTED_MAX, Reservation, headlines, more, notes};
+use super::{LISTED_MAX, Reservation, headlines, more, notes, unavailable_faults};
 use crate::report::screen::{Extent, Rank};
-use crate::report::text::not_tried;
 use crate::report::{diagnosis, replay_command};
 use crate::search::campaign::{PLANS_FOLDER, Problem, Summary};
 use crate::search::run_summary::RunSummary;
@@ -45,12 +43,6 @@ pub(crate) fn ending(summary: &Summary, folder: &Path, paths: String) -> String 
     }
     passages.push(Rank::Proof.entries(listed.iter().map(|problem| problem_row(problem, summary))));
 
-    let lost = BTreeSet::from_iter(
-        summary
-            .runs
-            .iter()
-            .filter_map(|run| not_tried(&run.unavailable)),
-    );
     let warnings = Reservation::all(summary)
         .into_iter()
         .filter(|reservation| reservation.is_warning);
@@ -59,7 +51,7 @@ pub(crate) fn ending(summary: &Summary, folder: &Path, paths: String) -> String 
         .iter()
         .cloned()
         .chain(summary.caveats())
-        .chain(lost)
+        .chain(unavailable_faults(summary))
         .chain(warnings.map(|warning| warning.text));
     passages.push(Rank::Proof.entries(limits.map(|line| joined([line]))));
 
