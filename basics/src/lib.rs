@@ -2,14 +2,17 @@
 //!
 //! - [`Error`] says what failed, why, and what to do. Its [`ErrorKind`] gives the exit code.
 //! - [`Named`] reads and writes an enum by name, and [`nearest`] suggests a name after a typo.
+//! - [`quoted`] puts what another program said into a message.
 //! - [`released!`] keeps a released type beside the successor that the engine uses.
 //! - [`secrets`] keeps passwords and tokens out of what is stored or shown.
 
 mod error;
 mod names;
+mod quote;
 mod released;
 pub mod secrets;
 
 pub use error::{Context, Error, ErrorKind, Result};
 pub use names::{Named, nearest};
+pub use quote::quoted;
 pub use released::{Released, TooNew};

@@ -120,7 +120,7 @@ pub(crate) fn write_line(line: &[u8]) {
 /// Events quote the nodes' logs. Keeps those on one line, away from the terminal and a CI system.
 fn inert(line: &str) -> String {
     let mut inert = String::new();
-    for character in line.trim_end_matches('\n').chars() {
+    for character in line.trim_end_matches('\n').replace('\t', "    ").chars() {
         match character.is_control() || (character == '#' && inert.ends_with('#')) {
             true => inert.extend(character.escape_unicode()),
             false => inert.push(character),

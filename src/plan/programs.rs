@@ -200,9 +200,10 @@ fn ask_version(
     let found = version.pattern.find(&output).ok_or_else(|| {
         let first = output.lines().next().unwrap_or_default();
         missing(format!(
-            "does not tell its version: nothing in its answer to {} is like {} ({first:?})",
+            "does not report its version: nothing in its answer to {} is like {} ({})",
             version.args.join(" "),
-            version.pattern
+            version.pattern,
+            basics::quoted(first)
         ))
     })?;
     match &version.minimum {

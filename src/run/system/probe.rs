@@ -8,7 +8,7 @@ use std::process::Stdio;
 use std::sync::Arc;
 use std::time::Duration;
 
-use basics::{Context, Error, Result};
+use basics::{Context, Error, Result, quoted};
 use cluster::remote::Shell;
 use parking_lot::Mutex;
 use systems::Scope;
@@ -37,8 +37,6 @@ const SECURE_ROLE_LIMIT_MS: u64 = 700;
 const REFLECTION_LIMIT: Duration = Duration::from_secs(10);
 /// How much of an answer is read.
 const ANSWER_BYTES_MAX: u64 = 1 << 20;
-/// How much of a refusal an error quotes.
-const QUOTED_CHARS_MAX: usize = 200;
 
 /// What the Raft trace says of each node, as the answer to a probe.
 pub type TracedRoles = Arc<Mutex<BTreeMap<String, String>>>;
@@ -358,14 +356,6 @@ impl NodeProbe {
         };
         answer.map_err(|why| Refusal { why, unavailable })
     }
-}
-
-/// Quotes the beginning of an answer for an error.
-pub fn quoted(answer: &str) -> String {
-    // A secret that is cut in two would no longer be found.
-    let answer = basics::secrets::hide(answer);
-    let text: String = answer.trim().chars().take(QUOTED_CHARS_MAX).collect();
-    format!("{text:?}")
 }
 
 /// Returns the headers of a probe. Its body is JSON unless they say otherwise.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use basics::{Context, Error, Result};
+use basics::{Context, Error, Result, quoted};
 use cluster::{Entrance, OnStart};
 use parking_lot::Mutex;
 use systems::definition::{Moment, On, Probe, StartStep};
@@ -13,7 +13,7 @@ use tokio::sync::oneshot;
 use tokio::time::sleep;
 
 use super::System;
-use super::probe::{NodeProbe, quoted, runtime};
+use super::probe::{NodeProbe, runtime};
 use crate::units::ms;
 
 /// A captured value of this length is taken for a secret. Masking a shorter one, such as an address

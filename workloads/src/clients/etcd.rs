@@ -580,5 +580,7 @@ async fn release(call: &mut Call<'_>, key: &str, held: &mut Vec<Held>) -> Step<V
 
 /// Returns the outcome for a stored value that no client of this run could have written.
 fn odd(text: &str) -> Effect {
-    Effect::Unknown(format!("unexpected value {}", answer::quoted(text)))
+    // White space may be what is wrong with a value, so it is shown exactly.
+    let start = format!("{text:.200}");
+    Effect::Unknown(format!("unexpected value {start:?}"))
 }

@@ -35,6 +35,7 @@ use std::path::PathBuf;
 use std::pin::Pin;
 use std::sync::Arc;
 
+use basics::quoted;
 use checkers::analyses::Consistency;
 use histories::Position;
 use serde::{Deserialize, Serialize};
@@ -235,7 +236,10 @@ impl Program {
             let answer: Answer = running.ask(line, self.options.open_timeout_ms).await?;
             if answer.kind != Kind::Ok {
                 let why = answer.error.unwrap_or_default();
-                return Err(RequestError::Invalid(format!("it did not open: {why:?}")));
+                return Err(RequestError::Invalid(format!(
+                    "it did not open: {}",
+                    quoted(&why)
+                )));
             }
             self.is_open = true;
             self.can = answer.can;
@@ -321,7 +325,10 @@ impl Program {
             );
         }
         if let Some(words) = last_stderr_line {
-            why = format!("{why}; its last output on standard error: {words:?}");
+            why = format!(
+                "{why}; its last output on standard error: {}",
+                quoted(&words)
+            );
         }
         self.options.complaints.add(why.clone());
         why

@@ -420,5 +420,5 @@ fn master_in(answer: &Resp, name: &str) -> Result<SocketAddr> {
     };
     address
         .map(|(ip, port): (IpAddr, u16)| SocketAddr::new(ip, port))
-        .ok_or_else(|| Error::failed(format!("unexpected answer {answer:?}")))
+        .ok_or_else(|| Error::failed(format!("unexpected answer {answer}")))
 }

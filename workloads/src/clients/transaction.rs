@@ -107,7 +107,10 @@ impl<'a> Transaction<'a> {
         let mut result = Vec::with_capacity(self.steps.len());
         for Step { key, act, asked } in &self.steps {
             let held = texts.get(key);
-            let odd = || Effect::NotDone(format!("unexpected value {held:?} of the key {key:?}"));
+            let odd = || {
+                let value = held.map_or("", String::as_str);
+                Effect::NotDone(format!("unexpected value {value:?} of the key {key:?}"))
+            };
             let found = match (act, held) {
                 (Act::ReadList | Act::ReadNumber, None) => Some(Value::Nil),
                 (Act::ReadList, Some(text)) => {

@@ -438,6 +438,6 @@ fn address(name: &str, node: &str) -> Result<Ipv4Addr, RemoteError> {
         .and_then(|word| word.parse().ok());
     address.ok_or_else(|| RemoteError::Docker {
         action,
-        said: format!("{found:?}, which contains no IPv4 address"),
+        said: format!("{}, which contains no IPv4 address", basics::quoted(&found)),
     })
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::UNIX_EPOCH;
 
-use basics::{Error, Result};
+use basics::{Error, Result, quoted};
 use exact::record::Shortfalls;
 use faults::schedule::Event;
 use histories::Recorder;
@@ -22,7 +22,7 @@ use crate::notes::watch::Liveness;
 use crate::plan::criteria::Criteria;
 use crate::run::monitors::leader::{Answer, Leader};
 use crate::run::phase::Phase;
-use crate::run::system::probe::{Silence, quoted};
+use crate::run::system::probe::Silence;
 
 impl Run<'_> {
     pub(super) fn note(&self, note: impl Note) {

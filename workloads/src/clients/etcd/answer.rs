@@ -1,5 +1,6 @@
 //! Parses and classifies etcd's responses. Does no I/O.
 
+use basics::quoted;
 use bytes::Bytes;
 use histories::{Position, Value};
 use serde_json::Value as Json;
@@ -233,13 +234,4 @@ fn number(json: Option<&Json>) -> Option<i64> {
 
 fn unexpected(answer: &Json) -> Effect {
     Effect::Unknown(format!("unexpected answer {}", quoted(&answer.to_string())))
-}
-
-/// How much of an unrecognized response an error message quotes.
-const QUOTED_CHARS_MAX: usize = 200;
-
-/// Truncates and quotes `text`.
-pub(super) fn quoted(text: &str) -> String {
-    let start: String = text.chars().take(QUOTED_CHARS_MAX).collect();
-    format!("{start:?}")
 }

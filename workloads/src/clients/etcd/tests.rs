@@ -88,7 +88,7 @@ async fn operations_send_the_expected_requests() {
             Register,
             invocation("write", 7),
             vec![answer(200, "{}")],
-            "info n1: unexpected answer \"{}\"",
+            "info n1: unexpected answer {}",
             "POST",
         ),
         (

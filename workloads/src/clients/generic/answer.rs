@@ -2,7 +2,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use basics::{Error, Result};
+use basics::{Error, Result, quoted};
 use histories::Value;
 use hyper::StatusCode;
 use serde_json::Value as Json;
@@ -39,9 +39,6 @@ pub(super) enum Expected<'a> {
     Steps(&'a [Value], Data),
 }
 
-/// How much of a response an error message quotes.
-const QUOTED_CHARS_MAX: usize = 200;
-
 impl From<Unanswered> for Reading {
     fn from(unanswered: Unanswered) -> Self {
         match unanswered {
@@ -70,22 +67,8 @@ pub struct Response {
 
 impl std::fmt::Display for Response {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let quoted = |text: &str| {
-            String::from_iter(
-                basics::secrets::hide(text)
-                    .trim()
-                    .chars()
-                    .take(QUOTED_CHARS_MAX),
-            )
-        };
-        let text = quoted(&self.text);
-        // JSON is hard to read with its quotes escaped.
-        let is_plain = f.alternate() && self.json.as_ref().is_some_and(Json::is_object);
-        let shown = if is_plain {
-            text.replace(char::is_control, " ")
-        } else {
-            format!("{text:?}")
-        };
+        let text = self.text.trim();
+        let shown = quoted(text);
         match (self.transport, &self.status) {
             (Transport::Http, Some(Status::Number(code))) if text.is_empty() => {
                 let reason = StatusCode::from_u16(*code)
@@ -97,9 +80,9 @@ impl std::fmt::Display for Response {
             (_, Some(status)) => write!(f, "answer {status}: {shown}"),
             (_, None) => write!(f, "answer {shown}"),
         }?;
-        match quoted(&self.stderr) {
-            stderr if stderr.is_empty() => Ok(()),
-            stderr => write!(f, ", and on standard error {stderr:?}"),
+        match self.stderr.trim() {
+            "" => Ok(()),
+            stderr => write!(f, ", and on standard error {}", quoted(stderr)),
         }
     }
 }

@@ -18,8 +18,6 @@ use crate::clients::process_group::ProcessGroup;
 
 /// The size limit for a line.
 pub(super) const LINE_BYTES_MAX: u64 = 1 << 20;
-/// How much of an unrecognized line an error message quotes.
-const QUOTED_CHARS_MAX: usize = 200;
 /// How much of the end of standard error is searched for the last line.
 const STDERR_TAIL_BYTES_MAX: u64 = 400;
 /// How long to wait for the exit status after a program closes its output.
@@ -223,7 +221,5 @@ fn describe(status: ExitStatus) -> String {
 
 /// Truncates and quotes the program's output.
 fn quoted(bytes: &[u8]) -> String {
-    let text = String::from_utf8_lossy(bytes);
-    let start: String = text.trim_end().chars().take(QUOTED_CHARS_MAX).collect();
-    format!("{start:?}")
+    basics::quoted(&String::from_utf8_lossy(bytes))
 }

@@ -76,17 +76,17 @@ async fn a_protocol_violation_raises_a_complaint() {
         (
             opening(r#"echo '{"type":"ok","id":1,"value":7}'"#),
             "info",
-            "unexpected answer: \"{",
+            "unexpected answer: {",
         ),
         (
             opening(r#"echo '{"type":"ok","id":2,"vaule":7}'"#),
             "info",
-            "unexpected answer: \"{",
+            "unexpected answer: {",
         ),
         (
             opening(r#"echo '{"type":"ok","id":2,"value":1.5}'"#),
             "info",
-            "unexpected answer: \"{",
+            "unexpected answer: {",
         ),
         (
             opening(r#"echo '{"type":"ok","id":2,"node":"n9"}'"#),
@@ -101,7 +101,7 @@ async fn a_protocol_violation_raises_a_complaint() {
         (
             opening("printf '{\"ty'; exit 3"),
             "info",
-            "ended instead of answering: exit status: 3, amid the line \"{\\\"ty\"",
+            "ended instead of answering: exit status: 3, amid the line {\"ty",
         ),
         (
             opening(&long),

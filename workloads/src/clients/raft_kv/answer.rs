@@ -253,15 +253,9 @@ fn address(location: &str) -> Option<SocketAddr> {
     rest.split('/').next()?.parse().ok()
 }
 
-/// How much of an unrecognized response an error message quotes.
-const QUOTED_CHARS_MAX: usize = 200;
-
 fn unexpected(status: u16, body: &[u8]) -> String {
-    let text: String = String::from_utf8_lossy(body)
-        .chars()
-        .take(QUOTED_CHARS_MAX)
-        .collect();
-    format!("unexpected answer {status}: {text:?}")
+    let text = basics::quoted(&String::from_utf8_lossy(body));
+    format!("unexpected answer {status}: {text}")
 }
 
 #[cfg(test)]

@@ -210,6 +210,6 @@ pub(super) fn utf8(bytes: &[u8]) -> Option<&str> {
 }
 
 pub(super) fn unexpected(answer: &Resp) -> Effect {
-    let text: String = format!("{answer:?}").chars().take(200).collect();
+    let text: String = answer.to_string().chars().take(200).collect();
     Effect::Unknown(format!("unexpected answer {text}"))
 }

@@ -1,6 +1,8 @@
 //! Encodes and parses RESP2, the Redis protocol. Does no I/O.
 
-use basics::{Error, Result};
+use std::fmt;
+
+use basics::{Error, Result, quoted};
 
 /// How deep answers may be nested.
 const DEPTH_MAX: u32 = 8;
@@ -20,6 +22,22 @@ pub(crate) enum Resp {
     Nil,
     /// `*length`, followed by that many values.
     Array(Vec<Resp>),
+}
+
+impl fmt::Display for Resp {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Resp::Simple(text) => f.write_str(&quoted(text)),
+            Resp::Error(text) => write!(f, "(error) {}", quoted(text)),
+            Resp::Int(number) => write!(f, "{number}"),
+            Resp::Bulk(bytes) => f.write_str(&quoted(&String::from_utf8_lossy(bytes))),
+            Resp::Nil => f.write_str("nil"),
+            Resp::Array(items) => {
+                let items = Vec::from_iter(items.iter().map(Resp::to_string));
+                write!(f, "[{}]", items.join(", "))
+            }
+        }
+    }
 }
 
 /// Encodes a command and its arguments.
@@ -61,7 +79,10 @@ impl Reader<'_> {
             ":" => number(&text).map(|number| Some(Resp::Int(number))),
             "$" => self.bulk(number(&text)?),
             "*" => self.array(number(&text)?, depth),
-            _ => Err(Error::failed(format!("unexpected answer {line:?}"))),
+            _ => Err(Error::failed(format!(
+                "unexpected answer {}",
+                quoted(&line)
+            ))),
         }
     }
 

@@ -74,7 +74,7 @@ impl Answers {
                 operation: operation.to_owned(),
                 node: heard.tried.node.to_string(),
                 occasion: heard.occasion.to_string(),
-                answer: format!("{:#}", heard.response),
+                answer: heard.response.to_string(),
                 rule: Some(rule.clone()).filter(|rule| !self.is_ambiguous(heard, rule)),
             });
             // Without a rule the outcome is unknown, which is right for an unclear answer.

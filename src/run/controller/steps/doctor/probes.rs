@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use basics::Result;
+use basics::{Result, quoted};
 use systems::definition::{Members, Probe, Roles};
 
 use super::{Doctor, Group, SETTLE_LIMIT};
-use crate::run::system::probe::{NodeProbe, quoted};
+use crate::run::system::probe::NodeProbe;
 use crate::store::examination::Finding;
 use crate::units::ms;
 

@@ -198,7 +198,7 @@ impl fmt::Display for Tried {
             Outcome::Info => f.write_str("has an unknown outcome"),
         }?;
         match &self.answer {
-            Some(answer) => write!(f, " ({answer:#})"),
+            Some(answer) => write!(f, " ({answer})"),
             None if self.error.is_empty() => Ok(()),
             None => write!(f, " ({})", self.error),
         }

@@ -109,25 +109,25 @@ fn a_success_without_a_valid_result_is_unknown() {
     check(
         "read",
         ok(r#"{"value":"07"}"#),
-        r#"info unexpected answer 200: "{\"value\":\"07\"}""#,
+        r#"info unexpected answer 200: {"value":"07"}"#,
     );
     check(
         "read",
         ok(r#"{"value":"x"}"#),
-        r#"info unexpected answer 200: "{\"value\":\"x\"}""#,
+        r#"info unexpected answer 200: {"value":"x"}"#,
     );
     check(
         "read",
         ok(r#"{"value":7}"#),
-        r#"info unexpected answer 200: "{\"value\":7}""#,
+        r#"info unexpected answer 200: {"value":7}"#,
     );
-    check("read", ok("{}"), r#"info unexpected answer 200: "{}""#);
+    check("read", ok("{}"), "info unexpected answer 200: {}");
     check("read", ok(""), r#"info unexpected answer 200: """#);
     check("read", ok("null"), r#"info unexpected answer 200: "null""#);
     check(
         "read",
         ok(r#"{"value":"7"#),
-        r#"info unexpected answer 200: "{\"value\":\"7""#,
+        r#"info unexpected answer 200: {"value":"7"#,
     );
     check("get", ok(r#"{"value":"3.1 3.2 "}"#), r#"ok "3.1 3.2 ""#);
     check("get", ok(r#"{"value":""}"#), r#"ok """#);
@@ -135,30 +135,30 @@ fn a_success_without_a_valid_result_is_unknown() {
     check(
         "get",
         ok(r#"{"value":["a"]}"#),
-        r#"info unexpected answer 200: "{\"value\":[\"a\"]}""#,
+        r#"info unexpected answer 200: {"value":["a"]}"#,
     );
     check("write", ok("{}"), "ok nil");
     check("append", ok("{}"), "ok nil");
-    check("put", ok("[]"), r#"info unexpected answer 200: "[]""#);
+    check("put", ok("[]"), "info unexpected answer 200: []");
     check("put", ok("done"), r#"info unexpected answer 200: "done""#);
     check(
         "put",
         ok(r#"{"error":"x"}"#),
-        r#"info unexpected answer 200: "{\"error\":\"x\"}""#,
+        r#"info unexpected answer 200: {"error":"x"}"#,
     );
     check("cas", ok(r#"{"swapped":true}"#), "ok true");
     check("cas", ok(r#"{"swapped":false}"#), "ok false");
-    check("cas", ok("{}"), r#"info unexpected answer 200: "{}""#);
+    check("cas", ok("{}"), "info unexpected answer 200: {}");
     check(
         "cas",
         ok(r#"{"swapped":1}"#),
-        r#"info unexpected answer 200: "{\"swapped\":1}""#,
+        r#"info unexpected answer 200: {"swapped":1}"#,
     );
     check("delete", ok(r#"{"existed":true}"#), "ok true");
     check(
         "delete",
         ok(r#"{"swapped":true}"#),
-        r#"info unexpected answer 200: "{\"swapped\":true}""#,
+        r#"info unexpected answer 200: {"swapped":true}"#,
     );
 }
 
@@ -168,7 +168,7 @@ fn errors_are_definite_only_where_the_server_says_so() {
         let definite = r#"{"error":"no leader","definite":true}"#;
         let doubtful = r#"{"error":"shut down","definite":false}"#;
         let silent = r#"{"error":"oops"}"#;
-        let unsaid = r#"info unexpected answer 500: "{\"error\":\"oops\"}""#;
+        let unsaid = r#"info unexpected answer 500: {"error":"oops"}"#;
         check(f, (503, None, definite), "fail no leader");
         check(f, (400, None, definite), "fail no leader");
         check(f, (500, None, doubtful), "info shut down");
@@ -180,7 +180,7 @@ fn errors_are_definite_only_where_the_server_says_so() {
             r#"info unexpected answer 500: "Internal Server Error""#,
         );
         check(f, (204, None, ""), r#"info unexpected answer 204: """#);
-        check(f, (201, None, "{}"), r#"info unexpected answer 201: "{}""#);
+        check(f, (201, None, "{}"), "info unexpected answer 201: {}");
 
         let not_leader = r#"{"error":"not leader","leader":"n2","definite":true}"#;
         let there = Some("http://10.0.0.2:4000/kv/k0-1");
