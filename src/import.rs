@@ -278,6 +278,6 @@ fn note_number_format(history: &History, criteria: &Criteria, report: &mut Repor
 fn non_integer_hint(history: &History, criteria: &Criteria) -> Option<String> {
     let (found, plain) = history.odd_number().filter(|_| criteria.needs_numbers())?;
     Some(format!(
-        "{found} is no whole number as it is written: --numbers-by-value takes it for {plain}"
+        "{found} is not a whole number as it is written: --numbers-by-value takes it for {plain}"
     ))
 }

@@ -112,7 +112,7 @@ pub fn run(
     match program_failure.map_or_else(|| judge_run(&outcome, early), Err) {
         Ok(judged) => set_judged(&mut outcome, judged),
         Err(why) => {
-            tracing::warn!(%why, "not judged");
+            tracing::warn!(%why, "not checked");
             if plan.check.program.is_some() {
                 // Nothing rests on the answers of a program that may have failed since.
                 let live = &mut outcome.live;

@@ -155,7 +155,10 @@ impl Place {
     fn move_lines(&mut self, from: &Path, home: &Path) -> io::Result<bool> {
         match fs::symlink_metadata(from) {
             Ok(file) if !file.is_file() => {
-                return Err(io::Error::other(format!("{} is no file", from.display())));
+                return Err(io::Error::other(format!(
+                    "{} is not a file",
+                    from.display()
+                )));
             }
             Ok(file) if file.len() != self.offset => {}
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),

@@ -77,7 +77,8 @@ fn announce(summary: &Summary, jobs: Option<u64>, args: &CampaignArgs) {
         "campaign with seed {}{shard}: {runs} in {:.0} s, {} at a time",
         summary.seed,
         args.total_time as f64 / 1e3,
-        jobs.map_or("as many as have room".to_owned(), |it| it.to_string())
+        jobs.map_or("as many as the machine can run".to_owned(), |it| it
+            .to_string())
     ));
 }
 

@@ -130,7 +130,7 @@ fn format_from_extension(file: &Path) -> Result<Format> {
     known.map(|(_, format)| *format).ok_or_else(|| {
         let names = Format::ALL.map(Format::name).join(", ");
         Error::usage(format!(
-            "the ending of {} does not tell its format",
+            "the extension of {} does not indicate its format",
             file.display()
         ))
         .with_hint(format!("--to with one of {names}"))
@@ -212,5 +212,5 @@ fn put_in_place(temporary: &Path, output: &Path, force: bool) -> Result<()> {
 }
 
 fn exists(output: &Path) -> Error {
-    Error::usage(format!("{} exists already", output.display())).with_hint("--force writes over it")
+    Error::usage(format!("{} exists already", output.display())).with_hint("--force overwrites it")
 }

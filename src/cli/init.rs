@@ -264,7 +264,7 @@ fn finish(args: &InitArgs, answers: &Answers, text: String) -> Result<Exit> {
 fn write(files: &[(PathBuf, String)], overwrite: bool) -> Result<()> {
     let exists_error = |path: &Path| {
         let path = path.display();
-        Error::usage(format!("{path} is there already")).with_hint("--force writes over it")
+        Error::usage(format!("{path} already exists")).with_hint("--force overwrites it")
     };
     let taken = files.iter().find(|(path, _)| !overwrite && path.exists());
     if let Some((path, _)) = taken {

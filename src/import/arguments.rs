@@ -110,7 +110,7 @@ pub fn require_invocations(history: &History, criteria: &Criteria) -> Result<()>
     };
     if let Some(one) = operations.iter().find(is_unknown) {
         return Err(Error::usage(format!(
-            "{} has no invocation, and its value {} does not tell the argument",
+            "{} has no invocation, and its value {} does not show the argument",
             located(one),
             one.input
         ))
@@ -119,7 +119,7 @@ pub fn require_invocations(history: &History, criteria: &Criteria) -> Result<()>
     match without_owner(&operations, criteria) {
         None => Ok(()),
         Some(one) => Err(Error::usage(format!(
-            "{} has no invocation, and its value {} does not tell whose lock it is",
+            "{} has no invocation, and its value {} does not show whose lock it is",
             located(one),
             one.input
         ))

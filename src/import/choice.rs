@@ -56,7 +56,7 @@ pub fn resolve(source: &Source<'_>, history: &mut History, form: Form) -> Result
         (None, Some(test)) => {
             let told_by;
             (rows, told_by) = rows::of(test, history).map_err(|why| why.within(&file))?;
-            notes.push(format!("checked as {}, as told by {told_by}", rows[0]));
+            notes.push(format!("checked as {}, based on {told_by}", rows[0]));
             (of_row(rows[0])?, Some(rows[0]))
         }
     };

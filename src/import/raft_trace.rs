@@ -144,7 +144,7 @@ pub(crate) fn check(
     }
     let summary = checker.finish();
     match summary.defects.first().filter(|_| summary.events == 0) {
-        Some(defect) => Err(Error::usage(format!("this is no Raft trace: {defect}"))
+        Some(defect) => Err(Error::usage(format!("this is not a Raft trace: {defect}"))
             .with_hint("see `whitewater docs raft-trace`")),
         None => Ok((
             broken,

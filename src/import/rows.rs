@@ -150,7 +150,7 @@ pub fn consistency(test: &Test, row: Option<&Row>) -> Result<Vec<String>> {
         .iter()
         .find(|name| name.parse::<IsolationModel>().is_err())
     {
-        let error = format!("the test expects {name}, which is no consistency model here");
+        let error = format!("the test expects {name}, which is not a known consistency model");
         return Err(Error::usage(error).with_hint("--consistency-model"));
     }
     let own = Consistency::ALL.map(|it| (it.as_str(), it.as_str()));

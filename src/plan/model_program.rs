@@ -31,7 +31,7 @@ impl ModelProgram {
     pub(crate) fn parse(typed: &str) -> Result<Self, PlanError> {
         let command = shlex::split(typed).filter(|words| !words.is_empty());
         let command = command.ok_or_else(|| {
-            PlanError::new(format!("--model-program {typed:?} is no command"))
+            PlanError::new(format!("--model-program {typed:?} is not a command"))
                 .with_hint("e.g. \"python3 model.py\", with every quote closed")
         })?;
         let folder = working_directory();

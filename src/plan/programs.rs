@@ -196,7 +196,7 @@ fn ask_version(
         remedy: advice(definition.program.install.as_deref(), here),
     };
     let output = output(Command::new(path).args(&version.args))
-        .map_err(|error| missing(format!("does not tell its version: {error}")))?;
+        .map_err(|error| missing(format!("does not report its version: {error}")))?;
     let found = version.pattern.find(&output).ok_or_else(|| {
         let first = output.lines().next().unwrap_or_default();
         missing(format!(
@@ -286,7 +286,7 @@ mod tests {
                 "3.11",
                 Err("has version 3.10.1, and at least 3.11"),
             ),
-            ("mine edition 3", "3", Err("does not tell its version")),
+            ("mine edition 3", "3", Err("does not report its version")),
         ] {
             let found = find(&definition(here, says, minimum), None, here);
             match (found, expected) {

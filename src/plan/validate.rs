@@ -159,7 +159,7 @@ impl Plan {
             && (hosts > 0 || image.is_empty() || image.starts_with('-'))
         {
             let why = match hosts {
-                0 => format!("{image:?} is no image"),
+                0 => format!("{image:?} is not an image name"),
                 _ => format!(
                     "{} and an image: a node runs on a host or in a container",
                     origin.name("system.hosts")

@@ -154,7 +154,7 @@ pub(super) fn verdict<'de, D: Deserializer<'de>>(from: D) -> Result<Verdict, D::
     let found = [Verdict::Valid, Verdict::Unknown, Verdict::Invalid]
         .into_iter()
         .find(|it| it.as_str() == name);
-    found.ok_or_else(|| serde::de::Error::custom(format!("{name:?} is no verdict")))
+    found.ok_or_else(|| serde::de::Error::custom(format!("{name:?} is not a verdict")))
 }
 
 impl Default for RunSummary {

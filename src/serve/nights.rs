@@ -126,7 +126,7 @@ impl<'a> Nights<'a> {
             h3 { (system) }
             table.history.narrow {
                 thead { tr {
-                    @for name in ["status", "problem", "first night"] { th { (name) } }
+                    @for name in ["status", "problem", "first seen"] { th { (name) } }
                     @for night in &nights {
                         th.number title=(night.versions()) {
                             a href=(query(night)) { (minute(&night.began).get(5..).unwrap_or("?")) }

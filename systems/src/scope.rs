@@ -202,6 +202,6 @@ mod tests {
         assert!(!pattern.regex().is_match("n1=10.0.0.11"));
         let problem = scope.regex("({node.ip}").expect_err("unclosed");
         let problem = problem.to_string();
-        assert!(problem.contains("no regular expression"), "{problem}");
+        assert!(problem.contains("not a regular expression"), "{problem}");
     }
 }

@@ -174,7 +174,7 @@ fn transactions_are_as_isolated_as_postgresql_promises() {
     ];
     run_in(store.path(), &[&args[..], &["--time", "3s"]].concat())
         .expect(0)
-        .says(&["held against snapshot-isolation"]);
+        .says(&["checked against snapshot-isolation"]);
     let stricter = [&args[..], &["--consistency-model", "serializable"]].concat();
     run_in(store.path(), &stricter)
         .expect(1)

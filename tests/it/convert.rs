@@ -107,7 +107,7 @@ fn overwrites_and_inexpressible_histories_are_refused() {
     let nameless = folder.path().join("out");
     whitewater(&["convert", text(&input), text(&nameless)])
         .expect(2)
-        .says(&["does not tell its format", "--to"]);
+        .says(&["does not indicate its format", "--to"]);
     whitewater(&["convert", text(&input), text(&nameless), "--to", "jsnl"])
         .expect(2)
         .says(&["did you mean jsonl"]);

@@ -308,7 +308,7 @@ fn locks_without_invocations() {
 
 #[test]
 fn results_without_invocations() {
-    let unknown = "does not tell the argument";
+    let unknown = "does not show the argument";
     let sums = "0 :ok add-and-get 1; 0 :ok add-and-get 2";
     let counts = "0 :ok increment 1; 0 :ok increment 2; 0 :ok read 2";
     let open = "0 :ok write 1; 0 :info write :timed-out; 1 :ok read 2";

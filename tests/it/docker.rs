@@ -279,7 +279,7 @@ fn doctor_checks_the_engine_and_unsupported_options_are_refused() {
     let rows: [(&[&str], &str); 4] = [
         (&["--hosts", "a"], "cannot be used with"),
         (&["--disk-faults"], "run in containers"),
-        (&["--docker="], "is no image"),
+        (&["--docker="], "is not an image name"),
         (&["--pcap"], "run in containers"),
     ];
     for (args, says) in rows {

@@ -60,7 +60,7 @@ fn a_wait_that_no_log_can_end_is_refused() {
     let file = store.path().join("schedule.toml");
     for (condition, why) in [
         ("n1 logs vote", "add `vote` to `[events]`"),
-        ("n1 logs /(/ or 1s", "is no regular expression"),
+        ("n1 logs /(/ or 1s", "is not a regular expression"),
         ("n1 logs votes", "the events are candidate, leader"),
     ] {
         let schedule = format!("[[schedule]]\nwhen = '{condition}'\nfault = 'kill'\nfor = '1s'");

@@ -116,13 +116,13 @@ fn untidy_files_are_read_and_repairs_are_reported() {
             done(0, "add", "\"5\"", "\"5\"") + &done(0, "read", "nil", "\"5\""),
             "--check counter",
             3,
-            "is no whole number as it is written",
+            "is not a whole number as it is written",
         ),
         (
             done(0, "add", "5.0", "5.0") + &done(0, "read", "nil", "5.0"),
             "--model counter",
             2,
-            "is no whole number as it is written",
+            "is not a whole number as it is written",
         ),
         (
             format!("# from n1\n{}", done(0, "write", "5", "5")),

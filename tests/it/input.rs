@@ -463,7 +463,7 @@ fn ignored_fields_and_unreadable_input_are_reported() {
     for (contents, words) in [
         (&b"\x1f\x8b\x08\0\0"[..], "is compressed, and damaged"),
         (&b"\x28\xb5\x2f\xfd\0"[..], "is compressed (hint: zstd -dc"),
-        (op(", :time :noon").as_bytes(), "which is no exact time"),
+        (op(", :time :noon").as_bytes(), "which is not an exact time"),
         (
             b"{:type :invoke, :f :read}\n{:type :invoke, :f :read}\n{:type :ok, :f :read}\n",
             "no operation names a process",

@@ -121,7 +121,7 @@ fn correct_nodes_are_valid() {
             "-w txn-rw-register --node-count 2 --time-limit 1 --rate 80 --concurrency 2n \
              --consistency-models serializable",
             0,
-            &["rw-register      valid", "held against serializable"],
+            &["rw-register      valid", "checked against serializable"],
         ),
         (
             "kafka.py",

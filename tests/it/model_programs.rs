@@ -270,7 +270,7 @@ fn a_program_that_misbehaves_gives_an_error_and_no_verdict() {
     let rows = [
         ("raise KeyError('oops')", "stderr: KeyError: 'oops'"),
         ("os.kill(os.getpid(), 9)", "ended instead of answering"),
-        ("print('debugging')", "no JSON object"),
+        ("print('debugging')", "not a JSON object"),
         ("print('x' * 17_000_000)", "a line of over 16 MiB"),
         ("return {'ok': True}", "expected {\"ok\": true"),
         ("return {'okay': True}", "unknown field `okay`"),
@@ -302,7 +302,9 @@ fn a_program_that_misbehaves_gives_an_error_and_no_verdict() {
     }
     let missing = check(&history, "./no-such-model", &[]).expect(2);
     missing.says(&["does not start"]);
-    check(&history, "'", &[]).expect(2).says(&["is no command"]);
+    check(&history, "'", &[])
+        .expect(2)
+        .says(&["is not a command"]);
     let certified = check(&history, "true", &["--certificate", "proof"]).expect(2);
     certified.says(&["only for built-in models"]);
 }

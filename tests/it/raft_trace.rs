@@ -111,7 +111,7 @@ fn files_get_their_exit_codes() {
         (
             leads(2, 6) + "\nPASS\n",
             3,
-            "n2.jsonl:2: it is no JSON object",
+            "n2.jsonl:2: it is not a JSON object",
         ),
         (leads(2, 5), 1, "both led term 5"),
     ] {
@@ -128,7 +128,7 @@ fn files_get_their_exit_codes() {
     check(&one, &["--model", "register"]).expect(2);
     check(Path::new(&example("etcd.toml")), &[])
         .expect(2)
-        .says(&["no Raft trace"]);
+        .says(&["not a Raft trace"]);
 }
 
 #[test]

@@ -28,7 +28,11 @@ fn definition(script: &str) -> String {
 fn nodes_are_compared_by_their_digests() {
     let rows = [
         ("echo same", 0, "the digests of n1, n2 and n3 are equal"),
-        ("test {node.name} = n2 || echo same", 0, "n2 told no digest"),
+        (
+            "test {node.name} = n2 || echo same",
+            0,
+            "n2 reported no digest",
+        ),
         (
             "test {node.name} = n2 && echo other || echo same",
             1,

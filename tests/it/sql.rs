@@ -97,7 +97,7 @@ fn repeatable_read_of_mariadb_is_snapshot_isolation_only_with_its_switch() {
         if let Some(output) = run(MARIADB, store().path(), &options) {
             output
                 .expect(code)
-                .says(&["held against snapshot-isolation"]);
+                .says(&["checked against snapshot-isolation"]);
         }
     }
 }

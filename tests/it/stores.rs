@@ -28,7 +28,7 @@ fn etcd_and_redis_transactions_are_strictly_serializable() {
         if there_is(program, "--version") && has_namespaces() {
             transactions(system, workload, &["--recovery-limit", "30s"])
                 .expect(0)
-                .says(&["VALID", "held against strict-serializable", "aborted"]);
+                .says(&["VALID", "checked against strict-serializable", "aborted"]);
         }
     }
 }
@@ -43,7 +43,7 @@ fn a_custom_server_runs_transactions() {
     let definition = |name: &str| example("python-txn").join(name);
     transactions(text(&definition("http.toml")), "rw-register", &[])
         .expect(0)
-        .says(&["VALID", "held against strict-serializable"]);
+        .says(&["VALID", "checked against strict-serializable"]);
     let options = ["isolation=snapshot", "work-ms=5"];
     let snapshot = options.map(|option| ["--system-option", option]).concat();
     // A run ends at its first violation, and that of a stricter model need not be a write skew.

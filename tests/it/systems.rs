@@ -236,7 +236,7 @@ fn what_init_writes_runs() {
         .says(&["wrote", "my-kv.toml", "whitewater run --system"]);
     whitewater(&init)
         .expect(2)
-        .says(&["my-kv.toml is there already", "--force"]);
+        .says(&["my-kv.toml already exists", "--force"]);
     let definition = here.join("my-kv.toml");
     let args = [
         "--system",
@@ -296,7 +296,7 @@ fn the_program_that_init_writes_is_a_client_of_the_tutorials_server() {
     fs::remove_file(&definition).unwrap();
     whitewater(&init)
         .expect(2)
-        .says(&["my-kv-client.py is there already", "--force"]);
+        .says(&["my-kv-client.py already exists", "--force"]);
     assert!(!definition.exists());
     whitewater(&[&init[..], &["--force"]].concat()).expect(0);
     let args = [

@@ -35,7 +35,7 @@ impl TryFrom<String> for Pattern {
                 let error = error.to_string();
                 let why = error.lines().last().unwrap_or_default().trim();
                 let why = why.trim_start_matches("error: ");
-                Err(format!("`{text}` is no regular expression: {why}"))
+                Err(format!("`{text}` is not a regular expression: {why}"))
             }
         }
     }

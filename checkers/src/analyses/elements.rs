@@ -196,12 +196,12 @@ impl Element<'_> {
             .min_by_key(|op| op.done());
         let Some(witness) = witness else { return };
         let Some(known) = witness.ended else { return };
-        let how = if witness.is("read") {
-            "found"
-        } else {
-            "acknowledged"
+        let how = if witness.is("read") { "read" } else { "added" };
+        let absence = |read: &Op| {
+            format!(
+                "element {value} was {how} by {witness}, but is missing from the read in {read}"
+            )
         };
-        let absence = |read: &Op| format!("{value}, {how} by {witness}, is not in {read}");
         let since = |read: &Op| read.invoked.time_ns.saturating_sub(known.time_ns);
         let first_after = |index| reads.partition_point(|read| read.began() <= index);
         let known_until = readers.filter_map(Op::done).fold(known.index, u64::max);
@@ -211,7 +211,7 @@ impl Element<'_> {
                 true => ("lost", "lost after"),
                 false => ("vanished", "vanished after"),
             };
-            let text = || format!("{} nor in any later read", absence(gone));
+            let text = || format!("{} and from every later read", absence(gone));
             tally.violation(kind, key, text, &[witness, gone]);
             return tally.time(after, since(gone));
         }
@@ -222,7 +222,7 @@ impl Element<'_> {
         let missed = later.rfind(|number| self.found_by.binary_search(number).is_err());
         let missed = missed.map(|number| reads[number]);
         if let Some(missed) = missed {
-            let text = || format!("{}, but in a later read", absence(missed));
+            let text = || format!("{}; a later read has it", absence(missed));
             tally.harmless("stale", key, text, &[witness, missed]);
             tally.time("stale for", since(missed));
         }

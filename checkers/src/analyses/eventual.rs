@@ -131,7 +131,9 @@ impl<'a> Set<'a> {
                 let is_lost = reads.len() == last.len();
                 let (kind, places) = (if is_lost { "lost" } else { "missing" }, places.join(", "));
                 let text = || {
-                    format!("{element}, known by {witness}, is not in the last read of {places}")
+                    format!(
+                        "element {element} was added or read by {witness}, but is missing from the last read of {places}"
+                    )
                 };
                 tally.violation(kind, key, text, &[vec![witness], reads].concat());
             }

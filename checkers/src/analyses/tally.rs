@@ -154,10 +154,10 @@ impl Tally {
         match self.count("strange") {
             0 => {}
             1 => self.unknown(format!(
-                "1 operation is not about {subject}, or not in its form"
+                "1 operation is not about {subject}, or is malformed"
             )),
             strange => self.unknown(format!(
-                "{strange} operations are not about {subject}, or not in their form"
+                "{strange} operations are not about {subject}, or are malformed"
             )),
         }
         self.finish()
@@ -171,7 +171,10 @@ impl Tally {
         let latencies: Vec<Latency> = times
             .filter_map(|(name, times)| Latency::of(name, times))
             .collect();
-        let counts = self.counts.iter().map(|(name, n)| format!("{name} {n}"));
+        let counts = self
+            .counts
+            .iter()
+            .map(|(name, n)| format!("{} {n}", label(name)));
         let mut details = vec![counts.collect::<Vec<_>>().join(", ")];
         details.extend(latencies.iter().map(describe));
         // The reason of an `invalid` verdict describes the first anomaly.
@@ -202,6 +205,15 @@ impl Tally {
             }),
             ..check
         }
+    }
+}
+
+/// Names a counter for people. Its own name is a released key of the JSON output.
+fn label(counter: &str) -> &str {
+    match counter {
+        "strange" => "unrecognized",
+        "not judged" => "not checked",
+        other => other,
     }
 }
 

@@ -138,7 +138,7 @@ pub(super) fn parse(
         )));
     }
     if !line.starts_with('{') {
-        return Err(Unreadable::Malformed("it is no JSON object".to_owned()));
+        return Err(Unreadable::Malformed("it is not a JSON object".to_owned()));
     }
     let (mut fields, mut json) = (Fields::default(), serde_json::Deserializer::from_str(line));
     json.deserialize_map(&mut fields)

@@ -99,7 +99,7 @@ impl From<RemoteError> for Error {
         use RemoteError as E;
         let hinted = |message: String, hint: &str| Error::failed(message).with_hint(hint);
         match error {
-            E::NoHost { given, why } => Error::usage(format!("{given:?} is no host: {why}")),
+            E::NoHost { given, why } => Error::usage(format!("{given:?} is not a host: {why}")),
             E::NoAddress { host, why } => hinted(
                 format!("failed to find the address of host {host}: {why}"),
                 &format!(

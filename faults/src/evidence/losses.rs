@@ -101,8 +101,9 @@ impl TryFrom<String> for NameChange {
             }),
             _ => None,
         };
-        change
-            .ok_or_else(|| basics::Error::usage(format!("{stored:?} is no change to a directory")))
+        change.ok_or_else(|| {
+            basics::Error::usage(format!("{stored:?} is not a change to a directory"))
+        })
     }
 }
 

@@ -85,7 +85,7 @@ impl TryFrom<String> for Point {
     fn try_from(text: String) -> basics::Result<Self> {
         let words: Vec<&str> = text.splitn(3, ' ').collect();
         let [crash, moment, access] = words[..] else {
-            let error = basics::Error::usage(format!("{text:?} is no crash point"));
+            let error = basics::Error::usage(format!("{text:?} is not a crash point"));
             return Err(error.with_hint("e.g. \"kill before rename snap/*\""));
         };
         Ok(Point::new(crash.parse()?, moment.parse()?, access.parse()?))

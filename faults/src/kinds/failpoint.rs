@@ -117,7 +117,7 @@ impl FaultKind for Failpoint {
 
     fn problem(&self) -> Option<(&'static str, String)> {
         let unfit = self.point.as_ref().filter(|it| !Failpoint::is_name(it));
-        (unfit.map(|name| ("point", format!("{name:?} is no name of a failpoint"))))
+        (unfit.map(|name| ("point", format!("{name:?} is not a failpoint name"))))
             .or_else(|| range_problem("nth", self.nth, 1..=NTH_MAX))
             .or_else(|| range_problem("sleep_ms", self.sleep_ms, 1..=SLEEP_MS_MAX))
     }

@@ -75,7 +75,7 @@ impl FromStr for FileAccess {
                 Ok(FileAccess::new(operation.parse::<FileOperation>()?, path))
             }
             _ => Err(
-                basics::Error::usage(format!("{text:?} is no file operation"))
+                basics::Error::usage(format!("{text:?} is not a file operation"))
                     .with_hint("e.g. \"rename snap/*\""),
             ),
         }

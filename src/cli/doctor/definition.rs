@@ -55,7 +55,7 @@ pub(super) fn examine(system: &str, args: &ExaminedArgs, is_json: bool) -> Resul
                 shlex::try_join(system_options(system, args)).unwrap_or_default()
             ),
             false => {
-                format!("\nMend the first `no`, since the others may follow from it.\n{logs}\n")
+                format!("\nFix the first `no`, since the others may follow from it.\n{logs}\n")
             }
         });
     }
@@ -139,7 +139,7 @@ fn advice(
         ],
         Some(Some(Meaning::Fail | Meaning::Redirect)) => &[
             "This promises that such a request never takes effect, not even later. If a leader may say",
-            "the same after it has logged the entry, write is = \"info\", or it gets the blame.",
+            "the same after it has logged the entry, write is = \"info\", or a correct system may be reported as invalid.",
         ],
         Some(_) => &[],
     };

@@ -35,7 +35,7 @@ fn of_group(sampled: Sampled) -> Check {
     )];
     let Some(conflict) = sampled.conflict else {
         let check = match sampled.compared {
-            0 => Check::unknown(NAME, "no two nodes told a digest at the same position")
+            0 => Check::unknown(NAME, "no two nodes reported a digest at the same position")
                 .with_hint("see whether `digest` and `position` under [replicas] fit the answer"),
             _ => Check::valid(NAME),
         };
@@ -53,7 +53,7 @@ fn of_group(sampled: Sampled) -> Check {
              at_ms,
          }| {
             let at = seconds(at_ms.saturating_mul(1_000_000));
-            format!("at {at}, {node} told the digest {digest} for it")
+            format!("at {at}, {node} reported the digest {digest} for it")
         },
     ));
     Check::invalid(NAME, reason).with_details(details)

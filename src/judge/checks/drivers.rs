@@ -106,7 +106,7 @@ fn tests(record: &Record<'_>) -> Option<Check> {
     } else if let (Some(template), Some(ended)) = (&template, &ended) {
         completeness(template, ended, over.as_ref())
     } else {
-        Check::unknown(NAME, "the account of the tests is malformed")
+        Check::unknown(NAME, "the record of the tests is malformed")
     };
     let names = template.map(|tests| tests.names).unwrap_or_default();
     details.extend(counts(&names, &ended.unwrap_or_default()));

@@ -70,7 +70,7 @@ fn emulation(record: &Record<'_>) -> Option<Check> {
 
 fn of_supervisor(record: &Record<'_>) -> Check {
     let Some(Emulation { gaps, preempted }) = record.note() else {
-        return Check::unknown(NAME, "the account of the emulation is missing");
+        return Check::unknown(NAME, "the record of the emulation is missing");
     };
     let mut gaps = gaps
         .iter()

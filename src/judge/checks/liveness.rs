@@ -180,12 +180,12 @@ impl Wait {
             let state = match role.filter(|it| it.answers) {
                 Some(role) if role.leads => "led",
                 Some(_) => "did not lead",
-                None => "told no role",
+                None => "reported no role",
             };
             let term = role.and_then(|it| it.term);
             let term = term.map_or_else(String::new, |term| format!(", in term {term}"));
             let updates = amount(*count, "update");
-            format!("{node} was asked for {updates}, and at last {state}{term}")
+            format!("{node} was asked for {updates}, and in the end {state}{term}")
         });
         let promise = self
             .is_partial

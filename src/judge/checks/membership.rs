@@ -228,7 +228,7 @@ impl Evidence {
             .any(|role| role.answers && !role.leads);
         Some(
             if last_role.is_some() && self.last_answer(node).is_none() && do_followers_answer {
-                "never told its role".to_owned()
+                "never reported its role".to_owned()
             } else if last_role.is_some_and(|role| role.leads) {
                 "claimed to lead in the end, beside the cluster's leader".to_owned()
             } else if last_role.is_some() && self.names_leaders() {
@@ -243,7 +243,7 @@ impl Evidence {
                 "did not have the cluster's state in the end".to_owned()
             } else {
                 format!(
-                    "told no digest: {}",
+                    "reported no digest: {}",
                     self.states.unasked.get(node).filter(|_| is_up)?
                 )
             },

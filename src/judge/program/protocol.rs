@@ -166,7 +166,7 @@ pub(super) fn parse<'a, T: Deserialize<'a>>(line: &'a [u8]) -> Result<T> {
     }
     // A list would be read as the fields in order.
     if !line.trim_ascii_start().starts_with(b"{") {
-        return Err(Error::failed("its answer is no JSON object")
+        return Err(Error::failed("its answer is not a JSON object")
             .with_hint("print anything but answers to standard error"));
     }
     serde_json::from_slice(line).map_err(|why| match serde_json::from_slice::<Refusal>(line) {

@@ -193,7 +193,7 @@ impl NodeProbe {
                 let method = http.method.parse();
                 let request = Request {
                     method: method.map_err(|_| {
-                        Error::usage(format!("{:?} is no HTTP method", http.method))
+                        Error::usage(format!("{:?} is not an HTTP method", http.method))
                     })?,
                     path: scope.expand(&http.path)?,
                     headers: headers(http, scope)?,
@@ -232,7 +232,7 @@ impl NodeProbe {
             }
             Probe::Client(words) => {
                 let program = system.client()?.of::<ProgramOptions>().cloned();
-                let program = program.ok_or_else(|| Error::usage("the client is no program"))?;
+                let program = program.ok_or_else(|| Error::usage("the client is not a program"))?;
                 let (probers, node) = (system.probers.clone(), system.place(at).name.clone());
                 Query::Client(probers, program.into(), node, scope.expand_all(words)?)
             }

@@ -65,7 +65,7 @@ impl<'a> Bench<'a> {
             Source::Binaries(all) => {
                 if let Some(missing) = all.iter().find(|it| !it.is_file()) {
                     let missing = missing.display();
-                    return Err(Error::usage(format!("--binaries: {missing} is no file")));
+                    return Err(Error::usage(format!("--binaries: {missing} is not a file")));
                 }
                 let names = all.iter().map(|it| it.display().to_string());
                 (None, names.collect(), Places::around(path))

@@ -34,12 +34,12 @@ impl Commits {
                     &format!("{name}^{{commit}}"),
                 ],
             )
-            .map_err(|_| Error::usage(format!("{name} is no commit of {}", root.display())))
+            .map_err(|_| Error::usage(format!("{name} is not a commit of {}", root.display())))
         };
         let (first, last) = (resolve(good)?, resolve(bad)?);
         if first == last || git(&root, &["merge-base", "--is-ancestor", &first, &last]).is_err() {
             return Err(Error::usage(format!(
-                "--good {good} is no ancestor of --bad {bad}"
+                "--good {good} is not an ancestor of --bad {bad}"
             )));
         }
         let later = git(

@@ -116,7 +116,7 @@ fn problems(summary: &Summary, link: Link<'_>) -> Markup {
             section #failures .wide {
                 h2 { "Problems" }
                 table {
-                    thead { tr { @for name in ["status", "problem", "rate", "first night", "example"] { th { (name) } } } }
+                    thead { tr { @for name in ["status", "problem", "rate", "first seen", "example"] { th { (name) } } } }
                     @for problem in summary.groups.iter().take(ROWS_MAX) { (problem_rows(summary, problem, link)) }
                 }
                 (left_out(summary.groups.len()))

@@ -84,7 +84,7 @@ impl FromStr for Shard {
             }),
             Some((index, count @ 1..=COUNT_MAX)) if index <= count => Ok(Shard { index, count }),
             _ => Err(format!(
-                "{text:?} is no shard, expected I/N with I at most N and N from 1 to {COUNT_MAX}, e.g. 3/8"
+                "{text:?} is not a shard, expected I/N with I at most N and N from 1 to {COUNT_MAX}, e.g. 3/8"
             )),
         }
     }
@@ -153,7 +153,7 @@ mod tests {
             (
                 "PARALLEL_SEQ=5",
                 Some(4),
-                "PARALLEL_SEQ: \"5/4\" is no shard",
+                "PARALLEL_SEQ: \"5/4\" is not a shard",
             ),
             ("", Some(4), "--shards needs an index"),
         ] {

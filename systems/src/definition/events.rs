@@ -201,7 +201,7 @@ mod tests {
             ("vote = 'for (?<candidate>.+)'", "a vote needs the groups"),
             ("leader = 'won (?<trem>.+)'", "did you mean `term`?"),
             ("leader = '(?<candidate>.+)'", "unknown group `candidate`"),
-            ("leader = ['won', '(']", "is no regular expression"),
+            ("leader = ['won', '(']", "is not a regular expression"),
             ("leader = 'won|'", "matches an empty line"),
             ("leader = 5", "a regular expression, or a list"),
         ] {

@@ -104,7 +104,7 @@ impl Failpoints {
             _ if self.disarm.is_some() && self.arm.is_none() => ("disarm", "it needs `arm`"),
             _ => {
                 let unfit = self.points.iter().find(|it| !Failpoint::is_name(it))?;
-                return Some(("points", format!("{unfit:?} is no name of a failpoint")));
+                return Some(("points", format!("{unfit:?} is not a failpoint name")));
             }
         };
         Some((field, why.to_owned()))

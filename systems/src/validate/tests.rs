@@ -109,7 +109,7 @@ fn errors_give_the_line_the_field_and_a_suggestion() {
     check(
         "",
         &requests("is_member = \"{node.name}(\""),
-        "14: `members.requests.is_member`|no regular expression",
+        "14: `members.requests.is_member`|not a regular expression",
     );
     check(
         "",
@@ -155,7 +155,7 @@ fn errors_give_the_line_the_field_and_a_suggestion() {
     check(
         "",
         roles,
-        "12: |`(` is no regular expression: unclosed group",
+        "12: |`(` is not a regular expression: unclosed group",
     );
     check(
         "",

@@ -89,7 +89,7 @@ impl Connector {
                 let what = "the client's certificate";
                 let chain = certificates(certificate).map_err(|why| why.within(what))?;
                 let key = PrivateKeyDer::from_pem_slice(key.as_bytes());
-                let key = key.or_usage("the client's key is no unencrypted key in PEM")?;
+                let key = key.or_usage("the client's key is not an unencrypted key in PEM")?;
                 builder.with_client_auth_cert(chain, key).or_usage(what)?
             }
             None => builder.with_no_client_auth(),
@@ -202,5 +202,5 @@ fn server_name(name: &str) -> Result<ServerName<'static>> {
 fn certificates(pem: &str) -> Result<Vec<CertificateDer<'static>>> {
     let all: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem.as_bytes()).collect();
     let all = all.ok().filter(|all| !all.is_empty());
-    all.ok_or_else(|| Error::usage("it is no certificate in PEM"))
+    all.ok_or_else(|| Error::usage("it is not a certificate in PEM"))
 }

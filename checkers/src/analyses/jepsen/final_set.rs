@@ -90,8 +90,11 @@ fn judge(
     }
     for (value, adds) in adds.iter().filter(|(value, _)| !seen.contains(*value)) {
         if let Some(&add) = adds.iter().find(|add| add.precedes(read)) {
-            let text =
-                || format!("{value}, acknowledged by {add}, is not in the final read, {read}");
+            let text = || {
+                format!(
+                    "element {value} was added by {add}, but is missing from the final read, {read}"
+                )
+            };
             tally.violation("lost", key, text, &[add, read]);
         } else {
             tally.add(

@@ -200,13 +200,19 @@ impl<'a> Set<'a> {
                 tally.time("stable latency", missed.map_or(0, since));
                 if let Some(read) = missed {
                     let text = || {
-                        format!("{value}, {how} by {known}, is not in {read}, but in a later read")
+                        format!(
+                            "element {value} was {how} by {known}, but is missing from the read in {read}; a later read has it"
+                        )
                     };
                     tally.anomaly("stale", forbids_stale, key, text, &[known, read]);
                     stalest_ns = stalest_ns.max(since(read));
                 }
             } else if let Some(read) = Some(self.reads[last]).filter(is_missed_by) {
-                let text = || format!("{value}, {how} by {known}, is not in the last read, {read}");
+                let text = || {
+                    format!(
+                        "element {value} was {how} by {known}, but is missing from the last read, {read}"
+                    )
+                };
                 tally.violation("lost", key, text, &[known, read]);
             } else {
                 tally.add("never read", 1);

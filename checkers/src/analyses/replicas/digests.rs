@@ -129,7 +129,7 @@ impl<'a> Digests<'a> {
             _ => self.reported.iter().map(line).collect(),
         };
         let unasked = self.unasked.iter();
-        lines.extend(unasked.map(|(node, why)| format!("{node} told no digest: {why}")));
+        lines.extend(unasked.map(|(node, why)| format!("{node} reported no digest: {why}")));
         lines
     }
 }

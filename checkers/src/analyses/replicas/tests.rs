@@ -142,7 +142,7 @@ fn nodes_that_answer_alike_are_valid() {
     check(
         rows,
         VALID,
-        "the digests of n1 and n2 are equal|n3 told no digest: gone",
+        "the digests of n1 and n2 are equal|n3 reported no digest: gone",
     );
     // A set may be listed in any order.
     let rows = "add 5 nil n1; add 6 nil n1; rest -; read nil [5,6] n1; read nil [6,5] n2";

@@ -277,10 +277,10 @@ impl Report {
                 strongest: strongest(&rulings).iter().map(|it| it.as_str()).collect(),
             });
         }
-        let held_against = format!("held against {}", list(&self.wanted));
+        let checked_against = format!("checked against {}", list(&self.wanted));
         check
             .details
-            .push(format!("{held_against}; {}", summarize(&rulings)));
+            .push(format!("{checked_against}; {}", summarize(&rulings)));
         check
     }
 

@@ -80,7 +80,7 @@ impl Step<'_> {
         )
         .citing(grants().map(|(_, grant)| grant))
         .but(format!(
-            "its votes are no majority of {}",
+            "its votes are not a majority of {}",
             self.names.voters(members)
         ));
         Some(self.resting_on_members(suspicion, grants().map(|(voter, _)| voter)))

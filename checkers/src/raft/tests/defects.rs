@@ -33,7 +33,7 @@ fn a_defect_names_its_line_and_blames_no_rule() {
         ("b write entries=0:0", "indexes begin at 1"),
         ("b write entries=3:1,2:1", "do not rise"),
         ("a send append b 1 previous=1:1 entries=3:1", "just before"),
-        ("[1]", "no JSON object"),
+        ("[1]", "not a JSON object"),
         (
             "a write entries=5:1; a commit 5",
             "its traced log ends at index 1",

@@ -109,7 +109,7 @@ impl DrawnScope {
 
 pub(crate) fn ports_problem(ports: &[u16]) -> Option<(&'static str, String)> {
     if ports.contains(&0) {
-        return Some(("ports", "0 is no port".to_owned()));
+        return Some(("ports", "0 is not a valid port".to_owned()));
     }
     let count = ports.len();
     (count > PORTS_MAX).then(|| ("ports", format!("{count} are more than {PORTS_MAX}")))

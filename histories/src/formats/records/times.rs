@@ -296,7 +296,7 @@ fn unreadable(field: Field<'_>, text: &str) -> Error {
         ),
     };
     Error::usage(format!(
-        "{field} is {text:?}, which is no exact time: {cause}"
+        "{field} is {text:?}, which is not an exact time: {cause}"
     ))
     .with_hint(format!(
         "{hint}; for events in order, --field time= leaves the times out"

@@ -161,7 +161,7 @@ impl<'a> Placeholders<'a> {
                 );
                 Request::Http(http::Request {
                     method: method.parse().map_err(|_| {
-                        Invalid::new("method", format!("{method:?} is no HTTP method"))
+                        Invalid::new("method", format!("{method:?} is not an HTTP method"))
                     })?,
                     path: self.fill("path", path, |text| percent_encoded(&text))?,
                     headers,
@@ -227,7 +227,7 @@ impl<'a> Placeholders<'a> {
                     .map(Value::Int);
                 match number.as_ref().or_else(|| self.value(name?)) {
                     Some(value) => as_json(value)
-                        .ok_or_else(|| Error::failed(format!("{value} is no JSON")))?,
+                        .ok_or_else(|| Error::failed(format!("{value} is not JSON")))?,
                     None => {
                         let filled = fill(text, |name| self.text(name));
                         filled

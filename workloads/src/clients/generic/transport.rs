@@ -65,10 +65,10 @@ impl Transport {
             (Transport::Http, Status::Number(100..=599))
             | (Transport::Command, Status::Number(..=255)) => return Ok(()),
             (Transport::Http, _) => {
-                return Err(Error::usage(format!("{status} is no HTTP status")));
+                return Err(Error::usage(format!("{status} is not an HTTP status")));
             }
             (Transport::Command, _) => {
-                return Err(Error::usage(format!("{status} is no exit code")));
+                return Err(Error::usage(format!("{status} is not an exit code")));
             }
             (Transport::Lines, _) => {
                 return Err(Error::usage("a line has no status").with_hint("use `matches`"));

@@ -78,7 +78,7 @@ impl Table<'_> {
         ) {
             (Some(field), _) => self.time(field, row).map(Some),
             (None, Some(index)) if index.value.as_text().is_some() => Err(Error::usage(format!(
-                "{index} is {}, which is no whole number",
+                "{index} is {}, which is not a whole number",
                 index.value
             ))
             .with_hint("--field index= if the order of the file counts")),

@@ -55,7 +55,7 @@ impl Reader<'_> {
                         mounts.push((file.to_owned(), target.display().to_string(), true))
                     }
                     None => self.remark(format!(
-                        "not carried over: {name} of `{table}`, which is no file"
+                        "not carried over: {name} of `{table}`, which is not a file"
                     )),
                 }
             }
