@@ -194,7 +194,7 @@ fn judge_holds(key: &Value, holds: &[Hold<'_>], tally: &mut Tally) {
             };
             let text = || {
                 format!(
-                    "{} and {} hold it at once: granted by {}, and by {} before it was \
+                    "{} and {} hold the lock at once: granted by {}, and by {} before it was \
                      released{assumed}",
                     other.owner, hold.owner, other.acquire, hold.acquire
                 )

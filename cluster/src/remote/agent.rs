@@ -53,7 +53,7 @@ const REQUESTS_MAX: usize = 64;
 /// Runs the agent in the folder given as the argument, which it owns.
 pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
     let [folder] = args else {
-        return Err(StageError::usage("a folder"));
+        return Err(StageError::usage("a directory"));
     };
     let failed = |error: io::Error| StageError {
         message: format!("failed to begin as an agent: {error}"),
@@ -79,7 +79,7 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
 /// Runs the guardian, which waits for the agent to exit and then applies its ledger.
 pub(crate) fn run_guardian(args: &[OsString]) -> Result<u8, StageError> {
     let [folder] = args else {
-        return Err(StageError::usage("a folder"));
+        return Err(StageError::usage("a directory"));
     };
     setsid().call("begin a session")?;
     // Both end of input and a read error mean that the agent is gone.

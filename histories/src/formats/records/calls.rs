@@ -149,7 +149,7 @@ impl<'m> Calls<'m> {
         });
         name.map(Cow::Borrowed).ok_or_else(|| {
             Error::usage(format!(
-                "{field} is {word}, which does not tell the operation"
+                "{field} is {word}, which does not name the operation"
             ))
             .with_hint("name each code, as in --op 0=put,1=get")
         })

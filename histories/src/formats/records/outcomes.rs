@@ -245,7 +245,7 @@ fn weighed(record: &Record<'_>, f: &str, mapping: &Mapping) -> Said {
                 word => word.to_owned(),
             };
             said.doubt = Some(format!(
-                "the {f} has {word:?} in {field}, which does not tell what happened (hint: \
+                "the {f} has {word:?} in {field}, which is not a known outcome (hint: \
                  --status '{rule}=MEANING' with ok, fail, unknown, missing or mismatch; --status \
                  '*=unknown' for all such words; or --field ignore={field})"
             ));
