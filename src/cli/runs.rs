@@ -32,7 +32,7 @@ pub struct RunFilter {
     /// Only runs with this verdict
     #[arg(long, value_parser = ["valid", "invalid", "unknown", "running", "none"])]
     verdict: Option<String>,
-    /// Only runs with this cause, e.g. two-leaders (see `whitewater docs diagnosis`)
+    /// Only runs with this cause, e.g. two-leaders (see `whitewater docs report`)
     #[arg(long, value_name = "NAME")]
     cause: Option<String>,
     /// Only runs of this system
