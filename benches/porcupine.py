@@ -1,4 +1,4 @@
-"""Times --model-program beside Porcupine (docs/porcupine.md).
+"""Times --model-program beside Porcupine (docs/models.md).
 
 python3 benches/porcupine.py WHITEWATER PORCUPINE_CHECKOUT SCRATCH_FOLDER
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Gives releases with real bugs to blind campaigns. docs/real-bugs.md has the method and the results.
+"""Gives releases with real bugs to blind campaigns. docs/known.md has the method and the results.
 
 Each campaign is a folder under OUT, so the same command resumes where it was stopped.
 """

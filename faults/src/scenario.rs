@@ -199,7 +199,7 @@ scenarios! {
     DamagedLog = "damaged-log", disks::damaged_log,
         with [BitFlip] and [Kill, Partition], nodes 3..=ANY, weight 2,
         load Any, aim FileDamaged;
-    /// A node loses its vote, and is cut off in a group that is a majority only if it counts.
+    /// A node stops being a voter, and is cut off in a group that is a majority only if it counts.
     LostVote = "lost-vote", members::lost_vote,
         with [MemberChange] and [Partition], nodes 3..=ANY, weight 2,
         load Any, aim MembersChanged;
@@ -287,7 +287,7 @@ scenarios! {
     ReplacedNode = "replaced-node", members::replaced_node,
         with [Replace] and [], nodes 3..=ANY, weight 3,
         load Writes, aim NodeReplaced;
-    /// A minority loses its votes, and is cut off with a leader that may still count them.
+    /// A minority is removed from the voters, and cut off with a leader that may still count it.
     ForgottenChange = "forgotten-change", members::forgotten_change,
         with [MemberChange] and [Partition], nodes 5..=ANY, weight 2,
         load Writes, aim MembersChanged;

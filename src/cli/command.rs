@@ -99,7 +99,7 @@ pub struct DoctorOptions {
 #[non_exhaustive]
 pub struct ExaminedArgs {
     /// Start this system's cluster and test each part of its definition; exit with code 2 if one
-    /// does not work (see `whitewater docs doctor`)
+    /// does not work (see `whitewater docs systems`)
     #[arg(long, value_name = "NAME|FILE", conflicts_with_all = ["hosts", "docker", "require"])]
     pub system: Option<String>,
     /// Set an option of that definition; may be repeated

@@ -34,7 +34,7 @@ pub struct InitOptions {
     /// The command that starts one node on localhost; give it once for each node
     #[arg(long, value_name = "COMMAND", conflicts_with_all = ["command", "nodes", "compose", "procfile"])]
     pub node: Vec<String>,
-    /// Send requests over this transport instead of HTTP (see `whitewater docs transports`)
+    /// Send requests over this transport instead of HTTP (see `whitewater docs http`)
     #[arg(long, value_name = "NAME", conflicts_with = "client")]
     pub transport: Option<InitTransport>,
 }

@@ -11,6 +11,22 @@ use crate::exit::Exit;
 /// The link and the text of each page in docs/SUMMARY.md.
 const PAGES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/pages.rs"));
 
+/// The names of released pages that were merged, each with the page that now has its text.
+const FORMER_NAMES: &[(&str, &str)] = &[
+    ("certificates", "checker"),
+    ("clock-faults", "faults"),
+    ("crash-points", "disk-faults"),
+    ("docker", "hosts"),
+    ("failed-fsync", "disk-faults"),
+    ("groups", "starting"),
+    ("guarantees", "checker"),
+    ("kafka", "jepsen"),
+    ("liveness", "health"),
+    ("network-faults", "faults"),
+    ("object-stores", "ci"),
+    ("replicas", "health"),
+];
+
 /// `docs`.
 #[derive(Debug, Clone, Args)]
 #[non_exhaustive]
@@ -48,6 +64,8 @@ pub fn docs(args: &DocsArgs) -> Result<Exit> {
         name_of(link),
         Vec::from_iter(PAGES.iter().map(|(link, _)| name_of(link))),
     );
+    let former = FORMER_NAMES.iter().find(|(former, _)| *former == name);
+    let name = former.map_or(name, |&(_, page)| page.to_owned());
     let place = names.iter().position(|known| *known == name);
     let place =
         place.ok_or_else(|| Error::unknown("page", &name, names.iter().map(String::as_str)))?;

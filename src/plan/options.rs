@@ -49,7 +49,7 @@ pub struct PlanArgs {
     #[arg(long, value_name = "NAME|FILE")]
     pub system: Option<String>,
     /// In a system with groups, apply faults and scenarios only to this group. --nodes, --binary
-    /// and --versions then refer to it too (see `whitewater docs groups`) [default: all groups]
+    /// and --versions then refer to it too (see `whitewater docs starting`) [default: all groups]
     #[arg(long, value_name = "NAME")]
     pub group: Option<String>,
     /// Number of nodes [default: the system's]
@@ -69,7 +69,7 @@ pub struct PlanArgs {
     /// [default: 64MiB]
     #[arg(long, value_name = "SIZE", value_parser = size_mib)]
     pub log_limit: Option<u64>,
-    /// Run each node in a container of this image, using `docker` (see `whitewater docs docker`)
+    /// Run each node in a container of this image, using `docker` (see `whitewater docs hosts`)
     #[arg(long, value_name = "IMAGE", conflicts_with = "hosts")]
     pub docker: Option<String>,
     /// What the clients do, e.g. register, kv, set, bank [default: the system's first]

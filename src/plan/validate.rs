@@ -152,7 +152,7 @@ impl Plan {
             None => ("on hosts", "`whitewater docs hosts` says what works there"),
             Some(_) => (
                 "in containers",
-                "`whitewater docs docker` says what works there",
+                "`whitewater docs hosts` says what works there",
             ),
         };
         if let Some(image) = &self.system.docker

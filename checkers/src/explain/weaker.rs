@@ -33,7 +33,7 @@
 //!
 //! Sequential consistency is checked by a search with the model's step function. If observations
 //! reveal the updates they include ([`Model::marks`]), some other guarantees are checked with their
-//! own definitions (`docs/guarantees.md`).
+//! own definitions (`docs/checker.md`).
 
 mod answer;
 mod facts;

@@ -477,7 +477,7 @@ fn exceeding_the_memory_limit_forces_a_writeback() {
     assert_eq!(files.size(ino).unwrap(), 0);
 }
 
-/// What ext4 and XFS kept on a device that refused a write (docs/failed-fsync.md). In each row, a
+/// What ext4 and XFS kept on a device that refused a write (docs/disk-faults.md). In each row, a
 /// write from 4000 to 4200 fails to sync, the steps follow, then an fsync succeeds.
 #[test]
 fn a_failed_fsync_loses_the_pages_that_linux_loses() {

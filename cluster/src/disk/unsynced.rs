@@ -4,7 +4,7 @@
 //! replaced. An append therefore stores only its length, and a large preallocated file is not held
 //! twice. A power failure restores the old bytes, newest change first.
 //!
-//! A failed fsync is modelled on Linux (docs/failed-fsync.md). The pages that it could not write
+//! A failed fsync is modelled on Linux (docs/disk-faults.md). The pages that it could not write
 //! stay in the page cache, marked clean, so no later fsync writes them. A later change anywhere in
 //! such a page makes it dirty again, and the next fsync writes the whole page.
 

@@ -1,4 +1,4 @@
-// Serves the model of etcd's robustness tests (docs/porcupine.md). It is built inside etcd's
+// Serves the model of etcd's robustness tests (docs/models.md). It is built inside etcd's
 // repository, beside a copy of ../porcupine/serve.go. Its argument is the output of resolve.py.
 package main
 

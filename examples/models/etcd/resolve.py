@@ -1,4 +1,4 @@
-"""Turns a report of etcd's robustness tests into one history (docs/porcupine.md).
+"""Turns a report of etcd's robustness tests into one history (docs/models.md).
 
     python3 resolve.py REPORT > history.jsonl
 

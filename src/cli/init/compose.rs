@@ -63,7 +63,7 @@ pub(super) fn convert(
     }
     remarks.extend(groups.iter().filter_map(|group| lost_order(group, &groups)));
     let mut text = String::from(
-        "# From a Compose file. See `whitewater docs groups` and `whitewater docs docker`.\n",
+        "# From a Compose file. See `whitewater docs starting` and `whitewater docs hosts`.\n",
     );
     for remark in &remarks {
         _ = writeln!(text, "# - {}", remark.replace(char::is_control, " "));

@@ -98,7 +98,7 @@ fn hint(incident: &Incident<'_>) -> String {
         (_, Some(FaultSpan { id, kind, .. })) => {
             format!("a correct node may stop too after fault {id} ({kind}); run without it to tell")
         }
-        _ => "a definition can tolerate a crash that is meant: see `whitewater docs crashes`"
+        _ => "a definition can tolerate an intentional crash: see `whitewater docs health`"
             .to_owned(),
     }
 }

@@ -131,7 +131,7 @@ fn weight(scenario: Scenario, plan: &Plan) -> u64 {
     );
     // Favour disk, clock and membership faults that the user requested.
     let is_asked_for = plan.faults.are_asked_for() && !is_common;
-    // If one of three nodes loses its vote, no partition leaves a majority that could disagree.
+    // If only two of three nodes are voters, no partition leaves a majority that could disagree.
     let has_room = scenario.aim() == State::MembersChanged && plan.system.main_count() > 3;
     match is_asked_for || has_room {
         true => 3 * scenario.weight(),

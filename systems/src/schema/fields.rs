@@ -78,8 +78,8 @@ impl<'a> Page<'a> {
         let mut own = fields(table);
         if path == "groups.NAME" {
             own.retain(|(name, ..)| self.root["properties"][name].is_null() || *name == "nodes");
-            text +=
-                "A group also takes the top-level fields for nodes: see [Groups](groups.md).\n\n";
+            text += "A group also takes the top-level fields for nodes: see \
+                 [Groups](starting.md#groups-of-nodes).\n\n";
         } else if table["oneOf"].is_array() || table["maxProperties"] == 1 {
             text += "Set exactly one of these:\n\n";
         }

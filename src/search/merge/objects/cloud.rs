@@ -209,8 +209,9 @@ mod tests {
     /// The library ignores a name that it does not know.
     #[test]
     fn the_documented_variables_are_read_and_the_others_are_not() {
-        let page = include_str!("../../../../docs/object-stores.md");
-        let (read, others) = page.split_once("are not read").expect("both lists");
+        let page = include_str!("../../../../docs/ci.md");
+        let (_, section) = page.split_once("## Object stores").expect("the section");
+        let (read, others) = section.split_once("are not read").expect("both lists");
         for (text, is_read) in [(read, true), (others, false)] {
             let words = text
                 .split(|it: char| !it.is_ascii_uppercase() && !it.is_ascii_digit() && it != '_');
