@@ -76,7 +76,7 @@ impl Aims {
             let aim = scenario.aim();
             match self.unshown.get(&aim) {
                 Some(field) => format!("{scenario} cannot show {aim} without {field}"),
-                None => format!("{scenario} missed {aim}"),
+                None => format!("{scenario} did not reach the state {aim}"),
             }
         }));
         let all = Some(self.scenes.len()).filter(|it| *it > 0)?;
@@ -115,7 +115,8 @@ mod tests {
         assert_eq!(
             aims.describe().unwrap(),
             "1 of 3 scenarios reached their state; crash-after-snapshot cannot show \
-             snapshot-installed without events.snapshot_installed; failover missed leader-changed"
+             snapshot-installed without events.snapshot_installed; \
+             failover did not reach the state leader-changed"
         );
     }
 }
