@@ -34,7 +34,7 @@ pub struct InitOptions {
     /// The command that starts one node on localhost; give it once for each node
     #[arg(long, value_name = "COMMAND", conflicts_with_all = ["command", "nodes", "compose", "procfile"])]
     pub node: Vec<String>,
-    /// Send requests over this transport instead of HTTP (see `whitewater docs transports`)
+    /// Send requests over this transport instead of HTTP (see `whitewater docs http`)
     #[arg(long, value_name = "NAME", conflicts_with = "client")]
     pub transport: Option<InitTransport>,
 }
@@ -264,7 +264,7 @@ fn finish(args: &InitArgs, answers: &Answers, text: String) -> Result<Exit> {
 fn write(files: &[(PathBuf, String)], overwrite: bool) -> Result<()> {
     let exists_error = |path: &Path| {
         let path = path.display();
-        Error::usage(format!("{path} is there already")).with_hint("--force writes over it")
+        Error::usage(format!("{path} already exists")).with_hint("--force overwrites it")
     };
     let taken = files.iter().find(|(path, _)| !overwrite && path.exists());
     if let Some((path, _)) = taken {

@@ -49,7 +49,7 @@ pub struct PlanArgs {
     #[arg(long, value_name = "NAME|FILE")]
     pub system: Option<String>,
     /// In a system with groups, apply faults and scenarios only to this group. --nodes, --binary
-    /// and --versions then refer to it too (see `whitewater docs groups`) [default: all groups]
+    /// and --versions then refer to it too (see `whitewater docs starting`) [default: all groups]
     #[arg(long, value_name = "NAME")]
     pub group: Option<String>,
     /// Number of nodes [default: the system's]
@@ -69,7 +69,7 @@ pub struct PlanArgs {
     /// [default: 64MiB]
     #[arg(long, value_name = "SIZE", value_parser = size_mib)]
     pub log_limit: Option<u64>,
-    /// Run each node in a container of this image, using `docker` (see `whitewater docs docker`)
+    /// Run each node in a container of this image, using `docker` (see `whitewater docs hosts`)
     #[arg(long, value_name = "IMAGE", conflicts_with = "hosts")]
     pub docker: Option<String>,
     /// What the clients do, e.g. register, kv, set, bank [default: the system's first]
@@ -196,7 +196,8 @@ pub struct PlanArgs {
     pub consistency_models: Vec<String>,
     /// Give each node a fault-injecting disk and add the faults power-loss, crash-point,
     /// torn-write, io-error, disk-full and slow-fsync. Not needed if --faults names one of these,
-    /// bit-flip or lying-fsync
+    /// or one that destroys synced data: lying-fsync, bit-flip, truncate-file, delete-file or
+    /// restore-data
     #[arg(long)]
     pub disk_faults: bool,
     /// Whether fsync on a fault-injecting disk persists only the file, or also earlier directory

@@ -152,14 +152,14 @@ impl Plan {
             None => ("on hosts", "`whitewater docs hosts` says what works there"),
             Some(_) => (
                 "in containers",
-                "`whitewater docs docker` says what works there",
+                "`whitewater docs hosts` says what works there",
             ),
         };
         if let Some(image) = &self.system.docker
             && (hosts > 0 || image.is_empty() || image.starts_with('-'))
         {
             let why = match hosts {
-                0 => format!("{image:?} is no image"),
+                0 => format!("{image:?} is not an image name"),
                 _ => format!(
                     "{} and an image: a node runs on a host or in a container",
                     origin.name("system.hosts")

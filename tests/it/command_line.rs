@@ -115,12 +115,31 @@ fn the_binary_has_the_manual() {
         .says(&["did you mean `glossary`"]);
 }
 
-/// Messages and help point to pages. Those of earlier releases name their files.
+#[test]
+fn every_released_page_name_still_prints_its_text() {
+    let released = "built-in-clients built-in-models campaigns certificates checker checks ci \
+                    clients clock-faults compose crash-points deterministic disk-faults docker \
+                    failed-fsync failures faults fields glossary groups guarantees histories \
+                    history-format hosts http inside install jepsen json judging kafka known \
+                    library limits liveness long-runs maelstrom models network-faults nightly \
+                    object-stores options performance raft records replicas report run-folder \
+                    sandbox scenarios schedules starting systems testing tls transactions \
+                    unknown upgrades workloads zoo";
+    for name in released.split(' ') {
+        whitewater(&["docs", name]).expect(0);
+    }
+    for (name, heading) in [
+        ("docker", "\n## Containers\n"),
+        ("docs/replicas.md#digests", "\n### Digests\n"),
+    ] {
+        whitewater(&["docs", name]).expect(0).says(&[heading]);
+    }
+}
+
+/// Messages and help point to pages by their current names.
 #[test]
 fn every_page_that_a_message_names_exists() {
-    let released = "campaigns ci clients docker faults histories hosts known report scenarios \
-                    systems workloads";
-    let mut named = Vec::from_iter(released.split(' ').map(str::to_owned));
+    let mut named: Vec<String> = Vec::new();
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     for folder in ["src", "faults/src", "systems", "cluster/src"] {
         for file in walkdir::WalkDir::new(root.join(folder)) {
@@ -136,4 +155,31 @@ fn every_page_that_a_message_names_exists() {
         let is_listed = listed.lines().any(|it| it.split(' ').next() == Some(&name));
         assert!(is_listed, "no page {name}");
     }
+}
+
+/// Returns the help of one option, without its line breaks.
+fn help_of(subcommand: &str, option: &str) -> String {
+    let help = whitewater(&[subcommand, "--help"]).expect(0).stdout;
+    let (_, rest) = help.split_once(&format!("\n      {option}")).unwrap();
+    let entry = rest.split("\n      --").next().unwrap();
+    Vec::from_iter(entry.split_whitespace()).join(" ")
+}
+
+#[test]
+fn the_help_of_disk_faults_names_every_fault_that_needs_a_disk() {
+    let help = help_of("run", "--disk-faults");
+    let kinds = <faults::kinds::Kind as strum::VariantArray>::VARIANTS;
+    for kind in kinds.iter().filter(|kind| kind.needs_disk()) {
+        assert!(help.contains(&kind.to_string()), "{kind}: {help}");
+    }
+}
+
+#[test]
+fn the_help_of_cause_points_to_the_list_of_causes() {
+    let help = help_of("runs", "--cause");
+    let (_, rest) = help.split_once("`whitewater docs ").unwrap();
+    let (page, _) = rest.split_once('`').unwrap();
+    whitewater(&["docs", page])
+        .expect(0)
+        .says(&["two-leaders", "follower-read"]);
 }
