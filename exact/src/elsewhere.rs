@@ -11,6 +11,7 @@ use crate::{Settings, Switch};
 /// Fails.
 pub fn supervise_with_debugger(
     _: &Settings,
+    _: u64,
     _: Command,
     _: Box<dyn Switch>,
     _: Option<File>,

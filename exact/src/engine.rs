@@ -55,6 +55,12 @@ const STEP_NS: u64 = 10_000;
 /// After each step, another thread is drawn once in this many times.
 const SWITCH_ODDS: u64 = 8;
 
+/// In a run with stalls, a node's thread must wait for its turn once in this many times.
+const STALL_ODDS: u64 = 16;
+
+/// A stall is the longest one, halved fewer times than this. On a busy machine too, most are short.
+const STALL_HALVINGS: u64 = 6;
+
 /// The supervisor's own files, on a file system that only its programs see.
 const HOME: &str = "/dev/shm/whitewater";
 
@@ -78,6 +84,7 @@ struct World {
     now_ns: u64,
     seed: u64,
     order: Stream,
+    stall_max_ns: u64,
     threads: BTreeMap<Tracee, Thread>,
     processes: BTreeMap<Tracee, Process>,
     /// The first process. Its clocks are true on every host.
@@ -111,9 +118,11 @@ struct World {
     debugger: Option<Debugger>,
 }
 
-/// Like [`supervise`](crate::supervise). With a socket, it halts and runs as a debugger orders.
+/// Like [`supervise`](crate::supervise), but the nodes' threads stall now and then, for at most this long.
+/// With a socket, it halts and runs as a debugger orders.
 pub fn supervise_with_debugger(
     settings: &Settings,
+    stall_max_ms: u64,
     program: Command,
     switch: Box<dyn Switch>,
     debugger: Option<File>,
@@ -131,6 +140,7 @@ pub fn supervise_with_debugger(
         now_ns: 0,
         seed: settings.seed,
         order: stream(settings.seed, ORDER),
+        stall_max_ns: stall_max_ms.saturating_mul(NS_PER_MS),
         threads: BTreeMap::new(),
         processes: BTreeMap::new(),
         first,
@@ -202,6 +212,7 @@ impl World {
             ready.clear();
             ready.extend((self.threads.values().filter(|it| it.can_run())).map(|it| it.id));
             match self.order.pick(&ready) {
+                Some(thread) if self.stall(*thread) => {}
                 Some(thread) => self.take_turn(*thread)?,
                 None => {
                     let stuck = || Error::failed("every thread waits for another, without a limit");
@@ -210,6 +221,22 @@ impl World {
             }
         }
         Ok(self.exit_code)
+    }
+
+    /// Now and then, makes a node's thread wait as if for a busy CPU. Returns whether it did.
+    fn stall(&mut self, id: Tracee) -> bool {
+        let thread = &self.threads[&id];
+        // Before the history begins, stalls would only make the start longer.
+        let stalls = self.stall_max_ns > 0
+            && self.journal.since_zero_ns(self.now_ns).is_some()
+            && thread.is_of_program(self.first)
+            && self.net.plug(thread.host).is_some_and(|plug| plug.is_node)
+            && self.order.chance(1, STALL_ODDS);
+        if stalls {
+            let length_ns = self.stall_max_ns >> self.order.below(STALL_HALVINGS);
+            self.thread(id).stalled_until_ns = Some(self.now_ns.saturating_add(length_ns));
+        }
+        stalls
     }
 
     /// Runs a thread until it waits, or loses the draw.
@@ -236,6 +263,10 @@ impl World {
         }
         let mut next_ns = [self.timers.next_ns(), self.net.next_ns()].map(|it| it.unwrap_or(!0));
         for thread in self.threads.values_mut() {
+            thread
+                .stalled_until_ns
+                .take_if(|end_ns| *end_ns <= self.now_ns);
+            next_ns[0] = next_ns[0].min(thread.stalled_until_ns.unwrap_or(!0));
             match thread.state {
                 State::Waiting(_, Some(at_ns)) if at_ns <= self.now_ns => thread.wake(),
                 State::Waiting(_, Some(at_ns)) => next_ns[0] = next_ns[0].min(at_ns),

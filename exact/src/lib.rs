@@ -50,7 +50,7 @@ pub fn supervise(
     program: Command,
     switch: Box<dyn Switch>,
 ) -> basics::Result<u8> {
-    supervise_with_debugger(settings, program, switch, None)
+    supervise_with_debugger(settings, 0, program, switch, None)
 }
 
 /// All that a supervisor is given besides its program.

@@ -35,6 +35,9 @@ pub(crate) fn frugal_rate(usual: u64) -> u64 {
 pub struct DeterministicPlan {
     /// The variables that programs get in place of the command's own.
     pub env: BTreeMap<String, String>,
+    /// If set, the nodes' threads stall now and then as on a busy machine, for at most this long.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) stall_max_ms: Option<u64>,
     /// Only the supervisor may know this, or the controller would differ from the original's.
     #[serde(skip)]
     pub(crate) replay: exact::Replay,

@@ -12,6 +12,7 @@ use super::shrink::{OVERHEAD_MS, Original};
 use super::trials::{Bench, Trials, length_ms};
 use crate::interrupt::Interrupt;
 use crate::plan::deterministic::frugal_rate;
+use crate::plan::elections::USUAL_MS;
 use crate::store::RunFolder;
 
 pub(crate) struct Capture<'a> {
@@ -40,7 +41,7 @@ impl Captured {
         let other = String::from_iter(
             self.other
                 .iter()
-                .map(|other| format!("; one ended so: {other}")),
+                .map(|other| format!("; one ended with: {other}")),
         );
         format!(
             "none of {} showed the failure{other}",
@@ -109,16 +110,27 @@ fn candidates(original: &Original) -> Vec<Candidate> {
                 runs: 0,
             })
         };
-        // Less work makes more tries, but some failures need the full load or true concurrency.
+        // Less work makes more tries, but some failures need the full load, the full speed or true concurrency.
         let mut frugal = plan.clone();
         frugal.use_one_go_thread();
         if frugal.workload.rate_thousandths == 0 {
             frugal.workload.rate_per_s = frugal_rate(plan.workload.rate_per_s);
         }
+        if let Some(deterministic) = &mut frugal.deterministic {
+            deterministic.stall_max_ms = Some(stall_max_ms(original));
+        }
         add(frugal, cost);
         add(plan, cost * if is_excerpt { 2 } else { 4 });
     }
     candidates
+}
+
+/// Returns stalls that make operations about as slow as in the failing run. Virtual time is otherwise that of an
+/// idle machine, on which a race has a much shorter window.
+fn stall_max_ms(original: &Original) -> u64 {
+    // Longer ones would keep a correct cluster from electing a leader.
+    let limit_ms = original.plan.election_ms().unwrap_or(USUAL_MS) / 2;
+    (4 * original.latency_ms).min(limit_ms)
 }
 
 fn try_until_one_fails(original: &Original, trials: &mut impl Trials) {

@@ -86,6 +86,41 @@ fn a_replay_of_raft_kv_has_the_same_history_and_logs() {
 }
 
 #[test]
+fn stalls_slow_the_nodes_down_and_repeat() {
+    if !is_possible() {
+        return;
+    }
+    let (_lock, here) = (cluster_lock(), store());
+    let [idle, busy, again, file] =
+        ["idle", "busy", "again", "busy.toml"].map(|name| here.path().join(name));
+    let (_, idle) = run(
+        &idle,
+        "--seed 1 --time 3s --fault-interval 400ms --faults kill,pause",
+        &[],
+    );
+    let plan = fs::read_to_string(idle.join("plan.toml")).unwrap();
+    fs::write(&file, plan + "[deterministic]\nstall_max_ms = 40\n").unwrap();
+    let code = run_in(&busy, &["--plan", text(&file)])
+        .status
+        .code()
+        .unwrap();
+    assert!([0, 3].contains(&code));
+    let busy = only_run(&busy);
+    let virtual_latency_ms = |run: &Path| -> f64 {
+        let verdict = read_json(&run.join("verdict.json"));
+        let types = verdict["operation_types"].as_array().unwrap().iter();
+        types
+            .filter_map(|operations| operations["latency"]["p50_ms"].as_f64())
+            .sum()
+    };
+    assert!(virtual_latency_ms(&busy) > 1.5 * virtual_latency_ms(&idle));
+    replay(&busy, &again, &[])
+        .expect(code)
+        .says(&["steps are the original's"]);
+    assert!(recorded(&busy) == recorded(&only_run(&again)));
+}
+
+#[test]
 #[ignore = "slow"]
 fn a_replay_of_etcd_has_the_same_history_and_logs() {
     if is_possible() && there_is("etcd", "--version") {

@@ -49,6 +49,7 @@ pub(super) struct Thread {
     pub is_paused: bool,
     /// How many faults hold it back.
     pub holds: u32,
+    pub stalled_until_ns: Option<u64>,
     /// What its debug registers hold.
     pub watchpoints: Vec<Trap>,
     /// Under a debugger, the last slice in which it ran.
@@ -119,7 +120,10 @@ pub(super) struct Process {
 
 impl Thread {
     pub fn can_run(&self) -> bool {
-        matches!(self.state, State::Ready) && !self.is_paused && self.holds == 0
+        matches!(self.state, State::Ready)
+            && !self.is_paused
+            && self.holds == 0
+            && self.stalled_until_ns.is_none()
     }
 
     pub fn wake(&mut self) {
@@ -217,6 +221,7 @@ impl World {
             busy_ns: 0,
             is_paused: false,
             holds: 0,
+            stalled_until_ns: None,
             watchpoints: Vec::new(),
             last_slice: None,
         };

@@ -63,7 +63,7 @@ pub(crate) fn execute(
         limit_ms: ms(watchdog.hand_over()),
         replay: wanted.replay,
     };
-    let text = match serde_json::to_string(&settings) {
+    let text = match serde_json::to_string(&(settings, wanted.stall_max_ms)) {
         Ok(text) => text,
         Err(error) => return Some((format!(": {error}"), String::new())),
     };
@@ -108,7 +108,8 @@ pub fn serve(debugger: Option<&Path>) -> ExitCode {
 
 fn try_serve(debugger: Option<&Path>) -> Result<u8> {
     let settings = serde_json::from_str(&std::env::var(SETTINGS).unwrap_or_default());
-    let settings: Settings = settings.or_usage(format!("{SUBCOMMAND} is for internal use"))?;
+    let (settings, stall_max_ms): (Settings, Option<u64>) =
+        settings.or_usage(format!("{SUBCOMMAND} is for internal use"))?;
     let debugger = debugger
         .map(UnixStream::connect)
         .transpose()
@@ -128,6 +129,7 @@ fn try_serve(debugger: Option<&Path>) -> Result<u8> {
         .args([sandbox::SUBCOMMAND, exact::FOLDER]);
     exact::supervise_with_debugger(
         &settings,
+        stall_max_ms.unwrap_or(0),
         controller,
         Box::<cluster::switch::Simulated>::default(),
         debugger.map(|socket| OwnedFd::from(socket).into()),

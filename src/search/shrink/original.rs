@@ -13,6 +13,7 @@ use crate::judge::diagnosis::{Diagnosis, Scene};
 use crate::judge::judgement::judge_file;
 use crate::judge::parts::Early;
 use crate::plan::format::Plan;
+use crate::report::operations::by_type;
 use crate::search::goal::Goal;
 use crate::search::signature::Signature;
 use crate::store::{self, RunFolder};
@@ -29,6 +30,8 @@ pub(crate) struct Original {
     pub(super) shown_ms: u64,
     /// The first whole millisecond of the history at which it had shown.
     pub violated_ms: u64,
+    /// The median latency of its slowest type of operation.
+    pub latency_ms: u64,
 }
 
 /// A fault as it happened.
@@ -102,7 +105,11 @@ impl Original {
             };
             Some((fault.id, played))
         });
+        let medians_ns = by_type(history)
+            .into_iter()
+            .filter_map(|operations| Some(operations.latency?.p50_ns));
         Original {
+            latency_ms: medians_ns.max().unwrap_or(0).div_ceil(1_000_000),
             signature: Signature::new(&plan, history, report),
             diagnosis: Diagnosis::of(history, report),
             plan,

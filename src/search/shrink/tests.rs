@@ -23,6 +23,7 @@ pub fn original(options: &[&str], seed: u64) -> Original {
         played: played.collect(),
         shown_ms: plan.duration_ms,
         violated_ms: 0,
+        latency_ms: 5,
         signature: crate::search::signature::Signature::unexplained("raft-kv", "register"),
         diagnosis: None,
         plan,
