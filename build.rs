@@ -1,13 +1,41 @@
-//! The manual's pages and the linker options of the executable.
+//! The manual's pages, the source's revision, and the linker options of the executable.
 
 use std::path::Path;
+use std::process::Command;
 use std::{env, fs, io};
 
 fn main() -> io::Result<()> {
     println!("cargo::rerun-if-changed=build.rs");
     println!("cargo::rerun-if-changed=docs/SUMMARY.md");
     set_linker_options();
+    // Generated jobs install this revision. Without a commit, the version's tag is the closest.
+    let commit = packaged_commit().or_else(checked_out_commit);
+    let revision = commit.unwrap_or(concat!("v", env!("CARGO_PKG_VERSION")).to_owned());
+    println!("cargo::rustc-env=WHITEWATER_REVISION={revision}");
     list_pages()
+}
+
+/// Returns the commit that `cargo package` recorded.
+fn packaged_commit() -> Option<String> {
+    let record = fs::read_to_string(".cargo_vcs_info.json").ok()?;
+    let (_, value) = record.split_once(r#""sha1""#)?;
+    value.split('"').nth(1).map(str::to_owned)
+}
+
+fn checked_out_commit() -> Option<String> {
+    let ask_git = |question: &[&str]| {
+        // With --git-dir, a copy inside another project does not take that project's commit.
+        let mut git = Command::new("git");
+        git.args(["--git-dir=.git", "rev-parse"]).args(question);
+        let answer = git.output().ok().filter(|answer| answer.status.success())?;
+        Some(String::from_utf8(answer.stdout).ok()?.trim().to_owned())
+    };
+    // This file grows whenever HEAD moves. Cargo would take a missing one for always changed.
+    let reflog = ask_git(&["--git-path", "logs/HEAD"])?;
+    if Path::new(&reflog).exists() {
+        println!("cargo::rerun-if-changed={reflog}");
+    }
+    ask_git(&["HEAD"])
 }
 
 /// Writes the table that `whitewater docs` prints from, in the order of the book's contents.

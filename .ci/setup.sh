@@ -29,6 +29,7 @@ command -v python3 >/dev/null && python3 -c "import http.server" || wanted+=(pyt
 python3 -c "import ensurepip" 2>/dev/null || wanted+=(python3-venv)
 command -v parallel >/dev/null || wanted+=(parallel)
 command -v git >/dev/null || wanted+=(git)
+command -v curl >/dev/null || wanted+=(curl)
 command -v sudo >/dev/null || wanted+=(sudo)
 # Reports are tried in a browser.
 command -v chromium >/dev/null || wanted+=(chromium)

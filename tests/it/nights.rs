@@ -1,5 +1,6 @@
 //! The nightly job and the morning after: shards, merge, replay, shrink and bisect.
 
+mod installing;
 mod jobs;
 mod keeping;
 mod unfinished;

@@ -17,7 +17,13 @@ const MARGIN_MINUTES: u64 = 60;
 const MARGIN_MINUTES_MIN: u64 = 15;
 /// The options that a job sets itself. Each takes a value.
 const SET_BY_JOB: [&str; 4] = ["--emit", "--shard", "--shards", "--store"];
-const CREDENTIALS: &str = "# The shards need a Whitewater with `--features cloud`, and the object store's credentials in their environment.\n";
+const CREDENTIALS: &str = "# The shards need the object store's credentials in their environment. If you build Whitewater, add `--features cloud`.\n";
+/// Stops a job that does not install Whitewater itself, if it finds another version.
+const PIN: &str = concat!(
+    "pinned=",
+    env!("CARGO_PKG_VERSION"),
+    r#"; whitewater --version | grep -qxF "whitewater $pinned" || { echo "This job is pinned to Whitewater $pinned. Install that, or change the version in the job." >&2; exit 4; }"#
+);
 
 /// Says why the job would not work.
 fn refusal(why: impl Display) -> Error {
@@ -103,7 +109,7 @@ pub(super) fn emit(
         true => "whitewater doctor --require partition && ",
         false => "",
     };
-    let if_cloud = |text: &str| if needs_cloud { text } else { "" }.to_owned();
+    let credentials = if needs_cloud { CREDENTIALS } else { "" };
     let runner = match spread.self_hosted {
         true => "[self-hosted, linux]",
         false => "ubuntu-24.04",
@@ -114,8 +120,10 @@ pub(super) fn emit(
         ("MINUTES", minutes.to_string()),
         ("SECONDS", (minutes * 60).to_string()),
         ("RUNNER", runner.to_owned()),
-        ("FEATURES", if_cloud(" --features cloud")),
-        ("CREDENTIALS", if_cloud(CREDENTIALS)),
+        ("VERSION", env!("CARGO_PKG_VERSION").to_owned()),
+        ("REVISION", env!("WHITEWATER_REVISION").to_owned()),
+        ("PIN", PIN.to_owned()),
+        ("CREDENTIALS", credentials.to_owned()),
         ("STORE", quoted(&args.store.store.to_string_lossy())?),
         ("REPORTS", reports),
         ("CAMPAIGN", campaign),

@@ -39,8 +39,8 @@ fn a_job_keeps_within_its_engine() {
         ("gitlab --time 150m --shards 49", "timeout: 180 minutes"),
         ("gitlab --time 4h --self-hosted", "timeout: 300 minutes"),
         ("github --time 330m --shards 256", "timeout-minutes: 360"),
-        ("github --upload s3://b/n", "--locked --features cloud"),
-        ("gitlab --against s3://b/n", "--locked --features cloud"),
+        ("github --upload s3://b/n", "store's credentials"),
+        ("gitlab --against s3://b/n", "store's credentials"),
     ] {
         let job = emit(options).expect(0).says(&[line]).stdout;
         assert!(!job.contains("--self-hosted"), "{job}");

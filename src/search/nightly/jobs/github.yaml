@@ -1,5 +1,7 @@
 # Save as .github/workflows/whitewater.yml.
 # Set the repository variable WHITEWATER_GIT to the URL of Whitewater's repository.
+# It runs Whitewater @VERSION@, pinned to the revision that wrote this file. To upgrade, change WHITEWATER_REVISION.
+# If that is a release, set the variable WHITEWATER_RELEASES to the address of the releases to download it instead of building it.
 @CREDENTIALS@name: whitewater
 on:
   schedule:
@@ -10,12 +12,25 @@ permissions:
 jobs:
   install:
     runs-on: ubuntu-24.04
+    env:
+      WHITEWATER_REVISION: "@REVISION@"
     steps:
-      - run: rustup update stable && cargo +stable install --locked@FEATURES@ --git "$URL" --root .
+      - uses: actions/cache@v4
+        with: { path: tool, key: "tool-whitewater-${{ env.WHITEWATER_REVISION }}-${{ runner.arch }}" }
+      - name: Install
         env:
-          URL: ${{ vars.WHITEWATER_GIT }}
+          WHITEWATER_GIT: ${{ vars.WHITEWATER_GIT }}
+          WHITEWATER_RELEASES: ${{ vars.WHITEWATER_RELEASES }}
+        run: |
+          if [ ! -x tool/bin/whitewater ]; then
+            source=$(mktemp -d)
+            git -C "$source" init --quiet
+            git -C "$source" fetch --quiet --depth 1 "${WHITEWATER_GIT:?set it to the URL of the Whitewater repository}" "$WHITEWATER_REVISION"
+            git -C "$source" checkout --quiet FETCH_HEAD
+            "$source/release/install-revision" tool "$WHITEWATER_REVISION"
+          fi
       - uses: actions/upload-artifact@v4
-        with: { name: tool, path: bin/whitewater, overwrite: true }
+        with: { name: tool, path: tool/bin/whitewater, overwrite: true }
   shard:
     needs: install
     runs-on: @RUNNER@

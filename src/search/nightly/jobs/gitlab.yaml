@@ -1,5 +1,7 @@
 # Add to .gitlab-ci.yml, and start it by a pipeline schedule.
 # Set the variable WHITEWATER_GIT to the URL of Whitewater's repository.
+# It runs Whitewater @VERSION@, pinned to the revision that wrote this file. To upgrade, change WHITEWATER_REVISION.
+# If that is a release, set the variable WHITEWATER_RELEASES to the address of the releases to download it instead of building it.
 # With runners of your own, name them under `tags`: those of GitLab.com end a job after 3 h.
 # A Docker runner needs `privileged = true` for the sandbox.
 @CREDENTIALS@.whitewater:
@@ -11,8 +13,20 @@
 
 whitewater-install:
   extends: .whitewater
+  variables:
+    WHITEWATER_REVISION: "@REVISION@"
   script:
-    - cargo install --locked@FEATURES@ --git "$WHITEWATER_GIT" --root tool
+    - |
+      if [ ! -x tool/bin/whitewater ]; then
+        source=$(mktemp -d)
+        git -C "$source" init --quiet
+        git -C "$source" fetch --quiet --depth 1 "${WHITEWATER_GIT:?set it to the URL of the Whitewater repository}" "$WHITEWATER_REVISION"
+        git -C "$source" checkout --quiet FETCH_HEAD
+        "$source/release/install-revision" tool "$WHITEWATER_REVISION"
+      fi
+  cache:
+    key: tool-whitewater-$WHITEWATER_REVISION
+    paths: [tool]
   artifacts:
     paths: [tool]
 

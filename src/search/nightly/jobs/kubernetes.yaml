@@ -1,5 +1,5 @@
 # Runs a Whitewater campaign in @SHARDS@ shards: kubectl create -f FILE
-# It needs an image with whitewater, the system and the campaign's files, and a ReadWriteMany claim.
+# It needs an image with Whitewater @VERSION@, the system and the campaign's files, and a ReadWriteMany claim.
 @CREDENTIALS@# Afterwards, in a pod with that claim: whitewater merge /results/JOB-NAME@REPORTS@
 apiVersion: batch/v1
 kind: Job
@@ -29,6 +29,7 @@ spec:
             - sh
             - -c
             - |
+              @PIN@
               seed=$(echo "$JOB" | cksum | cut -d ' ' -f 1)
               @DOCTOR@exec @CAMPAIGN@ --shards @SHARDS@ --store "/results/$JOB"
           env:

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Runs a Whitewater campaign in @SHARDS@ shards on this machine with GNU parallel, and merges them.
-# To resume a night, pass its seed as the argument.
+# To resume a campaign, pass its seed as the argument.
+@PIN@
 seed=${1:-$(date +%s)}
 night=@STORE@/night-$seed
 # In a variable, because parallel reads braces in its arguments as code.

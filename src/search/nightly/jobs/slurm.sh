@@ -1,10 +1,11 @@
 #!/bin/sh
-# Runs a Whitewater campaign in @SHARDS@ shards. Submit it with sbatch from a shared folder.
+# Runs a Whitewater campaign in @SHARDS@ shards. Submit it with sbatch from a shared directory.
 # Afterwards: whitewater merge @STORE@/night-JOBID@REPORTS@
 #SBATCH --job-name=whitewater
 #SBATCH --array=1-@SHARDS@
 #SBATCH --cpus-per-task=2
 #SBATCH --time=@MINUTES@
 #SBATCH --requeue
+@PIN@
 seed=$SLURM_ARRAY_JOB_ID
 @DOCTOR@exec @CAMPAIGN@ --shards @SHARDS@ --store @STORE@/night-"$seed"
