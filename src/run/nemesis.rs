@@ -215,7 +215,7 @@ pub fn describe(fault: &Fault) -> String {
     };
     let aim = Parameters::of(&fault.parameters).describe("on ", &fault.targets);
     let doubt = match (fault.phase, fault.effective) {
-        (FaultPhase::Heal, Some(false)) => " (it had no effect)".to_owned(),
+        (FaultPhase::Heal, Some(false)) => " (no effect was confirmed)".to_owned(),
         (FaultPhase::Error, _) => {
             let errors = fault
                 .evidence

@@ -74,7 +74,7 @@ fn a_run_in_containers_is_valid_with_each_fault_and_a_bug_is_found() {
         "VALID",
     ];
     let output = output.expect(0).says(&says);
-    assert!(!output.stderr.contains("had no effect"), "{output}");
+    assert!(!output.stderr.contains("no effect"), "{output}");
     engine.assert_nothing_left();
     let run = only_run(store.path());
     let log = fs::metadata(run.join("nodes/n1/stderr.log")).unwrap();

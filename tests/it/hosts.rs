@@ -109,7 +109,7 @@ fn a_run_on_hosts_is_valid_with_a_kill_a_pause_and_a_partition_in_force() {
         "VALID",
     ];
     let output = output.expect(0).says(&says);
-    assert!(!output.stderr.contains("had no effect"), "{output}");
+    assert!(!output.stderr.contains("no effect"), "{output}");
     lab.assert_nothing_left();
     let run = only_run(store.path());
     let log = fs::metadata(run.join("nodes/n1/stderr.log")).unwrap();

@@ -358,7 +358,7 @@ impl<M: Model> Explainer<'_, '_, M> {
         let shown = brief(&value.to_string());
         let before = match last_end {
             Some(_) => format!("came after every write of {shown}, and"),
-            None => format!("(nothing writes {shown}, the initial value)"),
+            None => format!("came after the initial value {shown}, which nothing writes, and"),
         };
         Some(format!(
             "{late}: the write of {} by {} {before} ended {ago} before this operation began",

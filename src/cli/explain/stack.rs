@@ -23,6 +23,8 @@ use crate::terminal::one_line;
 
 /// The report has the others.
 const PRINTED_FRAMES: usize = 20;
+const UNNAMED_FRAMES: &str =
+    "(frames without symbols are left out; if the program is stripped, test a build that is not)";
 
 #[derive(Serialize)]
 pub(super) struct Taken {
@@ -34,11 +36,25 @@ pub(super) struct Taken {
 
 impl Taken {
     pub fn text(&self) -> String {
-        let frames = self.stack.frames.iter().take(PRINTED_FRAMES);
+        let is_named = |frame: &&String| !frame.contains("?? (");
+        let mut frames = Vec::from_iter(
+            self.stack
+                .frames
+                .iter()
+                .filter(is_named)
+                .map(String::as_str),
+        );
+        let has_unnamed = frames.len() < self.stack.frames.len();
+        frames.truncate(PRINTED_FRAMES);
+        frames.extend(has_unnamed.then_some(UNNAMED_FRAMES));
         format!(
             "The stack {}:\n{}report: {}/report.html\ndebug:  {} --gdb\n\n",
             one_line(&self.stack.moment),
-            String::from_iter(frames.map(|frame| format!("  {}\n", one_line(frame)))),
+            String::from_iter(
+                frames
+                    .iter()
+                    .map(|frame| format!("  {}\n", one_line(frame)))
+            ),
             one_line(&self.run),
             one_line(&replay_command(&self.run))
         )
@@ -109,4 +125,25 @@ fn reopen(run: &Path, plan: Plan) -> Result<(Outcome, Vec<Moment>)> {
         .flat_map(|(history, judged)| Moment::of_failure(history, &judged.report));
     let moments = moments.filter(Moment::has_thread).collect();
     Ok((outcome, moments))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn frames_without_symbols_give_way_to_a_hint() {
+        let text = |frames: &[&str]| {
+            let frames = frames.iter().map(ToString::to_string).collect();
+            let (run, moment) = Default::default();
+            Taken {
+                run,
+                stack: Stack { moment, frames },
+            }
+            .text()
+        };
+        let stripped = text(&["#0  write ()", "#1  0x0046f1a3 in ?? ()"]);
+        assert!(stripped.contains(&format!("#0  write ()\n  {UNNAMED_FRAMES}\n")));
+        assert!(!text(&["#0  write ()"]).contains(UNNAMED_FRAMES));
+    }
 }

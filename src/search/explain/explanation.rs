@@ -198,10 +198,12 @@ impl Explanation {
                     _ => format!("{} ({})", self.how(&tried.change), tried.rate),
                 }),
         );
-        clauses.extend(
-            (!open.is_empty())
-                .then(|| format!("too few runs to tell {}", listed(&open, OPEN_NAMED_MAX))),
-        );
+        clauses.extend((!open.is_empty()).then(|| {
+            format!(
+                "too few runs to tell whether it fails {}",
+                listed(&open, OPEN_NAMED_MAX)
+            )
+        }));
         clauses.extend(
             (!self.complete).then(|| "the time did not suffice to try everything".to_owned()),
         );

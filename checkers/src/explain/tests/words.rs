@@ -47,7 +47,7 @@ fn each_kind_of_violation_is_explained() {
         ),
         (
             "0 w 1 0 1; 1 r 0 5 6",
-            "by process 0 on n0 (nothing writes 0, the initial value) ended 4 ms",
+            "by process 0 on n0 came after the initial value 0, which nothing writes, and ended 4 ms",
         ),
         (
             "0 w 1 0 9; 1 r 1 1 2; 2 r 0 3 4",

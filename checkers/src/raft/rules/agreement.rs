@@ -264,9 +264,9 @@ impl Step<'_> {
                 .or_insert_with(own);
             first.is_shared |= first.event.node != self.event.node;
             let flaw = if differ(first.hash, entry.hash) {
-                "another content"
+                "different content"
             } else if differ(first.previous_term, previous_term) {
-                "another entry before it"
+                "a different entry before it"
             } else {
                 continue;
             };
@@ -279,7 +279,7 @@ impl Step<'_> {
                 true => Suspicion::of(
                     Rule::RecoverSynced,
                     format!(
-                        "recovered {} with another content than was written",
+                        "recovered {} with different content than was written",
                         entry.id()
                     ),
                 ),
