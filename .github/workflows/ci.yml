@@ -31,6 +31,7 @@ jobs:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: rustup component add clippy rustfmt
+      - run: rustup target add aarch64-unknown-linux-gnu
       - run: .ci/run
         if: ${{ !inputs.full }}
       - run: .ci/full

@@ -21,6 +21,10 @@ pub mod debugger;
 )]
 mod engine;
 mod packet;
+#[cfg_attr(
+    not(all(target_os = "linux", target_arch = "x86_64")),
+    allow(dead_code, reason = "only the engine writes records")
+)]
 pub mod record;
 #[doc(hidden)]
 pub mod relayed;

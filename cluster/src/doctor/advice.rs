@@ -153,7 +153,7 @@ fn namespaces(facts: &Facts) -> String {
 
 fn ptrace(facts: &Facts) -> String {
     match facts.ptrace_scope {
-        _ if facts.lacks_payload => "clock faults need an x86-64 machine".into(),
+        _ if facts.lacks_payload => "use an x86-64 machine".into(),
         Some(2) => "`sudo sysctl -w kernel.yama.ptrace_scope=1`, or run as root".into(),
         Some(3) => "boot with kernel.yama.ptrace_scope at 1 (3 cannot be lowered before)".into(),
         _ if facts.is_in_container => "start the container with `--cap-add SYS_PTRACE`".into(),
