@@ -37,7 +37,7 @@ runs:
       run: |
         [ "$RUNNER_OS" = Linux ] || { echo "::error::Whitewater starts clusters only on Linux. Use a Linux runner."; exit 4; }
         cd "$GITHUB_ACTION_PATH"
-        key=$(find . \( -name .git -o -name target \) -prune -o -type f -exec sha256sum {} + | sort | sha256sum | cut -c1-16)
+        key=$(find . \( -path ./.git -o -path ./target \) -prune -o -type f -exec sha256sum {} + | sort | sha256sum | cut -c1-16)
         key=$key-$RUNNER_ARCH-$(getconf GNU_LIBC_VERSION | tr -d ' ')
         printf '%s\n' "key=$key" "root=$RUNNER_TEMP/whitewater-$key" "revision=$REVISION" "releases=$RELEASES" >>"$GITHUB_OUTPUT"
         echo "$RUNNER_TEMP/whitewater-$key/bin" >>"$GITHUB_PATH"

@@ -93,11 +93,7 @@ fn stalls_slow_the_nodes_down_and_repeat() {
     let (_lock, here) = (cluster_lock(), store());
     let [idle, busy, again, file] =
         ["idle", "busy", "again", "busy.toml"].map(|name| here.path().join(name));
-    let (_, idle) = run(
-        &idle,
-        "--seed 1 --time 3s --fault-interval 400ms --faults kill,pause",
-        &[],
-    );
+    let (_, idle) = run(&idle, "--seed 1 --time 3s --faults none", &[]);
     let plan = fs::read_to_string(idle.join("plan.toml")).unwrap();
     fs::write(&file, plan + "[deterministic]\nstall_max_ms = 40\n").unwrap();
     let code = run_in(&busy, &["--plan", text(&file)])
@@ -110,10 +106,10 @@ fn stalls_slow_the_nodes_down_and_repeat() {
         let verdict = read_json(&run.join("verdict.json"));
         let types = verdict["operation_types"].as_array().unwrap().iter();
         types
-            .filter_map(|operations| operations["latency"]["p50_ms"].as_f64())
+            .filter_map(|operations| operations["latency"]["p95_ms"].as_f64())
             .sum()
     };
-    assert!(virtual_latency_ms(&busy) > 1.5 * virtual_latency_ms(&idle));
+    assert!(virtual_latency_ms(&busy) > 3.0 * virtual_latency_ms(&idle));
     replay(&busy, &again, &[])
         .expect(code)
         .says(&["steps are the original's"]);

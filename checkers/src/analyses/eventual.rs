@@ -232,7 +232,7 @@ mod tests {
                 "a 0-1 add? 1; a 2-3 add 1; a 4-5 add 2; a 6-7 read 2",
                 None,
                 Invalid,
-                "not in the last read",
+                "missing from the last read",
             ),
             // Only final reads must be up to date.
             (
@@ -276,7 +276,7 @@ mod tests {
                 "a 0-1 add 9; a 0-2 add? 1; a 8-9 read 9 1; b 8-10 read 9",
                 Some(8),
                 Invalid,
-                "missing",
+                "missing (",
             ),
             (
                 "a 0-1 add 9; a 0-2 add? 1; a 4-5 read 9 1; a 8-9 read 9",

@@ -174,5 +174,6 @@ fn the_action_posts_a_violation_and_archives_its_run() {
         "## whitewater regress",
         "stale read",
     ]);
-    sh(store.path(), r#". ./output; tar tzf "$archive""#).says(&["campaign.json", "verdict.json"]);
+    sh(store.path(), r#"tar tzf "$(sed -n s/^archive=//p output)""#)
+        .says(&["campaign.json", "verdict.json"]);
 }
