@@ -96,9 +96,9 @@ impl SystemPlan {
     }
 }
 
+#[cfg(target_os = "linux")]
 impl Plan {
     /// Returns the plan with the secrets among its options, to fill in placeholders. Never store it.
-    #[cfg(target_os = "linux")]
     pub(crate) fn revealed(&self) -> Result<Plan> {
         let mut plan = self.clone();
         plan.system.find_secrets(&|_| None)?;
