@@ -41,9 +41,9 @@ fails check --raft-trace trace.jsonl --report raft.html
 shoot raft.html raft 740
 
 fails run --bug stale-read --scenarios deposed-leader --nodes 3 --rate 300 --seed 1
-shoot runs/*/report.html run 912
+shoot runs/*/report.html run 960
 
 night build-41 build-40 register:stale-read list-append:write-skew kv:
 night build-42 build-41 register:stale-read list-append: kv:quorum-minus-one
 fails merge build-42
-shoot merged/report.html night 1040
+shoot merged/report.html night 1022
