@@ -28,6 +28,7 @@
 mod answer;
 mod probes;
 mod running;
+mod starved;
 #[cfg(test)]
 mod tests;
 
@@ -233,7 +234,7 @@ impl Program {
         };
         let running = self.running.insert(running);
         if !self.is_open {
-            let answer: Answer = running.ask(line, self.options.open_timeout_ms).await?;
+            let answer = running.open(line, self.options.open_timeout_ms).await?;
             if answer.kind != Kind::Ok {
                 let why = answer.error.unwrap_or_default();
                 return Err(RequestError::Invalid(format!(

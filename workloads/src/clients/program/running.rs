@@ -12,8 +12,8 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::time::timeout;
 
-use super::ProgramOptions;
 use super::answer::Answer;
+use super::{ProgramOptions, starved};
 use crate::clients::process_group::ProcessGroup;
 
 /// The size limit for a line.
@@ -22,6 +22,8 @@ pub(super) const LINE_BYTES_MAX: u64 = 1 << 20;
 const STDERR_TAIL_BYTES_MAX: u64 = 400;
 /// How long to wait for the exit status after a program closes its output.
 const END_TIMEOUT_MS: u64 = 1_000;
+/// The most by which the time to open grows for a program that waits for a processor.
+const STARVED_FACTOR_MAX: u64 = 6;
 /// How long a program may take to exit after `close`.
 const CLOSE_TIMEOUT_MS: u64 = 500;
 /// The polling interval for that exit.
@@ -109,6 +111,23 @@ impl Running {
             asked: 0,
             log: options.log.clone(),
         })
+    }
+
+    /// Like `ask`, for `open`. A program that has to wait for a processor gets more time.
+    pub async fn open(
+        &mut self,
+        line: serde_json::Value,
+        limit_ms: u64,
+    ) -> Result<Answer, RequestError> {
+        let pid = self.child.id();
+        let asking = self.ask(line, limit_ms.saturating_mul(STARVED_FACTOR_MAX));
+        let answer = starved::timeout(
+            limit_ms,
+            || pid.and_then(starved::queued_ms).unwrap_or(0),
+            asking,
+        )
+        .await;
+        answer.unwrap_or(Err(RequestError::Timeout(limit_ms)))
     }
 
     /// Sends a request with the next id, and waits up to `limit_ms` for the answer.
