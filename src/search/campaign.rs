@@ -3,6 +3,7 @@
 
 mod budget;
 mod cell;
+mod cluster_states;
 mod crash_points;
 mod decks;
 mod efforts;

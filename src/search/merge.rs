@@ -112,6 +112,9 @@ pub(crate) fn join(mut parts: Vec<Summary>) -> Summary {
         for (cell, inside) in &part.inside {
             all.count_inside(cell, inside);
         }
+        for (cell, states) in part.cluster_states {
+            all.cluster_states.entry(cell).or_default().join(states);
+        }
         for (cell, untried) in part.untried {
             all.untried
                 .entry(cell)

@@ -134,6 +134,9 @@ pub struct RunSummary {
     /// Its assertions and failpoints, until a campaign has added them to its own.
     #[serde(skip)]
     pub(crate) inside: Inside,
+    /// Its abstract cluster states, likewise.
+    #[serde(skip)]
+    pub(crate) cluster_states: BTreeSet<u32>,
 }
 
 /// One attempt of a campaign to explain a run.
@@ -197,6 +200,7 @@ impl Default for RunSummary {
             reproduces: None,
             accepted: BTreeSet::new(),
             inside: Inside::default(),
+            cluster_states: BTreeSet::new(),
         }
     }
 }
@@ -346,6 +350,7 @@ impl RunSummary {
             reached,
             states: aims.states,
             unshown: aims.unshown,
+            cluster_states: aims.cluster_states,
             counterexample_operations: judged
                 .and_then(|(_, judged)| Some(judged.report.counterexample.as_ref()?.core.len())),
             is_refused: outcome.failure.as_ref().is_some_and(|it| it.is_unavailable),

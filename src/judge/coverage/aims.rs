@@ -1,6 +1,6 @@
 //! Which states a run reached, and whether each of its scenes reached the one that it was after.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use faults::kinds::Action;
 use faults::scenario::{Scenario, State};
@@ -23,6 +23,8 @@ pub(crate) struct Aims {
     pub states: BTreeMap<State, u64>,
     /// The aims that the definition cannot show, each with a field that it lacks for that.
     pub unshown: BTreeMap<State, String>,
+    /// The checksums of the abstract states that the cluster was in.
+    pub cluster_states: BTreeSet<u32>,
 }
 
 impl Aims {
@@ -46,7 +48,10 @@ impl Aims {
         let whole = plan.scenes().is_empty().then_some((None, 0));
         let parts = Vec::from_iter(begun.chain(whole));
 
-        let mut aims = Aims::default();
+        let mut aims = Aims {
+            cluster_states: facts.cluster_states(),
+            ..Aims::default()
+        };
         for (at, &(scenario, from_ns)) in parts.iter().enumerate() {
             let to_ns = parts.get(at + 1).map_or(u64::MAX, |next| next.1);
             let reached = facts.states(from_ns..to_ns);

@@ -1,6 +1,8 @@
 //! Finds in a history the states that scenarios are after. A state counts only if the history shows
 //! it, so one that passed between two polls is missed.
 
+mod abstraction;
+
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;

@@ -1,6 +1,7 @@
 //! A campaign or a merge as one HTML page, which needs neither a network nor a script.
 
 mod coverage;
+mod growth;
 
 use std::path::Path;
 

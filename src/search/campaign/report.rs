@@ -118,6 +118,9 @@ fn notes(summary: &Summary) -> Vec<String> {
         runs.into_iter().for_each(|run| points.learn(run));
         notes.extend(points.lines().iter().map(|it| summary.about(cell, it)));
     }
+    for (cell, states) in &summary.cluster_states {
+        notes.extend(states.line().map(|line| summary.about(cell, &line)));
+    }
     for (cell, inside) in &summary.inside {
         notes.extend(inside.lines().iter().map(|it| summary.about(cell, it)));
     }

@@ -10,6 +10,7 @@ use checkers::Verdict;
 use faults::scenario::State;
 use serde::{Deserialize, Serialize};
 
+use super::cluster_states::ClusterStates;
 use super::problem::{Inherited, Problem};
 use super::{Failure, Reach, Shard, Untried, grouping};
 use crate::exit::Exit;
@@ -101,6 +102,9 @@ pub struct Summary {
     /// The assertions and failpoints that the runs reached or not, by cell.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub inside: BTreeMap<String, Inside>,
+    /// When each abstract cluster state was first seen, by cell.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) cluster_states: BTreeMap<String, ClusterStates>,
     /// The result of each run.
     pub runs: Vec<RunSummary>,
 }
@@ -190,6 +194,7 @@ impl Summary {
             untried: BTreeMap::new(),
             states: BTreeMap::new(),
             inside: BTreeMap::new(),
+            cluster_states: BTreeMap::new(),
             runs: Vec::new(),
         }
     }
@@ -247,6 +252,12 @@ impl Summary {
 
     pub(crate) fn add(&mut self, mut run: RunSummary) {
         self.count_inside(&run.cell, &std::mem::take(&mut run.inside));
+        for state in std::mem::take(&mut run.cluster_states) {
+            self.cluster_states
+                .entry(run.cell.clone())
+                .or_default()
+                .see(state, self.elapsed_ms);
+        }
         self.note(Failure::of(&run, SystemTime::now()));
         self.runs.push(run);
         self.conclude();
@@ -278,6 +289,14 @@ impl Summary {
     pub(crate) fn compare(&mut self, earlier: &Summary) {
         self.against = Some(earlier.versions()).filter(|it| !it.is_empty());
         self.note(earlier.failures.iter().filter_map(Failure::remembered));
+        for cell in &self.cells {
+            if let Some(states) = earlier.cluster_states.get(&cell.name) {
+                self.cluster_states
+                    .entry(cell.name.clone())
+                    .or_default()
+                    .inherit(states);
+            }
+        }
         // Several nights may have been joined. The later ones know more of a problem than its first.
         self.inherit(earlier.groups.iter().rev().filter_map(Problem::bequeathed));
         self.conclude();

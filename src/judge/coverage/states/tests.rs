@@ -33,11 +33,14 @@ fn expand(step: &str) -> String {
     }
 }
 
-fn shows(state: State, steps: &[&str]) -> bool {
+pub(super) fn facts(steps: &[&str]) -> Facts {
     let steps = Vec::from_iter(["n1* 1"].iter().chain(steps).map(|it| expand(it)));
     let history = Story::run("a", "register", "register", &[]).tell(&steps.join("\n"));
-    let facts = Facts::of(&history, 1_000, [7].into());
-    facts.states(0..u64::MAX).contains(&state)
+    Facts::of(&history, 1_000, [7].into())
+}
+
+fn shows(state: State, steps: &[&str]) -> bool {
+    facts(steps).states(0..u64::MAX).contains(&state)
 }
 
 /// A history for each state, in which every step is needed. The history with `A => B` has `A`, and

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 
-use super::{ROWS_MAX, left_out};
+use super::{ROWS_MAX, growth, left_out};
 use crate::report::html::badge;
 use crate::search::campaign::Summary;
 use crate::search::campaign::crash_points::CrashPoints;
@@ -70,6 +70,7 @@ fn of_cell(summary: &Summary, cell: &str, runs: &[&RunSummary], is_open: bool) -
                 }
             }
             @for line in points.lines() { p.muted { (line) } }
+            @if let Some(figure) = summary.cluster_states.get(cell).and_then(growth::figure) { (figure) }
         }
     }
 }
