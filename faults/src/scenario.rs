@@ -339,6 +339,22 @@ scenarios! {
     CommandInSnapshot = "command-in-snapshot", commands::command_in_snapshot,
         with [SlowFsync] and [Partition, Kill, Command], nodes 3..=ANY, weight 3,
         load Snapshots, aim CommandRan;
+    /// A node crashes just before a command renames a file. It runs the command again, and restarts.
+    UnfinishedCommand = "unfinished-command", commands::unfinished_command,
+        with [CrashPoint] and [Kill, Command], nodes 3..=ANY, weight 4,
+        load Log, aim CommandRan;
+    /// A deposed leader gets a snapshot that ends amid its uncommitted entries.
+    SnapshotOverConflict = "snapshot-over-conflict", commands::snapshot_over_conflict,
+        with [Partition] and [Command], nodes 3..=ANY, weight 3,
+        load Log, aim WritesStranded;
+    /// A follower with a slow disk gets a snapshot while an earlier compaction may still run.
+    SnapshotInCompaction = "snapshot-in-compaction", commands::snapshot_in_compaction,
+        with [SlowFsync] and [Partition, Command], nodes 3..=ANY, weight 3,
+        load Snapshots, aim CommandRan;
+    /// All nodes hang just before a write or a sync, and crash there.
+    EarlyAnswers = "early-answers", files::early_answers,
+        with [CrashPoint] and [], nodes 1..=ANY, weight 1,
+        load Writes, aim CrashedAtOperation;
 }
 
 impl Scenario {
@@ -364,6 +380,7 @@ impl Scenario {
             kinds => names(kinds).join(" or "),
         };
         let nodes = match pattern.nodes.into_inner() {
+            (1, ANY) => "any number of nodes".to_owned(),
             (least, ANY) => format!("at least {least} nodes"),
             (least, most) => format!("{least} to {most} nodes"),
         };

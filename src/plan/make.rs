@@ -328,6 +328,10 @@ pub(crate) fn draw(plan: &mut Plan) -> Result<(), PlanError> {
         }
     };
     plan.schedule.complete_in(plan.seed, &groups);
+    let (spares_history, mut offers) = (
+        plan.spares_history(),
+        plan.drawn_commands().into_iter().cycle(),
+    );
     let crashes = plan.crashes();
     let lacks_learners = plan.system.definition().is_ok_and(|it| !it.has_learners());
     for fault in &mut plan.schedule.faults {
@@ -336,6 +340,10 @@ pub(crate) fn draw(plan: &mut Plan) -> Result<(), PlanError> {
                 point.crash = CrashKind::Kill;
             }
             Action::MemberChange(change) if lacks_learners => change.learner = false,
+            // Without a name it would take its turn among all commands.
+            Action::Command(command) if spares_history && command.name.is_empty() => {
+                command.name.extend(offers.next().map(|offer| offer.name));
+            }
             _ => {}
         }
     }

@@ -6,10 +6,11 @@ use std::sync::Arc;
 use faults::kinds::{CrashKind, Family, Kind, Point};
 use faults::scenario::{Offer, Scenario, Scene, Staging, State};
 use faults::schedule::{Draw, DrawError, Event, Schedule};
+use faults::target::Purpose;
 use faults::{Profile, Timing};
 use serde::{Deserialize, Serialize};
 use systems::definition::{Definition, Faults};
-use workloads::kinds::Draws;
+use workloads::kinds::{Data, Draws};
 
 use super::format::Plan;
 use super::origin;
@@ -19,7 +20,7 @@ use crate::plan::options::PlanArgs;
 /// The longest election timeout or start-up time.
 pub(super) const TIME_MS_MAX: u64 = 600_000;
 const ELECTION_MS_MIN: u64 = 10;
-/// The fewest nodes of any scenario.
+/// With fewer nodes, so few scenarios fit that timed faults test more.
 const NODES_MIN: usize = 3;
 
 /// The scenarios of a run.
@@ -29,6 +30,9 @@ const NODES_MIN: usize = 3;
 pub struct ScenarioPlan {
     /// The scenarios to choose from.
     pub among: BTreeSet<Scenario>,
+    /// Those to begin with, in this order. A campaign puts the least played first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) order: Vec<Scenario>,
     /// Whether the user named them. A run that lacks the faults for one is then refused.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) required: bool,
@@ -58,6 +62,7 @@ impl ScenarioPlan {
     pub(crate) fn new(among: BTreeSet<Scenario>, timing: Timing) -> Self {
         ScenarioPlan {
             among,
+            order: Vec::new(),
             required: false,
             timing,
             events: Vec::new(),
@@ -70,14 +75,19 @@ impl ScenarioPlan {
     }
 
     /// Creates scenarios that use all that a definition offers.
-    pub(crate) fn of(definition: &Definition, among: BTreeSet<Scenario>, timing: Timing) -> Self {
+    pub(crate) fn of(
+        plan: &Plan,
+        definition: &Definition,
+        among: BTreeSet<Scenario>,
+        timing: Timing,
+    ) -> Self {
         ScenarioPlan {
             events: Event::ALL
                 .iter()
                 .copied()
                 .filter(|event| definition.shows(*event))
                 .collect(),
-            commands: definition.offered_commands(),
+            commands: plan.drawn_commands(),
             ..ScenarioPlan::new(among, timing)
         }
     }
@@ -88,6 +98,8 @@ impl ScenarioPlan {
         staging.judges_partial_partitions = plan.survives_partial_partitions();
         staging.steers_clients = plan.steers_clients();
         staging.trailing_writes = plan.trailing_writes();
+        staging.restart_drops_trailing = plan.can_drop_trailing_writes();
+        staging.order = &self.order;
         staging.patience = &self.patience;
         staging.events = &self.events;
         staging.points = &self.points;
@@ -146,6 +158,15 @@ impl Plan {
             .ok()?
     }
 
+    /// Returns whether scenarios can restart nodes instead of waiting for the trailing writes.
+    pub(crate) fn can_drop_trailing_writes(&self) -> bool {
+        self.faults.kinds.contains_key(&Kind::Kill)
+            && self
+                .system
+                .definition()
+                .is_ok_and(|definition| definition.snapshots.restart_drops_trailing)
+    }
+
     /// Returns whether each operation stands alone. One of a lock or a watch continues an earlier one.
     pub(crate) fn has_independent_operations(&self) -> bool {
         let workload = workloads::kinds::find(&self.workload.name);
@@ -165,6 +186,24 @@ impl Plan {
                 .system
                 .definition()
                 .is_ok_and(|definition| definition.groups.is_empty())
+    }
+
+    /// Returns whether drawn faults leave out compactions. These remove the events that the last
+    /// watches must read, so the run could never be valid.
+    pub(super) fn spares_history(&self) -> bool {
+        workloads::kinds::find(&self.workload.name)
+            .is_some_and(|workload| workload.data == Some(Data::Watch))
+            && !self.faults.required
+    }
+
+    /// Returns the commands that drawn faults may run.
+    pub(super) fn drawn_commands(&self) -> Vec<Offer> {
+        let definition = self.system.definition();
+        let mut offers = definition
+            .map(|definition| definition.offered_commands())
+            .unwrap_or_default();
+        offers.retain(|offer| offer.does != Some(Purpose::Compact) || !self.spares_history());
+        offers
     }
 
     /// Returns how drawn crash points may crash a node.
@@ -187,9 +226,7 @@ impl Plan {
 
     /// Returns whether the plan's fault kinds and commands allow a scenario on so many nodes.
     pub(crate) fn can_play(&self, scenario: Scenario, nodes: usize) -> bool {
-        let commands = self.system.definition().map(|it| it.offered_commands());
-        scenario.fits(&self.faults.kinds, nodes)
-            && scenario.finds_command(&commands.unwrap_or_default())
+        scenario.fits(&self.faults.kinds, nodes) && scenario.finds_command(&self.drawn_commands())
     }
 
     /// Returns why the plan cannot have scenarios at any of these sizes, regardless of timing.
@@ -203,7 +240,7 @@ impl Plan {
             Some(NoScenarios::NoElections)
         } else if self.faults.kinds.keys().any(|kind| kind.needs_versions()) {
             Some(NoScenarios::Upgrades)
-        } else if sizes.iter().any(fits) {
+        } else if sizes.iter().any(|nodes| *nodes >= NODES_MIN && fits(nodes)) {
             None
         } else if fits(&NODES_MIN) {
             Some(NoScenarios::FewNodes)
@@ -270,7 +307,12 @@ pub(crate) fn refuse_unplayable(
     sizes: &[usize],
 ) -> Result<(), PlanError> {
     let rhythm = args.has_rhythm().then_some(NoScenarios::Rhythm);
-    if let Some(why) = plan.why_no_scenarios(sizes).or(rhythm) {
+    let fits = |it: &Scenario| sizes.iter().any(|nodes| plan.can_play(*it, *nodes));
+    let all_named_fit = named.is_some_and(|named| named.iter().all(fits));
+    let obstacle = plan
+        .why_no_scenarios(sizes)
+        .filter(|why| *why != NoScenarios::FewNodes || !all_named_fit);
+    if let Some(why) = obstacle.or(rhythm) {
         let error = PlanError::new(format!("no scenarios can be generated: {why}"));
         let hint = plan.way_to_scenarios(why);
         return Err(error.with_hint(
@@ -278,7 +320,6 @@ pub(crate) fn refuse_unplayable(
                 .unwrap_or("--scenarios none generates single faults"),
         ));
     }
-    let fits = |it: &Scenario| sizes.iter().any(|nodes| plan.can_play(*it, *nodes));
     match named.into_iter().flatten().find(|it| !fits(it)) {
         None => Ok(()),
         Some(unfit) => {
@@ -323,7 +364,7 @@ pub(super) fn overlay(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError>
     let among = named.unwrap_or_else(|| plan.fitting_scenarios());
     plan.faults.scenarios = Some(ScenarioPlan {
         required,
-        ..ScenarioPlan::of(&definition, among, timing)
+        ..ScenarioPlan::of(plan, &definition, among, timing)
     });
     Ok(())
 }
@@ -340,13 +381,14 @@ pub(super) fn narrow_explored(plan: &mut Plan) {
     let is_foreign = definition.program.embedded.is_some() && plan.system.binary.is_some();
     let can_replace = definition.join_args().is_some() && plan.system.is_here() && !is_foreign;
     let takes_kills = !definition.faults.exclude.contains_key(&Kind::Kill);
+    let has_commands = !plan.drawn_commands().is_empty();
     let is_deterministic = plan.deterministic.is_some();
     plan.faults.kinds.retain(|kind, _| {
         (definition.readmits() || *kind != Kind::MemberChange)
             && (takes_kills || *kind != Kind::CrashPoint)
             && (takes_kills && definition.failpoints.is_some() || !kind.needs_failpoints())
             && (can_replace || !kind.empties_nodes())
-            && (!definition.commands.is_empty() || !kind.needs_commands())
+            && (has_commands || !kind.needs_commands())
             && (has_disks || !kind.needs_disk())
             && if is_deterministic {
                 kind.family() != Family::Resource

@@ -8,15 +8,19 @@ use super::members::remove_voter;
 use super::script::{Begun, Script};
 use super::{Scenario, State};
 use crate::aim::{Direction, Peers, Role, Shape};
-use crate::kinds::{Action, Command, IoError, Kind, Moment, SlowFsync};
-use crate::schedule::Event;
-use crate::target::FileOperation::{Create, Fsync, Rename};
+use crate::kinds::{Action, Command, CrashKind, CrashPoint, IoError, Kind, Moment, SlowFsync};
+use crate::schedule::{Event, Operations};
+use crate::target::FileOperation::{self, Create, Fsync, Rename};
 use crate::target::{DiskOperation, Name, Purpose};
 
 const TRANSFER: &[Purpose] = &[Purpose::Transfer];
 const MAINTENANCE: &[Purpose] = &[Purpose::Snapshot, Purpose::Compact];
 /// How many commands one step tries.
 const COMMANDS_MAX: usize = 3;
+/// How long a step waits for a command. On a busy machine, its program may take a second to start.
+const COMMAND_WAIT_MS: (u64, u64) = (2_000, 10_000);
+/// How much longer each sync of a temporary file takes while a snapshot is to overtake a command.
+const OVERTAKING_MS: u64 = 1_000;
 /// Matches both `tmp` and `temp`.
 const TEMPORARY_FILES: &str = "*t*mp*";
 
@@ -53,6 +57,8 @@ impl Scenario {
     pub(super) fn purposes(self) -> &'static [Purpose] {
         match self.aim() {
             State::TransferAsked => TRANSFER,
+            _ if self == Scenario::SnapshotOverConflict => &[Purpose::Snapshot],
+            _ if self == Scenario::SnapshotInCompaction => &[Purpose::Compact],
             State::CommandRan => MAINTENANCE,
             _ => &[],
         }
@@ -93,11 +99,43 @@ impl<'a> Script<'a> {
 
     /// Runs a command, and gives it time to finish.
     fn complete(&mut self, offer: &Offer, target: Role, first: &[Name]) {
-        let wait_ms = self.time_ms(1.0..=1.0).clamp(500, 2_000);
+        let (least_ms, most_ms) = COMMAND_WAIT_MS;
+        let wait_ms = self.time_ms(2.0..=2.0).clamp(least_ms, most_ms);
         let command = self.command(offer, target, first, wait_ms);
         // A fault counts only if an operation overlaps it.
         self.writes(1..=1);
         self.end(command);
+    }
+
+    /// Runs each command that may rewrite the files of this node.
+    fn complete_all(&mut self, node: &[Name]) {
+        let mut offers = self.commands_on_files();
+        // What a compaction has removed, another command may bring back from an old file.
+        offers.sort_by_key(|offer| offer.does.is_none());
+        for offer in offers {
+            self.writes(10..=50);
+            self.complete(offer, Role::One, node);
+        }
+    }
+
+    /// Runs a command on a node that is about to crash, and waits until the node is back.
+    fn interrupt(&mut self, offer: &Offer, crash: CrashPoint, node: &[Name]) {
+        self.writes(10..=50);
+        let armed = self.arm(crash, &node[0], 2.0);
+        let command = self.command(offer, Role::One, node, 1);
+        self.await_ends(&[armed]);
+        self.end(command);
+        self.all_follow();
+    }
+
+    /// Delays a node's syncs of these files.
+    fn slow_files(&mut self, node: &[Name], path: &str, added_ms: u64) -> Begun {
+        let slow = SlowFsync {
+            target: Role::One,
+            path: path.to_owned(),
+            added_ms,
+        };
+        self.begin(Action::SlowFsync(slow), node)
     }
 
     /// Asks that this node become the leader, and goes on at once.
@@ -243,30 +281,58 @@ pub(super) fn forced_snapshot(script: &mut Script<'_>, by: Kind) {
     }
 }
 
-/// An interrupted command leaves files behind, for the next start and for its next run.
+/// An interrupted command leaves an empty or partial file behind, which the next start must ignore.
 pub(super) fn crash_in_command(script: &mut Script<'_>, _: Kind) {
     let node = &script.aliases()[1..2];
-    let mut offers = script.commands_on_files();
-    for offer in &offers {
-        script.writes(10..=50);
-        let (operation, nth) = script.pick([(Rename, 1), (Rename, 1), (Create, 1), (Fsync, 3)]);
-        let mut crash = script.blind_crash(operation, nth);
-        // The temporary file is complete then, and so most easily taken for the real one.
-        if operation == Rename && script.one_in(2) {
-            crash.moment = Moment::Before;
-        }
-        let armed = script.arm(crash, &node[0], 1.0);
-        let command = script.command(offer, Role::One, node, 1);
-        script.await_ends(&[armed]);
-        script.end(command);
-        script.all_follow();
+    for offer in script.commands_on_files() {
+        let crash = match script.one_in(3) {
+            true => {
+                let (operation, nth) = script.pick([(Rename, 1), (Create, 1), (Fsync, 3)]);
+                script.blind_crash(operation, nth)
+            }
+            false => kill_at(Moment::After, Create, TEMPORARY_FILES),
+        };
+        script.interrupt(offer, crash, node);
     }
-    // What one command has removed since, another may bring back from an old file.
-    offers.sort_by_key(|offer| offer.does.is_none());
-    for offer in offers {
-        script.writes(10..=50);
-        script.complete(offer, Role::One, node);
+    script.complete_all(node);
+}
+
+/// Just before its rename a temporary file is complete, and so most easily taken for the real one.
+pub(super) fn unfinished_command(script: &mut Script<'_>, _: Kind) {
+    let node = &script.aliases()[1..2];
+    // A command's second run begins from what its first has left.
+    script.complete_all(node);
+    for offer in script.commands_on_files() {
+        script.interrupt(offer, kill_at(Moment::Before, Rename, "*"), node);
     }
+    script.complete_all(node);
+    // What a node has in memory may hide what is wrong in its files.
+    script.bounce(Kind::Kill, Role::One, node);
+}
+
+/// Unlike a power loss, a kill leaves a file that was never synced.
+fn kill_at(moment: Moment, operation: FileOperation, path: &str) -> CrashPoint {
+    CrashPoint {
+        moment,
+        operation,
+        path: path.to_owned(),
+        crash: CrashKind::Kill,
+        ..CrashPoint::default()
+    }
+}
+
+/// The successor's snapshot ends amid the old leader's entries, so the rest of those must go too.
+pub(super) fn snapshot_over_conflict(script: &mut Script<'_>, _: Kind) {
+    let old = &script.aliases()[0];
+    let isolation = script.isolate(old);
+    script.ask_only(isolation, Some(Operations::Updates));
+    // The successor's log must stay the shorter one until its snapshot.
+    let slow = script.slow_links(0.1..=0.2);
+    script.elected();
+    script.writes(1..=6);
+    script.snapshot_now();
+    script.end_each(slow);
+    script.end(isolation);
 }
 
 /// A command that fails halfway must leave the node as it was, or stop it.
@@ -288,32 +354,43 @@ pub(super) fn failed_command(script: &mut Script<'_>, _: Kind) {
         script.end(failing);
         script.all_follow();
     }
-    offers
-        .iter()
-        .for_each(|offer| script.complete(offer, Role::One, node));
+    script.complete_all(node);
 }
 
 /// A command and a received snapshot replace the same files. A slow disk makes them overlap.
 pub(super) fn command_in_snapshot(script: &mut Script<'_>, _: Kind) {
     let node = &script.aliases()[1..2];
     let isolation = script.isolate(&node[0]);
-    script.compaction();
-    let slow = SlowFsync {
-        target: Role::One,
-        added_ms: script.number(100..=300),
-        ..SlowFsync::default()
-    };
-    let slow = script.begin(Action::SlowFsync(slow), node);
+    script.leave_behind(node);
+    let added_ms = script.number(200..=300);
+    let slow = script.slow_files(node, "*", added_ms);
     script.end(isolation);
     script.logs(Event::SnapshotBegun, None);
     let offers = script.commands_on_files().into_iter();
     let running = Vec::from_iter(offers.map(|offer| script.command(offer, Role::One, node, 1)));
-    if !script.logs(Event::SnapshotInstalled, Some(&node[0])) {
-        script.sleep(2.0..=4.0);
-    }
-    script.end(slow);
+    let slower = script.slow_files(node, TEMPORARY_FILES, OVERTAKING_MS);
+    script.sleep_ms(3 * OVERTAKING_MS);
+    script.end_each([slower, slow]);
+    script.sleep_ms(OVERTAKING_MS);
     script.serve();
     script.end_each(running);
     // The node may go on with a file that no longer has a name.
     script.bounce(Kind::Kill, Role::One, node);
+}
+
+/// A compaction may go on in the background long after its command. No restart follows, since that
+/// would end a deadlock.
+pub(super) fn snapshot_in_compaction(script: &mut Script<'_>, _: Kind) {
+    let node = &script.aliases()[1..2];
+    script.writes(200..=400);
+    let added_ms = script.number(150..=250);
+    script.slow_files(node, "*", added_ms);
+    script.snapshot_now();
+    // The command may reach the node through its log.
+    script.sleep_ms(5 * added_ms);
+    let isolation = script.isolate(&node[0]);
+    script.leave_behind(node);
+    script.end(isolation);
+    script.logs(Event::SnapshotBegun, None);
+    script.sleep_ms(10 * added_ms);
 }

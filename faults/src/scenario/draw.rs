@@ -20,6 +20,8 @@ const BACKGROUND_ONE_IN: u64 = 5;
 pub struct Staging<'a> {
     /// The scenarios to draw from. Those that do not [fit](Scenario::fits) are left out.
     pub scenarios: &'a BTreeSet<Scenario>,
+    /// Those of them to begin with, in this order. The time may not suffice for all.
+    pub order: &'a [Scenario],
     /// How fast the system is.
     pub timing: Timing,
     /// Whether every kind of fault must occur, even if the run gets longer.
@@ -32,6 +34,8 @@ pub struct Staging<'a> {
     pub steers_clients: bool,
     /// How many writes from before its last snapshot a node keeps in its log, if that is known.
     pub trailing_writes: Option<u64>,
+    /// Whether a node drops those writes when it restarts.
+    pub restart_drops_trailing: bool,
     /// By what factor scenarios wait longer for the [first state](Scenario::first_state) that they need.
     pub patience: &'a BTreeMap<State, u64>,
     /// The events that the nodes log. Scenarios guess at the moments of the others.
@@ -49,12 +53,14 @@ impl<'a> Staging<'a> {
     pub fn new(scenarios: &'a BTreeSet<Scenario>, timing: Timing, every_kind: bool) -> Self {
         Staging {
             scenarios,
+            order: &[],
             timing,
             every_kind,
             judges_liveness: true,
             judges_partial_partitions: false,
             steers_clients: false,
             trailing_writes: None,
+            restart_drops_trailing: false,
             patience: const { &BTreeMap::new() },
             events: &[],
             points: &[],
@@ -93,10 +99,17 @@ impl Schedule {
         let fitting: Vec<Scenario> = staging.scenarios.iter().copied().filter(fits).collect();
         let mut deck = fitting.clone();
         deck.retain(|scenario| !scenario.is_last());
+        let mut ordered = staging
+            .order
+            .iter()
+            .copied()
+            .filter(|scenario| deck.contains(scenario));
         let mut scenes = Vec::new();
         script.serve();
         while (scenes.is_empty() || script.expected_ms < draw.duration_ms)
-            && let Some(scenario) = script.draws.deal("scenarios", &deck)
+            && let Some(scenario) = ordered
+                .next()
+                .or_else(|| script.draws.deal("scenarios", &deck))
             && let Some(kind) = script.kind(|kind| scenario.is_played_with(kind))
         {
             if script.faults.len() >= FAULTS_MAX {

@@ -47,7 +47,7 @@ pub(super) fn in_catch_up(script: &mut Script<'_>, _: Kind) {
         // A node that is cut off can be armed, unlike one that is down.
         let victim = &script.aliases()[1];
         let away = script.isolate(victim);
-        script.compaction();
+        script.leave_behind(std::slice::from_ref(victim));
         let armed = script.arm_failpoint(Scenario::FailpointInCatchUp, 6.0);
         script.end(away);
         script.recover_from(armed);

@@ -12,7 +12,7 @@ use super::snapshots::return_for_snapshot;
 use super::{COSTLY_LAG_WRITES, Scenario};
 use crate::aim::Role;
 use crate::kinds::{Action, CrashKind, CrashPoint, Kind, Moment, Point};
-use crate::schedule::{Alias, Event};
+use crate::schedule::Event;
 use crate::target::FileOperation::{self, Create, Fsync, Rename, Truncate, Unlink, Write};
 use crate::target::{FileAccess, Name};
 
@@ -155,7 +155,7 @@ pub(super) fn crash_in_catch_up(script: &mut Script<'_>, _: Kind) {
     let victims = &nodes[1..=script.minority()];
     let by = script.outage();
     let away: Vec<Begun> = victims.iter().map(|it| script.take_out(by, it)).collect();
-    script.compaction();
+    script.leave_behind(victims);
     let mut armed = script.arm_due(Scenario::CrashInCatchUp, 4, victims);
     let early = script.early_crash();
     armed.push(script.arm(early, &victims[0], 5.0));
@@ -254,16 +254,40 @@ pub(super) fn crash_together(script: &mut Script<'_>, _: Kind) {
     script.serve();
 }
 
+/// A node that answers before it has saved loses that write, unless another node has it.
+pub(super) fn early_answers(script: &mut Script<'_>, _: Kind) {
+    let mut crashes = vec![script.due_crash(Scenario::EarlyAnswers)];
+    for operation in [Write, Fsync] {
+        crashes.push(CrashPoint {
+            moment: Moment::Before,
+            stall_ms: script.stall_ms(),
+            ..script.blind_crash(operation, 1)
+        });
+    }
+    for crash in crashes {
+        let on_all = CrashPoint {
+            target: Role::All,
+            ..crash
+        };
+        let armed = script.begin(Action::CrashPoint(on_all), &[]);
+        script.fired(armed);
+        script.sleep(0.2..=0.3);
+        script.end(armed);
+        script.must_serve();
+        script.serve();
+    }
+}
+
 /// Raft promises nothing once a node forgets what it has acknowledged. So the victims return only
 /// when the others have all that was committed, and a new leader has dropped what the old one knew
 /// about their logs. They must then refuse to start, or catch up.
 pub(super) fn lost_files(script: &mut Script<'_>, kind: Kind) {
     // All damage of a run goes to the same minority, the last of one label's aliases.
     let earlier = (script.faults.iter()).find(|it| it.action.kind().damage_lasts());
-    let mut nodes = script.aliases();
-    if let Some(Alias { label, .. }) = earlier.and_then(|it| Alias::parse(&it.order[0])) {
-        nodes = Vec::from_iter((0..nodes.len()).map(|place| Alias { place, label }.name()));
-    }
+    let nodes = earlier.map_or_else(
+        || script.aliases(),
+        |damage| script.aliases_like(&damage.order[0]),
+    );
     let victims = &nodes[nodes.len() - script.minority()..];
     script.snapshot();
     let mut faults = Vec::new();

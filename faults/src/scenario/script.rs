@@ -86,6 +86,15 @@ impl<'a> Script<'a> {
         places.map(|place| Alias { place, label }.name()).collect()
     }
 
+    /// Returns the aliases that are bound together with this one, the leader first.
+    pub fn aliases_like(&self, alias: &Name) -> Vec<Name> {
+        let Some(Alias { label, .. }) = Alias::parse(alias) else {
+            return self.aliases();
+        };
+        let places = 0..self.draws.nodes.len();
+        places.map(|place| Alias { place, label }.name()).collect()
+    }
+
     /// Begins a fault that prefers these nodes.
     pub fn begin(&mut self, action: Action, first: &[Name]) -> Begun {
         let (id, place) = (self.next_id(), self.faults.len());
@@ -305,8 +314,16 @@ impl<'a> Script<'a> {
         } else {
             1
         };
-        self.timing
-            .lag_writes(self.staging.trailing_writes, patience)
+        let trailing = self
+            .staging
+            .trailing_writes
+            .filter(|_| !self.drops_trailing_writes());
+        self.timing.lag_writes(trailing, patience)
+    }
+
+    /// Returns whether this scenario restarts nodes to shorten their logs.
+    pub fn drops_trailing_writes(&self) -> bool {
+        self.staging.restart_drops_trailing && self.sends_snapshots()
     }
 
     fn sends_snapshots(&self) -> bool {

@@ -464,3 +464,25 @@ fn a_sole_holder_returns_to_a_majority_whose_other_nodes_missed_its_writes() {
         );
     }
 }
+
+#[test]
+fn to_drop_the_trailing_log_every_other_node_restarts_before_the_laggard_returns() {
+    let (kinds, nodes) = (BTreeMap::from([(Kill, 1)]), Fake::new(5).nodes());
+    let draw = Draw::new(1, &kinds, &nodes, 1, Rhythm::default());
+    let scenarios = BTreeSet::from([Scenario::CrashAfterSnapshot]);
+    let mut staging = Staging::new(&scenarios, TIMING, false);
+    (staging.trailing_writes, staging.restart_drops_trailing) = (Some(5_000), true);
+    let (schedule, _) = Schedule::draw_scenarios(&draw, &staging).unwrap();
+    let killed = schedule.faults[..5].iter().map(|fault| &*fault.order[0]);
+    assert!(killed.eq([
+        "follower1@1",
+        "leader@1",
+        "follower2@1",
+        "follower3@1",
+        "follower4@1"
+    ]));
+    assert_eq!(
+        walk(&schedule, Kind::ALL)[5..10],
+        [1, 2, 3, 4, 0].map(Next::Heal)
+    );
+}

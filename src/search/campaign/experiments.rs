@@ -362,6 +362,12 @@ impl Experiments {
         if let Some(nodes) = self.decks.deal("nodes", &self.sizes) {
             plan.system.set_nodes(Some(nodes as u64));
         }
+        // A single node is tested by what it recovers. The larger clusters get the other faults.
+        if plan.system.nodes.len() == 1 && self.sizes.iter().any(|nodes| *nodes > 1) {
+            plan.faults
+                .kinds
+                .retain(|kind, _| crashes_a_node(*kind) || kind.needs_versions());
+        }
         // Some races need two threads.
         if plan.deterministic.is_some() && self.decks.deal("Go threads", &[1, 1, 1, 2]) == Some(1) {
             plan.use_one_go_thread();
@@ -385,6 +391,7 @@ impl Experiments {
         let load = plays::load_of(&due);
         settings::space_snapshots(plan, load, &definition, &self.base.system.options);
         let near = due.first().and_then(|first| self.plays.near(*first));
+        let near = near.filter(|near| near.system.nodes.len() > 1 && plan.system.nodes.len() > 1);
         let near = near.filter(|_| self.decks.stream.chance(1, 2));
         if let Some(near) = near {
             (plan.system, plan.workload) = (near.system.clone(), near.workload.clone());
@@ -396,11 +403,16 @@ impl Experiments {
             let needs = settings::Needs {
                 load,
                 election_ms,
+                has_client_programs: plan
+                    .system
+                    .client()
+                    .is_ok_and(|client| client.command().is_some()),
                 is_deterministic: plan.deterministic.is_some(),
                 snapshot_writes: timing.and_then(|it| it.snapshot_writes),
                 lag_writes: timing.and_then(|timing| {
                     timing.lag_writes(
-                        plan.trailing_writes(),
+                        plan.trailing_writes()
+                            .filter(|_| !plan.can_drop_trailing_writes()),
                         self.efforts.patience(State::SnapshotInstalled),
                     )
                 }),
@@ -417,11 +429,12 @@ impl Experiments {
         plan.duration_ms = self
             .run_time_ms
             .unwrap_or(if is_long { long_ms } else { short_ms });
-        let among = BTreeSet::from_iter(due);
+        let among = BTreeSet::from_iter(due.iter().copied());
         match timing.filter(|_| !among.is_empty()) {
             Some(timing) => {
                 self.leave_out_kinds(plan, &among);
-                let mut scenarios = ScenarioPlan::of(&definition, among, timing);
+                let mut scenarios = ScenarioPlan::of(plan, &definition, among, timing);
+                scenarios.order = due;
                 let aims = BTreeSet::from_iter(scenarios.among.iter().map(|it| it.aim()));
                 if aims.contains(&State::CrashedAtOperation) {
                     scenarios.points = self.crash_points.due(plan.crashes(), plan.seed);
@@ -479,11 +492,6 @@ impl Experiments {
         // Unconstrained bit flips corrupt a majority, which no system survives.
         if self.plays.scenarios().any(Scenario::is_last) && cards.len() > 1 {
             cards.retain(|kind| !kind.damage_lasts());
-        }
-        // A single node is tested by what it recovers. The larger clusters get the other faults.
-        let has_larger = self.sizes.iter().any(|nodes| *nodes > 1);
-        if plan.system.nodes.len() == 1 && has_larger {
-            cards.retain(|kind| crashes_a_node(*kind));
         }
         if self.is_for_failpoints() {
             cards.retain(|kind| kind.needs_failpoints());

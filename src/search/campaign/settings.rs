@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use faults::scenario::{COSTLY_LAG_WRITES, Load};
 use systems::definition::{Definition, Setting};
 use workloads::Workload;
+use workloads::kinds::Data;
 
 use super::decks::Decks;
 use crate::plan::deterministic::frugal_rate;
@@ -13,9 +14,14 @@ use crate::plan::options::PlanArgs;
 
 /// Operations per election timeout; 0 is unlimited. Some bugs need a busy cluster. Others need an
 /// idle one, where no later write repairs or hides the damage.
-const RATES: [u64; 7] = [4, 10, 30, 60, 150, 400, 0];
+/// A busy run takes the processor time of many others, so few are.
+const RATES: [u64; 10] = [4, 10, 10, 20, 30, 30, 60, 60, 150, 0];
 /// The least and the most operations a second of a run that is after snapshots.
 const WRITING_RATES: (u64, u64) = (150, 1_000);
+/// Under a long election timeout, this many operations in each take the place of that least rate.
+const WRITES_PER_ELECTION: u64 = 75;
+/// Each client program is a process, often of an interpreter. More would starve the nodes.
+const CLIENT_PROGRAMS_MAX: u64 = 10;
 
 /// What the load of a run is chosen for.
 #[derive(Debug, Clone, Copy)]
@@ -25,6 +31,7 @@ pub(super) struct Needs {
     pub snapshot_writes: Option<u64>,
     /// How many writes a node must miss to need a snapshot.
     pub lag_writes: Option<u64>,
+    pub has_client_programs: bool,
     pub is_deterministic: bool,
 }
 
@@ -45,7 +52,7 @@ impl Needs {
     }
 
     fn cards(self) -> Cards {
-        let per_s = |rate: &u64| (rate * 1_000).div_ceil(self.election_ms.clamp(100, 500));
+        let per_s = |rate: &u64| (rate * 1_000).div_ceil(self.election_ms.clamp(100, 2_000));
         let any = Cards {
             rates: RATES.iter().map(per_s).collect(),
             timeouts_ms: &[500, 1_000, 1_000, 2_000],
@@ -55,6 +62,7 @@ impl Needs {
             value_bytes: &[0, 0, 100, 1_500],
         };
         let (least, most) = WRITING_RATES;
+        let least = least.min(per_s(&WRITES_PER_ELECTION));
         // Two snapshots' worth of writes in two election timeouts.
         let writing = self
             .snapshot_writes
@@ -70,7 +78,7 @@ impl Needs {
         };
         match self.load {
             Load::Reads => Cards {
-                rates: [30, 60, 150].iter().map(per_s).collect(),
+                rates: [30, 60, 60, 150].iter().map(per_s).collect(),
                 clients: &[20, 40],
                 keys: &[1, 3],
                 read_percent: &[None, Some(75)],
@@ -214,7 +222,11 @@ pub(super) fn vary_load(
         cards.timeouts_ms,
     );
     let usual = workload.defaults();
-    let lives = [usual.ops_per_key.div_ceil(4), usual.ops_per_key];
+    let lives = match workload.data == Some(Data::Watch) {
+        // A watch ends with its key, and should last through a whole scenario.
+        true => [4 * usual.ops_per_key, 16 * usual.ops_per_key],
+        false => [usual.ops_per_key.div_ceil(4), usual.ops_per_key],
+    };
     decks.vary(
         "ops per key",
         &typed.ops_per_key,
@@ -232,11 +244,22 @@ pub(super) fn vary_load(
         );
         return;
     }
+    let clients_max = if needs.has_client_programs {
+        CLIENT_PROGRAMS_MAX
+    } else {
+        u64::MAX
+    };
+    let clients = Vec::from_iter(
+        cards
+            .clients
+            .iter()
+            .map(|clients| clients_max.min(*clients)),
+    );
     decks.vary(
         &deck("clients"),
         &typed.clients,
         &mut load.clients,
-        cards.clients,
+        &clients,
     );
     let keys_max = match load.rate_per_s {
         0 => u64::MAX,

@@ -50,6 +50,7 @@ pub(crate) fn keep(plan: &Plan, original: &Original, is_kept: impl Fn(u64) -> bo
             }));
         scenes.dedup_by_key(|it| it.first_fault);
         scenarios.among = scenes.iter().map(|it| it.scenario).collect();
+        scenarios.order.clear();
         scenarios.scenes.extend(scenes.into_iter().rev());
     }
     plan.faults = FaultPlan {

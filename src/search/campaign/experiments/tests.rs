@@ -371,3 +371,75 @@ fn a_single_node_of_etcd_only_crashes_and_a_typed_heartbeat_keeps_its_timeout() 
         assert!(plan.system.nodes.len() > 1 && plan.election_ms() == Some(1_000));
     }
 }
+
+#[test]
+fn a_scenario_is_not_repeated_while_one_of_its_weight_waits() {
+    // Each run has time for one of them.
+    let typed = "--nodes 3 --scenarios failover,restart-all,lagging-follower,failover-on-bad-links";
+    let mut experiments = experiments(typed).unwrap();
+    experiments.run_time_ms = Some(500);
+    for round in 0..5 {
+        let made =
+            Vec::from_iter((0..4).map(|run| experiments.next(4 * round + run, u64::MAX).unwrap()));
+        assert_eq!(values(&made, |plan| plan.scenes()[0].scenario).len(), 4);
+    }
+}
+
+#[test]
+fn a_slow_system_with_a_client_program_gets_few_clients_and_low_rates() {
+    let made = plans(
+        concat!(
+            "--system ",
+            env!("CARGO_MANIFEST_DIR"),
+            "/examples/nats/system.toml"
+        ),
+        40,
+    );
+    assert_eq!(values(&made, |plan| plan.workload.clients), [5, 10]);
+    assert!(made.iter().all(|plan| plan.workload.rate_per_s < 100));
+}
+
+#[test]
+fn etcd_needs_a_flood_for_a_snapshot_only_if_it_may_not_be_restarted() {
+    for (faults, is_flooded) in [("partition", true), ("partition,kill", false)] {
+        let plan = plans(
+            &format!("--system etcd --scenarios cut-snapshot --faults {faults}"),
+            1,
+        )
+        .remove(0);
+        assert_eq!(plan.workload.rate_per_s == 0, is_flooded);
+        assert_eq!(plan.to_toml().contains("5100 ok writes"), is_flooded);
+    }
+}
+
+#[test]
+fn a_single_node_has_its_scenario_if_that_is_named_or_larger_clusters_have_theirs() {
+    for (options, expected) in [
+        ("", true),
+        ("--nodes 1 --scenarios early-answers", true),
+        ("--nodes 1", false),
+    ] {
+        let made = plans(&format!("--system etcd {options}"), 6);
+        let single = made
+            .iter()
+            .find(|plan| plan.system.nodes.len() == 1)
+            .unwrap();
+        assert_eq!(!single.scenes().is_empty(), expected, "{options}");
+    }
+}
+
+#[test]
+fn watches_meet_a_compaction_only_if_commands_are_asked_for() {
+    for (faults, expected) in [
+        ("", &["defrag", "move-leader"][..]),
+        ("--faults command,kill", &["", "compact", "move-leader"]),
+    ] {
+        let made = plans(&format!("--system etcd --workload watch {faults}"), 30);
+        let faults = made.iter().flat_map(|plan| &plan.schedule.faults);
+        let names = faults.filter_map(|fault| match &fault.action {
+            faults::kinds::Action::Command(command) => Some(&*command.name),
+            _ => None,
+        });
+        assert_eq!(Vec::from_iter(BTreeSet::from_iter(names)), expected);
+    }
+}
