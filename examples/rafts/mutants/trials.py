@@ -19,6 +19,8 @@ Json = dict[str, Any]
 
 # Faults race with the system, so one run may miss its moment.
 TRIES = 3
+# Other values bring out a library's own bugs, and the first failure ends a campaign.
+WORKAROUNDS = {"hashicorp-raft": {"trailing-entries": "64", "fast-path": "false"}}
 
 
 class Outcome(str, Enum):
@@ -80,6 +82,9 @@ class Trial:
     def campaign(self, options: list[str]) -> Result:
         began, before = time.time(), os.times()
         system = self.server.folder / self.definition
+        for name, value in WORKAROUNDS.get(self.mutant.library, {}).items():
+            if f"[options.{name}]" in system.read_text():
+                options = [*options, f"--system-option={name}={value}"]
         campaign = self.ask("campaign", "--system", system, *options, "--fail-fast", "--seed", str(self.seed))
         after = os.times()
         spent = after.children_user + after.children_system - before.children_user - before.children_system
