@@ -6,6 +6,7 @@ Each campaign is a folder under OUT, so the same command resumes where it was st
 
 import argparse
 import json
+import os
 import re
 import shutil
 import subprocess
@@ -78,6 +79,15 @@ def invalid_runs(arguments: argparse.Namespace, release: tuple[str, ...], seed: 
     return [Path(run["folder"]) for run in runs if run["verdict"] == "invalid" and run["folder"]]
 
 
+def pinned_pool(jobs: int) -> ThreadPoolExecutor:
+    """Gives each worker its own CPUs. Campaigns that share them overload each other, and decide few runs."""
+    cpus = sorted(os.sched_getaffinity(0))
+    if not 1 <= jobs <= len(cpus):
+        sys.exit(f"--jobs must be 1 to {len(cpus)}, the number of CPUs")
+    shares = [cpus[job::jobs] for job in range(jobs)]
+    return ThreadPoolExecutor(jobs, initializer=lambda: os.sched_setaffinity(0, shares.pop()))
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     add = parser.add_argument
@@ -87,14 +97,14 @@ def main() -> None:
     add("--clone", type=Path, default=ROOT, metavar="DIR", help="take the examples of this clone, as of a release")
     add("--time", default="10m", help="of each campaign")
     add("--seeds", type=int, nargs="+", default=[1, 2, 3], metavar="N")
-    add("--jobs", type=int, default=1, help="campaigns at once")
+    add("--jobs", type=int, default=1, help="campaigns at once, each on its share of the CPUs")
     arguments = parser.parse_args()
     known = read_bugs(arguments.clone)
     if unknown := set(arguments.bugs) - set(known):
         parser.error(f"real-bugs.toml has no {', '.join(sorted(unknown))}")
     bugs = [known[name] for name in arguments.bugs or known]
     campaigns = list(dict.fromkeys((bug.release, seed) for seed in arguments.seeds for bug in bugs))
-    with ThreadPoolExecutor(arguments.jobs) as pool:
+    with pinned_pool(arguments.jobs) as pool:
         runs = dict(zip(campaigns, pool.map(lambda asked: invalid_runs(arguments, *asked), campaigns), strict=True))
     finds: dict[bool, list[bool]] = {False: [], True: []}
     for bug in bugs:
