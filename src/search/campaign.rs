@@ -4,6 +4,7 @@
 mod budget;
 mod cell;
 mod cluster_states;
+mod corpus;
 mod crash_points;
 mod decks;
 mod efforts;
