@@ -70,6 +70,8 @@ fn valid_runs_leave_only_the_summary_and_junit() {
         );
         assert!(run["folder"].is_null() && run["reason"].is_null() && run["failure"].is_null());
     }
+    let page = fs::read_to_string(folder.join("report.html")).unwrap();
+    assert!(page.contains("<polyline") && page.contains("distinct cluster states: "));
     let junit = fs::read_to_string(folder.join("junit.xml")).unwrap();
     for text in ["tests=\"1\"", "failures=\"0\"", "errors=\"0\""] {
         assert!(junit.contains(text), "{junit}");

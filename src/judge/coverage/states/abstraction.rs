@@ -1,5 +1,5 @@
-//! Reduces each moment of a history to an abstract state of the cluster: the set of its nodes' states,
-//! without names, terms or indexes. How many of them a campaign has seen measures its breadth.
+//! Reduces each moment of a history to an abstract state of the cluster, without names, terms or
+//! indexes. How many of them a campaign has seen measures its breadth.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -13,7 +13,7 @@ use crate::notes::events::Logged;
 use crate::notes::roles;
 
 /// Larger differences of terms count as this one.
-const TERMS_BEHIND_MAX: u64 = 2;
+const TERM_SPREAD_MAX: u64 = 2;
 
 #[derive(Clone, Copy, Default, PartialEq)]
 enum Role {
@@ -24,22 +24,30 @@ enum Role {
     Silent,
 }
 
+/// How a node's log differs from the majority's. A later variant replaces an earlier one.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+enum Log {
+    #[default]
+    Current,
+    /// An update succeeded while the node was away.
+    Behind,
+    /// The node led while it was away, and left an update unanswered.
+    Conflicting,
+}
+
 /// What is known of a node at one moment.
 #[derive(Default)]
 struct Node {
     role: Role,
     term: Option<u64>,
-    /// An update succeeded while it was away.
-    lacks_entries: bool,
-    /// It led while it was away, and left an update unanswered.
-    has_stranded_entries: bool,
+    log: Log,
     last_away_ns: u64,
     /// When it last logged that it sends, receives or has installed a snapshot.
     snapshot_ns: Option<u64>,
 }
 
 impl Node {
-    fn log(&mut self, logged: &Logged, at_ns: u64) {
+    fn follow(&mut self, logged: &Logged, at_ns: u64) {
         self.term = logged.term.or(self.term);
         match logged.event {
             Event::Candidate => self.role = Role::Candidate,
@@ -161,7 +169,7 @@ impl<'a> Cluster<'a> {
             Change::Logged(logged) => {
                 self.nodes
                     .entry(&logged.node)
-                    .and_modify(|node| node.log(logged, at_ns));
+                    .and_modify(|node| node.follow(logged, at_ns));
             }
             Change::Inferred(leader) => {
                 for (name, node) in &mut self.nodes {
@@ -185,40 +193,44 @@ impl<'a> Cluster<'a> {
             if self.now.is_away(name, time_ns.start) {
                 let accepts = node.role == Role::Leader
                     && !self.now.holds(time_ns.start, |blow| blow.stops(name));
-                node.has_stranded_entries |=
-                    accepts && updates(Outcome::Info).any(|call| *call.last_node == **name);
-                node.lacks_entries |= served_ns.is_some();
+                if accepts && updates(Outcome::Info).any(|call| *call.last_node == **name) {
+                    node.log = Log::Conflicting;
+                } else if served_ns.is_some() {
+                    node.log = node.log.max(Log::Behind);
+                }
                 node.last_away_ns = time_ns.end;
             } else if served_ns > Some(node.last_away_ns.saturating_add(self.now.facts.election_ns))
             {
-                (node.lacks_entries, node.has_stranded_entries) = (false, false);
+                node.log = Log::Current;
             }
         }
     }
 
     /// Campaigns store it, so after a change here one night takes every state for new.
     fn checksum(&self, at_ns: u64) -> u32 {
-        let newest_term = self.nodes.values().filter_map(|node| node.term).max();
-        let states = self.nodes.iter().map(|(name, node)| {
-            let terms_behind = newest_term
-                .zip(node.term)
-                .map_or(0, |(newest, own)| newest - own);
-            // A transfer may end without a word.
-            let has_snapshot = node
-                .snapshot_ns
-                .is_some_and(|logged_ns| at_ns - logged_ns < self.now.facts.election_ns);
-            let hits = self.now.blows.iter().filter(|blow| blow.aims_at(name));
-            [
-                node.role as u8,
-                terms_behind.min(TERMS_BEHIND_MAX) as u8,
-                node.lacks_entries.into(),
-                node.has_stranded_entries.into(),
-                has_snapshot.into(),
-                self.now.is_away(name, at_ns).into(),
-                hits.fold(0, |bits, blow| bits | fault_bit(blow.kind)),
-            ]
+        let nodes = self.nodes.iter().map(|(name, node)| {
+            let role = match self.now.holds(at_ns, |blow| blow.stops(name)) {
+                true => Role::Silent,
+                false => node.role,
+            };
+            [role as u8, node.log as u8]
         });
-        crc32fast::hash(&Vec::from_iter(BTreeSet::from_iter(states)).concat())
+        // The rest describes the whole cluster. Per node it would make nearly every moment a new state.
+        let terms = || self.nodes.values().filter_map(|node| node.term);
+        let term_spread = terms().max().unwrap_or(0) - terms().min().unwrap_or(0);
+        // A transfer may end without a word.
+        let mut snapshots_ns = self.nodes.values().filter_map(|node| node.snapshot_ns);
+        let has_snapshot =
+            snapshots_ns.any(|logged_ns| at_ns - logged_ns < self.now.facts.election_ns);
+        let faults = (self.now.blows.iter()).fold(0, |bits, blow| bits | fault_bit(blow.kind));
+
+        let mut state = vec![
+            term_spread.min(TERM_SPREAD_MAX) as u8,
+            has_snapshot.into(),
+            faults,
+        ];
+        state.extend(BTreeSet::from_iter(nodes).into_iter().flatten());
+        crc32fast::hash(&state)
     }
 }
 

@@ -61,6 +61,7 @@ fn of_cell(summary: &Summary, cell: &str, runs: &[&RunSummary], is_open: bool) -
                 }
             }
             @if let Some((_, why)) = &shortfall { p.warning.caveat { (why) } }
+            @if let Some(figure) = summary.cluster_states.get(cell).and_then(growth::figure) { (figure) }
             @if topics.is_empty() { p.muted { "No fault took effect." } } @else {
                 table.coverage {
                     thead { tr { th {} th { "covered" } th { "not covered" } } }
@@ -70,7 +71,6 @@ fn of_cell(summary: &Summary, cell: &str, runs: &[&RunSummary], is_open: bool) -
                 }
             }
             @for line in points.lines() { p.muted { (line) } }
-            @if let Some(figure) = summary.cluster_states.get(cell).and_then(growth::figure) { (figure) }
         }
     }
 }
