@@ -520,8 +520,14 @@ impl Experiments {
         let count = self
             .decks
             .deal("how many kinds", &[most, most.saturating_sub(1).max(1)]);
-        let dealt = (0..count.unwrap_or(most)).filter_map(|_| self.decks.deal("kinds", &cards));
-        let dealt: BTreeSet<Kind> = dealt.collect();
+        // No scenario has some kinds, and timed runs are few. The last card is dealt from all kinds,
+        // since some never take effect.
+        let count = count.unwrap_or(most);
+        let mut unexercised = cards.clone();
+        unexercised.retain(|kind| !self.exercised.contains(kind));
+        self.decks.stream.shuffle(&mut unexercised);
+        let mut dealt = BTreeSet::from_iter(unexercised.into_iter().take(count.saturating_sub(1)));
+        dealt.extend((dealt.len()..count).filter_map(|_| self.decks.deal("kinds", &cards)));
         plan.faults
             .kinds
             .retain(|kind, _| dealt.contains(kind) || !all.contains(kind));

@@ -136,6 +136,33 @@ fn the_first_run_has_all_named_kinds_and_later_runs_drop_optional_ones() {
 }
 
 #[test]
+fn a_timed_run_has_the_kinds_that_have_not_taken_effect() {
+    let mut experiments = experiments("--fault-interval 1s").expect("experiments");
+    let missing = [Kind::Pause, Kind::Loss];
+    let others = experiments
+        .base
+        .faults
+        .kinds
+        .keys()
+        .filter(|kind| !missing.contains(kind));
+    experiments.exercised.extend(others);
+    let mut dealt = BTreeSet::new();
+    for seed in 0..40 {
+        let kinds = experiments
+            .next(seed, u64::MAX)
+            .expect("a plan")
+            .faults
+            .kinds;
+        assert!(
+            missing.iter().all(|kind| kinds.contains_key(kind)),
+            "{kinds:?}"
+        );
+        dealt.extend(kinds.into_keys());
+    }
+    assert!(dealt.is_superset(&experiments.exercised));
+}
+
+#[test]
 fn a_scenario_keeps_the_kinds_that_it_can_use() {
     for (options, kind) in [
         ("--scenarios second-vote", Kind::Delay),
