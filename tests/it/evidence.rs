@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 
 use crate::disks::has_disks;
 use crate::support::{
-    assert_nothing_left, cluster_lock, only_run, run_in, store, text, there_is, whitewater,
+    Running, assert_nothing_left, cluster_lock, command, only_run, read_json, run_in, store, text,
+    there_is, whitewater,
 };
 use crate::systems::example;
 
@@ -183,6 +184,44 @@ fn a_node_that_does_not_start_again_is_a_violation() {
         "n1 serves",
     ]);
     assert_nothing_left(store.path());
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_stall_that_ends_does_not_excuse_a_hung_node() {
+    if !there_is("python3", "--version") {
+        return;
+    }
+    let (_lock, store) = (cluster_lock(), store());
+    let definition = changed(store.path(), "[ready]", "[ready]\nlimit_ms = 5000");
+    let server = store.path().join("server.py");
+    fs::rename(&server, store.path().join("real.py")).unwrap();
+    let script = "import os, runpy, signal, sys\n\
+                  mark = os.path.join(sys.argv[-1], 'started')\n\
+                  if os.path.exists(mark):\n    signal.pause()\n\
+                  open(mark, 'w').close()\n\
+                  runpy.run_module('real', run_name='__main__')\n";
+    fs::write(server, script).unwrap();
+    let (schedule, runs) = (store.path().join("kill.toml"), store.path().join("runs"));
+    let kill = "[[schedule]]\nat = '500ms'\nfault = 'kill'\ntarget = 'all'\nfor = '300ms'\n";
+    fs::write(&schedule, kill).unwrap();
+    let mut command = command(&["run", "--time", "1s", "--recovery-limit", "1s"]);
+    command.args([
+        "--system",
+        text(&definition),
+        "--schedule",
+        text(&schedule),
+        "--store",
+        text(&runs),
+    ]);
+    let mut running = Running::start(command);
+    running.await_said("not serving again");
+    running.stall_until_said("asking the nodes again");
+    running.finish().expect(1);
+    let verdict = read_json(&only_run(&runs).join("verdict.json"));
+    let mut checks = verdict["checks"].as_array().unwrap().iter();
+    let nodes = checks.find(|check| check["name"] == "nodes").unwrap();
+    assert_eq!(nodes["verdict"], "invalid", "{nodes}");
 }
 
 #[test]

@@ -2,12 +2,9 @@
 
 use std::fs;
 
-use nix::sys::signal::Signal;
-
 use crate::maelstrom::{check, example, has_python};
 use crate::support::{
-    Running, cluster_lock, command, eventually, only_run, read_json, run_in, store, text,
-    whitewater,
+    Running, cluster_lock, command, only_run, read_json, run_in, store, text, whitewater,
 };
 
 #[test]
@@ -125,14 +122,7 @@ fn a_deadline_missed_on_a_stalled_machine_is_no_violation() {
     );
     let mut running = Running::start(command);
     running.await_said("healing");
-    // The stall itself: the controller is stopped nine tenths of the time.
-    eventually("the deadline", || {
-        for (signal, ms) in [(Signal::SIGSTOP, 450), (Signal::SIGCONT, 50)] {
-            running.signal(signal);
-            std::thread::sleep(std::time::Duration::from_millis(ms));
-        }
-        running.has_said("not serving again")
-    });
+    running.stall_until_said("not serving again");
     running
         .finish()
         .expect(3)

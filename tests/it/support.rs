@@ -197,6 +197,17 @@ impl Running {
         signal::killpg(self.pid(), signal).unwrap();
     }
 
+    /// Keeps the process stopped nine tenths of the time, as a stalled machine would.
+    pub fn stall_until_said(&self, text: &str) {
+        eventually(text, || {
+            for (signal, ms) in [(Signal::SIGSTOP, 450), (Signal::SIGCONT, 50)] {
+                self.signal(signal);
+                std::thread::sleep(Duration::from_millis(ms));
+            }
+            self.has_said(text)
+        });
+    }
+
     /// Whether standard error has this text so far.
     pub fn has_said(&self, text: &str) -> bool {
         self.stderr.so_far().contains(text)

@@ -158,8 +158,18 @@ impl Run<'_> {
         }
         let is_over = || self.signal.phase() >= Phase::Over || self.is_broken();
         let replaced = being_replaced(injector);
-        let (problems, stall) = self.watching(|_| self.await_readiness(&replaced, &is_over));
-        let problems = problems?;
+        let ask = || {
+            let (problems, stall) = self.watching(|_| self.await_readiness(&replaced, &is_over));
+            problems.map(|problems| (problems, stall))
+        };
+        let (mut problems, mut stall) = ask()?;
+        // The stall would excuse a node that hangs for good, and the workload is its likeliest cause.
+        if stall.is_severe() && problems.iter().any(Option::is_some) && !is_over() {
+            self.notifier
+                .phase("the machine stalled: asking the nodes again, without load");
+            self.signal.advance(Phase::Rest);
+            (problems, stall) = ask()?;
+        }
         tracing::info!(?problems, "asked every node whether it serves");
         let mut note = Nodes {
             limit_ms: self.readiness_limit_ms(),
