@@ -60,6 +60,14 @@ impl History {
 }
 
 impl FaultSpan {
+    /// Returns from when operations can meet the fault, or `None` if it was never injected.
+    #[doc(hidden)]
+    pub fn acts_from(&self) -> Option<Point> {
+        // A command has already done its work when it counts as injected.
+        let running = self.begin.filter(|_| &*self.kind == "command");
+        Some(running.unwrap_or(self.inject?))
+    }
+
     fn new(fault: &Fault) -> Self {
         FaultSpan {
             id: fault.id,

@@ -7,7 +7,6 @@ mod states;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use faults::kinds::Kind;
 use histories::{Event, FaultSpan, History, Operations};
 use serde::Serialize;
 
@@ -111,7 +110,8 @@ fn overlapped(spans: &[&FaultSpan], operations: &Operations<'_>) -> u64 {
 /// Counts the starts of tests that overlap any of these faults.
 fn overlapped_tests(spans: &[&FaultSpan], tests_ns: &[Range<u64>]) -> u64 {
     let meets = |span: &FaultSpan, test: &Range<u64>| {
-        span.inject.is_some_and(|it| it.time_ns <= test.end)
+        span.acts_from()
+            .is_some_and(|from| from.time_ns <= test.end)
             && span.heal.is_none_or(|it| test.start <= it.time_ns)
     };
     let met = tests_ns
@@ -123,9 +123,7 @@ fn overlapped_tests(spans: &[&FaultSpan], tests_ns: &[Range<u64>]) -> u64 {
 /// Merges the spans into sorted, disjoint index ranges.
 fn merged(spans: &[&FaultSpan]) -> Vec<(u64, u64)> {
     let range = |span: &&FaultSpan| {
-        // A command has done its work when it counts as injected.
-        let running = span.begin.filter(|_| &*span.kind == Kind::Command.name());
-        let inject = running.unwrap_or(span.inject?).index;
+        let inject = span.acts_from()?.index;
         Some((inject, span.heal.map_or(u64::MAX, |heal| heal.index)))
     };
     let mut ranges: Vec<(u64, u64)> = spans.iter().filter_map(range).collect();

@@ -150,7 +150,7 @@ fn of_node(evidence: &Value) -> Evidence {
 
 fn overlaps(span: &FaultSpan, operation: &Operation) -> bool {
     let index = |point: Option<Point>| point.map_or(u64::MAX, |point| point.index);
-    operation.invoked.index < index(span.heal) && index(span.inject) < index(operation.ended)
+    operation.invoked.index < index(span.heal) && index(span.acts_from()) < index(operation.ended)
 }
 
 /// Formats the errors listed in an event's evidence.

@@ -152,6 +152,18 @@ fn every_scheduled_fault_kind_must_take_effect() {
 }
 
 #[test]
+fn only_a_command_meets_operations_before_it_counts_as_injected() {
+    for (kind, problem) in [("command", None), ("pause", Some("while no operation"))] {
+        let mut span = fault(kind, Some((9, Some(10))), Some(true));
+        span.begin = Some(Point {
+            index: 1,
+            time_ns: 1,
+        });
+        check(CONTENDED, &[span], Some(&run(&[kind])), problem);
+    }
+}
+
+#[test]
 fn a_fault_with_no_chance_to_act_is_accepted() {
     let mut full = fault("disk-full", Some((1, Some(6))), Some(false));
     let problem = Some("nothing shows that it had an effect");
