@@ -70,7 +70,8 @@ pub(crate) struct Symptom {
     /// Who served a stale read, if the nodes report their roles.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub at: Option<Responder>,
-    /// A crash's message and frame, an assertion's message, or the name of a test or an anomaly.
+    /// The message and frame of a crash or of an exception that keeps a node down, an assertion's
+    /// message, or the name of a test or an anomaly.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub site: Option<String>,
 }
@@ -121,7 +122,7 @@ impl SymptomKind {
 impl Symptom {
     fn covers(&self, other: &Symptom) -> bool {
         use SymptomKind::{
-            AppliedTwice, LostWrite, NoProgress, ReplicasDiffer, StaleRead, StuckReplica,
+            AppliedTwice, LostWrite, NoProgress, NodeDown, ReplicasDiffer, StaleRead, StuckReplica,
             UnwrittenValue,
         };
         match (self.kind.min(other.kind), self.kind.max(other.kind)) {
@@ -129,6 +130,10 @@ impl Symptom {
                 .at
                 .zip(other.at)
                 .is_none_or(|(own, other)| own <= other),
+            // A run may end before the node is given up, and then has no site.
+            (NodeDown, NodeDown) if self.site.is_some() && other.site.is_some() => {
+                self.site == other.site
+            }
             (graver, lesser) if graver == lesser => {
                 !graver.is_known_by_site() || self.site == other.site
             }
@@ -256,6 +261,8 @@ pub(crate) mod tests {
         for (one, other, expected) in [
             ("lost-write", "replicas-differ", [true; 2]),
             ("lost-write", "stale-read", [false; 2]),
+            ("node-down site=x", "node-down site=y", [false; 2]),
+            ("node-down site=x", "node-down", [true; 2]),
             ("refused-write", "replicas-differ", [false; 2]),
             (
                 "refused-write invariant=one-state-per-position",

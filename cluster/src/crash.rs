@@ -11,8 +11,8 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use formats::Reach;
-pub(crate) use reader::last_report;
 pub use reader::{Reader, Report};
+pub(crate) use reader::{last_exception, last_report};
 
 const ABORTED: i32 = 128 + 6;
 /// How many lines before an abort may give its reason.

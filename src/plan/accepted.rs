@@ -112,7 +112,10 @@ impl Accepted {
             kind if kind.is_known_by_site() && !has_site => {
                 "`site` is missing: give a part of its message, so that others still fail"
             }
-            kind if has_site && !kind.is_known_by_site() && kind != SymptomKind::Isolation => {
+            kind if has_site
+                && !kind.is_known_by_site()
+                && !matches!(kind, SymptomKind::Isolation | SymptomKind::NodeDown) =>
+            {
                 "this symptom has no `site`"
             }
             _ if !is_invariant && self.invariant.is_some() => {

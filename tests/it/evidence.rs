@@ -180,7 +180,8 @@ fn a_node_that_does_not_start_again_is_a_violation() {
         text(&schedule),
     ];
     run_in(store.path(), &args).expect(1).says(&[
-        "n3 does not serve 5000 ms after every fault was healed",
+        "n3 does not serve",
+        "after every fault was healed",
         "n1 serves",
     ]);
     assert_nothing_left(store.path());

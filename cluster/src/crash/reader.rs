@@ -10,6 +10,8 @@ use super::formats::{self, FORMATS, Reach};
 
 /// After this many ordinary lines, the program has outlived a report.
 const ORDINARY_LINES_MAX: usize = 30;
+/// How many lines a program may log while it shuts down because of an exception.
+const SHUTDOWN_LINES_MAX: usize = 10;
 const REPORT_LINES_MAX: usize = 200;
 const LINE_CHARS_MAX: usize = 2_000;
 
@@ -39,8 +41,8 @@ pub struct Report {
     /// Its lines, and those that followed closely.
     pub lines: Vec<String>,
     pub(crate) reach: Reach,
-    /// Whether nothing else was logged after it.
-    is_last: bool,
+    /// How many other lines were logged after it.
+    lines_after: usize,
 }
 
 impl Reader {
@@ -87,7 +89,7 @@ impl Report {
     fn may_be_fatal(&self) -> bool {
         match self.reach {
             Reach::Process | Reach::Thread => true,
-            Reach::Caught | Reach::Warning => self.is_last,
+            Reach::Caught | Reach::Warning => self.lines_after == 0,
             Reach::AtExit => false,
         }
     }
@@ -100,7 +102,9 @@ fn parsed(drafts: impl IntoIterator<Item = (usize, Draft)>) -> impl Iterator<Ite
         Some(Report {
             crash,
             reach,
-            is_last: rest.lines().skip(1).all(formats::is_part_of_report),
+            lines_after: (rest.lines().skip(1))
+                .filter(|line| !formats::is_part_of_report(line))
+                .count(),
             time: draft.time,
             lines: draft.lines,
         })
@@ -125,9 +129,21 @@ pub(crate) fn last_report<'a>(lines: impl Iterator<Item = &'a str>) -> Option<Re
             // Without the line that closed it, its lines alone end with this report.
             cause
                 .lines
-                .pop_if(|line| !formats::is_part_of_report(line) && !cause.is_last);
+                .pop_if(|line| !formats::is_part_of_report(line) && cause.lines_after > 0);
             cause
         }
         None => last,
     })
+}
+
+/// Returns the exception that a program caught and logged shortly before its output ends. Its
+/// `time` is the index of its first line.
+pub(crate) fn last_exception(lines: &[String]) -> Option<Report> {
+    let mut reader = Reader::default();
+    for (number, line) in (0..).zip(lines) {
+        reader.push(line, number);
+    }
+    parsed(reader.open)
+        .filter(|report| !report.is_uncaught() && report.lines_after <= SHUTDOWN_LINES_MAX)
+        .max_by_key(|report| report.time)
 }

@@ -4,7 +4,7 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 
-use crate::crash::last_report;
+use crate::crash::{last_exception, last_report};
 
 /// How many lines are quoted when a node exits unexpectedly.
 const TAIL_LINES: usize = 20;
@@ -47,7 +47,8 @@ impl Logs {
         let tails = [&self.stderr, &self.stdout].map(|log| log.tail(TAIL_BYTES));
         let tail = tails.into_iter().flatten().find(|tail| !tail.is_empty());
         let mut lines = Vec::from_iter(tail.unwrap_or_default().lines().map(String::from));
-        lines.split_off(lines.len().saturating_sub(TAIL_LINES))
+        let exception_at = last_exception(&lines).map_or(usize::MAX, |report| report.time as usize);
+        lines.split_off(lines.len().saturating_sub(TAIL_LINES).min(exception_at))
     }
 }
 
@@ -106,6 +107,40 @@ mod tests {
         let stacks = "\ngoroutine 7 [select]:\nmain.serve()\n\t/src/main.go:3\n".repeat(2_000);
         write!(stdout, "up\nfatal error: concurrent map writes\n{stacks}").unwrap();
         assert_eq!(logs.last_lines()[0], "fatal error: concurrent map writes");
+    }
+
+    #[test]
+    fn an_exit_names_the_exception_that_was_logged_just_before() {
+        let frames = "\tat kv.Store.load(Store.java:7)\n".repeat(40);
+        let java = format!("java.io.IOException: no snapshot\n{frames}");
+        let python = "Traceback (most recent call last):\n  File \"kv.py\", line 7, in load\nOSError: no snapshot\n";
+        for exception in [&java, python] {
+            for (code, lines_after, is_named) in
+                [(1, 2, true), (1, 11, false), (0, 2, false), (137, 2, false)]
+            {
+                let folder = tempfile::tempdir().unwrap();
+                let (logs, _, mut stderr) = Logs::open(folder.path()).unwrap();
+                write!(
+                    stderr,
+                    "{exception}{}",
+                    "INFO shutting down\n".repeat(lines_after)
+                )
+                .unwrap();
+                let exit = crate::NodeExit {
+                    node: "n1".into(),
+                    status: std::os::unix::process::ExitStatusExt::from_raw(code << 8),
+                    last_lines: logs.last_lines(),
+                };
+                let named = exit
+                    .exception()
+                    .map(|found| found.message.ends_with(": no snapshot"));
+                assert_eq!(
+                    (exit.crash(), named),
+                    (None, is_named.then_some(true)),
+                    "{exit}"
+                );
+            }
+        }
     }
 
     #[test]

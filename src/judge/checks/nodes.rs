@@ -12,6 +12,7 @@ use super::{Checker, Method, Obligation, Scope};
 use crate::judge::record::Record;
 use crate::judge::rules::RUN_LESS;
 use crate::notes::ending::Nodes;
+use crate::notes::incidents::NodeExit;
 use crate::notes::roles::Roles;
 use crate::units::amount;
 
@@ -65,7 +66,10 @@ fn nodes(record: &Record<'_>) -> Option<Check> {
         } else if !is_damaged {
             let line =
                 last.and_then(|lines| lines.split(" | ").find(|line| looks_like_error(line)));
-            cause = cause.or(line);
+            let exception = NodeExit::exception_at_start(&record.nemesis, node);
+            let exception =
+                exception.map(|exception| format!("{node} exits at its start, after {exception}"));
+            cause = cause.or(exception).or(line.map(String::from));
             dead.push(node);
         }
     }
@@ -92,10 +96,14 @@ fn nodes(record: &Record<'_>) -> Option<Check> {
                 _ => "do not",
             };
             let cause = cause.map_or_else(String::new, |line| format!(": {line}"));
+            // Nobody waits for a node that cannot start.
+            let waited = match noted.stall {
+                Some(stall) if stall.waited_ms < noted.limit_ms => String::new(),
+                _ => format!(" {} ms", noted.limit_ms),
+            };
             let reason = format!(
-                "{} {do_not} serve {} ms after every fault was healed{cause}",
-                dead.join(", "),
-                noted.limit_ms
+                "{} {do_not} serve{waited} after every fault was healed{cause}",
+                dead.join(", ")
             );
             let check = Check::invalid(NAME, reason);
             check.with_hint("the nodes' logs are in the run directory, under nodes")
@@ -148,7 +156,30 @@ fn answers_others(record: &Record<'_>, node: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::judge::tests::verdict;
+    use crate::judge::tests::{results, verdict};
+
+    #[test]
+    fn the_reason_has_only_a_wait_that_took_place_and_the_exception_of_a_failed_start() {
+        for (exit, waited_ms, expected) in [
+            (
+                "",
+                5_001,
+                "n1 does not serve 5000 ms after every fault was healed",
+            ),
+            (
+                ":failed_starts 3",
+                700,
+                "n1 does not serve after every fault was healed: n1 exits at its start, after OSError",
+            ),
+        ] {
+            let checks = results(&format!(
+                "node-exit {{:node :n1 :text :ended :exception {{:message :OSError :class :stop}} {exit}}}\n\
+                 nodes {{:problems {{:n1 :refused}} :limit_ms 5000 :stalled_ms 0 :waited_ms {waited_ms}}}"
+            ));
+            let check = checks.iter().find(|check| check.name == NAME).unwrap();
+            assert_eq!(check.reason.as_deref(), Some(expected));
+        }
+    }
 
     #[test]
     fn a_probe_that_an_overloaded_machine_starved_blames_no_node() {

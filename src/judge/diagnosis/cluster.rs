@@ -15,7 +15,7 @@ use crate::judge::values::is_read;
 use crate::notes::Note;
 use crate::notes::drivers::TestEnded;
 use crate::notes::ending::{Nodes, Recovery, Replicas};
-use crate::notes::incidents::LogFailures;
+use crate::notes::incidents::{LogFailures, NodeExit};
 use crate::notes::watch::Outage;
 use crate::symptom::{Invariant, SymptomKind};
 use crate::terminal::shortened;
@@ -142,6 +142,8 @@ pub(super) fn nodes_down(scene: &Scene<'_>) -> Vec<Finding> {
         );
         let mut finding =
             Finding::at(scene, SymptomKind::NodeDown, at_ns, text).on([node.to_owned()]);
+        finding.symptom.site = NodeExit::exception_at_start(&scene.nemesis, node)
+            .map(|exception| exception.identity());
         let polls = scene
             .roles
             .said

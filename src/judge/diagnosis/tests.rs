@@ -27,6 +27,9 @@ pub fn history(workload: &str, steps: &str) -> History {
             "logs" => logged(rest),
             "votes" => logged(&format!("vote :candidate :{rest}")),
             "is-silent" => format!("role {{:node :{node} :silent :refused}}"),
+            "cannot-start" => format!(
+                "node-exit {{:node :{node} :text :ended :failed_starts 3 :exception {{:message :{rest} :class :stop}}}}"
+            ),
             "is-down" => format!("nodes {{:problems {{:{node} :refused}}}}"),
             "differs" => {
                 let [first, second] = [node, rest]
@@ -574,5 +577,14 @@ fn a_retry_that_may_have_met_its_own_effect_proves_no_loss() {
         let found = Diagnosis::of(&history, &report(&history)).expect(ending);
         assert_eq!(found.fingerprint().to_string(), symptom, "{ending}");
         assert!(found.remarks[0].contains("went to n1, n2, n1"), "{found:?}");
+    }
+}
+
+#[test]
+fn a_node_that_cannot_start_is_known_by_its_own_exception() {
+    for (node, site) in [("n2", Some("OSError")), ("n3", None)] {
+        let steps = format!("{START}; n2 kill; {node} cannot-start OSError; n2 is-down");
+        let symptom = diagnosis("register", &steps).symptom;
+        assert_eq!(symptom.site.as_deref(), site);
     }
 }
