@@ -26,7 +26,7 @@ use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray};
 
 pub use commands::Offer;
-pub use draw::{Gene, Scene, Staging};
+pub use draw::{Scene, Staging};
 use script::Script;
 pub use state::{Load, State};
 

@@ -33,8 +33,6 @@ pub struct ScenarioPlan {
     /// Those to begin with, in this order. A campaign puts the least played first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) order: Vec<Scenario>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) genes: Option<Vec<Vec<faults::scenario::Gene>>>,
     /// Whether the user named them. A run that lacks the faults for one is then refused.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) required: bool,
@@ -65,7 +63,6 @@ impl ScenarioPlan {
         ScenarioPlan {
             among,
             order: Vec::new(),
-            genes: None,
             required: false,
             timing,
             events: Vec::new(),
@@ -102,7 +99,6 @@ impl ScenarioPlan {
         staging.steers_clients = plan.steers_clients();
         staging.trailing_writes = plan.trailing_writes();
         staging.restart_drops_trailing = plan.can_drop_trailing_writes();
-        staging.genes = self.genes.as_deref();
         staging.order = &self.order;
         staging.patience = &self.patience;
         staging.events = &self.events;

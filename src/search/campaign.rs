@@ -4,7 +4,6 @@
 mod budget;
 mod cell;
 mod cluster_states;
-mod corpus;
 mod crash_points;
 mod decks;
 mod efforts;

@@ -137,8 +137,6 @@ pub struct RunSummary {
     /// Its abstract cluster states, likewise.
     #[serde(skip)]
     pub(crate) cluster_states: BTreeSet<u32>,
-    #[serde(skip)]
-    pub(crate) faults_by_state: BTreeMap<u32, u64>,
 }
 
 /// One attempt of a campaign to explain a run.
@@ -203,7 +201,6 @@ impl Default for RunSummary {
             accepted: BTreeSet::new(),
             inside: Inside::default(),
             cluster_states: BTreeSet::new(),
-            faults_by_state: BTreeMap::new(),
         }
     }
 }
@@ -354,7 +351,6 @@ impl RunSummary {
             states: aims.states,
             unshown: aims.unshown,
             cluster_states: aims.cluster_states,
-            faults_by_state: aims.faults_by_state,
             counterexample_operations: judged
                 .and_then(|(_, judged)| Some(judged.report.counterexample.as_ref()?.core.len())),
             is_refused: outcome.failure.as_ref().is_some_and(|it| it.is_unavailable),

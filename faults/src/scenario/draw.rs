@@ -22,8 +22,6 @@ pub struct Staging<'a> {
     pub scenarios: &'a BTreeSet<Scenario>,
     /// Those of them to begin with, in this order. The time may not suffice for all.
     pub order: &'a [Scenario],
-    /// Under feedback, the scenes to play. If it is empty, they are drawn, each from its own seed.
-    pub genes: Option<&'a [Vec<Gene>]>,
     /// How fast the system is.
     pub timing: Timing,
     /// Whether every kind of fault must occur, even if the run gets longer.
@@ -56,7 +54,6 @@ impl<'a> Staging<'a> {
         Staging {
             scenarios,
             order: &[],
-            genes: None,
             timing,
             every_kind,
             judges_liveness: true,
@@ -109,12 +106,7 @@ impl Schedule {
             .filter(|scenario| deck.contains(scenario));
         let mut scenes = Vec::new();
         script.serve();
-        for genes in staging.genes.unwrap_or_default() {
-            scenes.push(play_genes(&mut script, genes));
-        }
-        let is_drawn = scenes.is_empty();
-        while is_drawn
-            && (scenes.is_empty() || script.expected_ms < draw.duration_ms)
+        while (scenes.is_empty() || script.expected_ms < draw.duration_ms)
             && let Some(scenario) = ordered
                 .next()
                 .or_else(|| script.draws.deal("scenarios", &deck))
@@ -125,13 +117,7 @@ impl Schedule {
                     duration_ms: draw.duration_ms,
                 });
             }
-            scenes.push(match staging.genes {
-                Some(_) => play_genes(
-                    &mut script,
-                    &[Gene::fresh(scenario, draw.seed, scenes.len())],
-                ),
-                None => play(&mut script, scenario, kind),
-            });
+            scenes.push(play(&mut script, scenario, kind));
         }
         // A correct node may refuse to start on damaged files, so that comes once, at the end.
         let mut kinds: Vec<Kind> = draw.kinds.keys().copied().collect();
@@ -170,48 +156,6 @@ fn play(script: &mut Script<'_>, scenario: Scenario, kind: Kind) -> Scene {
     script.settle();
     Scene {
         scenario,
-        first_fault,
-    }
-}
-
-/// A scenario with all its choices, or its beginning.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Gene {
-    /// The scenario.
-    pub scenario: Scenario,
-    /// The seed of its choices.
-    pub seed: u64,
-    /// The seed by which each of its times is scaled, or 0.
-    pub jitter: u64,
-    /// The next gene takes over when the scene has this many faults.
-    pub cut: Option<usize>,
-}
-
-impl Gene {
-    /// Returns the gene of a drawn scene.
-    pub fn fresh(scenario: Scenario, run_seed: u64, place: usize) -> Self {
-        Gene {
-            scenario,
-            seed: run_seed * 1_000 + place as u64,
-            jitter: 0,
-            cut: None,
-        }
-    }
-}
-
-fn play_genes(script: &mut Script<'_>, genes: &[Gene]) -> Scene {
-    let first_fault = script.next_id();
-    for gene in genes {
-        script.draws.stream = Stream::new(gene.seed, Purpose::Schedule, 0);
-        script.jitter = (gene.jitter > 0).then(|| Stream::new(gene.jitter, Purpose::Schedule, 1));
-        script.cut_at = gene.cut.map(|count| first_fault as usize - 1 + count);
-        if let Some(kind) = script.kind(|kind| gene.scenario.is_played_with(kind)) {
-            play(script, gene.scenario, kind);
-        }
-        script.return_to_cut();
-    }
-    Scene {
-        scenario: genes[genes.len() - 1].scenario,
         first_fault,
     }
 }

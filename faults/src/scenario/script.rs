@@ -54,15 +54,7 @@ pub(super) struct Script<'a> {
     pending: Vec<Condition>,
     /// The faults in force, each with `limit_ms` at its beginning.
     open: BTreeMap<usize, u64>,
-    pub jitter: Option<seeds::Stream>,
-    pub cut_at: Option<usize>,
-    at_cut: Option<Cut>,
-    /// The faults that a cut left in force. They end once the next has begun.
-    carried: Vec<usize>,
 }
-
-/// A script's faults, waits, faults in force, and expected, settled and longest time.
-type Cut = (Vec<Planned>, Vec<Condition>, BTreeMap<usize, u64>, [u64; 3]);
 
 impl<'a> Script<'a> {
     pub fn new(draws: Draws<'a>, kinds: &'a BTreeMap<Kind, u32>, staging: &Staging<'a>) -> Self {
@@ -80,39 +72,6 @@ impl<'a> Script<'a> {
             limit_ms: 0,
             pending: Vec::new(),
             open: BTreeMap::new(),
-            jitter: None,
-            cut_at: None,
-            at_cut: None,
-            carried: Vec::new(),
-        }
-    }
-
-    fn note_cut(&mut self) {
-        if self.carried.is_empty()
-            && self
-                .cut_at
-                .take_if(|count| self.faults.len() >= *count)
-                .is_some()
-        {
-            let times = [self.expected_ms, self.settled_ms, self.limit_ms];
-            self.at_cut = Some((
-                self.faults.clone(),
-                self.pending.clone(),
-                self.open.clone(),
-                times,
-            ));
-        }
-    }
-
-    pub fn return_to_cut(&mut self) {
-        if let Some(cut) = self.at_cut.take() {
-            (
-                self.faults,
-                self.pending,
-                self.open,
-                [self.expected_ms, self.settled_ms, self.limit_ms],
-            ) = cut;
-            self.carried = self.open.keys().copied().collect();
         }
     }
 
@@ -138,7 +97,6 @@ impl<'a> Script<'a> {
 
     /// Begins a fault that prefers these nodes.
     pub fn begin(&mut self, action: Action, first: &[Name]) -> Begun {
-        self.note_cut();
         let (id, place) = (self.next_id(), self.faults.len());
         let mut nodes = self.draws.nodes.to_vec();
         self.draws.stream.shuffle(&mut nodes);
@@ -146,10 +104,6 @@ impl<'a> Script<'a> {
         let after = self.step(Condition::Began(id));
         let planned = Planned::new(id, 0, 0, action, [first, &nodes].concat());
         self.faults.push(Planned { after, ..planned });
-        for carried in self.carried.clone() {
-            self.end(Begun(carried));
-        }
-        self.carried.clear();
         Begun(place)
     }
 
@@ -159,7 +113,6 @@ impl<'a> Script<'a> {
     }
 
     pub fn end(&mut self, Begun(place): Begun) {
-        self.note_cut();
         let Some(began_ms) = self.open.remove(&place) else {
             return;
         };
@@ -263,10 +216,8 @@ impl<'a> Script<'a> {
 
     /// A drawn time, given in election timeouts.
     pub fn time_ms(&mut self, timeouts: RangeInclusive<f64>) -> u64 {
-        let percent = self.jitter.as_mut().map_or(100, |stream| {
-            [50, 70, 100, 100, 140, 200][stream.below(6) as usize]
-        });
-        (self.number(self.ms(*timeouts.start())..=self.ms(*timeouts.end())) * percent / 100).max(1)
+        self.number(self.ms(*timeouts.start())..=self.ms(*timeouts.end()))
+            .max(1)
     }
 
     fn ms(&self, timeouts: f64) -> u64 {

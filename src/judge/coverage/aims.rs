@@ -25,7 +25,6 @@ pub(crate) struct Aims {
     pub unshown: BTreeMap<State, String>,
     /// The checksums of the abstract states that the cluster was in.
     pub cluster_states: BTreeSet<u32>,
-    pub faults_by_state: BTreeMap<u32, u64>,
 }
 
 impl Aims {
@@ -51,7 +50,6 @@ impl Aims {
 
         let mut aims = Aims {
             cluster_states: facts.cluster_states(),
-            faults_by_state: facts.faults_by_state(),
             ..Aims::default()
         };
         for (at, &(scenario, from_ns)) in parts.iter().enumerate() {

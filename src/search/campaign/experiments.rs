@@ -56,7 +56,6 @@ pub struct Experiments {
     /// The sums of all runs so far.
     pub(super) inside: Inside,
     rare: Rare,
-    corpus: Option<super::corpus::Corpus>,
     /// The kinds of faults that have taken effect.
     exercised: BTreeSet<Kind>,
     /// The election timeout and the start-up time, in milliseconds.
@@ -143,7 +142,6 @@ impl Experiments {
             crash_points: CrashPoints::default(),
             inside: Inside::default(),
             rare: Rare::default(),
-            corpus: std::env::var_os("WHITEWATER_FEEDBACK").map(|_| Default::default()),
             plays: Plays::of(wanted),
             exercised: BTreeSet::new(),
             measured: None,
@@ -248,16 +246,6 @@ impl Experiments {
                 None => self.set_timing(None),
             }
         }
-        if let Some(mut child) = self
-            .corpus
-            .as_mut()
-            .and_then(|corpus| corpus.child(seed, &self.base, left_ms))
-            && plan::draw(&mut child).is_ok()
-            && child.validate().is_ok()
-        {
-            self.drop_unused_disks(&mut child);
-            return Ok(child);
-        }
         self.runs += 1;
         let is_turn = self.runs.is_multiple_of(RARE_EVERY);
         match is_turn.then(|| self.rare.due(left_ms)).flatten() {
@@ -316,13 +304,6 @@ impl Experiments {
     /// Records which scenes of a run reached their state, where the definition can show that.
     pub(super) fn learn_aims(&mut self, run: &RunSummary, plan: &Arc<Plan>) {
         self.rare.learn(&run.inside, plan);
-        if self
-            .corpus
-            .as_mut()
-            .is_some_and(|corpus| corpus.learn(run, plan))
-        {
-            return;
-        }
         let patience = |state| {
             plan.faults
                 .scenarios
@@ -454,7 +435,6 @@ impl Experiments {
                 self.leave_out_kinds(plan, &among);
                 let mut scenarios = ScenarioPlan::of(plan, &definition, among, timing);
                 scenarios.order = due;
-                scenarios.genes = self.corpus.as_ref().map(|_| Vec::new());
                 let aims = BTreeSet::from_iter(scenarios.among.iter().map(|it| it.aim()));
                 if aims.contains(&State::CrashedAtOperation) {
                     scenarios.points = self.crash_points.due(plan.crashes(), plan.seed);

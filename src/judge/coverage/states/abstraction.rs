@@ -81,12 +81,6 @@ enum Change<'a> {
 impl Facts {
     /// Returns a checksum of each abstract state that the cluster was seen in.
     pub fn cluster_states(&self) -> BTreeSet<u32> {
-        self.faults_by_state().into_keys().collect()
-    }
-
-    /// Returns the last fault before each state was first seen.
-    pub fn faults_by_state(&self) -> BTreeMap<u32, u64> {
-        let mut fault = 0;
         let mut cluster = Cluster {
             nodes: self
                 .nodes
@@ -101,16 +95,11 @@ impl Facts {
                 led: Vec::new(),
             },
         };
-        let (mut states, mut last_ns) = (BTreeMap::new(), 0);
+        let (mut states, mut last_ns) = (BTreeSet::new(), 0);
         for (at_ns, change) in self.changes() {
             cluster.infer_logs(last_ns..at_ns);
             cluster.apply(change, at_ns);
-            fault = cluster
-                .now
-                .blows
-                .last()
-                .map_or(fault, |blow| blow.span.id.max(fault));
-            states.entry(cluster.checksum(at_ns)).or_insert(fault);
+            states.insert(cluster.checksum(at_ns));
             last_ns = at_ns;
         }
         states
