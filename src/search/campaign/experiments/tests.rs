@@ -137,7 +137,8 @@ fn the_first_run_has_all_named_kinds_and_later_runs_drop_optional_ones() {
 
 #[test]
 fn a_timed_run_has_the_kinds_that_have_not_taken_effect() {
-    let mut experiments = experiments("--fault-interval 1s").expect("experiments");
+    let mut experiments =
+        experiments("--profile explore --fault-interval 1s").expect("experiments");
     let missing = [Kind::Pause, Kind::Loss];
     let others = experiments
         .base
