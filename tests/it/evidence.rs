@@ -206,7 +206,8 @@ fn a_stall_that_ends_does_not_excuse_a_hung_node() {
     let (schedule, runs) = (store.path().join("kill.toml"), store.path().join("runs"));
     let kill = "[[schedule]]\nat = '500ms'\nfault = 'kill'\ntarget = 'all'\nfor = '300ms'\n";
     fs::write(&schedule, kill).unwrap();
-    let mut command = command(&["run", "--time", "1s", "--recovery-limit", "1s"]);
+    // In the sandbox the controller is another process, which the stall would miss.
+    let mut command = command(&["run", "--plain", "--time", "1s", "--recovery-limit", "1s"]);
     command.args([
         "--system",
         text(&definition),
