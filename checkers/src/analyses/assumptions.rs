@@ -17,6 +17,11 @@ use crate::words::amount;
 
 const NAME: &str = "assumptions";
 
+/// These faults count as healed once the new process exists, which can be within a millisecond.
+const CRASHES: [&str; 2] = ["kill", "power-loss"];
+/// For this long after that, an operation still meets a recovering cluster.
+const RESTART_NS: u64 = 1_000_000_000;
+
 /// The reads of all models and analyses. A history does not say which of them it is meant for.
 static READS: LazyLock<Vec<&str>> = LazyLock::new(|| {
     let of_models = ModelKind::ALL.iter().flat_map(|it| it.descriptor().reads);
@@ -150,7 +155,12 @@ fn of_node(evidence: &Value) -> Evidence {
 
 fn overlaps(span: &FaultSpan, operation: &Operation) -> bool {
     let index = |point: Option<Point>| point.map_or(u64::MAX, |point| point.index);
-    operation.invoked.index < index(span.heal) && index(span.acts_from()) < index(operation.ended)
+    let meets_restart = CRASHES.contains(&&*span.kind)
+        && (span.heal).is_some_and(|heal| {
+            operation.invoked.time_ns < heal.time_ns.saturating_add(RESTART_NS)
+        });
+    (operation.invoked.index < index(span.heal) || meets_restart)
+        && index(span.acts_from()) < index(operation.ended)
 }
 
 /// Formats the errors listed in an event's evidence.

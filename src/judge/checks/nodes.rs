@@ -96,7 +96,7 @@ fn nodes(record: &Record<'_>) -> Option<Check> {
                 _ => "do not",
             };
             let cause = cause.map_or_else(String::new, |line| format!(": {line}"));
-            // Nobody waits for a node that cannot start.
+            // The run ends its wait early if a node cannot start.
             let waited = match noted.stall {
                 Some(stall) if stall.waited_ms < noted.limit_ms => String::new(),
                 _ => format!(" {} ms", noted.limit_ms),

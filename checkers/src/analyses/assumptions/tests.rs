@@ -164,6 +164,20 @@ fn only_a_command_meets_operations_before_it_counts_as_injected() {
 }
 
 #[test]
+fn only_a_crash_meets_the_operations_just_after_it() {
+    for (kind, delay_ns, expected) in [
+        ("kill", 5, true),
+        ("kill", RESTART_NS, false),
+        ("pause", 5, false),
+    ] {
+        let span = fault(kind, Some((1, Some(2))), Some(true));
+        let mut write = operations("0 w 1 3 4").remove(0);
+        write.invoked.time_ns = 2 + delay_ns;
+        assert_eq!(overlaps(&span, &write), expected, "{kind} {delay_ns}");
+    }
+}
+
+#[test]
 fn a_fault_with_no_chance_to_act_is_accepted() {
     let mut full = fault("disk-full", Some((1, Some(6))), Some(false));
     let problem = Some("nothing shows that it had an effect");
