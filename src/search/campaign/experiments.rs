@@ -28,6 +28,8 @@ const SHORT_MS: (u64, u64) = (6_000, 30_000);
 /// One run in this many is `LONG_FACTOR` times as long.
 const LONG_EVERY: u64 = 16;
 const LONG_FACTOR: u64 = 4;
+/// The time left must hold this many long runs. Their scenes can take twice as long as planned.
+const LONG_RUNS_LEFT_MIN: u64 = 10;
 /// One run in this many has single faults at fixed times instead of scenarios.
 const TIMED_EVERY: u64 = 10;
 /// One run in this many varies a plan that reached a rare assertion, if there is one.
@@ -424,8 +426,9 @@ impl Experiments {
             .min(left_ms)
             .clamp(SHORT_MS.0, SHORT_MS.1);
         let long_ms = short_ms * LONG_FACTOR;
-        let is_long =
-            self.runs.is_multiple_of(LONG_EVERY) && left_ms > 3 * long_ms && load != Load::Dense;
+        let is_long = self.runs.is_multiple_of(LONG_EVERY)
+            && left_ms > LONG_RUNS_LEFT_MIN * long_ms
+            && load != Load::Dense;
         plan.duration_ms = self
             .run_time_ms
             .unwrap_or(if is_long { long_ms } else { short_ms });

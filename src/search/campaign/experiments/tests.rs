@@ -471,3 +471,11 @@ fn watches_meet_a_compaction_only_if_commands_are_asked_for() {
         assert_eq!(Vec::from_iter(BTreeSet::from_iter(names)), expected);
     }
 }
+
+#[test]
+fn no_long_run_takes_a_large_part_of_the_time_left() {
+    let mut experiments = experiments("--workload kv").unwrap();
+    for seed in 0..32 {
+        assert!(experiments.next(seed, 200_000).unwrap().duration_ms <= 20_000);
+    }
+}
