@@ -32,6 +32,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -180,6 +181,7 @@ func (s snapshot) Release() {}
 type transport struct {
 	*raft.NetworkTransport
 	requests chan raft.RPC
+	stoodIn  *atomic.Uint64 // the term of the last request for votes
 }
 
 func (t transport) Consumer() <-chan raft.RPC { return t.requests }
@@ -203,6 +205,15 @@ func (t transport) listen() {
 		}
 		t.requests <- rpc
 	}
+}
+
+// From 1.7 on, the library's line "entering candidate state" also stands for a pre-vote.
+func (t transport) RequestVote(id raft.ServerID, to raft.ServerAddress, request *raft.RequestVoteRequest,
+	response *raft.RequestVoteResponse) error {
+	if t.stoodIn.Swap(request.Term) != request.Term {
+		log.Printf("standing in term %d", request.Term)
+	}
+	return t.NetworkTransport.RequestVote(id, to, request, response)
 }
 
 // On the fast path, a heartbeat changes term and role without a lock, while the main loop does the same.
@@ -450,7 +461,7 @@ func start(store *store, trace *Trace) (*raft.Raft, error) {
 	if err != nil {
 		return nil, err
 	}
-	network := transport{tcp, make(chan raft.RPC)}
+	network := transport{tcp, make(chan raft.RPC), new(atomic.Uint64)}
 	go network.listen()
 	var entries raft.LogStore = disk
 	if *cache > 0 {

@@ -71,7 +71,19 @@ fn of_group(record: &Record<'_>, at: usize) -> Option<Check> {
     }
     let (mut findings, mut excused) = (Vec::new(), Vec::new());
     let mut all = breaches(&roles, &steps, recovery::has_recovered(record));
-    for vote in votes::second_votes(&steps, &record.faults, &record.nemesis) {
+    let votes = votes::second_votes(&steps, &record.faults, &record.nemesis);
+    let mut certain = votes.iter().filter(|vote| vote.is_certain);
+    let hint = match all.is_empty() && certain.all(|vote| vote.rests_on_candidacy) {
+        true => {
+            "a candidate counts as having voted for itself; if the system logs the same line for a \
+             pre-vote, remove the group `term` from `events.candidate`"
+        }
+        false => {
+            "a node that forgets its term or its vote can elect a second leader; the histories of such \
+             clusters need not show it"
+        }
+    };
+    for vote in votes {
         match vote.is_certain {
             true => all.push(vote.breach),
             false => excused.push(vote.breach.text + "; a crash may have undone the first vote"),
@@ -92,10 +104,7 @@ fn of_group(record: &Record<'_>, at: usize) -> Option<Check> {
             Check::unknown(NAME, "a logged event cannot be read")
         }
         true => Check::valid(NAME),
-        false => Check::invalid(NAME, findings.remove(0)).with_hint(
-            "a node that forgets its term or its vote can elect a second leader; the histories of such \
-             clusters need not show it",
-        ),
+        false => Check::invalid(NAME, findings.remove(0)).with_hint(hint),
     };
     findings.extend(excused);
     let count = findings.len();

@@ -24,6 +24,8 @@ pub(crate) struct SecondVote {
     pub breach: Breach,
     /// Whether no crash can have undone the first vote.
     pub is_certain: bool,
+    /// Whether one of the two is inferred from a `candidate` event.
+    pub rests_on_candidacy: bool,
 }
 
 /// Returns at most one pair of votes for each node and term, a certain one if possible.
@@ -101,7 +103,12 @@ pub(crate) fn second_votes(
             node: Some((*node).to_owned()),
             text: format!("{node} voted twice in term {term}: {one}, and {other}"),
         };
-        Some(SecondVote { breach, is_certain })
+        let rests_on_candidacy = has(&[first, second], Event::Candidate);
+        Some(SecondVote {
+            breach,
+            is_certain,
+            rests_on_candidacy,
+        })
     };
     ballots.iter().filter_map(second_vote).collect()
 }
@@ -137,12 +144,14 @@ fn describe(step: &Step) -> String {
 mod tests {
     use checkers::Verdict::{self, Invalid, Unknown, Valid};
 
-    use crate::judge::tests::verdict;
+    use checkers::results::Check;
+
+    use crate::judge::tests::results;
 
     /// Judges steps 100 ms apart, in term 5 after n3 has led terms 1 and 2. `n1 for a` is a vote,
     /// `n1 leader` another event, `+kill n1` and `-kill n1` begin and end a fault. A line that ends
     /// with `?` may be a second old.
-    fn judged(story: &str, logs_own_votes: bool) -> Option<Verdict> {
+    fn checked(story: &str, logs_own_votes: bool) -> Option<Check> {
         let line = |node: &str, what: &str, term: u64| {
             let age_ms = if what.ends_with('?') { 1_000 } else { 5 };
             let what = what.trim_end_matches('?');
@@ -169,7 +178,24 @@ mod tests {
                 _ => format!("{first} {rest}\n"),
             };
         }
-        verdict("terms", &steps)
+        results(&steps)
+            .into_iter()
+            .find(|check| check.name == "terms")
+    }
+
+    fn judged(story: &str, logs_own_votes: bool) -> Option<Verdict> {
+        checked(story, logs_own_votes).map(|check| check.verdict)
+    }
+
+    #[test]
+    fn a_vote_that_is_inferred_from_a_candidacy_gets_a_hint_on_pre_votes() {
+        for (story, expected) in [
+            ("n1 candidate; n1 for c", true),
+            ("n1 for b; n1 for c", false),
+        ] {
+            let hint = checked(story, false).unwrap().hint.unwrap();
+            assert_eq!(hint.contains("pre-vote"), expected, "{story}");
+        }
     }
 
     #[test]
