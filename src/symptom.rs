@@ -70,8 +70,9 @@ pub(crate) struct Symptom {
     /// Who served a stale read, if the nodes report their roles.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub at: Option<Responder>,
-    /// The message and frame of a crash or of an exception that keeps a node down, an assertion's
-    /// message, or the name of a test or an anomaly.
+    /// The message and frame of a crash or of an error that keeps a node down, an assertion's
+    /// message, the name of a test or an anomaly, the error with which a leader refuses updates,
+    /// or the loop that a replica is stuck in.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub site: Option<String>,
 }
@@ -134,13 +135,14 @@ impl Symptom {
             (NodeDown, NodeDown) if self.site.is_some() && other.site.is_some() => {
                 self.site == other.site
             }
+            (StuckReplica, StuckReplica) | (NoProgress, NoProgress) => self.site == other.site,
             (graver, lesser) if graver == lesser => {
                 !graver.is_known_by_site() || self.site == other.site
             }
             // Whether a wrong or stuck replica comes to matter to a client is chance.
-            (LostWrite, ReplicasDiffer)
-            | (ReplicasDiffer, AppliedTwice | UnwrittenValue)
-            | (StuckReplica, NoProgress) => true,
+            (LostWrite, ReplicasDiffer) | (ReplicasDiffer, AppliedTwice | UnwrittenValue) => true,
+            // A leader that waits for a stuck replica lets updates time out. It does not refuse them.
+            (StuckReplica, NoProgress) => [self, other].contains(&&NoProgress.into()),
             (graver, lesser) => lesser.may_be(graver),
         }
     }
@@ -263,6 +265,11 @@ pub(crate) mod tests {
             ("lost-write", "stale-read", [false; 2]),
             ("node-down site=x", "node-down site=y", [false; 2]),
             ("node-down site=x", "node-down", [true; 2]),
+            ("stuck-replica site=x", "stuck-replica", [false; 2]),
+            ("stuck-replica site=x", "no-progress", [true; 2]),
+            ("stuck-replica", "no-progress site=x", [false; 2]),
+            ("no-progress site=x", "no-progress site=y", [false; 2]),
+            ("no-progress site=x", "no-progress", [false; 2]),
             ("refused-write", "replicas-differ", [false; 2]),
             (
                 "refused-write invariant=one-state-per-position",

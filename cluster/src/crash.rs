@@ -15,7 +15,7 @@ pub use reader::{Reader, Report};
 pub(crate) use reader::{last_exception, last_report};
 
 const ABORTED: i32 = 128 + 6;
-/// How many lines before an abort may give its reason.
+/// How many lines before an abort or an exit may give its reason.
 const LAST_WORDS_LINES: usize = 3;
 const MESSAGE_CHARS_MAX: usize = 240;
 /// How many lines are quoted from the beginning and from the end of a long report. Most runtimes
@@ -81,6 +81,18 @@ impl Crash {
             .map(|report| report.crash)
             .filter(|crash| is_memory_error(crash) || !by_signal.iter().any(is_memory_error));
         reported.or(by_signal)
+    }
+
+    /// Returns the exception, or else the error message, with which these lines end.
+    pub(crate) fn last_error(lines: &[String]) -> Option<Self> {
+        last_exception(lines)
+            .map(|report| report.crash)
+            .or_else(|| {
+                let mut last_words = lines.iter().rev().take(LAST_WORDS_LINES);
+                let line = last_words.find(|line| formats::is_error(line))?;
+                let message = formats::without_timestamp(&formats::without_colours(line));
+                Some(Crash::new(&message, None, formats::class_of(&message)))
+            })
     }
 
     fn new(message: &str, frame: Option<String>, class: Class) -> Self {

@@ -61,12 +61,11 @@ impl NodeExit {
         Crash::of_exit(self.status.code().or(by_signal)?, &self.last_lines)
     }
 
-    /// Returns the exception that it logged before it exited on purpose with an error status.
+    /// Returns the error that it logged before it exited on purpose with an error status.
     #[doc(hidden)]
-    pub fn exception(&self) -> Option<Crash> {
+    pub fn error(&self) -> Option<Crash> {
         let gave_up = matches!(self.status.code(), Some(1..128 | 255)) && self.crash().is_none();
-        let report = crash::last_exception(&self.last_lines).filter(|_| gave_up)?;
-        Some(report.crash)
+        Crash::last_error(&self.last_lines).filter(|_| gave_up)
     }
 
     /// Describes the exit without the last lines.

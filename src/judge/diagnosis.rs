@@ -9,6 +9,7 @@ mod data;
 mod fate;
 mod finding;
 mod invariant;
+mod outage;
 mod scene;
 mod story;
 #[cfg(test)]
@@ -121,10 +122,18 @@ impl Diagnosis {
 /// Returns the violations of an invalid run besides the one of its diagnosis.
 pub(crate) fn other_violations(history: &History, report: &Report) -> BTreeSet<Fingerprint> {
     let findings = scene_of(history, report).map_or_else(Vec::new, |scene| scene.findings);
+    let down = findings
+        .iter()
+        .filter(|finding| finding.symptom.kind == SymptomKind::NodeDown);
+    let down = BTreeSet::from_iter(down.flat_map(|finding| finding.nodes.clone()));
     // Beside a counterexample, positions that go back are the same event, seen less clearly.
     let others = findings.iter().skip(1).filter(|other| {
         let is_same_event = other.check == positions::NAME && report.counterexample.is_some();
-        !other.symptom.kind.is_vague() && !is_same_event
+        // A node that is down falls behind. Counting that would tie it to every other stuck replica.
+        let is_consequence = other.symptom.kind == SymptomKind::StuckReplica
+            && !other.nodes.is_empty()
+            && other.nodes.is_subset(&down);
+        !other.symptom.kind.is_vague() && !is_same_event && !is_consequence
     });
     BTreeSet::from_iter(others.map(|other| Fingerprint {
         symptom: other.symptom.clone(),

@@ -30,9 +30,9 @@ pub(crate) struct NodeExit {
     /// Set if its signal or its last lines show a crash.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub crash: Option<Crash>,
-    /// Set if it did not crash, but logged an exception and exited with an error status.
+    /// Set if it did not crash, but logged an error and exited with an error status.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub exception: Option<Crash>,
+    pub error: Option<Crash>,
     /// Whether a pattern of the definition tolerates it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_tolerated: bool,
@@ -42,11 +42,11 @@ pub(crate) struct NodeExit {
 }
 
 impl NodeExit {
-    /// Returns the exception of a node's last start, if the run gave the node up after it.
-    pub fn exception_at_start(nemesis: &[histories::Event], node: &str) -> Option<Crash> {
+    /// Returns the error of a node's last start, if the run gave the node up after it.
+    pub fn error_at_start(nemesis: &[histories::Event], node: &str) -> Option<Crash> {
         let exits = Self::all(nemesis).filter_map(|noted| noted.ok());
         let last = exits.filter(|exit| exit.node == node).last()?;
-        last.failed_starts.and(last.exception)
+        last.failed_starts.and(last.error)
     }
 
     /// Returns how it ended, in one line. Earlier releases stored only the text.

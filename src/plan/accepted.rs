@@ -114,7 +114,13 @@ impl Accepted {
             }
             kind if has_site
                 && !kind.is_known_by_site()
-                && !matches!(kind, SymptomKind::Isolation | SymptomKind::NodeDown) =>
+                && !matches!(
+                    kind,
+                    SymptomKind::Isolation
+                        | SymptomKind::NodeDown
+                        | SymptomKind::StuckReplica
+                        | SymptomKind::NoProgress
+                ) =>
             {
                 "this symptom has no `site`"
             }

@@ -315,6 +315,20 @@ pub(super) fn is_alarm(line: &str) -> bool {
     ALARMS.is_in(line)
 }
 
+pub(super) fn is_error(line: &str) -> bool {
+    static ERRORS: Pattern = pattern(
+        r"(?i)error|fail|cannot|can't|could not|couldn't|unable|corrupt|invalid|mismatch|\b(?:bad|err|ftl|crit|critical)\b",
+    );
+    ERRORS.is_in(line) || is_alarm(line)
+}
+
+/// Drops a log line's beginning up to its time of day. The name of a month would otherwise make an
+/// old failure look new.
+pub(super) fn without_timestamp(line: &str) -> String {
+    static TIMESTAMP: Pattern = pattern(r#"\A.{0,40}?\d\d:\d\d:\d\d[\d.,:+Z-]*["\],]*\s*(\S.{9})"#);
+    TIMESTAMP.replaced(line, "$1")
+}
+
 /// Returns whether a Rust panic only follows from that of another thread.
 pub(super) fn is_sequel(message: &str) -> bool {
     static SEQUELS: Pattern = pattern(

@@ -79,3 +79,30 @@ fn an_identity_ignores_only_what_varies_between_occurrences() {
         assert_ne!(identity(one, "a.go:1"), identity("a gap", "a.go:1"));
     }
 }
+
+#[test]
+fn an_error_line_before_an_exit_is_known_without_its_time_and_numbers() {
+    for (output, expected) in [
+        (
+            "2026/01/02 10:00:01 cannot start: no entry 17",
+            Some("cannot start: no entry N"),
+        ),
+        (
+            "7:M 31 Dec 2026 10:00:01.123 # Bad file format\nbye",
+            Some("# Bad file format"),
+        ),
+        (
+            r#"{"level":"fatal","ts":"2026-01-02T10:00:01.5Z","msg":"no log"}"#,
+            Some(r#""msg":"no log"}"#),
+        ),
+        (
+            "Error: the lease ended at 10:00:01",
+            Some("Error: the lease ended at N"),
+        ),
+        ("failed to dial\nconnected\nserving\nbye", None),
+    ] {
+        let lines = Vec::from_iter(output.lines().map(String::from));
+        let identity = Crash::last_error(&lines).map(|error| error.identity());
+        assert_eq!(identity.as_deref(), expected);
+    }
+}

@@ -132,7 +132,7 @@ mod tests {
                     last_lines: logs.last_lines(),
                 };
                 let named = exit
-                    .exception()
+                    .error()
                     .map(|found| found.message.ends_with(": no snapshot"));
                 assert_eq!(
                     (exit.crash(), named),

@@ -66,10 +66,9 @@ fn nodes(record: &Record<'_>) -> Option<Check> {
         } else if !is_damaged {
             let line =
                 last.and_then(|lines| lines.split(" | ").find(|line| looks_like_error(line)));
-            let exception = NodeExit::exception_at_start(&record.nemesis, node);
-            let exception =
-                exception.map(|exception| format!("{node} exits at its start, after {exception}"));
-            cause = cause.or(exception).or(line.map(String::from));
+            let error = NodeExit::error_at_start(&record.nemesis, node);
+            let error = error.map(|error| format!("{node} exits at its start, after {error}"));
+            cause = cause.or(error).or(line.map(String::from));
             dead.push(node);
         }
     }
@@ -159,7 +158,7 @@ mod tests {
     use crate::judge::tests::{results, verdict};
 
     #[test]
-    fn the_reason_has_only_a_wait_that_took_place_and_the_exception_of_a_failed_start() {
+    fn the_reason_has_only_a_wait_that_took_place_and_the_error_of_a_failed_start() {
         for (exit, waited_ms, expected) in [
             (
                 "",
@@ -173,7 +172,7 @@ mod tests {
             ),
         ] {
             let checks = results(&format!(
-                "node-exit {{:node :n1 :text :ended :exception {{:message :OSError :class :stop}} {exit}}}\n\
+                "node-exit {{:node :n1 :text :ended :error {{:message :OSError :class :stop}} {exit}}}\n\
                  nodes {{:problems {{:n1 :refused}} :limit_ms 5000 :stalled_ms 0 :waited_ms {waited_ms}}}"
             ));
             let check = checks.iter().find(|check| check.name == NAME).unwrap();

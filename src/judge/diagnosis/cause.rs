@@ -9,7 +9,7 @@ use histories::{FaultSpan, History};
 use serde::Serialize;
 
 use super::scene::{Scene, hits, is};
-use super::{Diagnosis, Finding, cluster, scene_of};
+use super::{Diagnosis, Finding, outage, scene_of};
 use crate::judge::checks::{liveness, recovery};
 use crate::judge::losses;
 use crate::symptom::{Invariant, Responder, SymptomKind};
@@ -128,7 +128,7 @@ fn name(scene: &Scene<'_>, finding: &Finding, invariant: Option<Invariant>) -> &
         (NodeDown | LoggedFailure, _) => "node-failure",
         (StuckReplica, _) if is_in_transfer => "unfinished-snapshot",
         (StuckReplica, _) => "stuck-replica",
-        (NoProgress, _) if cluster::leaderless_terms(scene, finding).is_some() => "no-leader",
+        (NoProgress, _) if outage::leaderless_terms(scene, finding).is_some() => "no-leader",
         (NoProgress, _) if scene.violated(liveness::NAME).is_some() => "no-service",
         (NoProgress, _) if finding.check == recovery::NAME => "no-recovery",
         _ => UNKNOWN,

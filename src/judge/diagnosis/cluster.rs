@@ -1,27 +1,23 @@
-//! The findings about nodes: crashes, assertions, replicas and lack of progress.
-
-use std::collections::{BTreeMap, BTreeSet};
+//! The findings about nodes: crashes, assertions, replicas and nodes that stay down.
 
 use checkers::results::{Check, Concern};
 use faults::kinds::Kind;
-use histories::Outcome;
+use faults::schedule::Event;
+use histories::FaultSpan;
 
 use super::finding::Finding;
-use super::scene::{ROLE_LAG_NS, Scene, begin_ns, end_ns, hits, is};
+use super::scene::{ROLE_LAG_NS, Scene, begin_ns, hits, is};
 use super::story::Line;
 use crate::judge::checks::assertions::{self, Sequel};
-use crate::judge::checks::{drivers, liveness, node_exits};
-use crate::judge::values::is_read;
+use crate::judge::checks::{drivers, node_exits};
 use crate::notes::Note;
 use crate::notes::drivers::TestEnded;
 use crate::notes::ending::{Nodes, Recovery, Replicas};
 use crate::notes::incidents::{LogFailures, NodeExit};
-use crate::notes::watch::Outage;
 use crate::symptom::{Invariant, SymptomKind};
-use crate::terminal::shortened;
-use crate::units::span;
 
-const ERROR_COLUMNS_MAX: usize = 120;
+/// A cluster at rest has no reason to send one node this many snapshots.
+const ENDLESS_SNAPSHOTS_MIN: usize = 3;
 
 pub(super) fn failed_assertions(scene: &Scene<'_>) -> Vec<Finding> {
     let faults = scene.history.faults();
@@ -77,16 +73,8 @@ pub(super) fn logged_failures(scene: &Scene<'_>) -> Vec<Finding> {
         .flat_map(|failures| failures.lines)
         .filter(|line| line.under.is_none());
     Vec::from_iter(lines.map(|line| {
-        // Times, ids and addresses differ from run to run.
-        let first = line
-            .text
-            .split(" | ")
-            .take(1)
-            .flat_map(|text| text.split([' ', ',']));
-        let words = Vec::from_iter(
-            first.filter(|word| !word.is_empty() && !word.contains(char::is_numeric)),
-        );
-        let symptom = SymptomKind::LoggedFailure.with_site(words.join(" "));
+        let first = line.text.split(" | ").next().unwrap_or_default();
+        let symptom = SymptomKind::LoggedFailure.with_site(constant_words(first));
         // The note does not say when the line was written.
         Finding {
             from_ns: scene.end_ns(),
@@ -101,6 +89,13 @@ pub(super) fn logged_failures(scene: &Scene<'_>) -> Vec<Finding> {
     }))
 }
 
+/// Leaves out times, ids and addresses, which differ from run to run.
+pub(super) fn constant_words(text: &str) -> String {
+    let words = text.split([' ', ',']);
+    Vec::from_iter(words.filter(|word| !word.is_empty() && !word.contains(char::is_numeric)))
+        .join(" ")
+}
+
 /// The final comparison concerns the nodes that differ from a majority, or else all that it compared.
 pub(super) fn replicas(scene: &Scene<'_>, check: &Check) -> Finding {
     let noted = Replicas::last(&scene.nemesis);
@@ -112,14 +107,32 @@ pub(super) fn replicas(scene: &Scene<'_>, check: &Check) -> Finding {
     let odd = digests.iter().filter(|(_, own)| {
         2 * digests.iter().filter(|(_, other)| other == own).count() <= digests.len()
     });
-    let nodes = odd
-        .map(|(node, _)| node.to_string())
-        .chain(states.behind.clone());
-    let kind = match check.concern() {
-        Concern::Liveness => SymptomKind::StuckReplica,
-        _ => SymptomKind::ReplicasDiffer,
+    let nodes = Vec::from_iter(
+        odd.map(|(node, _)| node.to_string())
+            .chain(states.behind.clone()),
+    );
+    let rest_ns = Recovery::last(&scene.nemesis).map_or(at_ns, |noted| noted.time_ns);
+    let installs_endlessly = |node: &String| {
+        let at_rest = scene.steps.iter().filter(|step| step.at_ns >= rest_ns);
+        let installs = at_rest.filter(|step| {
+            step.logged.node == *node && step.logged.event == Event::SnapshotInstalled
+        });
+        installs.count() >= ENDLESS_SNAPSHOTS_MIN
     };
-    Finding::at(scene, kind, at_ns, check.reason.clone().unwrap_or_default()).on(nodes)
+    let symptom = match check.concern() {
+        Concern::Liveness if nodes.iter().any(installs_endlessly) => {
+            SymptomKind::StuckReplica.with_site("endless snapshots")
+        }
+        Concern::Liveness => SymptomKind::StuckReplica.into(),
+        _ => SymptomKind::ReplicasDiffer.into(),
+    };
+    Finding::at(
+        scene,
+        symptom,
+        at_ns,
+        check.reason.clone().unwrap_or_default(),
+    )
+    .on(nodes)
 }
 
 pub(super) fn nodes_down(scene: &Scene<'_>) -> Vec<Finding> {
@@ -142,8 +155,16 @@ pub(super) fn nodes_down(scene: &Scene<'_>) -> Vec<Finding> {
         );
         let mut finding =
             Finding::at(scene, SymptomKind::NodeDown, at_ns, text).on([node.to_owned()]);
-        finding.symptom.site = NodeExit::exception_at_start(&scene.nemesis, node)
-            .map(|exception| exception.identity());
+        finding.symptom.site =
+            NodeExit::error_at_start(&scene.nemesis, node).map(|error| error.identity());
+        if let Some(fault) = survived_disk_error(scene, node, at_ns) {
+            finding.symptom.site = Some("not restarted since a disk error".to_owned());
+            finding.remarks.push(format!(
+                "{node} has kept running since fault {} ({}). Some systems stop serving after a disk \
+                 error on purpose, until they are restarted.",
+                fault.id, fault.kind
+            ));
+        }
         let polls = scene
             .roles
             .said
@@ -165,110 +186,16 @@ pub(super) fn nodes_down(scene: &Scene<'_>) -> Vec<Finding> {
     }))
 }
 
-pub(super) fn no_progress(scene: &Scene<'_>, check: &Check) -> Finding {
-    let outages = Outage::all(&scene.nemesis).filter(|_| check.name == liveness::NAME);
-    let outages = outages.filter_map(|noted| {
-        Some((
-            noted.time_ns,
-            noted.ok()?.since_ms.saturating_mul(1_000_000),
-        ))
-    });
-    let (at_ns, from_ns) = outages
-        .max_by_key(|(to_ns, from_ns)| to_ns.saturating_sub(*from_ns))
-        .unwrap_or_else(|| {
-            let at_ns =
-                Recovery::last(&scene.nemesis).map_or(scene.end_ns(), |noted| noted.time_ns);
-            let healed = scene
-                .faults
-                .iter()
-                .map(|fault| fault.heal.map_or(begin_ns(fault), |heal| heal.time_ns));
-            let (healed_ns, operations) =
-                (healed.max().unwrap_or(at_ns), scene.history.operations());
-            let latest_first = (0..operations.len())
-                .rev()
-                .map(|number| operations.get(number));
-            let mut updates = latest_first
-                .filter(|operation| operation.outcome == Outcome::Ok && !is_read(operation));
-            (
-                at_ns,
-                updates
-                    .find(|update| end_ns(update) <= healed_ns)
-                    .as_ref()
-                    .map_or(0, end_ns),
-            )
-        });
-    let text = format!(
-        "no update has succeeded for {}",
-        span(at_ns.saturating_sub(from_ns))
-    );
-    let mut finding = Finding {
-        from_ns,
-        focus_ns: from_ns,
-        ..Finding::at(scene, SymptomKind::NoProgress, at_ns, text)
-    };
-    let leader = scene
-        .roles
-        .leader_at(from_ns.midpoint(at_ns))
-        .and_then(|leader| leader.node.as_ref());
-    finding
-        .remarks
-        .extend(match (leaderless_terms(scene, &finding), leader) {
-            (Some([first, last]), _) => Some(format!(
-                "Elections kept failing: no node was seen to lead in terms {first} to {last}."
-            )),
-            (None, Some(leader)) => Some(format!(
-                "Halfway through that time, {leader} claimed to lead."
-            )),
-            (None, None) => None,
-        });
-    finding
-        .remarks
-        .extend(commonest_error(scene, from_ns, at_ns));
-    finding
-}
-
-/// Quotes what most updates of this time were told, since a stuck node often says why.
-fn commonest_error(scene: &Scene<'_>, from_ns: u64, to_ns: u64) -> Option<String> {
-    let mut counts: BTreeMap<_, u64> = BTreeMap::new();
-    for operation in scene.history.operations().iter() {
-        if !is_read(&operation) && (from_ns..=to_ns).contains(&operation.invoked.time_ns) {
-            *counts.entry(operation.error).or_default() += 1;
-        }
-    }
-    let total: u64 = counts.values().sum();
-    let (error, count) = counts.into_iter().max_by_key(|(_, count)| *count)?;
-    let error = error.filter(|_| 2 * count > total)?;
-    Some(format!(
-        "{count} of {total} updates in that time got the error: {}",
-        shortened(&error, ERROR_COLUMNS_MAX)
-    ))
-}
-
-/// Returns the first and the last of the longest row of terms without a leader, if it has several.
-pub(super) fn leaderless_terms(scene: &Scene<'_>, finding: &Finding) -> Option<[u64; 2]> {
-    let polled = scene
-        .roles
-        .said
-        .iter()
-        .map(|role| (role.at_ns, role.leads, role.term));
-    let logged = scene.steps.iter().map(|step| {
-        (
-            step.at_ns,
-            step.logged.event == faults::schedule::Event::Leader,
-            step.logged.term,
-        )
-    });
-    let (mut terms, mut led) = (BTreeSet::new(), BTreeSet::new());
-    for (at_ns, leads, term) in polled.chain(logged) {
-        led.extend(term.filter(|_| leads));
-        terms.extend(term.filter(|_| leads || (finding.from_ns..=finding.at_ns).contains(&at_ns)));
-    }
-    let terms = Vec::from_iter(terms);
-    match terms
-        .split(|term| led.contains(term))
-        .max_by_key(|row| row.len())?
-    {
-        [first, .., last] => Some([*first, *last]),
-        _ => None,
-    }
+/// Returns the last disk error of a node, if the same process still runs at `at_ns`.
+fn survived_disk_error<'a>(scene: &'a Scene<'_>, node: &str, at_ns: u64) -> Option<&'a FaultSpan> {
+    let fails_writes = |kind| matches!(kind, Kind::IoError | Kind::DiskFull);
+    let fault = scene.faults.iter().rfind(|fault| {
+        hits(fault, node) && is(fault, fails_writes) && fault.effective != Some(false)
+    })?;
+    let later_exits =
+        NodeExit::all(&scene.nemesis).filter(|noted| noted.time_ns >= begin_ns(fault));
+    let has_exited = later_exits
+        .filter_map(|noted| noted.ok())
+        .any(|exit| exit.node == node);
+    (!has_exited && !scene.was_restarted(node, begin_ns(fault), at_ns)).then_some(fault)
 }

@@ -8,7 +8,7 @@ use histories::Operation;
 
 use super::scene::Scene;
 use super::story::Line;
-use super::{cluster, data};
+use super::{cluster, data, outage};
 use crate::judge::checks::{
     assertions, digests, drivers, liveness, logs, node_exits, nodes, positions, raft, recovery,
     replicas, terms,
@@ -160,7 +160,7 @@ fn of_check(scene: &Scene<'_>, check: &Check) -> Vec<Finding> {
         digests::NAME => Vec::from_iter(super::invariant::of_digests(scene)),
         replicas::NAME => vec![cluster::replicas(scene, check)],
         nodes::NAME => cluster::nodes_down(scene),
-        liveness::NAME | recovery::NAME => vec![cluster::no_progress(scene, check)],
+        liveness::NAME | recovery::NAME => vec![outage::no_progress(scene, check)],
         _ => data::of_check(scene, check),
     };
     if !found.is_empty() {

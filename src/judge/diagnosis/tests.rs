@@ -28,7 +28,7 @@ pub fn history(workload: &str, steps: &str) -> History {
             "votes" => logged(&format!("vote :candidate :{rest}")),
             "is-silent" => format!("role {{:node :{node} :silent :refused}}"),
             "cannot-start" => format!(
-                "node-exit {{:node :{node} :text :ended :failed_starts 3 :exception {{:message :{rest} :class :stop}}}}"
+                "node-exit {{:node :{node} :text :ended :failed_starts 3 :error {{:message :{rest} :class :stop}}}}"
             ),
             "is-down" => format!("nodes {{:problems {{:{node} :refused}}}}"),
             "differs" => {
@@ -581,10 +581,68 @@ fn a_retry_that_may_have_met_its_own_effect_proves_no_loss() {
 }
 
 #[test]
-fn a_node_that_cannot_start_is_known_by_its_own_exception() {
+fn a_node_that_cannot_start_is_known_by_its_own_error() {
     for (node, site) in [("n2", Some("OSError")), ("n3", None)] {
         let steps = format!("{START}; n2 kill; {node} cannot-start OSError; n2 is-down");
         let symptom = diagnosis("register", &steps).symptom;
         assert_eq!(symptom.site.as_deref(), site);
+    }
+}
+
+#[test]
+fn an_outage_is_known_by_the_refusal_of_its_leader_alone() {
+    for (answer, site) in [
+        ("! transfer to n3", Some("transfer to")),
+        ("? timeout; n1 write 6 ! full; n1 write 7 ! full", None),
+    ] {
+        let steps = format!(
+            "{START}; n2 kill; n1 write 3 {answer}; n2 write 4 ! ask n1; n2 write 5 ! ask n1; \
+             recovery {{:limit_ms 9 :took_ms nil}}"
+        );
+        assert_eq!(diagnosis("register", &steps).symptom.site.as_deref(), site);
+    }
+}
+
+#[test]
+fn a_replica_that_installs_snapshots_at_rest_is_told_from_one_that_gets_nothing() {
+    let recovery = "recovery {:limit_ms 9 :took_ms 1}";
+    let comparison =
+        "replicas {:digests {:n1 :a :n2 :b :n3 :a} :positions {:n1 9 :n2 3 :n3 9} :quiet_ms 5000}";
+    let installs = |node| format!("{node} logs snapshot_installed; ").repeat(3);
+    for (before, at_rest, expected) in [
+        ("n3", "n2", "stuck replica: endless snapshots"),
+        ("n2", "n3", "stuck replica"),
+    ] {
+        let steps = format!(
+            "{START}; {}{recovery}; {}{comparison}",
+            installs(before),
+            installs(at_rest)
+        );
+        assert_eq!(diagnosis("register", &steps).symptom.to_string(), expected);
+    }
+}
+
+#[test]
+fn a_node_that_is_down_is_not_also_a_stuck_replica() {
+    for (down, other_count) in [("n2", 0), ("n3", 1)] {
+        let history = history("register", &format!("{START}; {down} is-down; {STUCK}"));
+        let others = super::other_violations(&history, &report(&history));
+        assert_eq!(others.len(), other_count, "{others:?}");
+    }
+}
+
+#[test]
+fn a_node_that_stops_serving_after_a_disk_error_is_told_from_one_that_was_restarted() {
+    for (faults, site) in [
+        ("n2 io-error", Some("not restarted since a disk error")),
+        ("n3 io-error", None),
+        ("n2 io-error; n2 kill", None),
+        (
+            "n2 io-error; node-exit {:node :n2 :text :ended :died_of 4}",
+            None,
+        ),
+    ] {
+        let symptom = diagnosis("register", &format!("{START}; {faults}; n2 is-down")).symptom;
+        assert_eq!(symptom.site.as_deref(), site, "{faults}");
     }
 }

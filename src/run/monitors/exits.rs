@@ -117,7 +117,7 @@ impl Exits {
                 .zip(last_words)
                 .is_some_and(|(definition, words)| is_tolerated(&definition, &words)),
             crash,
-            exception: exit.exception(),
+            error: exit.error(),
             restarted: restart.map(|it| Restarted {
                 loop_exits: it.loop_exits,
                 loop_gap_ms: it.delay_ms + it.stable_ms,

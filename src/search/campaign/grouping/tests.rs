@@ -220,3 +220,17 @@ fn an_unconfirmed_problem_takes_in_only_runs_with_the_faults_of_its_plan() {
         );
     }
 }
+
+#[test]
+fn an_outage_without_a_site_does_not_tie_different_liveness_bugs_together() {
+    let runs = [
+        "stuck-replica",
+        "no-progress",
+        "no-progress site=busy",
+        "stuck-replica site=loop",
+    ];
+    assert_eq!(
+        listed(&first(runs.map(run).into())),
+        "NEW stuck replica x2, NEW stuck replica: loop x1, NEW no progress: busy x1"
+    );
+}

@@ -1,0 +1,151 @@
+//! The finding about a cluster that made no progress.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use checkers::results::Check;
+use faults::schedule::Event;
+use histories::{Operation, Outcome};
+
+use super::cluster::constant_words;
+use super::finding::Finding;
+use super::scene::{Scene, begin_ns, end_ns};
+use crate::judge::checks::liveness;
+use crate::judge::values::is_read;
+use crate::notes::Note;
+use crate::notes::ending::Recovery;
+use crate::notes::roles::Leader;
+use crate::notes::watch::Outage;
+use crate::symptom::SymptomKind;
+use crate::terminal::shortened;
+use crate::units::span;
+
+const ERROR_COLUMNS_MAX: usize = 120;
+
+pub(super) fn no_progress(scene: &Scene<'_>, check: &Check) -> Finding {
+    let outages = Outage::all(&scene.nemesis).filter(|_| check.name == liveness::NAME);
+    let outages = outages.filter_map(|noted| {
+        Some((
+            noted.time_ns,
+            noted.ok()?.since_ms.saturating_mul(1_000_000),
+        ))
+    });
+    let (at_ns, from_ns) = outages
+        .max_by_key(|(to_ns, from_ns)| to_ns.saturating_sub(*from_ns))
+        .unwrap_or_else(|| {
+            let at_ns =
+                Recovery::last(&scene.nemesis).map_or(scene.end_ns(), |noted| noted.time_ns);
+            let healed = scene
+                .faults
+                .iter()
+                .map(|fault| fault.heal.map_or(begin_ns(fault), |heal| heal.time_ns));
+            let (healed_ns, operations) =
+                (healed.max().unwrap_or(at_ns), scene.history.operations());
+            let latest_first = (0..operations.len())
+                .rev()
+                .map(|number| operations.get(number));
+            let mut updates = latest_first
+                .filter(|operation| operation.outcome == Outcome::Ok && !is_read(operation));
+            (
+                at_ns,
+                updates
+                    .find(|update| end_ns(update) <= healed_ns)
+                    .as_ref()
+                    .map_or(0, end_ns),
+            )
+        });
+    let text = format!(
+        "no update has succeeded for {}",
+        span(at_ns.saturating_sub(from_ns))
+    );
+    let mut finding = Finding {
+        from_ns,
+        focus_ns: from_ns,
+        ..Finding::at(scene, SymptomKind::NoProgress, at_ns, text)
+    };
+    let tenure = scene.roles.leader_at(from_ns.midpoint(at_ns));
+    let leader = tenure.and_then(|tenure| tenure.node.as_ref());
+    finding
+        .remarks
+        .extend(match (leaderless_terms(scene, &finding), leader) {
+            (Some([first, last]), _) => Some(format!(
+                "Elections kept failing: no node was seen to lead in terms {first} to {last}."
+            )),
+            (None, Some(leader)) => Some(format!(
+                "Halfway through that time, {leader} claimed to lead."
+            )),
+            (None, None) => None,
+        });
+    let operations = scene.history.operations();
+    let updates = || {
+        operations.iter().filter(|operation| {
+            !is_read(operation) && (from_ns..=at_ns).contains(&operation.invoked.time_ns)
+        })
+    };
+    // A stuck node often says why.
+    if let Some((error, count, total)) = majority_error(updates().map(|update| update.error)) {
+        finding.remarks.push(format!(
+            "{count} of {total} updates in that time got the error: {error}"
+        ));
+    }
+    finding.symptom.site = tenure.and_then(|tenure| refusal(tenure, updates()));
+    finding
+}
+
+/// Returns the error with which a leader refused the updates of an outage. Timeouts, and the refusals
+/// of followers, look the same in every outage.
+fn refusal(leader: &Leader, updates: impl Iterator<Item = Operation>) -> Option<String> {
+    let asked = Vec::from_iter(updates.filter(|update| {
+        update.node.as_deref() == leader.node.as_deref() && update.invoked.time_ns >= leader.at_ns
+    }));
+    // A leader that cannot commit may refuse updates too, but only once its queue is full.
+    if asked.iter().any(|update| update.outcome == Outcome::Info) {
+        return None;
+    }
+    let (error, ..) = majority_error(asked.into_iter().map(|update| update.error))?;
+    Some(constant_words(&error)).filter(|words| !words.is_empty())
+}
+
+/// Returns the error that most operations got, how many got it, and how many there were.
+fn majority_error(errors: impl Iterator<Item = Option<Arc<str>>>) -> Option<(String, u64, u64)> {
+    let mut counts: BTreeMap<_, u64> = BTreeMap::new();
+    for error in errors {
+        *counts.entry(error).or_default() += 1;
+    }
+    let total: u64 = counts.values().sum();
+    let (error, count) = counts.into_iter().find(|(_, count)| 2 * count > total)?;
+    Some((
+        shortened(&error?, ERROR_COLUMNS_MAX).into_owned(),
+        count,
+        total,
+    ))
+}
+
+/// Returns the first and the last of the longest row of terms without a leader, if it has several.
+pub(super) fn leaderless_terms(scene: &Scene<'_>, finding: &Finding) -> Option<[u64; 2]> {
+    let polled = scene
+        .roles
+        .said
+        .iter()
+        .map(|role| (role.at_ns, role.leads, role.term));
+    let logged = scene.steps.iter().map(|step| {
+        (
+            step.at_ns,
+            step.logged.event == Event::Leader,
+            step.logged.term,
+        )
+    });
+    let (mut terms, mut led) = (BTreeSet::new(), BTreeSet::new());
+    for (at_ns, leads, term) in polled.chain(logged) {
+        led.extend(term.filter(|_| leads));
+        terms.extend(term.filter(|_| leads || (finding.from_ns..=finding.at_ns).contains(&at_ns)));
+    }
+    let terms = Vec::from_iter(terms);
+    match terms
+        .split(|term| led.contains(term))
+        .max_by_key(|row| row.len())?
+    {
+        [first, .., last] => Some([*first, *last]),
+        _ => None,
+    }
+}
