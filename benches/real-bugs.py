@@ -56,6 +56,13 @@ def read_bugs(clone: Path) -> dict[str, Bug]:
     return bugs
 
 
+def is_defined(release: tuple[str, ...]) -> bool:
+    """The definition in an earlier clone may lack a version."""
+    options = dict(pairwise(release))
+    version = options.get("--versions")
+    return version is None or version in tomllib.loads(Path(options["--system"]).read_text()).get("versions", {})
+
+
 def invalid_runs(arguments: argparse.Namespace, release: tuple[str, ...], seed: int) -> list[Path]:
     """Makes one campaign for all bugs of a release, unless it has been made."""
     name = " ".join([*release, arguments.time, str(seed)]).replace(str(arguments.clone), "")
@@ -102,7 +109,12 @@ def main() -> None:
     known = read_bugs(arguments.clone)
     if unknown := set(arguments.bugs) - set(known):
         parser.error(f"real-bugs.toml has no {', '.join(sorted(unknown))}")
-    bugs = [known[name] for name in arguments.bugs or known]
+    bugs = []
+    for name in arguments.bugs or known:
+        if is_defined(known[name].release):
+            bugs.append(known[name])
+        else:
+            print(f"{name}: not measured, because the definition lacks its version")
     campaigns = list(dict.fromkeys((bug.release, seed) for seed in arguments.seeds for bug in bugs))
     with pinned_pool(arguments.jobs) as pool:
         runs = dict(zip(campaigns, pool.map(lambda asked: invalid_runs(arguments, *asked), campaigns), strict=True))
