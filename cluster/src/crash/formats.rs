@@ -325,7 +325,8 @@ pub(super) fn is_error(line: &str) -> bool {
 /// Drops a log line's beginning up to its time of day. The name of a month would otherwise make an
 /// old failure look new.
 pub(super) fn without_timestamp(line: &str) -> String {
-    static TIMESTAMP: Pattern = pattern(r#"\A.{0,40}?\d\d:\d\d:\d\d[\d.,:+Z-]*["\],]*\s*(\S.{9})"#);
+    static TIMESTAMP: Pattern =
+        pattern(r#"\A.{0,40}?\d\d:\d\d:\d\d[\d.,:+Z-]*["\]]?,?\s*(\S.{9})"#);
     TIMESTAMP.replaced(line, "$1")
 }
 

@@ -596,8 +596,8 @@ fn an_outage_is_known_by_the_refusal_of_its_leader_alone() {
         ("? timeout; n1 write 6 ! full; n1 write 7 ! full", None),
     ] {
         let steps = format!(
-            "{START}; n2 kill; n1 write 3 {answer}; n2 write 4 ! ask n1; n2 write 5 ! ask n1; \
-             recovery {{:limit_ms 9 :took_ms nil}}"
+            "leader {{:leader :n1 :term 2}}; {START}; n2 kill; n1 write 3 {answer}; \
+             n2 write 4 ! ask n1; n2 write 5 ! ask n1; recovery {{:limit_ms 9 :took_ms nil}}"
         );
         assert_eq!(diagnosis("register", &steps).symptom.site.as_deref(), site);
     }
