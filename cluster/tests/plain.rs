@@ -1,15 +1,18 @@
 //! Tests the guarantees of clusters without a sandbox.
 
+use std::ffi::OsString;
+use std::fs;
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
-use cluster::{Mode, Readiness};
+use cluster::{Mode, NodeCommand, Program, ProgramSpec, Readiness};
 use faults::Target;
+use histories::Value;
 
 use crate::inside::{check_kill_of_a_tree, check_pause, check_unexpected_exit};
 use crate::limits;
-use crate::support::{PORT, Started, Test};
+use crate::support::{LIMIT, PORT, Started, Test, args, gone, states};
 
 pub const TESTS: &[Test] = &[
     (
@@ -21,6 +24,14 @@ pub const TESTS: &[Test] = &[
         check_kill_of_a_tree(Mode::Plain)
     }),
     ("a_pause_stops_every_process", || check_pause(Mode::Plain)),
+    (
+        "a_node_is_not_paused_before_its_exec",
+        early_pause_of_a_node,
+    ),
+    (
+        "a_program_is_not_paused_before_its_exec",
+        early_pause_of_a_program,
+    ),
     ("an_unexpected_exit_is_reported", || {
         check_unexpected_exit(Mode::Plain)
     }),
@@ -80,6 +91,47 @@ fn serves() {
     assert!(refused.is_err());
 }
 
+/// A search path so long that a child spends most of its start between fork and exec.
+fn long_path() -> Vec<(OsString, OsString)> {
+    let path = "/x:".repeat(40_000) + "/usr/bin:/bin";
+    vec![("PATH".into(), path.into())]
+}
+
+/// The names of the processes in the evidence of a pause.
+fn names(paused: &Value) -> Vec<String> {
+    let name = |(pid, _)| fs::read_to_string(format!("/proc/{pid}/comm")).unwrap();
+    states(paused).into_iter().map(name).collect()
+}
+
+/// A child that is stopped before its exec would block the init, which must carry out the kill.
+fn early_pause_of_a_node() {
+    let command = |_| NodeCommand {
+        program: "sleep".into(),
+        args: args(&["1000"]),
+        env: long_path(),
+        user: None,
+    };
+    let started = Started::with(Mode::Plain, &["n1"], command, &Readiness::Started, LIMIT);
+    let cluster = started.cluster();
+    cluster.kill("n1").unwrap();
+    cluster.start("n1").unwrap();
+    assert_eq!(names(&cluster.pause("n1").unwrap()), ["sleep\n"]);
+    assert_eq!(gone(&cluster.kill("n1").unwrap()).len(), 1);
+}
+
+fn early_pause_of_a_program() {
+    let home = tempfile::tempdir().unwrap();
+    let spec = ProgramSpec {
+        name: "n1".into(),
+        program: "sleep".into(),
+        args: args(&["1000"]),
+        folder: home.path().into(),
+    };
+    let (program, _logs) = Program::start_logged(spec, &long_path(), home.path()).unwrap();
+    assert_eq!(names(&program.pause().unwrap()), ["sleep\n"]);
+    assert_eq!(gone(&program.kill().unwrap()).len(), 1);
+}
+
 /// Another listener on a node's port must not be mistaken for the node.
 fn port_in_use() {
     let first = Started::echo(Mode::Plain, &["n1"]);
@@ -92,7 +144,7 @@ fn port_in_use() {
 /// The orphan of a program that exits must not outlive the node's init.
 fn leftovers() {
     let started = Started::new(Mode::Plain, &["n1"], &["middle"], &Readiness::Started);
-    let exit = started.exits.recv_timeout(crate::support::LIMIT).unwrap();
+    let exit = started.exits.recv_timeout(LIMIT).unwrap();
     assert_eq!(exit.status.code(), Some(0));
     let own = nix::unistd::getpid().as_raw();
     let mut below = crate::support::tree_of(own);
@@ -101,7 +153,7 @@ fn leftovers() {
     let arg = started.folder.path().to_str().unwrap().to_owned();
     let data = format!("{arg}/n1/data");
     for process in crate::support::all_processes() {
-        let folder = std::fs::read_link(format!("/proc/{}/cwd", process.pid));
+        let folder = fs::read_link(format!("/proc/{}/cwd", process.pid));
         assert!(
             folder
                 .ok()

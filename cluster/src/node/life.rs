@@ -17,7 +17,7 @@ use crate::limits::NodeLimits;
 use crate::limits::cpu::Governor;
 use crate::limits::gate::Gate;
 use crate::process::lifeline::Lifeline;
-use crate::process::orders::Orders;
+use crate::process::orders::{Order, Orders};
 use crate::process::scope::{Process, Scope};
 use crate::process::watched::Watched;
 
@@ -39,20 +39,25 @@ pub(super) const PROGRAM_LIMIT: Duration = Duration::from_secs(1);
 /// The polling interval while waiting for a new node's program to appear.
 pub(super) const PROGRAM_POLL: Duration = Duration::from_millis(1);
 
-/// Waits up to `limit` for the first process below an init. Until then there is nothing to pause
-/// or limit, and the init would miss a SIGTERM.
-pub(super) fn await_program(
+/// Waits until an init has started all its programs, or has exited, and returns the processes below
+/// it.
+///
+/// Before that, a pause or a limit would miss the later programs, and the init could miss a
+/// SIGTERM. Worse, a process that is stopped between fork and exec blocks the init, which then no
+/// longer obeys a request to kill it.
+pub(super) fn await_programs(
     init: &Watched,
+    orders: &Orders,
     scope: &Scope,
-    limit: Duration,
 ) -> io::Result<Vec<Process>> {
-    let begin = Instant::now();
-    loop {
-        let processes = scope.processes()?;
-        if begin.elapsed() >= limit || init.status().is_some() || !processes.is_empty() {
-            return Ok(processes);
+    use io::ErrorKind::{BrokenPipe, ConnectionReset, UnexpectedEof};
+    // The init answers no order until its programs run, and closes the line by exiting.
+    match orders.give(init, Order::Find, 0) {
+        Err(error) if !matches!(error.kind(), BrokenPipe | ConnectionReset | UnexpectedEof) => {
+            let why = format!("its init does not answer: {error}");
+            Err(io::Error::new(error.kind(), why))
         }
-        thread::sleep(PROGRAM_POLL);
+        _ => scope.processes(),
     }
 }
 
@@ -74,6 +79,11 @@ pub(super) struct Life {
 }
 
 impl Life {
+    /// See [`await_programs`].
+    pub fn await_programs(&self) -> io::Result<Vec<Process>> {
+        await_programs(&self.init, &self.orders, &self.scope)
+    }
+
     /// Returns the pids of the init's descendants.
     pub fn pids(&self) -> io::Result<Vec<Pid>> {
         let processes = self.scope.processes()?;

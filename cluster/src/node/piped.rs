@@ -16,12 +16,13 @@ use nix::sys::signal::Signal;
 
 use crate::error::ClusterError;
 use crate::mode::Mode;
-use crate::node::life::{KILL_LIMIT, PROGRAM_LIMIT, await_program};
+use crate::node::life::{KILL_LIMIT, await_programs};
 use crate::node::log::Logs;
 use crate::node::spec::NodeCommand;
 use crate::node::stage;
 use crate::process::init::{Begin, pid_of};
 use crate::process::lifeline::Lifeline;
+use crate::process::orders::Orders;
 use crate::process::scope::{Ended, Scope, evidence, gone, is_alive};
 use crate::process::uptime::Uptime;
 use crate::process::watched::Watched;
@@ -57,6 +58,7 @@ pub struct Pipes {
 pub struct Program {
     name: Name,
     init: Watched,
+    orders: Orders,
     scope: Scope,
     _lifeline: Lifeline,
 }
@@ -126,9 +128,12 @@ impl Program {
                 user: None,
             }],
         )?;
+        let (orders, their_end) = Orders::pair()?;
+        stage::take_orders(&mut command, &their_end);
         connect(command.current_dir(&spec.folder));
         let start = move || {
             let mut child = command.spawn()?;
+            drop(their_end);
             let pipes =
                 take(&mut child).ok_or_else(|| io::Error::other("its pipes are missing"))?;
             let scope = Scope::below(pid_of(&child), Mode::Plain)?;
@@ -139,6 +144,7 @@ impl Program {
         let program = Program {
             name: spec.name,
             init,
+            orders,
             scope,
             _lifeline: lifeline,
         };
@@ -169,7 +175,7 @@ impl Program {
         let begin = Instant::now();
         let mut ended = Ended::default();
         if self.init.status().is_none() {
-            ended.gone = await_program(&self.init, &self.scope, grace).map_err(failed)?;
+            ended.gone = await_programs(&self.init, &self.orders, &self.scope).map_err(failed)?;
             self.init
                 .signal(Signal::SIGTERM)
                 .map_err(|error| failed(error.into()))?;
@@ -220,7 +226,7 @@ impl Program {
         if self.init.status().is_some() {
             return Err(failed(io::Error::other("it does not run")));
         }
-        await_program(&self.init, &self.scope, PROGRAM_LIMIT).map_err(failed)?;
+        await_programs(&self.init, &self.orders, &self.scope).map_err(failed)?;
         let processes = self.scope.stop_all().map_err(failed)?;
         match processes.is_empty() {
             true => Err(failed(io::Error::other("it has no process"))),

@@ -25,7 +25,7 @@ use parking_lot::Mutex;
 pub(crate) use steps::PREPARE_LIMIT;
 use tracing::debug;
 
-use super::life::{Life, PROGRAM_LIMIT, await_program};
+use super::life::Life;
 use super::log::Logs;
 use super::spec::{NodeCommand, NodeSpec};
 use super::stage;
@@ -157,7 +157,7 @@ impl Node {
         let Some(life) = current.as_ref().filter(|life| life.init.status().is_none()) else {
             return Ok((init, None));
         };
-        let processes = await_program(&life.init, &life.scope, PROGRAM_LIMIT).map_err(failed)?;
+        let processes = life.await_programs().map_err(failed)?;
         let shown = processes
             .first()
             .map(|process| Uptime::of_process(process.pid));
@@ -277,7 +277,7 @@ impl Node {
         self.expect_end();
         let asked = match &*self.current.lock() {
             Some(life) if life.init.status().is_none() => {
-                let gone = await_program(&life.init, &life.scope, grace).map_err(failed)?;
+                let gone = life.await_programs().map_err(failed)?;
                 // The init passes it on.
                 life.init
                     .signal(Signal::SIGTERM)
@@ -317,7 +317,7 @@ impl Node {
             .as_ref()
             .filter(|life| life.init.status().is_none())
             .ok_or_else(|| self.failed("pause", io::Error::other("it does not run")))?;
-        let begun = await_program(&life.init, &life.scope, PROGRAM_LIMIT);
+        let begun = life.await_programs();
         match begun.and_then(|_| life.gate.pause(&life.scope)) {
             Ok(processes) if processes.is_empty() => {
                 Err(self.failed("pause", io::Error::other("it has no process")))

@@ -63,7 +63,8 @@ impl Orders {
             && let Some(order) = Order::from_repr(message[0])
         {
             let pid = act(order, message[1].into())?;
-            (&self.0).write_all(&pid.map_or(0, Pid::as_raw).to_ne_bytes())?;
+            // If the controller has died, the init must live on to kill its descendants.
+            let _ = (&self.0).write_all(&pid.map_or(0, Pid::as_raw).to_ne_bytes());
         }
         Ok(())
     }

@@ -9,7 +9,7 @@ use histories::Value;
 use super::Node;
 use crate::error::ClusterError;
 use crate::limits::limited::Limited;
-use crate::node::life::{Life, PROGRAM_LIMIT, await_program};
+use crate::node::life::Life;
 
 impl Node {
     /// Replaces the distortions of a clock in every process of the node.
@@ -68,9 +68,9 @@ impl Node {
         });
         match (&mut life, resource) {
             (Some(life), Resource::CpuPercent) => life.governor = None,
-            // Memory and file limits apply to existing processes, so wait for one.
+            // Memory and file limits apply to existing processes, so wait for them.
             (Some(life), _) if amount.is_some() => {
-                await_program(&life.init, &life.scope, PROGRAM_LIMIT).map_err(failed)?;
+                life.await_programs().map_err(failed)?;
             }
             _ => {}
         }
