@@ -121,6 +121,14 @@ impl SymptomKind {
 }
 
 impl Symptom {
+    /// Whether `other` is the same failure, and says more about it. Such a symptom also matches
+    /// failures that `other` does not.
+    pub fn is_refined_by(&self, other: &Symptom) -> bool {
+        let is_bare = *self == self.kind.into();
+        let is_related = self.kind == other.kind || self.kind == SymptomKind::NoProgress;
+        is_bare && is_related && self != other && self.covers(other)
+    }
+
     fn covers(&self, other: &Symptom) -> bool {
         use SymptomKind::{
             AppliedTwice, LostWrite, NoProgress, NodeDown, ReplicasDiffer, StaleRead, StuckReplica,

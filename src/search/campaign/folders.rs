@@ -6,6 +6,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use basics::Error;
+
 use super::night::{Attempt, NIGHT, nights};
 use super::{PLANS_FOLDER, SUMMARY_FILE, Summary};
 use crate::store::{self, StoreError};
@@ -119,16 +121,42 @@ fn own_entries(folder: &Path) -> Vec<PathBuf> {
     };
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     let own = entries.filter(is_own).map(|it| it.path());
-    let problems = Summary::read(folder)
-        .map(|summary| summary.groups)
-        .unwrap_or_default();
-    let plans = problems
-        .iter()
-        .map(|problem| folder.join(PLANS_FOLDER).join(problem.plan_name()));
-    let plans = plans.filter(|plan| plan.is_file() && !folder.join(PLANS_FOLDER).is_symlink());
-    own.chain(plans)
+    let plans = Summary::read(folder).map(|summary| plan_files(&summary, folder));
+    own.chain(plans.unwrap_or_default())
         .chain([folder.join(SUMMARY_FILE)])
         .collect()
+}
+
+/// Returns the files in a campaign's folder that hold the minimal plans of this summary.
+fn plan_files(summary: &Summary, folder: &Path) -> BTreeSet<PathBuf> {
+    let plans = folder.join(PLANS_FOLDER);
+    let named = summary.groups.iter();
+    named
+        .map(|problem| plans.join(problem.plan_name()))
+        .filter(|plan| plan.is_file() && !plans.is_symlink())
+        .collect()
+}
+
+/// Writes the minimal plans of a summary that is about to be stored. Returns what went wrong.
+pub(super) fn save_plans(summary: &Summary, folder: &Path) -> Vec<Error> {
+    let plans = folder.join(PLANS_FOLDER);
+    // Until its campaign ends, a problem can get another id, and its plan another name.
+    if plans.is_dir()
+        && let Ok(earlier) = Summary::read(folder)
+        && earlier.unfinished
+    {
+        for renamed in &plan_files(&earlier, folder) - &plan_files(summary, folder) {
+            if let Err(error) = fs::remove_file(&renamed) {
+                tracing::debug!(?renamed, %error, "failed to remove an outdated plan");
+            }
+        }
+    }
+    let written = summary.groups.iter().filter_map(|problem| {
+        let plan = problem.explanation.as_ref()?.plan.as_bytes();
+        let created = store::create_dir_all(&plans);
+        Some(created.and_then(|()| store::replace(&plans, &problem.plan_name(), plan)))
+    });
+    written.filter_map(Result::err).map(Error::from).collect()
 }
 
 fn is_number(text: &str) -> bool {

@@ -162,11 +162,10 @@ fn admits(problem: &Problem, run: &RunSummary, found: &Fingerprint) -> bool {
             }
         });
     // Through a vague symptom, it would take in every other.
-    let has_precise = problem.fingerprints.iter().any(|own| !is_vague(own));
-    let mut own = problem
-        .fingerprints
-        .iter()
-        .filter(|own| !(has_precise && is_vague(own)));
+    let mut own = problem.fingerprints.iter().filter(|own| {
+        let mut others = problem.fingerprints.iter();
+        !others.any(|other| is_vaguer(own, other))
+    });
     // Without its plan's word for it, a problem does not answer for an invariant that it never broke.
     let is_unconfirmed = problem.retest.has_runs() && problem.retest.failed == 0;
     let is_new_breach = found.root().is_some()
@@ -182,8 +181,12 @@ fn admits(problem: &Problem, run: &RunSummary, found: &Fingerprint) -> bool {
         && own.any(|own| own.covers(found))
 }
 
-fn is_vague(found: &Fingerprint) -> bool {
-    found.symptom.kind.is_vague() && found.root().is_none()
+fn is_vaguer(own: &Fingerprint, other: &Fingerprint) -> bool {
+    let is_vague = |found: &Fingerprint| found.symptom.kind.is_vague() && found.root().is_none();
+    match is_vague(own) {
+        true => !is_vague(other),
+        false => own.root().is_none() && own.symptom.is_refined_by(&other.symptom),
+    }
 }
 
 fn join(problem: &mut Problem, place: usize, summary: &Summary) {

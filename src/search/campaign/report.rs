@@ -13,9 +13,7 @@ use super::reservations::Reservation;
 use crate::report::diagnosis;
 use crate::report::markdown::{escaped, fenced};
 use crate::report::text::not_tried;
-use crate::search::campaign::{
-    PLANS_FOLDER, Problem, RUNS_UNLIMITED, Reach, SUMMARY_FILE, Status, Summary,
-};
+use crate::search::campaign::{Problem, RUNS_UNLIMITED, Reach, SUMMARY_FILE, Status, Summary};
 use crate::search::run_summary::{RunSummary, Study};
 use crate::store;
 use crate::terminal::{harmless, one_line, shortened};
@@ -309,15 +307,6 @@ pub(crate) fn annotations(summary: &Summary) -> Vec<String> {
 /// Returns what went wrong.
 pub(crate) fn write(summary: &Summary, folder: &Path, junit: &Path) -> Vec<Error> {
     let mut complaints = save(summary, folder);
-    for problem in &summary.groups {
-        if let Some(explanation) = &problem.explanation {
-            let plans = folder.join(PLANS_FOLDER);
-            let written = store::create_dir_all(&plans).and_then(|()| {
-                store::replace(&plans, &problem.plan_name(), explanation.plan.as_bytes())
-            });
-            complaints.extend(written.err().map(Error::from));
-        }
-    }
     let xml = super::junit::render(summary).map_err(std::io::Error::other);
     let written = xml.and_then(|xml| std::fs::write(junit, xml));
     complaints.extend(
@@ -328,18 +317,20 @@ pub(crate) fn write(summary: &Summary, folder: &Path, junit: &Path) -> Vec<Error
     complaints
 }
 
-/// Like `write`, without the plans and the JUnit XML.
+/// Like `write`, without the JUnit XML.
 pub(crate) fn save(summary: &Summary, folder: &Path) -> Vec<Error> {
+    // The plans come first, so that a kill leaves no summary that names a missing file.
+    let mut complaints = super::folders::save_plans(summary, folder);
     let files = [
         (SUMMARY_FILE, crate::report::json::to_text(summary)),
         ("summary.txt", render(summary)),
         ("report.html", super::page::stored(summary, folder)),
     ];
-    files
+    let written = files
         .iter()
-        .filter_map(|(name, text)| store::replace(folder, name, text.as_bytes()).err())
-        .map(Error::from)
-        .collect()
+        .map(|(name, text)| store::replace(folder, name, text.as_bytes()));
+    complaints.extend(written.filter_map(Result::err).map(Error::from));
+    complaints
 }
 
 /// Writes the reports of a campaign that has not ended, unless they go to a stream, which takes

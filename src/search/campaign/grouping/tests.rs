@@ -234,3 +234,54 @@ fn an_outage_without_a_site_does_not_tie_different_liveness_bugs_together() {
         "NEW stuck replica x2, NEW stuck replica: loop x1, NEW no progress: busy x1"
     );
 }
+
+#[test]
+fn a_known_problem_does_not_hide_another_behind_a_symptom_that_both_can_have() {
+    for (known, bare, other) in [
+        ("stuck-replica", "no-progress", "stuck-replica site=loop"),
+        ("stuck-replica site=loop", "no-progress", "stuck-replica"),
+        ("node-down site=x", "node-down", "node-down site=y"),
+        (
+            "stale-read at=deposed-leader",
+            "stale-read",
+            "stale-read at=follower",
+        ),
+    ] {
+        let earlier = first(vec![run(known), run(bare)]);
+        let later = night(Some(&earlier), (0, false), vec![run(other)]);
+        let statuses = Vec::from_iter(later.groups.iter().map(|problem| problem.status));
+        assert_eq!(statuses, [Status::New, Status::Quiet], "{}", listed(&later));
+        assert_eq!(later.groups[0].title, fingerprint(other).to_string());
+    }
+}
+
+#[test]
+fn an_outage_that_came_with_a_stuck_replica_takes_in_no_other() {
+    let with_outage = RunSummary {
+        also: [fingerprint("no-progress")].into(),
+        ..run("stuck-replica")
+    };
+    assert_eq!(
+        listed(&first(vec![with_outage, run("stuck-replica site=loop")])),
+        "NEW stuck replica x1, NEW stuck replica: loop x1"
+    );
+}
+
+#[test]
+fn an_unfinished_campaign_has_just_the_plans_that_its_summary_names() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut summary = Summary::new(1, 9, Vec::new());
+    let mut names = BTreeSet::new();
+    // The more precise symptom gives the problem another id.
+    for run in [explained("missed-write", &[]), run("lost-write")] {
+        summary.add(run);
+        summary.conclude();
+        assert!(summary.unfinished);
+        assert!(crate::search::campaign::report::save(&summary, folder.path()).is_empty());
+        let files = std::fs::read_dir(folder.path().join("plans")).unwrap();
+        let files = files.map(|file| file.unwrap().file_name().into_string().unwrap());
+        assert_eq!(Vec::from_iter(files), [summary.groups[0].plan_name()]);
+        names.insert(summary.groups[0].plan_name());
+    }
+    assert_eq!(names.len(), 2);
+}
