@@ -75,6 +75,28 @@ impl<'a> Miss<'a> {
 
     /// Returns what became of the write.
     pub fn finding(&self) -> Finding {
+        let found = self.by_answers();
+        // Values that repeat leave its fate open, but the replicas' final states may settle it.
+        match found.symptom.kind.is_vague() {
+            true => self.by_final_difference().unwrap_or(found),
+            false => found,
+        }
+    }
+
+    /// Explains the two answers by a replica that differed from the others in the end.
+    fn by_final_difference(&self) -> Option<Finding> {
+        let difference = self.final_difference()?;
+        let mut evidence = self.told(SymptomKind::Inconsistent, None).evidence;
+        evidence.extend(difference.evidence.clone());
+        Some(Finding {
+            evidence,
+            from_ns: self.scene.healthy_ns(end_ns(self.culprit)),
+            focus_ns: end_ns(self.culprit),
+            ..difference
+        })
+    }
+
+    fn by_answers(&self) -> Finding {
         use SymptomKind::{LostWrite, MissedWrite, ReplicasDiffer, StaleRead};
         if let Some(refused) = self
             .refused_source()
@@ -173,16 +195,11 @@ impl<'a> Miss<'a> {
             && (self.shows(self.culprit, self.missed)
                 || is_read(self.missed) && seen(self.missed) == seen(self.culprit));
         let is_old_read = is_read(self.culprit) && is_older && !agree;
-        let mut finding = if let Some(difference) = self.final_difference() {
-            let mut evidence = self.told(SymptomKind::Inconsistent, None).evidence;
-            let from_ns = self.scene.healthy_ns(end_ns(self.culprit));
-            evidence.extend(difference.evidence.clone());
-            Finding {
-                evidence,
-                from_ns,
-                focus_ns: end_ns(self.culprit),
-                ..difference
-            }
+        // The positions of a replica that differs cannot be compared with those of the others.
+        let is_no_value_wrong = self.scene.report.counterexample.is_none();
+        let difference = self.by_final_difference().filter(|_| is_no_value_wrong);
+        let mut finding = if let Some(difference) = difference {
+            difference
         } else if is_old_read && !may_be_of_key {
             self.finding()
         } else if self.has_diverged() {

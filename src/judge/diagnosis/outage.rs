@@ -85,7 +85,8 @@ pub(super) fn no_progress(scene: &Scene<'_>, check: &Check) -> Finding {
     // A stuck node often says why.
     if let Some((error, count, total)) = majority_error(updates().map(|update| update.error)) {
         finding.remarks.push(format!(
-            "{count} of {total} updates in that time got the error: {error}"
+            "{count} of {total} updates in that time got an error like: {}",
+            shortened(&error, ERROR_COLUMNS_MAX)
         ));
     }
     finding.symptom.site = tenure.and_then(|tenure| refusal(tenure, updates()));
@@ -103,22 +104,23 @@ fn refusal(leader: &Leader, updates: impl Iterator<Item = Operation>) -> Option<
         return None;
     }
     let (error, ..) = majority_error(asked.into_iter().map(|update| update.error))?;
-    Some(constant_words(&error)).filter(|words| !words.is_empty())
+    let words = constant_words(&error);
+    (!words.is_empty()).then(|| shortened(&words, ERROR_COLUMNS_MAX).into_owned())
 }
 
-/// Returns the error that most operations got, how many got it, and how many there were.
-fn majority_error(errors: impl Iterator<Item = Option<Arc<str>>>) -> Option<(String, u64, u64)> {
-    let mut counts: BTreeMap<_, u64> = BTreeMap::new();
+/// Returns an example of the error that most operations got, how many got it, and how many there
+/// were. Errors that differ only in their numbers, such as a request's id, count as one.
+fn majority_error(errors: impl Iterator<Item = Option<Arc<str>>>) -> Option<(Arc<str>, u64, u64)> {
+    let mut alike: BTreeMap<String, (Arc<str>, u64)> = BTreeMap::new();
+    let mut total = 0;
     for error in errors {
-        *counts.entry(error).or_default() += 1;
+        total += 1;
+        if let Some(error) = error {
+            alike.entry(constant_words(&error)).or_insert((error, 0)).1 += 1;
+        }
     }
-    let total: u64 = counts.values().sum();
-    let (error, count) = counts.into_iter().find(|(_, count)| 2 * count > total)?;
-    Some((
-        shortened(&error?, ERROR_COLUMNS_MAX).into_owned(),
-        count,
-        total,
-    ))
+    let (example, count) = alike.into_values().find(|(_, count)| 2 * count > total)?;
+    Some((example, count, total))
 }
 
 /// Returns the first and the last of the longest row of terms without a leader, if it has several.

@@ -550,7 +550,7 @@ fn a_cluster_without_progress_is_quoted() {
     let remarks = diagnosis("register", &format!("{START}; {steps}")).remarks;
     assert_eq!(
         remarks.last().unwrap(),
-        "2 of 3 updates in that time got the error: busy"
+        "2 of 3 updates in that time got an error like: busy"
     );
 }
 
@@ -601,6 +601,42 @@ fn an_outage_is_known_by_the_refusal_of_its_leader_alone() {
         );
         assert_eq!(diagnosis("register", &steps).symptom.site.as_deref(), site);
     }
+}
+
+#[test]
+fn the_final_states_settle_what_repeated_values_leave_open() {
+    for (digests, expected) in [
+        (":n1 :a :n2 :b :n3 :a", "replicas differ"),
+        (":n1 :a :n2 :a :n3 :b", "inconsistent answers"),
+        (":n1 :a :n2 :a :n3 :a", "inconsistent answers"),
+    ] {
+        let steps = format!(
+            "{START}; n1 write 1 ! busy; n2 read 1; recovery {{:limit_ms 9 :took_ms 1}}; \
+             replicas {{:digests {{{digests}}} :quiet_ms 5000}}"
+        );
+        let symptom = diagnosis("register", &steps).symptom;
+        assert_eq!(symptom.to_string(), expected, "{digests}");
+    }
+}
+
+#[test]
+fn the_numbers_in_a_refusal_do_not_change_its_site() {
+    let site = |ids: [u64; 3]| {
+        let refusal = |id| {
+            format!(
+                "n1 write 3 ! request {id} is {}",
+                "much too long ".repeat(9)
+            )
+        };
+        let refusals = ids.map(refusal).join("; ");
+        let steps = format!(
+            "leader {{:leader :n1 :term 2}}; {START}; n2 kill; {refusals}; \
+             recovery {{:limit_ms 9 :took_ms nil}}"
+        );
+        diagnosis("register", &steps).symptom.site.unwrap()
+    };
+    assert_eq!(site([1; 3]), site([1_000_000; 3]));
+    assert_eq!(site([1; 3]), site([1, 2, 3]));
 }
 
 #[test]

@@ -251,13 +251,12 @@ impl Miss<'_> {
         invariant::of_digests(self.scene).filter(|conflict| conflict.at_ns <= end_ns(self.culprit))
     }
 
-    /// Returns the difference of the replicas at the end, if no value was wrong and the odd replica gave
-    /// one of the two answers. Its positions cannot be compared with those of the others.
+    /// Returns the difference of the replicas at the end, if the odd replica gave one of the two
+    /// answers.
     pub(super) fn final_difference(&self) -> Option<Finding> {
         let found = cluster::replicas(self.scene, self.scene.violated(replicas::NAME)?);
         let mut nodes = self.missed.node.iter().chain(&self.culprit.node);
         let bears = found.symptom.kind == SymptomKind::ReplicasDiffer
-            && self.scene.report.counterexample.is_none()
             && !self.has_failover()
             && nodes.any(|node| found.concerns(node));
         bears.then_some(found)
