@@ -12,13 +12,17 @@ import shutil
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from dataclasses import dataclass
-from itertools import pairwise
+from functools import cache
+from itertools import pairwise, product
 from pathlib import Path
+from typing import Any
 
 import tomllib
 
 ROOT = Path(__file__).resolve().parent.parent
+POLL_SECONDS = 5
 
 
 @dataclass(frozen=True)
@@ -30,6 +34,7 @@ class Bug:
     plan: str = ""
     held_out: bool = False
 
+    @cache  # noqa: B019 - the bugs live as long as the script, and searching the logs again would load the campaigns
     def is_shown_by(self, run: Path) -> bool:
         checks = json.loads((run / "verdict.json").read_text())["checks"]
         failed = [
@@ -63,27 +68,58 @@ def is_defined(release: tuple[str, ...]) -> bool:
     return version is None or version in tomllib.loads(Path(options["--system"]).read_text()).get("versions", {})
 
 
-def invalid_runs(arguments: argparse.Namespace, release: tuple[str, ...], seed: int) -> list[Path]:
-    """Makes one campaign for all bugs of a release, unless it has been made."""
-    name = " ".join([*release, arguments.time, str(seed)]).replace(str(arguments.clone), "")
-    store = arguments.out / re.sub(r"[^\w.]+", "-", name.replace(str(Path.home()), "")).strip("-")
-    summary = store / f"campaign-{seed}/campaign.json"
+@dataclass(frozen=True)
+class Campaign:
+    """One campaign, for all the bugs of a release."""
 
-    def has_ended() -> bool:
-        return summary.exists() and not json.loads(summary.read_text())["unfinished"]
+    bugs: tuple[Bug, ...]
+    seed: int
+    store: Path
 
-    if not has_ended():
-        store.mkdir(parents=True, exist_ok=True)
-        options = ["--time", arguments.time, "--seed", str(seed), "--replays", "0", "--store", str(store)]
-        with (store / "output.txt").open("w") as output:
-            subprocess.run([arguments.whitewater, "campaign", *release, *options], stdout=output, stderr=output)
+    def summary(self) -> dict[str, Any]:
+        file = self.store / f"campaign-{self.seed}/campaign.json"
+        return json.loads(file.read_text()) if file.exists() else {"unfinished": True, "runs": []}
+
+    def invalid_runs(self) -> list[Path]:
+        runs = self.summary()["runs"]
+        return [Path(run["folder"]) for run in runs if run["verdict"] == "invalid" and run["folder"]]
+
+    def run_showing(self, bug: Bug) -> Path | None:
+        return next(filter(bug.is_shown_by, self.invalid_runs()), None)
+
+    def has_found_all(self) -> bool:
+        return all(map(self.run_showing, self.bugs))
+
+    def has_result(self) -> bool:
+        summary = self.summary()
+        has_decided = any(run["verdict"] in ("valid", "invalid") for run in summary["runs"])
+        return (has_decided and not summary["unfinished"]) or self.has_found_all()
+
+    def carry_out(self, whitewater: str, time: str) -> None:
+        """Runs or resumes it, unless it has its result."""
+        if self.has_result():
+            return
+        self.store.mkdir(parents=True, exist_ok=True)
+        options = ["--time", time, "--seed", str(self.seed), "--replays", "0", "--store", str(self.store)]
+        command = [whitewater, "campaign", *self.bugs[0].release, *options]
+        with (self.store / "output.txt").open("a") as output:
+            with subprocess.Popen(command, stdout=output, stderr=output) as process:
+                # Once every bug has shown, the rest of the time cannot change the result.
+                while process.poll() is None and not self.has_found_all():
+                    with suppress(subprocess.TimeoutExpired):
+                        process.wait(POLL_SECONDS)
+                process.terminate()
         # Each run of etcd leaves hundreds of megabytes.
-        for data in store.glob("campaign-*/*/nodes/*/data"):
+        for data in self.store.glob("campaign-*/*/nodes/*/data"):
             shutil.rmtree(data)
-    runs = json.loads(summary.read_text())["runs"] if has_ended() else []
-    if all(run["verdict"] not in ("valid", "invalid") for run in runs):
-        sys.exit(f"the campaign decided nothing: see {store}/output.txt (hint: whitewater known --fetch --all)")
-    return [Path(run["folder"]) for run in runs if run["verdict"] == "invalid" and run["folder"]]
+        if not self.has_result():
+            sys.exit(f"the campaign has no result: see {self.store}/output.txt (hint: whitewater known --fetch --all)")
+
+
+def campaign_for(bug: Bug, bugs: list[Bug], seed: int, arguments: argparse.Namespace) -> Campaign:
+    name = " ".join([*bug.release, arguments.time, str(seed)]).replace(str(arguments.clone), "")
+    store = arguments.out / re.sub(r"[^\w.]+", "-", name.replace(str(Path.home()), "")).strip("-")
+    return Campaign(tuple(other for other in bugs if other.release == bug.release), seed, store)
 
 
 def pinned_pool(jobs: int) -> ThreadPoolExecutor:
@@ -115,18 +151,17 @@ def main() -> None:
             bugs.append(known[name])
         else:
             print(f"{name}: not measured, because the definition lacks its version")
-    campaigns = list(dict.fromkeys((bug.release, seed) for seed in arguments.seeds for bug in bugs))
+    trials = {(bug, seed): campaign_for(bug, bugs, seed, arguments) for seed in arguments.seeds for bug in bugs}
     with pinned_pool(arguments.jobs) as pool:
-        runs = dict(zip(campaigns, pool.map(lambda asked: invalid_runs(arguments, *asked), campaigns), strict=True))
-    finds: dict[bool, list[bool]] = {False: [], True: []}
-    for bug in bugs:
-        for seed in arguments.seeds:
-            invalid = runs[bug.release, seed]
-            shown = next(filter(bug.is_shown_by, invalid), None)
-            finds[bug.held_out].append(shown is not None)
-            print(f"{bug.name}, seed {seed}: {shown or f'missed, with {len(invalid)} other invalid runs'}")
-    for held_out, found in finds.items():
-        print(f"{'held out' if held_out else 'open to tuning'}: {sum(found)} of {len(found)}")
+        campaigns = dict.fromkeys(trials.values())
+        list(pool.map(lambda campaign: campaign.carry_out(arguments.whitewater, arguments.time), campaigns))
+    for bug, seed in product(bugs, arguments.seeds):
+        campaign = trials[bug, seed]
+        missed = f"missed, with {len(campaign.invalid_runs())} other invalid runs"
+        print(f"{bug.name}, seed {seed}: {campaign.run_showing(bug) or missed}")
+    for seed, held_out in product(arguments.seeds, (False, True)):
+        found = [trials[bug, seed].run_showing(bug) is not None for bug in bugs if bug.held_out == held_out]
+        print(f"seed {seed}, {'held out' if held_out else 'open to tuning'}: {sum(found)} of {len(found)}")
 
 
 if __name__ == "__main__":
