@@ -210,8 +210,11 @@ fn never_panics(bytes: &[u8]) -> Result<(), TestCaseError> {
                 // In text, only errors about the whole file lack a line, such as an unknown format.
                 let nowhere = ["h: is ", "h: has no operations"];
                 let starts = |start: &&str| error.to_string().starts_with(*start);
+                // So does a doubt about a field of all events, which names the option that settles it.
+                let names = |option: &&str| error.to_string().contains(*option);
                 prop_assert!(
                     error.line.is_some()
+                        || ["--field ", "--initial "].iter().any(names)
                         || format == Some(Format::Binary)
                         || nowhere.iter().any(starts),
                     "{}",
