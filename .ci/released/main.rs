@@ -33,3 +33,5 @@ mod v0_1_0;
 mod v0_1_1;
 #[rustfmt::skip]
 mod v0_1_2;
+#[rustfmt::skip]
+mod v0_1_3;
