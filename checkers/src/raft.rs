@@ -14,10 +14,14 @@
 //! out any kind of event, so a violation counts only once its node has shown all kinds that it rests on.
 
 mod cluster;
+mod continuity;
+mod coverage;
 mod disk;
 mod event;
 mod findings;
+mod ledger;
 mod log;
+mod member;
 mod members;
 mod merge;
 mod node;
@@ -25,6 +29,8 @@ mod observer;
 mod parse;
 mod rule;
 mod rules;
+mod staircase;
+mod suspicion;
 #[cfg(test)]
 mod tests;
 mod traced;
@@ -34,21 +40,23 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::ops::RangeInclusive;
 
+use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
-use strum::VariantArray;
 
 use crate::words::amount;
-use cluster::{Cluster, Member};
+use cluster::Cluster;
+use continuity::{Losses, Writer};
 pub use event::Role;
-use event::{Action, Id, Place};
+use event::{Id, Place};
 pub use findings::{Cited, Frame, Milestone, NodeState, Summary, Unchecked, Violation};
 pub use log::Span;
+use member::Member;
 use merge::Merge;
 pub use observer::{Observation, Observer};
 pub use parse::LINE_BYTES_MAX;
-use parse::Unreadable;
+use parse::{BadLine, Unreadable};
 pub use rule::Rule;
-use traced::{Traced, TracedSet};
+use traced::TracedSet;
 
 const CLUSTERS_MAX: usize = 10_000;
 const DEFECTS_MAX: usize = 5;
@@ -99,8 +107,10 @@ pub struct Source {
     node: Option<String>,
     settings: Settings,
     lines: u64,
-    /// A line that ends early. It is harmless if a kill explains it.
-    torn: Option<u64>,
+    has_events: bool,
+    /// The lines whose node is not known.
+    losses: Losses,
+    writers: FxHashMap<Id, Writer>,
 }
 
 impl Source {
@@ -111,7 +121,9 @@ impl Source {
             node: None,
             settings,
             lines: 0,
-            torn: None,
+            has_events: false,
+            losses: Losses::default(),
+            writers: FxHashMap::default(),
         }
     }
 
@@ -136,9 +148,7 @@ struct Output {
     counts: BTreeMap<Rule, u64>,
     milestones: Vec<(usize, Milestone)>,
     defects: Vec<String>,
-    /// Whether events contradicted each other before any rule was broken. All nodes have the same
-    /// instrumentation, so the checker's copy of their state is worthless then.
-    is_distrusted: bool,
+    has_split_node: bool,
     unlisted_defects: u64,
     remarks: Vec<String>,
 }
@@ -182,6 +192,20 @@ impl Checker {
         }
     }
 
+    /// Reads each source to its end before the next, so that a node's lines may go on in a later one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn in_sequence(mut self) -> Self {
+        self.merge.is_sequential = true;
+        self
+    }
+
+    /// Whether a node has lines in several sources, which only [`Checker::in_sequence`] can order.
+    #[doc(hidden)]
+    pub fn needs_sequence(&self) -> bool {
+        self.output.has_split_node && !self.merge.is_sequential
+    }
+
     /// Queues the next line of a source. An observer's times replace those in the line.
     pub fn push(&mut self, source: usize, line: &str, written_ns: Option<RangeInclusive<u64>>) {
         self.sources[source].lines += 1;
@@ -194,9 +218,7 @@ impl Checker {
             return;
         }
         let event = parse::parse(line, place, written_ns);
-        self.merge.queues[source]
-            .lines
-            .push_back(event.map_err(|why| (place.line, why)));
+        self.merge.queues[source].lines.push_back(event);
     }
 
     /// Says that lines of a source are missing here.
@@ -204,7 +226,11 @@ impl Checker {
         let line = self.sources[source].lines + 1;
         self.merge.queues[source]
             .lines
-            .push_back(Err((line, Unreadable::Malformed(why.to_owned()))));
+            .push_back(Err(Box::new(BadLine {
+                number: line,
+                node: None,
+                why: Unreadable::Malformed(why.to_owned()),
+            })));
     }
 
     /// Says that a source has no more lines.
@@ -215,13 +241,13 @@ impl Checker {
     /// Checks queued lines until it needs the next one of some source, which it returns.
     pub fn advance(&mut self) -> Option<usize> {
         loop {
-            let starved = self
-                .merge
-                .queues
-                .iter()
-                .position(|queue| queue.lines.is_empty() && !queue.is_ended);
-            if starved.is_some() || !self.step() {
+            let starved = self.merge.starved();
+            if starved.is_some() {
                 return starved;
+            }
+            if !self.step() {
+                self.drain();
+                return None;
             }
         }
     }
@@ -229,6 +255,9 @@ impl Checker {
     /// Checks all queued lines, without waiting for nodes that are silent.
     pub fn drain(&mut self) {
         while self.step() {}
+        for cluster in self.clusters.values_mut() {
+            cluster.settle(&mut self.output);
+        }
     }
 
     fn step(&mut self) -> bool {
@@ -239,22 +268,9 @@ impl Checker {
         let Some((source, line)) = self.merge.next(has_shared_clock) else {
             return false;
         };
-        if let Some(torn) = self.sources[source].torn.take() {
-            let is_restart = line.as_ref().is_ok_and(|event| {
-                matches!(event.action, Action::Boot { .. }) || event.seq.is_some_and(|seq| seq <= 1)
-            });
-            // A run has a file for each node, and ends a torn line when it starts the node again.
-            let hides_restarts = self.sources[source].node.is_some()
-                && !self.traced().has(Traced::Boot)
-                && line.is_ok();
-            match is_restart || hides_restarts {
-                true => self.excuse_torn(source, torn),
-                false => self.lose_line(source, torn, "the line ends early, and no restart follows (hint: write each event as one line, in one call)"),
-            }
-        }
+        self.sources[source].has_events |= line.is_ok();
         match line {
-            Err((line, Unreadable::Torn)) => self.sources[source].torn = Some(line),
-            Err((line, Unreadable::Malformed(why))) => self.lose_line(source, line, why),
+            Err(line) => self.sources[source].skip(*line, &mut self.output),
             Ok(event)
                 if self.clusters.len() == CLUSTERS_MAX
                     && !self.clusters.contains_key(&event.group) =>
@@ -265,44 +281,24 @@ impl Checker {
                 ));
             }
             Ok(event) => {
-                self.clusters.entry(event.group.clone()).or_default().take(
-                    event,
-                    &self.sources,
-                    &mut self.output,
-                );
+                let groups = self.clusters.len();
+                self.clusters
+                    .entry(event.group.clone())
+                    .or_insert_with(|| Cluster::after(groups))
+                    .take(
+                        event,
+                        &mut self.sources,
+                        self.merge.is_sequential,
+                        &mut self.output,
+                    );
                 self.output.events += 1;
             }
         }
         true
     }
 
-    fn excuse_torn(&mut self, source: usize, line: u64) {
-        if self.output.remarks.len() < DEFECTS_MAX {
-            self.output
-                .remarks
-                .push(self.sources[source].at(line, "left out: the line is torn, as by a kill"));
-        }
-    }
-
-    fn lose_line(&mut self, source: usize, line: u64, why: impl Display) {
-        self.output.defect(self.sources[source].at(line, why));
-        let members = self
-            .clusters
-            .values_mut()
-            .flat_map(|cluster| &mut cluster.members);
-        members
-            .filter(|member| member.source == source)
-            .for_each(Member::lose_track);
-    }
-
     fn members(&self) -> impl DoubleEndedIterator<Item = &Member> {
         self.clusters.values().flat_map(|cluster| &cluster.members)
-    }
-
-    fn traced(&self) -> TracedSet {
-        self.members().fold(TracedSet::default(), |all, member| {
-            all.union(member.node.traced)
-        })
     }
 
     /// Returns the violations since the last call, waived ones too. A node breaks a rule only once.
@@ -327,21 +323,15 @@ impl Checker {
     /// Checks the queued lines, and says what the trace allowed.
     pub fn finish(&mut self) -> Summary {
         self.drain();
-        for source in 0..self.sources.len() {
-            if let Some(line) = self.sources[source].torn.take() {
-                self.excuse_torn(source, line);
-            }
-            if self.members().all(|member| member.source != source) {
-                self.output
-                    .defect(format!("{} has no event", self.sources[source].file));
-            }
+        for source in &mut self.sources {
+            source.finish(&mut self.output);
         }
         let waived = BTreeSet::from_iter(
             self.sources
                 .iter()
                 .flat_map(|source| source.settings.waive.clone()),
         );
-        let traced = self.traced();
+        let traced = TracedSet::from_iter(self.members().map(|member| member.seen));
         let doubt = self
             .members()
             .find_map(|member| member.doubt(traced, &waived));
@@ -363,48 +353,23 @@ impl Checker {
             remarks: self.output.remarks.clone(),
             ..Summary::default()
         };
-        for &rule in Rule::VARIANTS {
-            let missing = |traced: TracedSet| {
-                Vec::from_iter(
-                    rule.needs()
-                        .iter()
-                        .filter(|kind| !traced.has(**kind))
-                        .map(|kind| <&str>::from(kind).to_owned()),
-                )
-            };
-            let needs = self
-                .members()
-                .map(|member| missing(member.node.traced))
-                .min_by_key(Vec::len)
-                .unwrap_or_else(|| missing(TracedSet::default()));
-            match needs.is_empty() || self.output.counts.contains_key(&rule) {
-                _ if waived.contains(&rule) => summary.waived.push(rule),
-                true => summary.checked.push(rule),
-                false => summary.unchecked.push(Unchecked { rule, needs }),
-            }
-        }
+        let broken = self.output.counts.keys().copied().collect();
+        coverage::describe(
+            &Vec::from_iter(self.clusters.values()),
+            &waived,
+            &broken,
+            &mut summary,
+        );
         if self.output.unlisted_defects > 0 {
             summary.defects.push(format!(
                 "and {}",
                 amount(self.output.unlisted_defects, "more defect")
             ));
         }
-        summary.remarks.extend((self.clusters.len() > 1).then(|| {
-            format!(
-                "{} groups were checked, each on its own",
-                self.clusters.len()
-            )
-        }));
-        let uncompared: u64 = self
-            .clusters
-            .values()
-            .map(|cluster| cluster.agreement.uncompared)
-            .sum();
-        if uncompared > 0 {
+        if self.output.has_split_node && self.merge.is_sequential {
+            let files = Vec::from_iter(self.sources.iter().map(|source| &*source.file)).join(", ");
             summary.remarks.push(format!(
-                "not compared: the hashes of {} more than {} entries behind another node",
-                amount(uncompared, "`apply` event"),
-                rules::ENTRIES_MAX
+                "a node has lines in several files, so they were read in this order: {files}"
             ));
         }
         summary

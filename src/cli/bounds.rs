@@ -40,8 +40,6 @@ const MAPPED: &str = "VmSize:";
 /// The requested limits. Without them, reading a history is unbounded.
 #[derive(Debug)]
 pub struct Bounds {
-    begin: Instant,
-    time: Option<Duration>,
     memory_kib: Option<u64>,
     /// The limit of `ulimit -v`.
     address_space_bytes: Option<u64>,
@@ -97,8 +95,6 @@ impl Bounds {
                 .spawn(watchdog);
         }
         Bounds {
-            begin,
-            time,
             memory_kib,
             address_space_bytes,
             watch,
@@ -106,15 +102,22 @@ impl Bounds {
         }
     }
 
+    /// Begins an activity that watches the time itself. Returns when it should stop.
+    pub fn begin(&self, activity: &'static str) -> Option<Instant> {
+        let mut watch = self.watch.lock();
+        watch.activity = activity;
+        let deadline = watch.deadline?;
+        watch.deadline = Some(deadline + GRACE);
+        Some(deadline - deadline.saturating_duration_since(Instant::now()) / RESERVE_PARTS)
+    }
+
     /// Returns the budget left for the engines after reading the history.
     pub fn left(&self, limits: Limits) -> Limits {
-        let mut watch = self.watch.lock();
-        watch.activity = "checking the history";
-        watch.deadline = watch.deadline.map(|deadline| deadline + GRACE);
-        let time_ms = self.time.map_or(limits.time_ms, |time| {
-            let left = time.saturating_sub(self.begin.elapsed());
-            ms(left - left / RESERVE_PARTS)
-        });
+        let time_ms = self
+            .begin("checking the history")
+            .map_or(limits.time_ms, |end| {
+                ms(end.saturating_duration_since(Instant::now()))
+            });
         let memory_bytes = self.memory_kib.map_or(limits.memory_bytes, |limit| {
             limit
                 .saturating_sub(used_kib(RESIDENT))

@@ -5,7 +5,10 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 
+use std::time::Instant;
+
 use basics::{Context, Error, Result};
+use checkers::Cancel;
 use checkers::raft::{Checker, LINE_BYTES_MAX, Settings, Source};
 use flate2::bufread::MultiGzDecoder;
 use walkdir::WalkDir;
@@ -33,7 +36,8 @@ pub(crate) fn files<'a>(paths: impl Iterator<Item = &'a PathBuf>) -> Result<Vec<
         for entry in WalkDir::new(folder)
             .min_depth(depth)
             .max_depth(depth)
-            .sort_by_file_name()
+            // So that `n1.10.jsonl` follows `n1.9.jsonl`.
+            .sort_by_key(|entry| (entry.file_name().len(), entry.file_name().to_owned()))
         {
             let entry = entry.or_usage(format!("failed to read {}", path.display()))?;
             files.extend(
@@ -94,19 +98,7 @@ fn feed(checker: &mut Checker, source: usize, reader: &mut dyn BufRead) -> io::R
     Ok(())
 }
 
-/// # Errors
-/// Fails if a file cannot be read, or if none has an event.
-pub(crate) fn check(
-    files: &[PathBuf],
-    settings: &Settings,
-) -> Result<(Vec<BrokenRule>, RaftTrace)> {
-    let unreadable = |file: &Path, error| {
-        Error::usage(error).within(format!("failed to read {}", file.display()))
-    };
-    let mut readers: Vec<_> = files
-        .iter()
-        .map(|file| open(file).map_err(|error| unreadable(file, error)))
-        .collect::<Result<_>>()?;
+fn sources(files: &[PathBuf], settings: &Settings) -> Vec<Source> {
     let shared = files[0]
         .ancestors()
         .skip(1)
@@ -121,28 +113,80 @@ pub(crate) fn check(
             .display()
             .to_string()
     };
-    let mut checker = Checker::new(
+    files
+        .iter()
+        .map(|file| Source::file(name(file), settings.clone()))
+        .collect()
+}
+
+fn unreadable(file: &Path, error: io::Error) -> Error {
+    Error::usage(error).within(format!("failed to read {}", file.display()))
+}
+
+/// Checks until the deadline, and notes on `cancel` when a rule is broken.
+///
+/// # Errors
+/// Fails if a file cannot be read, or if none has an event.
+pub(crate) fn check(
+    files: &[PathBuf],
+    settings: &Settings,
+    deadline: Option<Instant>,
+    cancel: &Cancel,
+) -> Result<(Vec<BrokenRule>, RaftTrace)> {
+    let open_all = || -> Result<Vec<_>> {
         files
             .iter()
-            .map(|file| Source::file(name(file), settings.clone()))
-            .collect(),
-    );
+            .map(|file| open(file).map_err(|error| unreadable(file, error)))
+            .collect()
+    };
+    let can_reread = files.iter().all(|file| file.is_file());
+    let (mut checker, mut readers) = (Checker::new(sources(files, settings)), open_all()?);
     let (mut broken, mut counts) = (Vec::new(), BTreeMap::<_, u64>::new());
-    loop {
+    let is_late = loop {
         let wanted = checker.advance();
+        if can_reread && checker.needs_sequence() {
+            (checker, readers) = (
+                Checker::new(sources(files, settings)).in_sequence(),
+                open_all()?,
+            );
+            (broken, counts) = Default::default();
+            continue;
+        }
         for violation in checker.take_violations() {
-            let count = counts.entry(violation.rule).or_default();
+            let (count, is_waived) = (
+                counts.entry(violation.rule).or_default(),
+                settings.waive.contains(&violation.rule),
+            );
             *count += 1;
-            broken.extend((*count <= VIOLATIONS_MAX).then(|| BrokenRule {
-                is_waived: settings.waive.contains(&violation.rule),
+            if !is_waived {
+                cancel.note_violation();
+            }
+            broken.extend((*count <= VIOLATIONS_MAX).then_some(BrokenRule {
                 violation,
+                is_waived,
             }));
         }
-        let Some(source) = wanted else { break };
+        let Some(source) = wanted else { break false };
+        if deadline.is_some_and(|deadline| Instant::now() > deadline) {
+            break true;
+        }
         feed(&mut checker, source, &mut readers[source])
             .map_err(|error| unreadable(&files[source], error))?;
+    };
+    let mut summary = checker.finish();
+    if is_late {
+        // What seems to be missing may be in the rest, and no rule has seen all of its events.
+        (
+            summary.defects,
+            summary.checked,
+            summary.unchecked,
+            summary.remarks,
+        ) = Default::default();
+        summary.limits = vec![
+            "the time limit was reached before the end of the trace (hint: a higher --check-time)"
+                .to_owned(),
+        ];
     }
-    let summary = checker.finish();
     match summary.defects.first().filter(|_| summary.events == 0) {
         Some(defect) => Err(Error::usage(format!("this is not a Raft trace: {defect}"))
             .with_hint("see `whitewater docs raft-trace`")),

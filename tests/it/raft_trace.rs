@@ -107,7 +107,9 @@ fn files_get_their_exit_codes() {
             "not checked without `apply`: state-machine-safety",
         ),
         (String::new(), 3, "n2.jsonl has no event"),
-        (leads(1, 6), 3, "also traces into"),
+        (leads(1, 5), 3, "also traces into"),
+        (leads(1, 6), 0, "n1.jsonl, n2.jsonl"),
+        (leads(1, 6) + "\n" + &leads(2, 6), 1, "both led term 6"),
         (
             leads(2, 6) + "\nPASS\n",
             3,
@@ -129,6 +131,34 @@ fn files_get_their_exit_codes() {
     check(Path::new(&example("etcd.toml")), &[])
         .expect(2)
         .says(&["not a Raft trace"]);
+}
+
+#[test]
+fn an_endless_trace_stops_at_each_limit() {
+    let program = env!("CARGO_BIN_EXE_whitewater");
+    // Each index is far from the last, and each note is kept with its event, so the memory grows.
+    let endless = format!(
+        r#"seq -f '{{"node":1,"event":"apply","index":%.0f,"term":1,"note":"{}"}}' 1 100 100000000"#,
+        "x".repeat(60_000)
+    );
+    for (shell, option, message) in [
+        ("", "--check-time 200ms", "the time limit"),
+        ("", "--check-memory 30", "the memory limit"),
+        ("ulimit -d 30000;", "", "refused more memory"),
+    ] {
+        let mut piped = Command::new("sh");
+        piped.args([
+            "-c",
+            &format!(r#"{shell} {endless} | "$0" check --raft-trace - {option}"#),
+            program,
+        ]);
+        let output = piped.output().unwrap();
+        assert_eq!(output.status.code(), Some(3), "{output:?}");
+        assert!(
+            String::from_utf8_lossy(&output.stdout).contains(message),
+            "{output:?}"
+        );
+    }
 }
 
 #[test]

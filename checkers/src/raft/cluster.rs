@@ -1,23 +1,25 @@
 //! Follows one Raft cluster, and decides which suspicions are violations.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
-
-use strum::VariantArray;
 
 use super::event::{Action, Event, Evidence, Id, MessageType};
 use super::findings::{Cited, Frame, Milestone, NodeState, Violation};
-use super::node::{Node, Process};
+use super::member::{Finding, Member};
+use super::node::Node;
 use super::rule::Rule;
-use super::rules::{Agreement, Step, Suspicion};
+use super::rules::{Agreement, Step};
+use super::suspicion::{Proviso, Suspicion};
 use super::traced::{Traced, TracedSet};
 use super::words::Names;
 use super::{Output, Source};
 
 const NODES_MAX: usize = 256;
-/// How many of the last events a violation keeps, and how many terms of each log.
+/// How many of the last events a violation keeps. They are most of a small group's memory, so
+/// groups after the first thousand keep fewer.
 const FRAMES_MAX: usize = 60;
-const SPANS_MAX: usize = 8;
+const FRAMES_MIN: usize = 4;
+const PICTURED_GROUPS_MAX: usize = 1000;
 
 #[derive(Debug, Default)]
 pub(super) struct Cluster {
@@ -26,120 +28,32 @@ pub(super) struct Cluster {
     pub agreement: Agreement,
     /// The last events, each with its member and that one's state.
     recent: VecDeque<(Evidence, usize, Box<NodeState>)>,
-}
-
-#[derive(Debug, Default)]
-pub(super) struct Member {
-    pub id: Id,
-    pub source: usize,
-    pub node: Node,
-    /// Its state before the recent events.
-    before: Box<NodeState>,
-    /// The rules that it has broken. Each is reported once.
-    broken: Vec<Rule>,
-    /// What will count if the node turns out to trace the events that it lacked.
-    deferred: Vec<(TracedSet, Finding)>,
-}
-
-#[derive(Debug)]
-enum Finding {
-    Violation(Violation),
-    Contradiction(String),
-}
-
-impl Finding {
-    fn rule(&self) -> Option<Rule> {
-        match self {
-            Finding::Violation(violation) => Some(violation.rule),
-            Finding::Contradiction(_) => None,
-        }
-    }
-}
-
-impl Member {
-    pub fn describe_into(&self, state: &mut NodeState) {
-        let (process, disk) = (&self.node.process, &self.node.disk);
-        let spans = disk.written.log.spans();
-        (state.role, state.term, state.commit) =
-            (process.role, process.term.value, process.commit.value);
-        state.applied = process.applied.as_ref().map_or(0, |applied| applied.value);
-        state.snapshot = disk.written.snapshot;
-        state.synced = self
-            .node
-            .traced
-            .has(Traced::Synced)
-            .then(|| disk.synced.log.last().index);
-        state.log.clear();
-        state
-            .log
-            .extend(&spans[spans.len().saturating_sub(SPANS_MAX)..]);
-    }
-
-    /// After a lost line, its state is not known until it starts again.
-    pub fn lose_track(&mut self) {
-        self.node.seq = None;
-        self.node.process.is_followed = false;
-    }
-
-    /// Returns what is wrong with the number of an event.
-    fn follow_numbers(&mut self, event: &Event) -> Option<String> {
-        let (last, seq) = std::mem::replace(&mut self.node.seq, event.seq).zip(event.seq)?;
-        if seq == last + 1 || matches!(event.action, Action::Boot { .. }) {
-            return None;
-        }
-        if seq <= 1 && !self.node.traced.has(Traced::Boot) {
-            self.node.process = Process::default();
-            return None;
-        }
-        self.node.process.is_followed = false;
-        Some(format!(
-            "`seq` goes from {last} to {seq}, so lines are missing or out of order"
-        ))
-    }
-
-    /// Names a violation that would count if this node had traced what the others do.
-    pub fn doubt(&self, traced_by_any: TracedSet, waived: &BTreeSet<Rule>) -> Option<String> {
-        let (needs, violation) = self.deferred.iter().find_map(|(needs, finding)| {
-            let Finding::Violation(violation) = finding else {
-                return None;
-            };
-            (traced_by_any.covers(*needs) && !waived.contains(&violation.rule))
-                .then_some((needs, violation))
-        })?;
-        let is_missing = |kind: &&Traced| needs.has(**kind) && !self.node.traced.has(**kind);
-        let missing: &str = Traced::VARIANTS.iter().find(is_missing)?.into();
-        let Cited { file, line, .. } = violation.evidence.last()?;
-        Some(format!(
-            "{file}:{line}: unlike other nodes, this one never traces {missing}. If it left none out, {}",
-            violation.text
-        ))
-    }
-
-    fn release(&mut self, output: &mut Output) {
-        let traced = self.node.traced;
-        for (needs, finding) in self
-            .deferred
-            .extract_if(.., |(needs, _)| traced.covers(*needs))
-        {
-            match finding {
-                Finding::Violation(violation) if self.broken.contains(&violation.rule) => {}
-                Finding::Violation(_) if output.is_distrusted && needs.has(Traced::Boot) => {}
-                Finding::Violation(violation) => {
-                    self.broken.push(violation.rule);
-                    output.violated(violation);
-                }
-                Finding::Contradiction(text) => {
-                    self.node.process.is_followed = false;
-                    output.is_distrusted |= output.counts.is_empty();
-                    output.defect(text);
-                }
-            }
-        }
-    }
+    frames: usize,
 }
 
 impl Cluster {
-    pub fn take(&mut self, event: Evidence, sources: &[Source], output: &mut Output) {
+    pub fn after(earlier_groups: usize) -> Self {
+        Cluster {
+            frames: if earlier_groups < PICTURED_GROUPS_MAX {
+                FRAMES_MAX
+            } else {
+                FRAMES_MIN
+            },
+            ..Cluster::default()
+        }
+    }
+
+    pub fn seen(&self) -> TracedSet {
+        self.members.iter().map(|member| member.seen).collect()
+    }
+
+    pub fn take(
+        &mut self,
+        event: Evidence,
+        sources: &mut [Source],
+        is_sequential: bool,
+        output: &mut Output,
+    ) {
         let source = &sources[event.place.source];
         let Some(place) = self.place_of(&event, source) else {
             return output.defect(source.at(
@@ -149,20 +63,24 @@ impl Cluster {
         };
         let member = &mut self.members[place];
         if member.source != event.place.source {
-            let first = &sources[member.source].file;
-            return output.defect(source.at(event.place.line, format!("`{}` also traces into {first} (hint: one file for all starts of a node, and `group` for several clusters)", event.node.0)));
+            output.has_split_node = true;
+            if !is_sequential || !member.is_continued_by(&event) {
+                let first = &sources[member.source].file;
+                return output.defect(source.at(event.place.line, format!("`{}` also traces into {first}, and this does not continue that (hint: one file for all starts of a node, and `group` for several clusters)", event.node.0)));
+            }
+            member.node.process.is_followed &=
+                member.losses == sources[member.source].losses_of(&event.node);
+            (member.source, member.losses) = (event.place.source, 0);
         }
-        if let Some(gap) = member.follow_numbers(&event) {
-            output.defect(source.at(event.place.line, gap));
-        }
-        let traced = member.node.traced;
-        member.node.traced.note(&event.action);
-        member.node.traced.add_if(
+        sources[event.place.source].follow(member, &event, output);
+        let (source, seen) = (&sources[event.place.source], member.seen);
+        member.seen.note(&event.action);
+        member.seen.add_if(
             source.settings.shared_clock && event.earliest_ns.is_some(),
             Traced::SharedClock,
         );
-        if traced != member.node.traced {
-            member.release(output);
+        if seen != member.seen {
+            member.release(member.seen.with_promised(), output);
         }
         if matches!(event.action, Action::Boot { .. }) {
             // A fault may excuse one loss, and not the next.
@@ -174,7 +92,7 @@ impl Cluster {
                     .map(|milestone| (event.place.source, milestone)),
             );
         }
-        member.node.process.is_followed &= !output.is_distrusted;
+        member.node.process.is_followed &= !member.is_distrusted;
         let step = Step {
             event: &event,
             node: &mut member.node,
@@ -184,10 +102,11 @@ impl Cluster {
             suspicions: Vec::new(),
         };
         let suspicions = step.take();
+        member.was_unfollowed |= !member.node.process.is_followed;
         let suspect = (!suspicions.is_empty()).then(|| event.clone());
         self.remember(event, place);
         if let Some(event) = suspect {
-            self.weigh(suspicions, &event, place, sources, output);
+            self.weigh(suspicions, &event, sources, output);
         }
     }
 
@@ -209,7 +128,7 @@ impl Cluster {
     }
 
     fn remember(&mut self, event: Evidence, place: usize) {
-        let oldest = (self.recent.len() == FRAMES_MAX)
+        let oldest = (self.recent.len() == self.frames)
             .then(|| self.recent.pop_front())
             .flatten();
         let spare = oldest
@@ -222,46 +141,93 @@ impl Cluster {
     fn weigh(
         &mut self,
         suspicions: Vec<Suspicion>,
-        event: &Evidence,
-        place: usize,
+        current: &Evidence,
         sources: &[Source],
         output: &mut Output,
     ) {
-        let source = &sources[event.place.source];
-        for suspicion in suspicions {
-            let (member, needs) = (&self.members[place], suspicion.needs);
-            let is_repeated = suspicion
-                .rule
-                .is_some_and(|rule| member.broken.contains(&rule))
-                || member
-                    .deferred
-                    .iter()
-                    .any(|(lacked, finding)| *lacked == needs && finding.rule() == suspicion.rule);
-            if is_repeated {
+        // One event is one mistake, named by its first rule.
+        let mut is_named = false;
+        for mut suspicion in suspicions {
+            let (is_current, needs) = (suspicion.culprit.is_none(), suspicion.needs);
+            let event = suspicion.culprit.take().unwrap_or_else(|| current.clone());
+            let source = &sources[event.place.source];
+            let Some(place) = self
+                .place_of(&event, source)
+                .filter(|place| !self.members[*place].knows_of(&suspicion))
+            else {
+                continue;
+            };
+            if is_current && is_named {
                 continue;
             }
-            let counts = member.node.traced.covers(needs)
+            is_named |= is_current
+                && self.members[place].node.traced.covers(needs)
                 && suspicion
                     .rule
                     .is_none_or(|rule| !source.settings.waive.contains(&rule));
+            let proviso = suspicion.proviso.take().filter(|proviso| {
+                let is_dispute = matches!(**proviso, Proviso::StaysDisputed(_));
+                // It may be taken back, and must then have hidden nothing.
+                is_named &= !is_dispute;
+                is_dispute || self.misnaming(proviso).is_some()
+            });
             let finding = match suspicion.rule {
-                Some(rule) => Finding::Violation(self.violation(
-                    rule,
-                    suspicion,
-                    event,
-                    sources,
-                    output.events,
-                )),
+                Some(rule) => Finding::Violation(
+                    self.violation(rule, suspicion, &event, sources, output.events),
+                    proviso,
+                ),
                 None => Finding::Contradiction(source.at(
                     event.place.line,
                     format!("{} {}", self.names.of(&event.node), suspicion.deed),
                 )),
             };
-            self.members[place].deferred.push((needs, finding));
-            self.members[place].release(output);
-            // One event is one mistake, named by its first rule.
-            if counts {
-                break;
+            self.members[place].charge(needs, finding, output);
+        }
+    }
+
+    /// Returns how the trace may have given a node two names, by the lines so far.
+    fn misnaming(&self, proviso: &Proviso) -> Option<String> {
+        let is_listed = |node: &Id| self.agreement.members.contains(node);
+        match proviso {
+            Proviso::StaysDisputed(_) => None,
+            Proviso::AreNodes(nodes)
+                if nodes.iter().all(is_listed)
+                    || nodes.iter().all(|node| self.names.knows(node)) =>
+            {
+                None
+            }
+            Proviso::AreNodes([written, granted]) => Some(format!(
+                "wrote a vote for `{}` and acts on one for `{}` (hint: name a node as its field `node` does, and write null for no vote)",
+                written.0, granted.0
+            )),
+            Proviso::AreListed(nodes) => Some(format!(
+                "counts on `{}`, which no `members` lists (hint: name a node as its field `node` does, and list the learners)",
+                nodes.iter().find(|node| !is_listed(node))?.0
+            )),
+        }
+    }
+
+    /// Decides the provisional findings, now that all nodes' lines are in.
+    pub fn settle(&mut self, output: &mut Output) {
+        let seen = self.seen();
+        for place in 0..self.members.len() {
+            let member = &mut self.members[place];
+            member.release(member.node.traced.with_receipts_of(seen), output);
+            for (proviso, violation) in std::mem::take(&mut self.members[place].provisional) {
+                if matches!(proviso, Proviso::StaysDisputed(entry) if !self.agreement.contents.is_disputed(entry))
+                {
+                    continue;
+                }
+                let finding = match self.misnaming(&proviso).zip(violation.evidence.last()) {
+                    Some((
+                        deed,
+                        Cited {
+                            file, line, node, ..
+                        },
+                    )) => Finding::Contradiction(format!("{file}:{line}: {node} {deed}")),
+                    None => Finding::Violation(violation, None),
+                };
+                self.members[place].charge(TracedSet::default(), finding, output);
             }
         }
     }

@@ -163,7 +163,8 @@ impl Disk {
         }
     }
 
-    pub fn write(&mut self, write: &Write, event: &Evidence) {
+    /// Returns the first index that the write removes.
+    pub fn write(&mut self, write: &Write, event: &Evidence) -> Option<u64> {
         let drops_log = write
             .snapshot
             .as_ref()
@@ -182,6 +183,7 @@ impl Disk {
             (self.synced, self.promises, self.is_overrun) =
                 (self.written.clone(), Promises::default(), true);
         }
+        removes
     }
 
     fn position(&self, id: &Id) -> Option<usize> {

@@ -1,5 +1,6 @@
 //! The events of a trace, as `docs/raft-trace.md` describes them.
 
+use std::num::NonZeroU32;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -11,9 +12,9 @@ use super::members::Members;
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct Id(pub SmolStr);
 
-/// Stands for the content of an entry.
+/// Stands for the content of an entry, or of a state machine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct ContentHash(pub u64);
+pub(super) struct ContentHash(pub NonZeroU32);
 
 /// The place of an entry. The order is that of Raft §5.4.1: by term, then by index.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -30,6 +31,9 @@ pub(super) struct Entry {
     pub term: u64,
     #[serde(default)]
     pub hash: Option<ContentHash>,
+    /// Of a snapshot.
+    #[serde(default)]
+    pub state: Option<ContentHash>,
     #[serde(default)]
     pub members: Option<Arc<Members>>,
     /// Marks a change of members whose result is known only once it is applied.
@@ -94,6 +98,9 @@ pub(super) struct Message {
     pub term: u64,
     /// The last entry of a candidate or a snapshot, or the entry before those of an append.
     pub anchor: Option<EntryId>,
+    pub snapshot: Option<Box<Entry>>,
+    /// Pairs a reply with its request.
+    pub id: Option<Box<Id>>,
     pub entries: Vec<Entry>,
     pub commit: u64,
     pub granted: bool,
@@ -108,6 +115,8 @@ impl Message {
             peer,
             term,
             anchor: None,
+            snapshot: None,
+            id: None,
             entries: Vec::new(),
             commit: 0,
             granted: false,
@@ -132,6 +141,7 @@ pub(super) enum Action {
         members: Option<Arc<Members>>,
         commit: u64,
         is_fresh: bool,
+        is_complete: bool,
     },
     Role {
         role: Role,
@@ -147,6 +157,7 @@ pub(super) enum Action {
         index: u64,
         term: Option<u64>,
         hash: Option<ContentHash>,
+        state: Option<ContentHash>,
     },
     Restore(Box<Entry>),
     Members(Arc<Members>),
@@ -157,6 +168,9 @@ pub(super) enum Action {
     Serve {
         read: Option<Id>,
         index: u64,
+        /// Of the entry that was made for the client's write.
+        term: Option<u64>,
+        hash: Option<ContentHash>,
     },
 }
 

@@ -88,7 +88,7 @@ pub struct Summary {
     pub events: u64,
     /// The nodes that traced any.
     pub nodes: Vec<String>,
-    /// The rules whose events the trace has.
+    /// The rules whose events the trace has, and that could judge each of them.
     pub checked: Vec<Rule>,
     /// The others.
     pub unchecked: Vec<Unchecked>,
@@ -96,6 +96,9 @@ pub struct Summary {
     pub waived: Vec<Rule>,
     /// What is wrong with the trace itself, each with its line. It cannot be valid then.
     pub defects: Vec<String>,
+    /// The limits that kept a part of the trace from being checked. It cannot be valid then either.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub limits: Vec<String>,
     /// What does not change the verdict.
     pub remarks: Vec<String>,
 }

@@ -5,7 +5,9 @@ use serde::{Deserialize, Serialize};
 use super::event::EntryId;
 
 /// How many terms are remembered, in a log and elsewhere.
-pub(super) const TERMS_MAX: usize = 1024;
+pub(super) const TERMS_MAX: usize = 65_536;
+/// How many terms a copy of the end of a log has.
+const TAIL_TERMS_MAX: usize = 64;
 
 /// Consecutive entries of one term.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,6 +40,12 @@ impl Log {
     /// Returns the position of the first span that reaches `index`.
     fn position(&self, index: u64) -> usize {
         self.0.partition_point(|span| span.last < index)
+    }
+
+    /// Returns a copy without the terms that end before `index`.
+    pub fn tail(&self, index: u64) -> Log {
+        let first = self.position(index.min(self.last().index));
+        Log(self.0[first.max(self.0.len().saturating_sub(TAIL_TERMS_MAX))..].to_vec())
     }
 
     pub fn get(&self, index: u64) -> Option<EntryId> {

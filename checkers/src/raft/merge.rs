@@ -1,7 +1,7 @@
 //! Puts the events of several files into one order, in which a message is sent before it is received.
 //!
-//! No violation depends on this order. It decides which one is the first, and keeps the nodes
-//! close enough for their hashes to be compared.
+//! The verdict does not depend on this order. It decides which violation is the first, and keeps
+//! the nodes close enough to be compared, however long the trace is.
 
 use std::collections::VecDeque;
 use std::hash::BuildHasher;
@@ -9,15 +9,14 @@ use std::hash::BuildHasher;
 use rustc_hash::FxBuildHasher;
 
 use super::event::{Action, Event, Evidence, Id, Message};
-use super::parse::Unreadable;
+use super::parse::BadLine;
 
 /// How many sent messages are remembered, at best.
 const SENT_MAX: usize = 1 << 13;
 /// By how many entries a node may get ahead of the others.
 const STRIDE: u64 = 4;
 
-/// A line, which keeps its number if it is no event.
-pub(super) type Line = Result<Evidence, (u64, Unreadable)>;
+pub(super) type Line = Result<Evidence, Box<BadLine>>;
 
 #[derive(Debug, Default)]
 pub(super) struct Queue {
@@ -30,6 +29,8 @@ pub(super) struct Queue {
 #[derive(Debug)]
 pub(super) struct Merge {
     pub queues: Vec<Queue>,
+    /// Whether each source is read to its end before the next.
+    pub is_sequential: bool,
     sent: Vec<u64>,
     /// The source of the last line.
     source: usize,
@@ -67,8 +68,19 @@ impl Merge {
             queues: (0..sources).map(|_| Queue::default()).collect(),
             sent: vec![0; SENT_MAX],
             source: 0,
+            is_sequential: false,
             rank: Default::default(),
         }
+    }
+
+    /// Returns a source whose next line is needed to go on.
+    pub fn starved(&self) -> Option<usize> {
+        let is_starved = |queue: &Queue| queue.lines.is_empty() && !queue.is_ended;
+        let first = self
+            .queues
+            .iter()
+            .position(|queue| is_starved(queue) || self.is_sequential && !queue.lines.is_empty())?;
+        is_starved(&self.queues[first]).then_some(first)
     }
 
     fn awaits_send(&self, event: &Event) -> bool {
@@ -81,8 +93,9 @@ impl Merge {
 
     /// Returns the next line with the number of its source. Times count only if they are from one clock.
     pub fn next(&mut self, has_shared_clock: bool) -> Option<(usize, Line)> {
-        if let [only] = &mut self.queues[..] {
-            return Some((0, only.lines.pop_front()?));
+        if self.is_sequential || self.queues.len() == 1 {
+            let mut queues = self.queues.iter_mut().enumerate();
+            return queues.find_map(|(source, queue)| Some((source, queue.lines.pop_front()?)));
         }
         let rank = |queue: &Queue| {
             let Ok(event) = queue.lines.front()? else {

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::hash::{DefaultHasher, Hasher};
+use std::num::NonZeroU32;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
@@ -24,7 +25,15 @@ const FROM_ONE: &str =
 const QUOTED_BYTES: usize = 36;
 const MESSAGE_CHARS_MAX: usize = 400;
 
-/// Why a line is no event.
+/// A line that is no event.
+#[derive(Debug)]
+pub(super) struct BadLine {
+    pub number: u64,
+    /// Its node, if that much can be read.
+    pub node: Option<Id>,
+    pub why: Unreadable,
+}
+
 #[derive(Debug)]
 pub(super) enum Unreadable {
     /// It ends early, as after a kill.
@@ -123,6 +132,8 @@ fields! {
     index: u64,
     hash: ContentHash,
     read_index: bool,
+    complete: bool,
+    state: ContentHash,
 }
 
 /// An observer's times replace the one in the line.
@@ -130,7 +141,24 @@ pub(super) fn parse(
     line: &str,
     place: Place,
     written_ns: Option<RangeInclusive<u64>>,
-) -> Result<Evidence, Unreadable> {
+) -> Result<Evidence, Box<BadLine>> {
+    let mut fields = Fields::default();
+    read(line, &mut fields)
+        .and_then(|()| {
+            fields
+                .event(place, written_ns)
+                .map_err(Unreadable::Malformed)
+        })
+        .map_err(|why| {
+            Box::new(BadLine {
+                number: place.line,
+                node: fields.node.take(),
+                why,
+            })
+        })
+}
+
+fn read(line: &str, fields: &mut Fields) -> Result<(), Unreadable> {
     if line.len() > LINE_BYTES_MAX {
         return Err(Unreadable::Malformed(format!(
             "it is longer than {} MiB (hint: list only the first and last entry of each term)",
@@ -140,13 +168,14 @@ pub(super) fn parse(
     if !line.starts_with('{') {
         return Err(Unreadable::Malformed("it is not a JSON object".to_owned()));
     }
-    let (mut fields, mut json) = (Fields::default(), serde_json::Deserializer::from_str(line));
-    json.deserialize_map(&mut fields)
+    let mut json = serde_json::Deserializer::from_str(line);
+    json.deserialize_map(&mut *fields)
         .and_then(|()| json.end())
-        .map_err(|error| explain(line, &error))?;
-    fields
-        .event(place, written_ns)
-        .map_err(Unreadable::Malformed)
+        .map_err(|error| {
+            // The lines of two nodes may have run into each other.
+            fields.node.take_if(|_| error.is_syntax());
+            explain(line, &error)
+        })
 }
 
 fn check_version(version: Option<u64>) -> Result<(), String> {
@@ -206,8 +235,8 @@ impl Fields {
         }
         let (earliest_ns, latest_ns) = written_ns.map(RangeInclusive::into_inner).unzip();
         let event = Arc::new(Event {
-            node: required(&mut self.node, "node")?,
             action: self.action()?,
+            node: required(&mut self.node, "node")?,
             group: self.group.take(),
             seq: self.seq.take(),
             earliest_ns: earliest_ns.or(time_ns),
@@ -251,6 +280,7 @@ impl Fields {
                 members: self.members.take(),
                 commit: self.commit.take().unwrap_or(0),
                 is_fresh: self.fresh.take().unwrap_or(false),
+                is_complete: self.complete.take().unwrap_or(false),
             },
             Name::Role => Action::Role {
                 role: required(&mut self.role, "role")?,
@@ -275,6 +305,7 @@ impl Fields {
                 index: required(&mut self.index, "index")?,
                 term: self.term.take(),
                 hash: self.hash.take(),
+                state: self.state.take(),
             },
             Name::Restore => Action::Restore(required(&mut self.snapshot, "snapshot")?),
             Name::Members => Action::Members(required(&mut self.members, "members")?),
@@ -282,7 +313,12 @@ impl Fields {
                 id: required(&mut self.id, "id")?,
                 uses_read_index: self.read_index.take().unwrap_or(false),
             },
+            Name::Serve if self.hash.is_some() && self.term.is_none() => {
+                return Err("the `hash` of `serve` needs its `term`".to_owned());
+            }
             Name::Serve => Action::Serve {
+                hash: self.hash.take_if(|_| self.id.is_none()),
+                term: self.term.take_if(|_| self.id.is_none()),
                 read: self.id.take(),
                 index: required(&mut self.index, "index")?,
             },
@@ -300,7 +336,10 @@ impl Fields {
                 .vote
                 .take()
                 .filter(|vote| !matches!(&*vote.0, "" | "-1")),
-            snapshot: self.snapshot.take().filter(|snapshot| snapshot.index > 0),
+            snapshot: self
+                .snapshot
+                .take()
+                .filter(|snapshot| snapshot.index > 0 || snapshot.state.is_some()),
             entries: self.entries()?,
             ..Write::default()
         })
@@ -324,22 +363,31 @@ impl Fields {
             required(&mut self.term, "term")?,
         );
         message.commit = self.commit.take().unwrap_or(0);
-        // Before the first entry, implementations use any term.
-        let anchor = |entry: Entry| {
-            if entry.index == 0 {
+        // Before the first entry, implementations use any term. But a high one would win votes.
+        let is_vote = message.kind == MessageType::Vote;
+        let anchor = |entry: &Entry| {
+            if entry.index == 0 && !(is_vote && entry.term > 1) {
                 EntryId::default()
             } else {
                 entry.id()
             }
         };
+        if matches!(
+            message.kind,
+            MessageType::Append | MessageType::Snapshot | MessageType::AppendReply
+        ) {
+            message.id = self.id.take().map(Box::new);
+        }
         match message.kind {
             MessageType::Vote | MessageType::Snapshot => {
-                message.anchor = Some(anchor(required(&mut self.last, "last")?))
+                let last = required(&mut self.last, "last")?;
+                message.anchor = Some(anchor(&last));
+                message.snapshot = (message.kind == MessageType::Snapshot).then(|| last.into());
             }
             MessageType::VoteReply => message.granted = required(&mut self.granted, "granted")?,
             MessageType::Append => {
                 (message.anchor, message.entries) =
-                    (self.previous.take().map(anchor), self.entries()?);
+                    (self.previous.take().as_ref().map(anchor), self.entries()?);
                 if message.entries.first().is_some_and(|first| {
                     message
                         .anchor
@@ -389,7 +437,7 @@ impl<'de> Deserialize<'de> for ContentHash {
         from.deserialize_any(Scalar(|text| {
             let mut hasher = DefaultHasher::new();
             hasher.write(text.as_bytes());
-            ContentHash(hasher.finish())
+            ContentHash(NonZeroU32::new(hasher.finish() as u32).unwrap_or(NonZeroU32::MAX))
         }))
     }
 }

@@ -101,7 +101,7 @@ rules! {
         "a leader commits in its term before it changes the members";
     QuorumsOverlap: Safeguard, "Raft §6", [Boot Role Configuration],
         "old and new quorums overlap";
-    ReadIndex: Safeguard, "thesis §6.4", [Boot Role ReadIndex ServeRead],
+    ReadIndex: Safeguard, "thesis §6.4", [Boot Role ReadIndex ServeRead Apply],
         "a read waits for a quorum and for the commit index";
     RecoverSynced: Harm, "thesis §3.8", [Boot Synced Restart],
         "what was synced survives a restart";
@@ -117,6 +117,12 @@ rules! {
         "all nodes commit and apply the same entry at an index";
     FreshRead: Harm, "Raft §8", [Read ServeRead ServeWrite SharedClock],
         "a read sees every write that was acknowledged before it";
+    AnswerOwnEntry: Harm, "Raft §8", [ServeWrite ServeTerm CommittedTerm],
+        "a write is acknowledged only if its own entry was committed";
+    SameState: Harm, "Raft §2 and §7", [State],
+        "all nodes and snapshots have the same state at an index";
+    SnapshotMembers: Safeguard, "Raft §7", [Boot Entries Snapshot SnapshotMembers],
+        "a snapshot has the members of its last entry";
 }
 
 impl Rule {

@@ -4,8 +4,10 @@
 
 mod defects;
 mod legal;
+mod reach;
 
 use serde_json::{Value, json};
+use strum::VariantArray;
 
 use super::Rule::*;
 use super::*;
@@ -26,6 +28,8 @@ const REELECTED: &str = "a role candidate 3; a write term=3 vote=a; a synced; a 
 const REPLICATED: &str =
     "b receive append a 1 previous=1:1 entries=2:1; b write entries=2:1; b synced";
 const DEPOSED: &str = "b role follower 2; b write term=2; b synced";
+
+const VOTED: &str = "b receive vote c 2 last=1:1; b write term=2 vote=c; b synced; b send vote_reply c 2 granted=true";
 
 fn members(text: &str) -> Value {
     let (text, learners) = text.split_once('+').unwrap_or((text, ""));
@@ -74,6 +78,7 @@ fn lines(trace: &str) -> Vec<String> {
         ("REELECTED", REELECTED),
         ("REPLICATED", REPLICATED),
         ("DEPOSED", DEPOSED),
+        ("VOTED", VOTED),
     ];
     let trace = parts.iter().fold(trace.to_owned(), |trace, (name, steps)| {
         trace.replace(name, steps)
@@ -115,6 +120,7 @@ const VIOLATIONS: &[(Rule, &str)] = &[
     (MonotonicTerms, "HEALTHY; b role follower 0"),
     (MonotonicTerms, "HEALTHY; b write term=0"),
     (MonotonicTerms, "b boot; b send vote_reply a 4 granted=true; b boot term=3"),
+    (MonotonicTerms, "b boot term=2 entries=1:2; b send vote a 2 last=1:2"),
     (OneVotePerTerm, "HEALTHY; b write term=1 vote=c; b synced; b send vote_reply c 1 granted=true"),
     (OneVotePerTerm, "HEALTHY; c write term=1 vote=c; c send vote_reply a 1 granted=true"),
     (OneVotePerTerm, "a role leader 2; a boot; a send vote_reply b 2 granted=true"),
@@ -126,6 +132,8 @@ const VIOLATIONS: &[(Rule, &str)] = &[
     (DurableCandidacy, "HEALTHY; b write term=2 vote=b; b send vote c 2 last=1:1"),
     (DurableCandidacy, "HEALTHY; a write entries=2:1; a write term=2 vote=a id=v; a synced id=v; a send vote c 2 last=2:1"),
     (UpToDateVote, "HEALTHY; b receive vote c 2 last=0:0; b write term=2 vote=c; b synced; b send vote_reply c 2 granted=true"),
+    (UpToDateVote, "HEALTHY; b receive vote c 2 last=1:1; REPLICATED; b write term=2 vote=c; b synced; b send vote_reply c 2 granted=true"),
+    (ElectionQuorum, "a boot members=abc complete=true; a role leader 1"),
     (ElectionQuorum, "HEALTHY; a receive vote_reply b 2 granted=true; a receive vote_reply c 3 granted=false; a role leader 3"),
     (ElectionQuorum, "HEALTHY; a write entries=2:1@abc+d; a receive vote_reply d 2 granted=true; a role leader 2"),
     (ElectionQuorum, "HEALTHY; a write entries=2:1@ade/abc; a receive vote_reply d 2 granted=true; a role leader 2"),
@@ -133,10 +141,15 @@ const VIOLATIONS: &[(Rule, &str)] = &[
     (OnlyLeaderAppends, "HEALTHY; b write entries=2:1"),
     (OnlyLeaderAppends, "HEALTHY; a send append b 2"),
     (OnlyLeaderAppends, "HEALTHY; REELECTED; a send append b 3 previous=1:3"),
+    (OnlyLeaderAppends, "a boot; a write entries=1:3; a write entries=2:2"),
     (LeaderAppendOnly, "HEALTHY; a write entries=2:1; a write truncate=2"),
     (LeaderAppendOnly, "HEALTHY; a write entries=2:1#x id=7; a send append b 1 previous=1:1 entries=2:1; a failed id=7; a write entries=2:1#y"),
     (RejectOldTerm, "HEALTHY; DEPOSED; REPLICATED"),
     (RejectOldTerm, "HEALTHY; DEPOSED; b receive append a 1 previous=1:1; b send append_reply a 2 matched=1"),
+    (RejectOldTerm, "HEALTHY; b receive append a 1 previous=1:1 entries=2:1; VOTED; b write entries=2:1"),
+    (RejectOldTerm, "HEALTHY; b receive append a 1 previous=1:1 entries=2:1; VOTED; b send append_reply a 1 matched=2"),
+    (RejectOldTerm, "HEALTHY; a receive vote c 2 last=1:1; a write term=2 vote=c; a synced; a send vote_reply c 2 granted=true; a write entries=2:1"),
+    (RejectOldTerm, "HEALTHY; DEPOSED; b receive vote c 1 last=1:1; b write term=2 vote=c; b synced; b send vote_reply c 2 granted=true"),
     (ConsistencyCheck, "HEALTHY; REPLICATED; DEPOSED; b receive append c 2 previous=2:2 entries=3:2; b write entries=3:2"),
     (ConsistencyCheck, "HEALTHY; REPLICATED; DEPOSED; b receive append c 2 previous=1:1 entries=2:2; b send append_reply c 2 matched=2"),
     (ConsistencyCheck, "HEALTHY; REPLICATED; DEPOSED; b receive append c 2 previous=1:1; b send append_reply c 2 matched=2"),
@@ -150,10 +163,12 @@ const VIOLATIONS: &[(Rule, &str)] = &[
     (CommitQuorum, "HEALTHY; a write entries=2:1; a receive append_reply b 1 matched=2; a commit 2"),
     (CommitQuorum, "HEALTHY; REELECTED; a write entries=2:3; a synced; a receive append_reply b 1 matched=2; a commit 2"),
     (CommitQuorum, "HEALTHY; a write entries=2:1@abcd,3:1; a synced; a receive append_reply b 1 matched=3; a commit 3"),
+    (CommitQuorum, "HEALTHY; a write entries=2:1; a synced; a send append b 1 previous=1:1 entries=2:1 commit=2"),
     (CommitOwnTerm, "HEALTHY; a write entries=2:1; REELECTED; a receive append_reply b 3 matched=2; a commit 2"),
     (FollowerCommit, "HEALTHY; REPLICATED; b commit 2"),
     (FollowerCommit, "HEALTHY; REPLICATED; DEPOSED; b receive append c 2 previous=1:1 commit=2; b commit 2"),
     (FollowerCommit, "HEALTHY; a send append c 1 commit=1"),
+    (FollowerCommit, "b boot term=1 entries=1:1,2:1 commit=2 complete=true; b commit 1"),
     (ApplyCommitted, "HEALTHY; REPLICATED; b apply 2 term=1"),
     (ApplyInOrder, "HEALTHY; b apply 1 hash=x"),
     (ApplyInOrder, "a apply 2 term=1; b boot; b restore snapshot=1:1; b apply 3 term=1"),
@@ -168,9 +183,14 @@ const VIOLATIONS: &[(Rule, &str)] = &[
     (ChangeAfterOwnCommit, "HEALTHY; REELECTED; a write entries=2:3@ab"),
     (QuorumsOverlap, "HEALTHY; a write entries=2:1@abcde"),
     (ReadIndex, "HEALTHY; a read id=7 read_index=true; a serve 1 id=7"),
-    (ReadIndex, "HEALTHY; a read id=7 read_index=true; a receive append_reply b 1; a serve 0 id=7"),
-    (ReadIndex, "HEALTHY; a write entries=2:1; REELECTED; a read id=7 read_index=true; a receive append_reply b 3; a serve 1 id=7"),
+    (ReadIndex, "HEALTHY; a read id=7 read_index=true; a send append b 1; a receive append_reply b 1; a serve 0 id=7"),
+    (ReadIndex, "HEALTHY; a write entries=2:1; REELECTED; a read id=7 read_index=true; a send append b 3; a receive append_reply b 3; a serve 1 id=7"),
     (ReadIndex, "HEALTHY; a serve 1; a boot term=1 vote=a entries=1:1; a role leader 1; a read id=7 read_index=true; a serve 0 id=7"),
+    (ReadIndex, "HEALTHY; a send append b 1; a read id=7 read_index=true; a receive append_reply b 1; a serve 1 id=7"),
+    (ReadIndex, "HEALTHY; a send append b 1 id=1; a read id=7 read_index=true; a send append b 1 id=2; a receive append_reply b 1 id=1; a serve 1 id=7"),
+    (ReadIndex, "HEALTHY; a read id=7 read_index=true; a role follower 2; a serve 1 id=7"),
+    (RecoverSynced, "b boot; b write entries=1:1; b send append_reply a 1 matched=1; b boot"),
+    (RecoverSynced, "HEALTHY; b boot term=1 vote=a entries=1:1,2:1"),
     (RecoverSynced, "HEALTHY; b boot term=1 vote=a"),
     (RecoverSynced, "HEALTHY; b boot term=1 entries=1:1"),
     (RecoverSynced, "HEALTHY; b boot term=1 vote=a entries=1:1; b boot term=0 entries=1:1"),
@@ -179,11 +199,16 @@ const VIOLATIONS: &[(Rule, &str)] = &[
     (LogMatching, "a write entries=4:2#x; b write entries=4:2#y"),
     (LogMatching, "a write entries=3:1,4:2; b write entries=3:2,4:2"),
     (LeaderCompleteness, "HEALTHY; c role leader 2"),
+    (LeaderCompleteness, "b boot; b role follower 2; b write entries=1:1; b commit 1; c boot; c role leader 2"),
     (KeepCommitted, "b boot; b write entries=1:1; b commit 1; b write entries=1:2"),
     (StateMachineSafety, "a apply 3 hash=x; b apply 3 hash=y"),
     (StateMachineSafety, "a apply 3 term=2; b apply 4 term=1"),
     (StateMachineSafety, "HEALTHY; c write entries=1:2; c commit 1"),
     (FreshRead, "a serve 5 time=1; b read id=7 time=2; b serve 4 id=7 time=3"),
+    (AnswerOwnEntry, "a apply 1 term=2; a serve 1 term=1"),
+    (AnswerOwnEntry, "a write entries=1:1#x; a serve 1 term=1 hash=y"),
+    (SameState, "a apply 3 term=1 state=x; b apply 3 term=1 state=y"),
+    (SnapshotMembers, "b boot; b write entries=1:1@ab,2:1@abc; b commit 2; b write snapshot=2:1@ab"),
 ];
 
 #[test]
@@ -200,16 +225,7 @@ fn each_rule_has_a_trace_that_breaks_only_it() {
 /// Users join the files of their nodes with `cat`.
 #[test]
 fn the_order_of_the_nodes_does_not_matter() {
-    // These compare with what another node has traced before.
-    let needs_order = |rule: &Rule, trace: &str| {
-        *rule == FreshRead
-            || trace.starts_with("a apply 2")
-            || trace.ends_with("c send vote_reply a 1 granted=true")
-    };
-    for (rule, trace) in VIOLATIONS
-        .iter()
-        .filter(|(rule, trace)| !needs_order(rule, trace))
-    {
+    for (rule, trace) in VIOLATIONS {
         for order in ["abc", "cba", "bca"] {
             let mut lines = lines(trace);
             lines.sort_by_key(|line| order.find(scalar(line)["node"].as_str().unwrap()));

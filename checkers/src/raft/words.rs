@@ -76,8 +76,9 @@ impl Names {
             Action::Serve {
                 read: Some(_),
                 index,
+                ..
             } => format!("serves a read from the state at index {index}"),
-            Action::Serve { read: None, index } => {
+            Action::Serve { index, .. } => {
                 format!("acknowledges the write at index {index} to its client")
             }
         };

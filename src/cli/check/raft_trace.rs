@@ -13,6 +13,7 @@ use serde_json::json;
 use strum::VariantArray;
 
 use super::CheckArgs;
+use crate::cli::bounds::Bounds;
 use crate::cli::{complain, print_json, print_verdict, remark};
 use crate::exit::Exit;
 use crate::import::raft_trace;
@@ -28,7 +29,7 @@ use crate::units::{ms, precise_seconds};
 #[derive(Debug, Clone, Default, Args)]
 pub struct RaftTraceArgs {
     /// Read the files as the Raft traces of one cluster, and check the rules of the protocol
-    #[arg(long, conflicts_with_all = ["model", "model_program", "workload", "checks", "consistency_models", "format", "all", "certificate", "verify", "check_time", "check_memory"])]
+    #[arg(long, conflicts_with_all = ["model", "model_program", "workload", "checks", "consistency_models", "format", "all", "certificate", "verify"])]
     pub raft_trace: bool,
     /// List violations of these rules without failing, separated by commas
     #[arg(
@@ -99,7 +100,18 @@ pub(super) fn check(args: &CheckArgs) -> Result<Exit> {
     if files.iter().any(is_report) {
         return Err(Error::usage("--report names one of the traces"));
     }
-    let (broken, trace) = raft_trace::check(&files, &settings(args)?)?;
+    let (settings, bounds) = (
+        settings(args)?,
+        Bounds::new(&args.options.limits, args.output.json),
+    );
+    let checked = raft_trace::check(
+        &files,
+        &settings,
+        bounds.begin("checking the trace"),
+        &bounds.cancel,
+    );
+    bounds.end();
+    let (broken, trace) = checked?;
     let rulings = Rulings::new(broken, &[]);
     let mut check = rulings.check(std::slice::from_ref(&trace));
     if rulings

@@ -79,12 +79,15 @@ impl Rulings {
     /// Returns the result of the check. `traces` is empty if a run did not reach its end.
     pub fn check(&self, traces: &[RaftTrace]) -> Check {
         let mut defects = traces.iter().flat_map(|trace| &trace.summary.defects);
+        let mut limits = traces.iter().flat_map(|trace| &trace.summary.limits);
         let check = if let Some(first) = self.blamed.first() {
             Check::invalid(NAME, &first.text)
         } else if let Some(defect) = defects.next() {
             Check::unknown(NAME, format!("the trace is faulty: {defect}")).with_hint(
                 "this says nothing against the protocol; see `whitewater docs raft-trace`",
             )
+        } else if let Some(limit) = limits.next() {
+            Check::unknown(NAME, limit)
         } else if traces.is_empty() {
             Check::unknown(NAME, "the run ended before all of its trace was checked")
         } else if traces.iter().any(|trace| trace.summary.checked.is_empty()) {
@@ -127,6 +130,7 @@ impl Rulings {
                 .map(|((rule, status), text)| format!("{rule}, {status}: {text}")),
         );
         details.extend(defects.map(|defect| format!("the trace is faulty: {defect}")));
+        details.extend(limits.cloned());
         details.extend(traces.iter().flat_map(coverage));
         check.with_details(details)
     }

@@ -7,15 +7,16 @@ use super::{Step, Suspicion};
 use crate::raft::event::{Action, EntryId, Id, Message, MessageType};
 use crate::raft::node::{Heard, Leadership};
 use crate::raft::rule::Rule;
-use crate::raft::traced::Traced::{Boot, Entries, ReceiveAck, Synced};
+use crate::raft::traced::Traced::{Boot, Complete, Entries, ReceiveAck, Synced};
 
 impl Step<'_> {
     pub(super) fn hear_follower(&mut self, reply: &Message) {
+        self.note_confirmation(reply);
         let Some(leadership) = self.node.process.leaderships.get_mut(&reply.term) else {
             return;
         };
         let follower = leadership.followers.entry(reply.peer.clone()).or_default();
-        follower.replied = self.event.place.line;
+        follower.has_replied = true;
         follower.matched.raise(reply.matched, self.event);
         if reply.matched > self.node.committable {
             self.count_replicas();
@@ -36,6 +37,7 @@ impl Step<'_> {
     }
 
     pub(super) fn count_replicas(&mut self) {
+        self.count_confirmations();
         let (process, log) = (&self.node.process, &self.node.disk.written.log);
         let Some((&term, leadership)) = process.leaderships.last_key_value() else {
             return;
@@ -79,6 +81,45 @@ impl Step<'_> {
             _ => message.commit,
         };
         self.node.committable = self.node.committable.max(trusted);
+        if trusted.max(message.commit) > 0 {
+            self.node.process.informed_in = self.node.process.informed_in.max(message.term);
+        }
+    }
+
+    /// A node passes on only a commit index that it could have taken itself.
+    pub(super) fn unfounded_commit_sent(&self, message: &Message) -> Option<Suspicion> {
+        let claimed = message.commit.max(
+            message
+                .snapshot
+                .as_ref()
+                .map_or(0, |snapshot| snapshot.index),
+        );
+        let index = claimed.min(self.node.disk.written.log.last().index);
+        if self.may_commit(index) {
+            return None;
+        }
+        let suspicion = match self.node.process.leaderships.get(&message.term) {
+            Some(leadership) => self.commit_without_quorum(leadership, message.term, index),
+            None => self.commit_without_word(index),
+        }?;
+        Some(Suspicion {
+            deed: format!(
+                "{}, by what it told {}",
+                suspicion.deed,
+                self.names.of(&message.peer)
+            ),
+            ..suspicion
+        })
+    }
+
+    fn may_commit(&self, index: u64) -> bool {
+        let is_told = |(term, heard): (&u64, &Heard)| {
+            heard.commit.value >= index && self.matches_leader(*term, heard, index)
+        };
+        let bootstrapped = self.node.bootstrapped;
+        index <= self.node.committable
+            || self.node.process.leaders.iter().rev().any(is_told)
+            || index <= bootstrapped.index && self.node.disk.written.log.holds(bootstrapped)
     }
 
     /// So a heartbeat without `previous` may commit only what its receiver has acknowledged.
@@ -113,23 +154,41 @@ impl Step<'_> {
         let process = &self.node.process;
         let before = process.commit.value;
         if index <= before {
-            return;
+            // Other traces may repeat an index that a snapshot has overtaken.
+            let is_lowered = index < before && self.node.traced.has(Complete);
+            return self.suspect(is_lowered.then(|| {
+                Suspicion::of(
+                    Rule::FollowerCommit,
+                    format!("lowered its commit index from {before} to {index}"),
+                )
+                .citing(&process.commit.event)
+            }));
         }
-        let is_told = |(term, heard): (&u64, &Heard)| {
-            heard.commit.value >= index && self.matches_leader(*term, heard, index)
-        };
-        if index > self.node.committable && !process.leaders.iter().rev().any(is_told) {
+        let leads = process.leading().is_some();
+        if !self.may_commit(index) {
             self.suspect(match process.leading() {
-                Some(leadership) => self.commit_without_quorum(leadership, index),
+                Some(leadership) => {
+                    self.commit_without_quorum(leadership, process.term.value, index)
+                }
                 None => self.commit_without_word(index),
             });
+        }
+        if leads {
+            self.require_members(&[Rule::CommitQuorum, Rule::CommitOwnTerm]);
         }
         let last = self.node.disk.written.log.last().index;
         if index > last {
             let deed = format!(
                 "commits index {index}, but its traced log ends at index {last} (hint: trace `write` when the log changes in memory, before `commit`)"
             );
-            self.suspect(Some(Suspicion::contradiction(deed).also_needing(Entries)));
+            self.suspect(Some(
+                self.untraced_or(
+                    Rule::FollowerCommit,
+                    "committed an index beyond its log",
+                    deed,
+                )
+                .also_needing(Entries),
+            ));
         } else if self.knows_log() {
             self.compare_commit(before + 1, index);
         }
@@ -140,8 +199,13 @@ impl Step<'_> {
 
     /// §5.3: an entry is committed once it is on a majority. §5.4.2: only entries of the leader's
     /// own term are committed by counting.
-    fn commit_without_quorum(&self, leadership: &Leadership, index: u64) -> Option<Suspicion> {
-        let ((members, _), term) = (self.members()?, self.node.process.term.value);
+    fn commit_without_quorum(
+        &self,
+        leadership: &Leadership,
+        term: u64,
+        index: u64,
+    ) -> Option<Suspicion> {
+        let (members, _) = self.members()?;
         let entry = self.node.disk.written.log.get(index)?;
         let acks = || {
             leadership
@@ -187,7 +251,7 @@ impl Step<'_> {
         };
         Some(self.resting_on_members(
             suspicion.citing(&leadership.elected.event),
-            leadership.followers.keys(),
+            leadership.repliers(),
         ))
     }
 

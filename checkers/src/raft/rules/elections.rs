@@ -1,7 +1,7 @@
 //! Terms, votes and elections (Raft §5.1, §5.2 and §5.4.1).
 
-use super::{RECENT_TERMS_MAX, Step, Suspicion};
-use crate::raft::event::{Id, Message, Role, Write};
+use super::{Proviso, RECENT_TERMS_MAX, Step, Suspicion};
+use crate::raft::event::{EntryId, Id, Message, Role, Write};
 use crate::raft::log::TERMS_MAX;
 use crate::raft::node::{Leadership, Mark, Request, of_term};
 use crate::raft::rule::Rule;
@@ -23,6 +23,7 @@ impl Step<'_> {
         let resumes = self.node.won_term.replace(term) == Some(term);
         if !resumes {
             self.suspect(self.missing_votes(term));
+            self.require_members(&[Rule::ElectionQuorum]);
         }
         let needs_own_vote = self
             .members()
@@ -41,6 +42,12 @@ impl Step<'_> {
         *of_term(&mut self.node.process.leaderships, term, RECENT_TERMS_MAX) = Leadership {
             elected: Mark::new(inherited.map_or(0, |span| span.last), self.event),
             counts_own_vote: needs_own_vote && !is_alone,
+            log: self
+                .node
+                .disk
+                .written
+                .log
+                .tail(self.node.process.commit.value),
             ..Leadership::default()
         };
         if needs_own_vote {
@@ -94,11 +101,19 @@ impl Step<'_> {
         );
         let (peer, event) = (message.peer.clone(), self.event.clone());
         if let Some(last) = message.anchor {
+            self.node
+                .process
+                .candidates
+                .insert(peer.clone(), event.clone());
+            if message.term < self.node.process.term.value {
+                return;
+            }
             let own_last = self.node.disk.written.log.last();
             let request = election.requests.entry(peer).or_insert(Request {
                 event,
                 last,
                 own_last,
+                granted: None,
             });
             request.last = request.last.max(last);
         } else if message.granted {
@@ -125,6 +140,65 @@ impl Step<'_> {
         self.suspect(self.unsynced_vote(reply.term, &reply.peer));
         self.cast_vote(reply.term, &reply.peer);
         self.node.voted_term.raise(reply.term, self.event);
+        let process = &mut self.node.process;
+        match process
+            .elections
+            .get_mut(&reply.term)
+            .and_then(|election| election.requests.get_mut(&reply.peer))
+        {
+            Some(request) => request.granted = Some(self.event.clone()),
+            None => self.suspect(self.untimely_vote(reply)),
+        }
+    }
+
+    /// §5.1: a vote answers a request of the same term, which arrived before the voter left that term.
+    fn untimely_vote(&self, reply: &Message) -> Option<Suspicion> {
+        let process = &self.node.process;
+        let request = process.candidates.get(&reply.peer)?;
+        Some(
+            Suspicion::of(
+                Rule::RejectOldTerm,
+                format!(
+                    "granted a vote in term {} without a timely request",
+                    reply.term
+                ),
+            )
+            .needing(&[Boot])
+            .citing(&process.term.event)
+            .citing([request])
+            .but("no request for that term arrived while it was in that term"),
+        )
+    }
+
+    /// A vote vouches that the candidate has all that the voter has stored for earlier leaders
+    /// (§5.4.3). So the voter must not store `entry` for the leader of `term` afterwards.
+    pub(super) fn entry_behind_vote(
+        &self,
+        entry: EntryId,
+        term: u64,
+        deed: &str,
+    ) -> Option<Suspicion> {
+        let mut later = self.node.process.elections.range(term + 1..);
+        let (voted_in, request) = later.find_map(|(voted_in, election)| {
+            let mut granted = election
+                .requests
+                .values()
+                .filter(|request| request.granted.is_some());
+            Some((voted_in, granted.find(|request| request.last < entry)?))
+        })?;
+        Some(
+            Suspicion::of(
+                Rule::RejectOldTerm,
+                format!("{deed} of term {term} after it had voted in term {voted_in}"),
+            )
+            .needing(&[Boot])
+            .citing([&request.event])
+            .citing(&request.granted)
+            .but(format!(
+                "it has voted for a log that ends at {}",
+                request.last
+            )),
+        )
     }
 
     /// §5.4.1: a voter refuses if its own log is more up to date.
@@ -141,7 +215,19 @@ impl Step<'_> {
             vote.as_ref()
                 .is_some_and(|(candidate, _)| *candidate == reply.peer)
         });
-        (request.last < request.own_last
+        // Until a leader of this term or a later one writes to it, the log is the one that the vote vouches for.
+        let (process, written) = (&self.node.process, &self.node.disk.written);
+        let is_unchanged = !process.has_heard_since(reply.term)
+            && written.log.last().term < reply.term
+            && written.log.last().index > written.snapshot;
+        let (own_last, need) = match is_unchanged && request.last >= request.own_last {
+            true if process.leaderships.contains_key(&written.log.last().term) => {
+                (written.log.last(), Boot)
+            }
+            true => (written.log.last(), Traced::ReceiveAppend),
+            false => (request.own_last, Boot),
+        };
+        (request.last < own_last
             && !is_repeated
             && !self.node.process.leaders.contains_key(&reply.term))
         .then(|| {
@@ -154,7 +240,8 @@ impl Step<'_> {
             )
             .citing(&self.node.process.last_log_write)
             .citing([&request.event])
-            .but(format!("its own log ends at {}", request.own_last))
+            .also_needing(need)
+            .but(format!("its own log ends at {own_last}"))
         })
     }
 
@@ -194,21 +281,15 @@ impl Step<'_> {
             .filter(|_| !is_written && disk.written.term == term)
         {
             return Some(
-                match self.names.knows(other) && self.names.knows(candidate) {
-                    true => self
-                        .second_vote(term, other, candidate)
-                        .needing(&[Boot])
-                        .citing(
-                            disk.promises
-                                .ballot
-                                .iter()
-                                .map(|(.., evidence)| &evidence[0]),
-                        ),
-                    false => Suspicion::contradiction(format!(
-                        "wrote a vote for `{}` and acts on one for `{}` (hint: name a node as its field `node` does, and write null for no vote)",
-                        other.0, candidate.0
-                    )),
-                },
+                self.second_vote(term, other, candidate)
+                    .needing(&[Boot])
+                    .citing(
+                        disk.promises
+                            .ballot
+                            .iter()
+                            .map(|(.., evidence)| &evidence[0]),
+                    )
+                    .provided(Proviso::AreNodes([other.clone(), candidate.clone()])),
             );
         }
         let deed = match self.is_self(candidate) {
@@ -259,9 +340,29 @@ impl Step<'_> {
                 .also_needing(Synced)
                 .but(format!("its synced log ends at {}", disk.synced.log.last())),
             false => suspicion
-                .needing(&[Boot, Traced::Write])
+                .needing(&[Boot, Traced::Entries])
                 .but(format!("its log ends at {}", disk.written.log.last())),
         })
+    }
+
+    /// §5.2: an election begins a new term. In an old one, a change of members may let a second leader win.
+    pub(super) fn reused_term(&self, request: &Message) -> Option<Suspicion> {
+        // Entries of term 1 may come from a bootstrap.
+        let last = request
+            .anchor
+            .filter(|last| last.term >= request.term.max(2))?;
+        Some(
+            Suspicion::of(
+                Rule::MonotonicTerms,
+                format!(
+                    "stood for election in term {} without raising its term",
+                    request.term
+                ),
+            )
+            .needing(&[Boot])
+            .citing(&self.node.process.last_log_write)
+            .but(format!("term {} has already had a leader", last.term)),
+        )
     }
 
     pub(super) fn write_term(&mut self, write: &Write) {
@@ -271,7 +372,43 @@ impl Step<'_> {
             ..self.node.process.term.clone()
         };
         self.suspect(fallen_term(&before, term));
+        self.suspect(self.withdrawn_vote(term, write.vote.as_ref()));
         self.node.process.term.raise(term, self.event);
+    }
+
+    /// A candidate may pass its own vote to another, and any node may note the term's leader as its vote.
+    fn withdrawn_vote(&self, term: u64, vote: Option<&Id>) -> Option<Suspicion> {
+        let (written, heard) = (
+            &self.node.disk.written,
+            self.node.process.leaders.get(&term),
+        );
+        let first = written
+            .vote
+            .as_ref()
+            .filter(|first| written.term == term && Some(*first) != vote)?;
+        let is_free = self.is_self(first) && vote.is_some() && self.node.won_term != Some(term)
+            || heard.is_some_and(|heard| Some(&heard.leader) == vote);
+        // Other traces may write a term without its vote.
+        (!is_free && self.node.traced.has(Traced::Complete)).then(|| {
+            let suspicion = match vote {
+                Some(second) => self.second_vote(term, first, second),
+                None => Suspicion::of(
+                    Rule::OneVotePerTerm,
+                    format!(
+                        "forgot its vote for {} in term {term}",
+                        self.names.of(first)
+                    ),
+                ),
+            };
+            suspicion.also_needing(Boot).citing(
+                self.node
+                    .votes
+                    .get(&term)
+                    .into_iter()
+                    .flatten()
+                    .map(|(_, cast)| cast),
+            )
+        })
     }
 }
 

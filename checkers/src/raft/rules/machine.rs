@@ -13,7 +13,7 @@ impl Step<'_> {
             index,
             "applied an entry before it was committed",
         ));
-        self.suspect(self.out_of_order(index));
+        self.check_order(index);
         self.compare_applied(index, term, hash);
         self.node.process.applied = Some(Mark::new(index, self.event));
         self.apply_changes(index);
@@ -28,26 +28,34 @@ impl Step<'_> {
         })
     }
 
-    /// An entry that no node applies, such as a no-op, may be skipped.
-    fn out_of_order(&self, index: u64) -> Option<Suspicion> {
-        let applied = self.node.process.applied.as_ref()?;
-        if index <= applied.value {
-            let deed = format!(
-                "applied index {index} to a state that had reached index {}",
-                applied.value
-            );
-            return Some(Suspicion::of(Rule::ApplyInOrder, deed).citing(&applied.event));
+    fn check_order(&mut self, index: u64) {
+        let Some(applied) = self
+            .node
+            .process
+            .applied
+            .as_ref()
+            .filter(|applied| index != applied.value + 1)
+        else {
+            return;
+        };
+        let suspect = |deed: String| Suspicion::of(Rule::ApplyInOrder, deed).citing(&applied.event);
+        let (reached, snapshot) = (applied.value, self.node.disk.written.snapshot);
+        if index <= reached {
+            return self.suspect(Some(suspect(format!(
+                "applied index {index} to a state that had reached index {reached}"
+            ))));
         }
-        let (skipped, elsewhere) = self.agreement.first_applied(applied.value + 1, index - 1)?;
-        let suspicion = Suspicion::of(Rule::ApplyInOrder, format!("skipped index {skipped}"))
-            .citing(&applied.event)
-            .citing([elsewhere]);
-        let may_have_restored = !self.knows_log() || self.node.disk.written.snapshot >= skipped;
-        Some(if may_have_restored {
-            suspicion.also_needing(Restore)
-        } else {
-            suspicion
-        })
+        let skipped = suspect(format!("skipped from index {reached} to index {index}"));
+        let restorable = match self.knows_log() {
+            true => snapshot.clamp(reached, index - 1),
+            false => index - 1,
+        };
+        self.suspect_unless_no_ops(
+            reached + 1,
+            restorable,
+            skipped.clone().also_needing(Restore),
+        );
+        self.suspect_unless_no_ops(restorable + 1, index - 1, skipped);
     }
 
     pub(super) fn restore(&mut self, snapshot: &Entry) {
@@ -68,6 +76,9 @@ impl Step<'_> {
                 }),
         );
         self.take_as_committed(snapshot);
+        if self.node.disk.written.log.lacks(snapshot.id()) {
+            self.node.acknowledged = Mark::default();
+        }
         self.node.disk.written.install(snapshot, self.event);
         if let Some(members) = &snapshot.members {
             self.adopt(members);
@@ -75,7 +86,7 @@ impl Step<'_> {
     }
 
     pub(super) fn take_as_committed(&mut self, snapshot: &Entry) {
-        self.compare_committed(snapshot.id());
+        self.compare_snapshot(snapshot);
         self.node.process.commit.raise(snapshot.index, self.event);
         self.node.committable = self.node.committable.max(snapshot.index);
     }

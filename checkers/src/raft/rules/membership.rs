@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Step, Suspicion};
+use super::{Proviso, Step, Suspicion};
 use crate::raft::Changes;
 use crate::raft::disk::Change;
 use crate::raft::event::{Action, Entry, Evidence, Id, Write};
@@ -63,22 +63,20 @@ impl Step<'_> {
                 .also_needing(Traced::Write)
                 .also_needing(Traced::Apply),
         };
-        match counted
-            .chain([&self.event.node])
-            .find(|node| !self.agreement.members.contains(node))
-        {
-            Some(stranger) => Suspicion {
-                needs: suspicion.needs,
-                ..Suspicion::contradiction(format!(
-                    "counts on `{}`, which no `members` lists (hint: name a node as its field `node` does, and list the learners)",
-                    stranger.0
-                ))
-            },
-            None => suspicion.citing(
-                self.members()
-                    .map(|(_, told)| told)
-                    .filter(|told| !matches!(told.action, Action::Boot { .. })),
-            ),
+        let told = self.members().map(|(_, told)| told);
+        suspicion
+            .citing(told.filter(|told| !matches!(told.action, Action::Boot { .. })))
+            .provided(Proviso::AreListed(
+                counted.chain([&self.event.node]).cloned().collect(),
+            ))
+    }
+
+    /// These rules count a quorum at this step.
+    pub(super) fn require_members(&mut self, rules: &[Rule]) {
+        if self.members().is_none() {
+            for &rule in rules {
+                self.node.leave_unjudged(rule, Traced::Members);
+            }
         }
     }
 

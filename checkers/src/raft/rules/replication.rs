@@ -1,103 +1,56 @@
-//! Entries on their way from the leader's log to a follower's (Raft §5.3).
+//! What a node may write to its log (Raft §5.3).
 
 use super::{RECENT_TERMS_MAX, Step, Suspicion};
 use crate::raft::event::{Action, Entry, EntryId, Message, MessageType, Write};
 use crate::raft::node::{Heard, of_term};
 use crate::raft::rule::Rule;
-use crate::raft::traced::Traced::{Boot, Commit, Entries, ReceiveAppend, ReceiveVoteReply, Role};
+use crate::raft::traced::Traced::{Boot, Complete, ReceiveAppend};
 
 impl Step<'_> {
-    pub(super) fn send_entries(&mut self, request: &Message) {
-        let process = &self.node.process;
-        let Some(leadership) = process.leaderships.get(&request.term) else {
-            let deed = format!(
-                "acted as the leader of term {}, which it had not won",
-                request.term
-            );
-            return self.suspect(Some(
-                Suspicion::of(Rule::OnlyLeaderAppends, deed)
-                    .needing(&[Boot, Role])
-                    .citing(&process.role_term.event),
-            ));
-        };
-        if leadership.counts_own_vote {
-            let unsynced = self.unsynced_vote(request.term, &self.event.node);
-            self.suspect(unsynced.map(|suspicion| {
-                suspicion
-                    .citing(&leadership.elected.event)
-                    .also_needing(ReceiveVoteReply)
-            }));
-        }
-        self.suspect(self.foreign_entry_sent(request));
-        self.suspect(self.unmatched_commit_sent(request));
-        if let Some((leadership, last)) = self
-            .node
-            .process
-            .leaderships
-            .get_mut(&request.term)
-            .zip(request.entries.last())
-        {
-            leadership.sent.raise(
-                last.index.min(self.node.disk.written.log.last().index),
-                self.event,
-            );
-        }
-    }
-
-    /// A request is a piece of the leader's log. It may be sent before the leader writes it (thesis §10.2.1).
-    fn foreign_entry_sent(&self, request: &Message) -> Option<Suspicion> {
-        let (written, process) = (&self.node.disk.written, &self.node.process);
-        let is_covered = |entry: &EntryId| entry.index < written.snapshot;
-        let mut covered = request.entries.iter().map(Entry::id).take_while(is_covered);
-        if process.has_left(request.term) {
-            let is_too_new = request.entries.last()?.term > request.term;
-            return is_too_new.then(|| {
-                Suspicion::of(
-                    Rule::OnlyLeaderAppends,
-                    format!(
-                        "sent entries of a later leader as the leader of term {}",
-                        request.term
-                    ),
-                )
-                .needing(&[])
-                .citing(&process.role_term.event)
-            });
-        }
-        if let Some((entry, committed)) =
-            covered.find_map(|entry| Some((entry, self.agreement.committed_rival(entry)?)))
-        {
-            let deed = format!("sent {entry}, which a snapshot had replaced");
-            return Some(
-                Suspicion::of(Rule::LogFollowsSnapshot, deed)
-                    .citing(committed.1)
-                    .but(format!("{} is committed", committed.0)),
-            );
-        }
-        let own = request
-            .named_entries()
-            .find_map(|entry| written.log.get(entry.index).filter(|own| *own != entry))?;
-        Some(
-            Suspicion::of(
-                Rule::OnlyLeaderAppends,
-                "named an entry that is not in its log",
-            )
-            .needing(&[Boot, Entries])
-            .citing(&process.last_log_write)
-            .but(format!("its log has {own}")),
-        )
-    }
-
     pub(super) fn hear_leader(&mut self, request: &Message) {
         let process = &mut self.node.process;
         if request.term < process.term.value {
             process.stale_request = Some(self.event.clone());
+            if let Some(id) = &request.id {
+                process.stale_requests.note(id, request.term);
+            }
             return;
+        }
+        if let Some((&term, previous)) = process
+            .leaders
+            .iter_mut()
+            .next_back()
+            .filter(|(term, _)| **term < request.term)
+        {
+            let log = &self.node.disk.written.log;
+            let own = log
+                .spans()
+                .iter()
+                .rfind(|span| span.term == term)
+                .map(|span| span.last);
+            let compared = previous
+                .log
+                .bounds(1, log.last().index)
+                .filter(|entry| log.holds(*entry))
+                .map(|entry| entry.index);
+            let shared = log
+                .bounds(process.commit.value, u64::MAX)
+                .filter(|entry| previous.log.holds(*entry))
+                .map(|entry| entry.index);
+            previous.matched_at_end = compared
+                .chain(shared)
+                .chain(own)
+                .chain([process.commit.value])
+                .max();
         }
         let heard = of_term(&mut process.leaders, request.term, RECENT_TERMS_MAX);
         heard.leader.clone_from(&request.peer);
         request
             .named_entries()
             .for_each(|entry| heard.log.learn(entry));
+        if let Some(id) = &request.id {
+            heard.requests.note(id, request.term);
+        }
         heard.commit.raise(request.commit, self.event);
         if request.anchor.is_some() {
             heard.request = Some(self.event.clone());
@@ -119,26 +72,93 @@ impl Step<'_> {
             .iter()
             .map(Entry::id)
             .filter(|entry| entry.index > written.snapshot && written.log.lacks(*entry));
-        let first_added = added.clone().next();
+        let (first_added, last_added) = (added.clone().next(), added.clone().next_back());
         let is_deposed = write
             .entries
             .last()
             .is_some_and(|entry| entry.term > process.term.value)
             || process.has_left(process.term.value);
+        let is_bootstrap = self.is_bootstrap(write);
         let suspicions = [
             self.removal_by_leader(removed.or(first_added), removed.is_some())
                 .filter(|_| !is_deposed),
-            added.find_map(|entry| self.unauthorized(entry)),
+            added
+                .find_map(|entry| self.unauthorized(entry))
+                .filter(|_| !is_bootstrap),
+            last_added.and_then(|entry| self.append_for_old_term(entry)),
             first_added
                 .filter(|_| !replaces_log)
                 .and_then(|entry| self.append_onto_mismatch(entry)),
             removed.and_then(|entry| self.needless_truncation(entry)),
             removed.and_then(|entry| self.removal_of_committed(entry)),
+            first_added
+                .filter(|_| !replaces_log)
+                .and_then(|entry| self.falling_term(entry)),
             self.hole(write),
         ];
         suspicions
             .into_iter()
             .for_each(|suspicion| self.suspect(suspicion));
+        let Some(last) = last_added else { return };
+        match self.node.process.leaderships.get_mut(&last.term) {
+            Some(leadership) => first_added
+                .into_iter()
+                .chain([last])
+                .for_each(|entry| leadership.log.learn(entry)),
+            None if is_bootstrap => self.node.bootstrapped = last,
+            None => {}
+        }
+    }
+
+    /// Each founder may write the first entries by itself. A complete trace shows them to be configurations.
+    fn is_bootstrap(&self, write: &Write) -> bool {
+        let may_be_first = |entry: &Entry| {
+            let is_marked =
+                (entry.change || entry.members.is_some()) && self.node.process.term.value <= 1;
+            entry.term <= 1 && (is_marked || !self.node.traced.has(Complete))
+        };
+        self.node.process.leaders.is_empty() && write.entries.iter().all(may_be_first)
+    }
+
+    /// The write of a batch may be traced after a later term, but not after a vote has left the node.
+    fn append_for_old_term(&self, entry: EntryId) -> Option<Suspicion> {
+        let process = &self.node.process;
+        if self.node.voted_term.value <= entry.term {
+            return None;
+        }
+        if let Some(leadership) = process
+            .leaderships
+            .get(&entry.term)
+            .filter(|leadership| leadership.log.lacks(entry))
+        {
+            return Some(
+                self.entry_behind_vote(entry, entry.term, "went on as the leader")?
+                    .citing(&leadership.elected.event),
+            );
+        }
+        let (term, heard) = process
+            .leaders
+            .iter()
+            .rfind(|(_, heard)| heard.log.holds(entry))?;
+        Some(
+            self.entry_behind_vote(entry, *term, "accepted entries from the leader")?
+                .also_needing(ReceiveAppend)
+                .citing(&heard.request),
+        )
+    }
+
+    /// No leader's log has an entry after one of a later term.
+    fn falling_term(&self, entry: EntryId) -> Option<Suspicion> {
+        let previous = self.node.disk.written.log.get(entry.index - 1)?;
+        (previous.term > entry.term).then(|| {
+            Suspicion::of(
+                Rule::OnlyLeaderAppends,
+                "appended an entry after one of a later term",
+            )
+            .needing(&[Boot])
+            .citing(&self.node.process.last_log_write)
+            .but(format!("it follows {previous}"))
+        })
     }
 
     fn hole(&self, write: &Write) -> Option<Suspicion> {
@@ -163,7 +183,7 @@ impl Step<'_> {
             .needing(&[Boot])
             .citing([failure])
             .but(format!("its log ends at index {last}")),
-            None => Suspicion::contradiction(format!(
+            None => self.untraced_or(Rule::ConsistencyCheck, "left a hole in its log", format!(
                 "writes index {first}, but its traced log ends at index {last} (hint: trace every write and snapshot, and the entries in `boot`)"
             )),
         })
@@ -194,14 +214,16 @@ impl Step<'_> {
     /// An entry is made by the leader of its term, and copied from a current leader.
     fn unauthorized(&self, entry: EntryId) -> Option<Suspicion> {
         let process = &self.node.process;
-        let is_bootstrap = entry.term <= 1 && process.leaders.is_empty();
-        if is_bootstrap
-            || process.leaderships.contains_key(&entry.term)
+        // Unless the trace is complete, a write may show only after the term has changed again.
+        let since = process.term.value * u64::from(self.node.traced.has(Complete));
+
+        let is_own = entry.term >= since && process.leaderships.contains_key(&entry.term);
+        if is_own
             || process
                 .leaders
-                .values()
+                .range(since..)
                 .rev()
-                .any(|heard| heard.log.holds(entry))
+                .any(|(_, heard)| heard.log.holds(entry))
         {
             return None;
         }
@@ -211,7 +233,7 @@ impl Step<'_> {
         Some(from_old_leader.unwrap_or_else(|| {
             Suspicion::of(
                 Rule::OnlyLeaderAppends,
-                "appended an entry that no leader had sent it",
+                "appended an entry that no current leader had sent it",
             )
             .citing(&process.role_term.event)
             .citing(
@@ -219,7 +241,7 @@ impl Step<'_> {
                     .and_then(|heard| heard.request.as_ref()),
             )
             .but(format!(
-                "it does not lead term {}, and has not received index {} of it",
+                "it does not lead term {}, and no current leader has sent index {} of it",
                 entry.term, entry.index
             ))
         }))
@@ -230,7 +252,10 @@ impl Step<'_> {
     }
 
     /// §5.1: a request with a stale term is rejected.
-    fn stale_request_accepted(&self, is_answered: impl Fn(&Message) -> bool) -> Option<Suspicion> {
+    pub(super) fn stale_request_accepted(
+        &self,
+        is_answered: impl Fn(&Message) -> bool,
+    ) -> Option<Suspicion> {
         let (term, event) = (
             &self.node.process.term,
             self.node.process.stale_request.as_ref()?,
@@ -330,96 +355,5 @@ impl Step<'_> {
             )
             .citing(&commit.event)
         })
-    }
-
-    pub(super) fn acknowledge(&mut self, reply: &Message) {
-        let process = &self.node.process;
-        if process
-            .leaders
-            .get(&reply.term)
-            .is_none_or(|heard| heard.leader != reply.peer)
-        {
-            self.suspect(self.stale_request_accepted(|request| {
-                request.peer == reply.peer
-                    && request
-                        .named_entries()
-                        .last()
-                        .is_some_and(|last| last.index == reply.matched)
-            }));
-        }
-        self.suspect(self.unsynced_term(Rule::DurableVote, reply.term, "acknowledged entries"));
-        // What a leader's snapshot covers is committed, so no quorum rests on this reply.
-        let offered = self.newest_leader().and_then(|heard| heard.snapshot);
-        if !self.node.process.has_left(reply.term)
-            && offered.is_none_or(|snapshot| snapshot.index < reply.matched)
-        {
-            self.suspect(self.unmatched_ack(reply));
-            self.suspect(self.unsynced_ack(reply.matched));
-        }
-    }
-
-    /// Whether the log is known to equal that of the leader of `term` up to `index`.
-    pub(super) fn matches_leader(&self, term: u64, heard: &Heard, index: u64) -> bool {
-        let log = &self.node.disk.written.log;
-        let last = log.last();
-        index <= last.index
-            && (last.term == term
-                || heard
-                    .log
-                    .bounds(index, last.index)
-                    .any(|entry| log.holds(entry)))
-    }
-
-    /// §5.3: success tells the leader that the logs are identical up to there.
-    fn unmatched_ack(&self, reply: &Message) -> Option<Suspicion> {
-        let process = &self.node.process;
-        let heard = process.leaders.get(&reply.term)?;
-        let suspect = |deed: &str| {
-            Suspicion::of(Rule::ConsistencyCheck, deed)
-                .citing(&process.last_log_write)
-                .citing(&heard.request)
-        };
-        if let Some((own, theirs)) = self.mismatch(heard, reply.matched) {
-            return Some(
-                suspect("acknowledged entries that differ from the leader's").but(format!(
-                    "it has {own}, where the leader has term {}",
-                    theirs.term
-                )),
-            );
-        }
-        let own = self.node.disk.written.log.get(reply.matched)?;
-        (reply.matched > process.commit.value
-            && !self.matches_leader(reply.term, heard, reply.matched))
-        .then(|| {
-            suspect("acknowledged entries that it had not compared with the leader's")
-                .needing(&[Boot, Entries, ReceiveAppend, Commit])
-                .but(format!("no request of this leader confirms {own}"))
-        })
-    }
-
-    /// Figure 2: the log is on stable storage before a node responds.
-    fn unsynced_ack(&self, matched: u64) -> Option<Suspicion> {
-        let (disk, process) = (&self.node.disk, &self.node.process);
-        let suspect = |state: &str| {
-            Suspicion::of(
-                Rule::DurableAck,
-                format!("acknowledged entries before they were {state}"),
-            )
-        };
-        let last = disk.written.log.last().index;
-        if matched > last {
-            let suspicion = suspect("written")
-                .needing(&[Boot, Entries])
-                .citing(&process.last_log_write)
-                .citing(&process.last_failure);
-            return Some(suspicion.but(format!("its log ends at index {last}")));
-        }
-        // An entry that is committed is on a quorum without this node.
-        (matched > process.commit.value && disk.synced.log.lacks(disk.written.log.get(matched)?))
-            .then(|| {
-                suspect("synced")
-                    .citing(disk.waiting(Write::changes_log))
-                    .but("that write is not synced")
-            })
     }
 }

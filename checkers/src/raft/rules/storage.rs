@@ -1,17 +1,16 @@
-//! Writes, snapshots and restarts (Raft §7, thesis §3.8 and §5.1).
+//! Writes and restarts (thesis §3.8).
 
 use std::sync::Arc;
 
 use super::elections::fallen_term;
 use super::{Step, Suspicion};
 use crate::raft::disk::{Change, Disk, Stored};
-use crate::raft::event::{Entry, EntryId, Id, Write};
+use crate::raft::event::{Entry, Id, Write};
+use crate::raft::log::TERMS_MAX;
 use crate::raft::members::Members;
-use crate::raft::node::{Mark, Node, Process};
+use crate::raft::node::{Mark, Node, Process, of_term};
 use crate::raft::rule::Rule;
-use crate::raft::traced::Traced::{
-    Apply, Boot, Commit, Entries, ReceiveAppend, ReceiveSnapshot, Synced,
-};
+use crate::raft::traced::Traced::{Boot, Complete, Entries};
 
 impl Step<'_> {
     pub(super) fn boot(
@@ -38,6 +37,10 @@ impl Step<'_> {
             let loss = self
                 .lost_ballot(recovered)
                 .or_else(|| self.lost_entries(&state))
+                .or_else(|| self.lost_acknowledgement(&state))
+                .or_else(|| self.invented_entry(recovered))
+                .or_else(|| self.invented_commit(commit.max(state.snapshot)))
+                .or_else(|| self.wrong_members(recovered.snapshot.as_ref()?))
                 .filter(|_| was_followed);
             self.suspect(loss.or_else(|| self.forgotten_vote(recovered)));
         }
@@ -45,10 +48,13 @@ impl Step<'_> {
         if is_fresh || !self.suspicions.is_empty() {
             *self.node = Node {
                 traced: self.node.traced,
-                seq: self.node.seq,
+                unjudged: std::mem::take(&mut self.node.unjudged),
                 process: std::mem::take(&mut self.node.process),
                 ..Node::default()
             };
+        }
+        if !was_followed {
+            self.node.acknowledged = Mark::default();
         }
         let promises = Some(std::mem::take(&mut self.node.disk.promises)).filter(|_| was_followed);
         let (term, commit) = (
@@ -59,6 +65,11 @@ impl Step<'_> {
         let process = &mut self.node.process;
         (process.term, process.last_log_write) = (term, Some(self.event.clone()));
         process.commit = Mark::new(commit, self.event);
+        process.applied = self
+            .node
+            .traced
+            .has(Complete)
+            .then(|| Mark::new(0, self.event));
         self.node.committable = self.node.committable.max(commit);
         self.suspect(self.log_beside_snapshot(recovered));
         self.note_members(recovered);
@@ -69,17 +80,80 @@ impl Step<'_> {
         if let Some(members) = of_snapshot.or(members) {
             self.adopt(members);
         }
-        self.compare_entries(&recovered.entries, 0);
+        self.note_written(recovered);
+        self.compare_entries(&recovered.entries, u64::MAX);
+        if let Some(snapshot) = &recovered.snapshot {
+            self.compare_snapshot(snapshot);
+        }
+        if recovered.term.is_some() && self.knows_log() {
+            self.compare_commit(1, commit);
+        }
+    }
+
+    fn note_written(&mut self, write: &Write) {
+        for of_one_term in write
+            .entries
+            .chunk_by(|entry, next| entry.term == next.term)
+        {
+            let (first, last) = (&of_one_term[0], &of_one_term[of_one_term.len() - 1]);
+            let range = of_term(&mut self.node.ever_written, first.term, TERMS_MAX)
+                .get_or_insert((first.index, last.index));
+            *range = (range.0.min(first.index), range.1.max(last.index));
+        }
+    }
+
+    /// A crash may undo any write that was not synced, but it makes no entries.
+    fn invented_entry(&self, recovered: &Write) -> Option<Suspicion> {
+        let (written, covered) = (
+            &self.node.ever_written,
+            recovered
+                .snapshot
+                .as_ref()
+                .map_or(0, |snapshot| snapshot.index),
+        );
+        let was_written = |entry: &Entry| match written.get(&entry.term) {
+            Some(Some((first, last))) => (first..=last).contains(&&entry.index),
+            _ => written.len() >= TERMS_MAX,
+        };
+        let invented = recovered
+            .entries
+            .iter()
+            .find(|entry| entry.index > covered && !was_written(entry))?;
+        self.node.traced.has(Entries).then(|| {
+            Suspicion::of(
+                Rule::RecoverSynced,
+                "recovered an entry that it had never written",
+            )
+            .needing(&[Boot])
+            .but(format!("no write had {}", invented.id()))
+        })
+    }
+
+    /// Only a complete trace shows each commit before it is stored.
+    fn invented_commit(&self, commit: u64) -> Option<Suspicion> {
+        (commit > self.node.committable && self.node.traced.has(Complete)).then(|| {
+            Suspicion::of(
+                Rule::RecoverSynced,
+                format!(
+                    "recovered index {commit} as committed, although it had never committed it"
+                ),
+            )
+            .but(format!(
+                "it had reason to commit only up to index {}",
+                self.node.committable
+            ))
+        })
     }
 
     /// Thesis §3.8: term and vote survive a restart.
     fn lost_ballot(&self, recovered: &Write) -> Option<Suspicion> {
         let (term, vote, evidence) = self.node.disk.promises.ballot.as_ref()?;
+        let is_newest = recovered.vote.is_some() && recovered.vote == self.node.disk.written.vote;
         let deed = match recovered.term? {
             older if older < *term => {
                 format!("lost term {term} in a restart, although it had synced it")
             }
-            same if same == *term && vote.is_some() && recovered.vote != *vote => {
+            same if same == *term && vote.is_some() && recovered.vote != *vote && !is_newest => {
                 format!("lost its vote of term {term} in a restart, although it had synced it")
             }
             _ => return None,
@@ -102,6 +176,24 @@ impl Step<'_> {
         fallen_term(voted, term)
     }
 
+    /// An acknowledgement vouches for the disk too, whether syncs are traced or not. A kill may have
+    /// left the entries in the page cache, where the next start found them.
+    fn lost_acknowledgement(&self, recovered: &Stored) -> Option<Suspicion> {
+        let acknowledged = &self.node.acknowledged;
+        let entry = self.node.disk.written.log.get(acknowledged.value)?;
+        let is_owed =
+            self.node.traced.has(Entries) && !self.settings.waive.contains(&Rule::DurableAck);
+        (is_owed && entry.index > recovered.snapshot && recovered.log.lacks(entry)).then(|| {
+            Suspicion::of(
+                Rule::RecoverSynced,
+                "lost entries in a restart, although it had acknowledged them",
+            )
+            .needing(&[Boot])
+            .citing(&acknowledged.event)
+            .but(format!("without {entry}"))
+        })
+    }
+
     /// Thesis §3.8: the entries survive too.
     fn lost_entries(&self, recovered: &Stored) -> Option<Suspicion> {
         let (last, evidence) = self.node.disk.promises.log.as_ref()?;
@@ -116,38 +208,12 @@ impl Step<'_> {
         })
     }
 
-    /// §7: no entries are missing between a snapshot and the log, and a log that conflicts with it goes.
-    fn log_beside_snapshot(&self, recovered: &Write) -> Option<Suspicion> {
-        let snapshot = recovered
-            .snapshot
-            .as_deref()
-            .map_or_else(EntryId::default, Entry::id);
-        let first = recovered.entries.first()?;
-        let conflicts = |entry: &&Entry| {
-            entry.index >= snapshot.index && entry.term < snapshot.term
-                || entry.index == snapshot.index && entry.term != snapshot.term
-        };
-        let deed = match recovered.entries.iter().find(conflicts) {
-            Some(entry) => format!(
-                "kept {} beside a snapshot that ends at {snapshot}",
-                entry.id()
-            ),
-            None if first.index > snapshot.index + 1 => format!(
-                "started without the entries {} to {}, which no snapshot covers",
-                snapshot.index + 1,
-                first.index - 1
-            ),
-            None => return None,
-        };
-        Some(Suspicion::of(Rule::LogFollowsSnapshot, deed))
-    }
-
     pub(super) fn write(&mut self, write: &Write) {
         self.write_term(write);
         self.note_members(write);
         let last = self.node.disk.written.log.last();
         if let Some(snapshot) = &write.snapshot {
-            self.suspect(self.premature_snapshot(snapshot.id()));
+            self.check_snapshot(snapshot.id());
             self.take_as_committed(snapshot);
         }
         self.suspect(self.premature_compaction(write));
@@ -156,10 +222,13 @@ impl Step<'_> {
             self.check_changes(write);
             self.node.process.last_log_write = Some(self.event.clone());
         }
-        self.node.disk.write(write, self.event);
+        if let Some(removed) = self.node.disk.write(write, self.event) {
+            self.node.acknowledged.value = self.node.acknowledged.value.min(removed - 1);
+        }
         if self.node.disk.written.log.last() < last {
             self.reconsider_requests();
         }
+        self.note_written(write);
         self.compare_entries(&write.entries, last.index);
         self.count_replicas();
     }
@@ -172,75 +241,5 @@ impl Step<'_> {
         }
         self.node.disk.sync(id, self.event);
         self.count_replicas();
-    }
-
-    /// §7: a node takes a snapshot of what it has applied, or receives one from a leader.
-    fn premature_snapshot(&self, snapshot: EntryId) -> Option<Suspicion> {
-        let process = &self.node.process;
-        let own = self.node.disk.written.log.get(snapshot.index)?;
-        let suspect = |deed: String| Suspicion::of(Rule::SnapshotCommitted, deed);
-        if snapshot.index <= process.commit.value && own != snapshot {
-            return Some(
-                suspect(format!("gave a snapshot the wrong term: it ends at {own}"))
-                    .citing(&process.commit.event),
-            );
-        }
-        let was_offered = process.leaders.values().any(|heard| {
-            heard
-                .snapshot
-                .is_some_and(|offered| offered.index >= snapshot.index)
-        });
-        if was_offered {
-            return None;
-        }
-        // Only followers receive snapshots, so a leader's snapshot is its own.
-        let unless_received: &[_] = match process.leading() {
-            Some(_) => &[Boot, Entries],
-            None => &[Boot, Entries, ReceiveAppend, ReceiveSnapshot],
-        };
-        if snapshot.index > process.commit.value {
-            return Some(
-                suspect("took a snapshot of entries that were not committed".into())
-                    .needing(unless_received)
-                    .also_needing(Commit)
-                    .citing(&process.commit.event),
-            );
-        }
-        let applied = process.applied.as_ref()?;
-        let (missed, _) = self
-            .agreement
-            .first_applied(applied.value + 1, snapshot.index)?;
-        Some(
-            suspect(format!(
-                "took a snapshot up to index {} before it had applied index {missed}",
-                snapshot.index
-            ))
-            .needing(unless_received)
-            .also_needing(Apply)
-            .citing(&applied.event),
-        )
-    }
-
-    /// Thesis §5.1: the log is discarded once the snapshot is complete.
-    fn premature_compaction(&self, write: &Write) -> Option<Suspicion> {
-        let (disk, compacted) = (&self.node.disk, write.compact?);
-        let with_it = write.snapshot.as_ref().map_or(0, |snapshot| snapshot.index);
-        if compacted <= disk.synced.snapshot.max(with_it) {
-            return None;
-        }
-        let suspicion = Suspicion::of(
-            Rule::CompactAfterSnapshot,
-            "compacted its log before a snapshot of it was on disk",
-        );
-        Some(match compacted <= disk.written.snapshot {
-            true => suspicion
-                .also_needing(Synced)
-                .citing(disk.waiting(|write| write.snapshot.is_some()))
-                .but("the snapshot is not synced"),
-            false => suspicion.but(format!(
-                "its snapshots reach only index {}",
-                disk.written.snapshot
-            )),
-        })
     }
 }

@@ -23,7 +23,7 @@ fn a_defect_names_its_line_and_blames_no_rule() {
         ("b commit -1", r#""index":-1` (hint"#),
         ("b apply 0 term=1", "indexes begin at 1"),
         (
-            "a commit 2; b boot term=1; b write term=0",
+            "a commit 2; a boot term=1; a write term=0",
             "before `commit`",
         ),
         ("b commit 18446744073709551615", "above 2^62"),
@@ -81,6 +81,44 @@ fn a_kill_may_tear_a_line_anywhere() {
             (0, 0, 1),
             "{}",
             &whole[..end]
+        );
+    }
+}
+
+#[test]
+fn a_line_concerns_only_its_own_node() {
+    assert_eq!(
+        broken(&lines(
+            r#"HEALTHY; {"node":"b","eve; a synced; b boot term=1 vote=a entries=1:1"#
+        )),
+        []
+    );
+    for defect in [r#"{"node":"a","event":"jump"}"#, "a commit 2"] {
+        let (violations, summary) = check(&lines(&format!("HEALTHY; {defect}; b write term=0")));
+        assert_eq!(
+            (violations.len(), summary.defects.len()),
+            (1, 1),
+            "{defect}"
+        );
+    }
+}
+
+#[test]
+fn groups_may_share_a_counter_or_not_but_a_gap_shows_either_way() {
+    for (numbers, gaps) in [
+        ([1, 2, 3, 4, 5, 6], 0),
+        ([1, 1, 2, 2, 3, 3], 0),
+        ([1, 2, 3, 4, 6, 7], 1),
+        ([1, 1, 2, 2, 3, 4], 1),
+    ] {
+        let events = numbers.iter().enumerate().map(|(at, seq)| {
+            let event = if at < 2 { "boot" } else { "synced" };
+            line(&format!("a {event} group={} seq={seq}", at % 2))
+        });
+        assert_eq!(
+            check(&Vec::from_iter(events)).1.defects.len(),
+            gaps,
+            "{numbers:?}"
         );
     }
 }

@@ -48,8 +48,18 @@ pub(super) const VARIATIONS: &[(&str, &str)] = &[
     ("an erased node", "b boot term=0 fresh=true"),
     ("a snapshot over a conflicting log", "REPLICATED; DEPOSED; b receive snapshot c 2 last=9:2; b write snapshot=9:2 compact=9; b synced
         b restore snapshot=9:2; b send append_reply c 2 matched=9; b boot term=2 snapshot=9:2"),
+    ("a snapshot that is loaded over acknowledged entries", "REPLICATED; b send append_reply a 1 matched=2; DEPOSED
+        b receive snapshot c 2 last=2:2; b restore snapshot=2:2; b boot term=2 entries=1:1,2:1"),
     ("a no-op that is not applied", "a write entries=2:1,3:1; a synced; a receive append_reply b 1 matched=3; a commit 3; a apply 3 term=1"),
     ("a bootstrap", "c role follower 0; c write term=1 entries=1:1#x; c receive append a 1 previous=1:1 entries=2:1"),
+    ("a bootstrap that is committed without a leader", "c role follower 1; c write term=1 entries=1:1#x; c commit 1
+        c receive append a 1 previous=1:1 entries=2:1"),
+    ("a read after a no-op that is not applied", "a write entries=2:1; a synced; a receive append_reply b 1 matched=2; a commit 2
+        a read id=7 read_index=true; a send append b 1; a receive append_reply b 1; a serve 1 id=7"),
+    ("a read that a deposed leader passes on", "a read id=7 read_index=true; a receive append c 2 previous=1:1 entries=2:2
+        a role follower 2; a serve 1 id=7"),
+    ("an append and a vote in one batch", "b receive append a 1 previous=1:1 entries=2:1; b receive vote c 2 last=2:1; b role follower 2
+        b write term=2 vote=c entries=2:1; b synced; b send vote_reply c 2 granted=true; b send append_reply a 1 matched=2"),
     ("another cluster", "b role leader 1 group=second"),
 ];
 
@@ -78,6 +88,26 @@ fn a_legal_variation_breaks_no_rule_whichever_kinds_are_left_out() {
                 broken(&kept)
             );
         }
+    }
+}
+
+#[test]
+fn a_candidate_may_trace_its_votes_and_no_entries() {
+    assert_eq!(
+        broken(&lines(
+            "a boot term=0; a write term=2 vote=a; a send vote b 2 last=5:1"
+        )),
+        []
+    );
+}
+
+#[test]
+fn an_entry_may_be_made_anew_although_its_copy_is_listed_first() {
+    let author = "a boot; a write entries=1:2#x; a boot; a write entries=1:2#y";
+    for (copy, rules) in [("y", &[][..]), ("x", &[LogMatching])] {
+        let follower = format!("b receive append a 2; b write entries=1:2#{copy}");
+        assert_eq!(broken(&lines(&format!("{author}; {follower}"))), rules);
+        assert_eq!(broken(&lines(&format!("{follower}; {author}"))), rules);
     }
 }
 
