@@ -285,7 +285,7 @@ impl Replica {
         // Bug: the acknowledged write is lost if this leader fails before a majority has it. Writes
         // whose answer depends on the state still wait for the commit.
         if blind && self.bugs.has(Bug::AckBeforeCommit) {
-            self.raft.trace_served_write(index);
+            self.raft.trace_served_write(index, term);
             let change = Some(index);
             let applied = None;
             self.indexes.insert(token, Indexes { change, applied });
@@ -473,7 +473,7 @@ impl Replica {
             return;
         };
         if term == entry.term {
-            self.raft.trace_served_write(entry.index);
+            self.raft.trace_served_write(entry.index, term);
             self.answers.push((token, answer));
             self.indexes.insert(token, indexes);
         } else {

@@ -47,7 +47,7 @@ impl Raft {
         self.emit(
             "boot",
             format_args!(
-                r#","version":1{state},"members":{founders},"snapshot":{snapshot},"entries":[{}]"#,
+                r#","version":1,"complete":true{state},"members":{founders},"snapshot":{snapshot},"entries":[{}]"#,
                 entries(&log)
             ),
         );
@@ -211,10 +211,21 @@ impl Raft {
                 f.write_str(r#""append_reply""#)
             }
         });
+        let id = from_fn(|f| match message.body {
+            Body::Append { round, .. }
+            | Body::AppendReply { round, .. }
+            | Body::Install { round, .. }
+            | Body::InstallReply { round, .. }
+                if round > 0 =>
+            {
+                write!(f, r#","id":{round}"#)
+            }
+            _ => Ok(()),
+        });
         self.emit(
             event,
             format_args!(
-                r#","peer":{},"term":{},"kind":{body}"#,
+                r#","peer":{},"term":{},"kind":{body}{id}"#,
                 quoted(peer),
                 message.term
             ),
@@ -243,8 +254,8 @@ impl Raft {
     }
 
     #[track_caller]
-    pub(crate) fn trace_served_write(&mut self, index: u64) {
-        self.emit("serve", format_args!(r#","index":{index}"#));
+    pub(crate) fn trace_served_write(&mut self, index: u64, term: u64) {
+        self.emit("serve", format_args!(r#","index":{index},"term":{term}"#));
     }
 }
 

@@ -61,6 +61,7 @@ impl Trace {
                 .iter()
                 .any(|kind| kind.iter().all(|text| line.contains(text)))
             {
+                let line = line.replace(r#","complete":true"#, "");
                 let (head, numbered) = line.split_once(r#""seq":"#).unwrap();
                 checker.push(
                     *node,
