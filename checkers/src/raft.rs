@@ -40,7 +40,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::ops::RangeInclusive;
 
-use rustc_hash::FxHashMap;
+use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
 use crate::words::amount;
@@ -110,7 +110,7 @@ pub struct Source {
     has_events: bool,
     /// The lines whose node is not known.
     losses: Losses,
-    writers: FxHashMap<Id, Writer>,
+    writers: IndexMap<Id, Writer>,
 }
 
 impl Source {
@@ -123,7 +123,7 @@ impl Source {
             lines: 0,
             has_events: false,
             losses: Losses::default(),
-            writers: FxHashMap::default(),
+            writers: IndexMap::new(),
         }
     }
 

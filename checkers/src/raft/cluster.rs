@@ -70,7 +70,7 @@ impl Cluster {
             }
             member.node.process.is_followed &=
                 member.losses == sources[member.source].losses_of(&event.node);
-            (member.source, member.losses) = (event.place.source, 0);
+            (member.source, member.writer, member.losses) = (event.place.source, None, 0);
         }
         sources[event.place.source].follow(member, &event, output);
         let (source, seen) = (&sources[event.place.source], member.seen);

@@ -62,7 +62,13 @@ impl Source {
         let may_restart = matches!(event.action, Action::Boot { .. })
             || event.seq.is_some_and(|seq| seq <= 1)
             || self.node.is_some() && !member.seen.has(Traced::Boot);
-        let writer = self.writers.entry(event.node.clone()).or_default();
+        let place = *member.writer.get_or_insert_with(|| {
+            let entry = self.writers.entry(event.node.clone());
+            let place = entry.index();
+            entry.or_default();
+            place
+        });
+        let writer = &mut self.writers[place];
         let torn = [&mut self.losses, &mut writer.losses].map(|losses| {
             losses
                 .torn

@@ -17,6 +17,8 @@ const SPANS_MAX: usize = 8;
 pub(super) struct Member {
     pub id: Id,
     pub source: usize,
+    /// Its place among the writers of that source, which saves a lookup for each line.
+    pub writer: Option<usize>,
     pub node: Node,
     /// The kinds that it has traced so far.
     pub seen: TracedSet,

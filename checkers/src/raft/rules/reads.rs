@@ -119,6 +119,9 @@ impl Step<'_> {
         let Some(leadership) = process.leaderships.get_mut(&request.term) else {
             return;
         };
+        if request.id.is_none() && leadership.confirmed >= process.last_read {
+            return;
+        }
         let follower = leadership
             .followers
             .entry(request.peer.clone())
@@ -137,7 +140,11 @@ impl Step<'_> {
             self.node.traced,
             self.node.disk.written.snapshot,
         );
-        let Some(leadership) = process.leaderships.get_mut(&reply.term) else {
+        let Some(leadership) = process
+            .leaderships
+            .get_mut(&reply.term)
+            .filter(|leadership| leadership.confirmed < process.last_read)
+        else {
             return;
         };
         let follower = leadership.followers.entry(reply.peer.clone()).or_default();
