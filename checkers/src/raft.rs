@@ -146,7 +146,7 @@ struct Output {
     events: u64,
     violations: Vec<Violation>,
     counts: BTreeMap<Rule, u64>,
-    milestones: Vec<(usize, Milestone)>,
+    milestones: Vec<(usize, Option<String>, Milestone)>,
     defects: Vec<String>,
     has_split_node: bool,
     unlisted_defects: u64,
@@ -308,7 +308,25 @@ impl Checker {
 
     /// Returns the milestones since the last call, each with its source.
     pub fn take_milestones(&mut self) -> Vec<(usize, Milestone)> {
+        let milestones = self.take_grouped_milestones().into_iter();
+        Vec::from_iter(milestones.map(|(source, _, milestone)| (source, milestone)))
+    }
+
+    /// Like [`Checker::take_milestones`], with the field `group` of each.
+    #[doc(hidden)]
+    pub fn take_grouped_milestones(&mut self) -> Vec<(usize, Option<String>, Milestone)> {
         std::mem::take(&mut self.output.milestones)
+    }
+
+    /// Like [`Checker::state`], in one group.
+    #[doc(hidden)]
+    pub fn state_in(&self, source: usize, group: Option<&str>) -> Option<NodeState> {
+        let cluster = self.clusters.get(&group.map(|name| Id(name.into())))?;
+        let (mut members, mut state) = (cluster.members.iter(), NodeState::default());
+        members
+            .rfind(|member| member.source == source)?
+            .describe_into(&mut state);
+        Some(state)
     }
 
     /// Returns the state of the node that writes a source.

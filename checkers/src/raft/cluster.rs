@@ -87,9 +87,10 @@ impl Cluster {
             member.broken.retain(|rule| !rule.rests_on_own_disk());
         }
         if source.node.is_some() {
+            let group = || event.group.as_ref().map(|group| group.0.to_string());
             output.milestones.extend(
                 milestone(&event, &member.node, &self.names)
-                    .map(|milestone| (event.place.source, milestone)),
+                    .map(|milestone| (event.place.source, group(), milestone)),
             );
         }
         member.node.process.is_followed &= !member.is_distrusted;
