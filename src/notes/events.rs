@@ -1,5 +1,7 @@
 //! Notes on the steps of the protocol that the nodes logged.
 
+use std::collections::BTreeMap;
+
 use faults::schedule::Event;
 use serde::{Deserialize, Serialize};
 
@@ -17,8 +19,19 @@ pub(crate) struct Logged {
     /// Who got the vote, as the system names it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub candidate: Option<String>,
+    /// The Raft group, if the line names one. Each has its own terms.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub raft_group: Option<String>,
     /// The line was written at most this long before the note.
     pub age_ms: u64,
+}
+
+/// Names a term, with its Raft group if it has one.
+pub(crate) fn term_name(term: u64, raft_group: Option<&str>) -> String {
+    match raft_group {
+        Some(group) => format!("term {term} of Raft group {group}"),
+        None => format!("term {term}"),
+    }
 }
 
 impl Note for Logged {
@@ -26,7 +39,7 @@ impl Note for Logged {
 }
 
 /// An event in a history.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Step {
     /// When its line was found.
     pub at_ns: u64,
@@ -34,9 +47,24 @@ pub(crate) struct Step {
 }
 
 impl Step {
-    /// Returns the main group's steps among nemesis events, without the malformed ones.
+    /// Returns the main group's steps among nemesis events, without the malformed ones. The elections
+    /// of several Raft groups are left out, since they would read as those of one.
     pub fn all(nemesis: &[histories::Event]) -> Vec<Step> {
-        Step::of_group(nemesis, &Group::main(nemesis))
+        let mut steps = Step::of_group(nemesis, &Group::main(nemesis));
+        if Step::by_raft_group(&steps).keys().flatten().count() > 1 {
+            steps.retain(|step| step.logged.raft_group.is_none() || step.logged.term.is_none());
+        }
+        steps
+    }
+
+    /// Splits steps by their Raft group. There is always an entry for those that name none.
+    pub fn by_raft_group(steps: &[Step]) -> BTreeMap<Option<&str>, Vec<Step>> {
+        let mut groups = BTreeMap::from([(None, Vec::new())]);
+        for step in steps {
+            let group = groups.entry(step.logged.raft_group.as_deref());
+            group.or_default().push(step.clone());
+        }
+        groups
     }
 
     pub fn of_group(nemesis: &[histories::Event], group: &Group) -> Vec<Step> {
@@ -81,6 +109,9 @@ pub(crate) struct LogEvents {
     pub unmatched: Vec<Event>,
     /// Each part of the logs that was not searched.
     pub unread: Vec<String>,
+    /// Whether the nodes' traces show several Raft groups, which a pattern may mix up.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_raft_groups: bool,
 }
 
 impl Note for LogEvents {

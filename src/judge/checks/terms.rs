@@ -15,7 +15,7 @@ use histories::FaultSpan;
 
 use super::{Checker, Method, Scope, groups, raft, recovery};
 use crate::judge::record::Record;
-use crate::notes::events::{LogEvents, Logged, Step, leaderships};
+use crate::notes::events::{LogEvents, Logged, Step, leaderships, term_name};
 use crate::notes::groups::{Group, Groups};
 use crate::notes::roles::{Role, RoleChange, Roles};
 use crate::units::seconds;
@@ -36,6 +36,9 @@ const LISTED_MAX: usize = 5;
 
 /// A node may report a term before persisting it. After this long, the term counts as persisted.
 const PERSISTED_AFTER_NS: u64 = 200_000_000;
+
+const RAFT_GROUPS_HINT: &str =
+    "if the nodes run several Raft groups, capture `(?<group>…)` under [events]";
 
 fn terms(record: &Record<'_>) -> Option<Check> {
     if record.notes::<Groups>().any(|it| it.note.is_err()) {
@@ -90,6 +93,9 @@ fn of_group(record: &Record<'_>, at: usize) -> Option<Check> {
         }
     }
     all.retain(|breach| !raft::settles(&record.nemesis, group.name.as_deref(), breach.rule));
+    let is_unnamed = |step: &Step| step.logged.term.is_some() && step.logged.raft_group.is_none();
+    let may_mix_groups = steps.iter().any(is_unnamed) && breaches(&roles, &[], true).is_empty();
+    let has_raft_groups = search(record, group).is_some_and(|search| search.has_raft_groups);
     for breach in all {
         match faults.clone().find(|fault| explains(fault, &breach)) {
             Some(fault) => excused.push(format!(
@@ -104,6 +110,15 @@ fn of_group(record: &Record<'_>, at: usize) -> Option<Check> {
             Check::unknown(NAME, "a logged event cannot be read")
         }
         true => Check::valid(NAME),
+        false if may_mix_groups && has_raft_groups => {
+            let reason = format!(
+                "the logged events may be of different Raft groups: {}",
+                findings.remove(0)
+            );
+            Check::unknown(NAME, reason).with_hint(RAFT_GROUPS_HINT)
+        }
+        false if may_mix_groups => Check::invalid(NAME, findings.remove(0))
+            .with_hint(format!("{hint}; {RAFT_GROUPS_HINT}")),
         false => Check::invalid(NAME, findings.remove(0)).with_hint(hint),
     };
     findings.extend(excused);
@@ -117,12 +132,16 @@ fn of_group(record: &Record<'_>, at: usize) -> Option<Check> {
     Some(check.with_details(findings))
 }
 
+fn search(record: &Record<'_>, group: &Group) -> Option<LogEvents> {
+    let mut notes = record.notes::<LogEvents>().filter_map(|noted| noted.ok());
+    notes.find(|note| note.group == group.name)
+}
+
 /// Says what the logs should have shown, and did not.
 fn gaps(record: &Record<'_>, group: &Group, roles: &Roles) -> Vec<String> {
-    let mut notes = record.notes::<LogEvents>().filter_map(|it| it.ok());
     let Some(LogEvents {
         unmatched, unread, ..
-    }) = notes.find(|it| it.group == group.name)
+    }) = search(record, group)
     else {
         return Vec::new();
     };
@@ -149,7 +168,16 @@ pub(crate) fn breaches(roles: &Roles, steps: &[Step], recovered: bool) -> Vec<Br
     if roles.terms_are_kept {
         breaches.extend(forgotten(&roles.said));
     }
-    breaches.extend(shared(&leaderships(roles, steps)));
+    let no_roles = Roles::default();
+    for (raft_group, steps) in Step::by_raft_group(steps) {
+        // A probe does not say which Raft group it describes.
+        let polled = if raft_group.is_none() {
+            roles
+        } else {
+            &no_roles
+        };
+        breaches.extend(shared(&leaderships(polled, &steps), raft_group));
+    }
     if recovered && breaches.is_empty() {
         breaches.extend(went_back(&roles.said));
     }
@@ -262,7 +290,7 @@ fn forgotten(said: &[Role]) -> Vec<Breach> {
 }
 
 /// Finds terms with more than one leader.
-fn shared(said: &[Role]) -> Vec<Breach> {
+fn shared(said: &[Role], raft_group: Option<&str>) -> Vec<Breach> {
     let mut observer = Observer::of(Rule::OneLeaderPerTerm);
     Vec::from_iter(said.iter().enumerate().filter_map(|(number, second)| {
         let term = second.term.filter(|_| second.leads)?;
@@ -273,7 +301,12 @@ fn shared(said: &[Role]) -> Vec<Breach> {
             at_ns: second.at_ns,
             term,
             node: None,
-            text: format!("2 leaders in term {term}: {}, {}", first.node, second.node),
+            text: format!(
+                "2 leaders in {}: {}, {}",
+                term_name(term, raft_group),
+                first.node,
+                second.node
+            ),
         })
     }))
 }

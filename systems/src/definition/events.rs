@@ -12,6 +12,7 @@ use crate::parse::{Invalid, Problem, invalid};
 
 const TERM: &str = "term";
 const CANDIDATE: &str = "candidate";
+const GROUP: &str = "group";
 
 /// The `[events]` table: regular expressions for the lines that a node logs. A group `term` must
 /// hold Raft's term, which has one leader at most, and in which a node votes once.
@@ -60,6 +61,8 @@ pub struct Told<'a> {
     pub term: Option<u64>,
     /// Who got the vote, as the system names it.
     pub candidate: Option<&'a str>,
+    /// Its Raft group, if the nodes run several.
+    pub raft_group: Option<&'a str>,
 }
 
 impl Events {
@@ -84,6 +87,7 @@ impl Events {
                 event,
                 term: group(TERM).and_then(|term| term.parse().ok()),
                 candidate: group(CANDIDATE),
+                raft_group: group(GROUP),
             })
         })
     }
@@ -111,15 +115,15 @@ fn check(event: Event, pattern: &Pattern) -> Result<(), Invalid> {
     let field = format!("events.{event}");
     let groups: Vec<&str> = pattern.regex().capture_names().flatten().collect();
     let known: &[&str] = match event {
-        Event::Vote => &[CANDIDATE, TERM],
-        _ => &[TERM],
+        Event::Vote => &[CANDIDATE, TERM, GROUP],
+        _ => &[TERM, GROUP],
     };
     if let Some(unknown) = groups.iter().find(|group| !known.contains(group)) {
         let problem = Problem::unknown("group", unknown, known.iter().copied());
         let problem = problem.or_hint("a group without a name is `(?:…)`");
         return Err(Invalid { field, problem });
     }
-    if event == Event::Vote && groups.len() < known.len() {
+    if event == Event::Vote && !(groups.contains(&CANDIDATE) && groups.contains(&TERM)) {
         let why = "a vote needs the groups `candidate` and `term` (hint: 'voted for \
                    (?<candidate>\\S+) in term (?<term>\\d+)')";
         return Err(invalid(field, why));
@@ -199,6 +203,10 @@ mod tests {
     fn a_wrong_pattern_is_explained() {
         for (table, why) in [
             ("vote = 'for (?<candidate>.+)'", "a vote needs the groups"),
+            (
+                "vote = '(?<group>.+) (?<term>.+)'",
+                "a vote needs the groups",
+            ),
             ("leader = 'won (?<trem>.+)'", "did you mean `term`?"),
             ("leader = '(?<candidate>.+)'", "unknown group `candidate`"),
             ("leader = ['won', '(']", "is not a regular expression"),

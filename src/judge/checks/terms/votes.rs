@@ -12,12 +12,15 @@ use histories::FaultSpan;
 
 use super::Breach;
 use crate::notes::Note;
-use crate::notes::events::Step;
+use crate::notes::events::{Step, term_name};
 use crate::notes::incidents::NodeExit;
 use crate::units::seconds;
 
 /// How many lines of one node and term are compared. A repeated line says little that is new.
 const BALLOTS_MAX: usize = 64;
+
+/// A term, its Raft group, and a node.
+type Voter<'a> = (u64, Option<&'a str>, &'a str);
 
 /// Two votes of one node in one term, for different candidates.
 pub(crate) struct SecondVote {
@@ -34,12 +37,14 @@ pub(crate) fn second_votes(
     faults: &[FaultSpan],
     nemesis: &[histories::Event],
 ) -> Vec<SecondVote> {
-    let mut ballots: BTreeMap<(u64, &str), Vec<&Step>> = BTreeMap::new();
+    let mut ballots: BTreeMap<Voter<'_>, Vec<&Step>> = BTreeMap::new();
     for step in steps {
         if let (Event::Candidate | Event::Leader | Event::Vote, Some(term)) =
             (step.logged.event, step.logged.term)
         {
-            let all = ballots.entry((term, &step.logged.node)).or_default();
+            let all = ballots
+                .entry((term, step.logged.raft_group.as_deref(), &step.logged.node))
+                .or_default();
             all.extend((all.len() < BALLOTS_MAX).then_some(step));
         }
     }
@@ -72,7 +77,7 @@ pub(crate) fn second_votes(
         let has_won = first.logged.event == Event::Leader && first.at_ns <= second.earliest_ns();
         has_won || !(has_exited || is_stopped)
     };
-    let second_vote = |((term, node), steps): (&(u64, &str), &Vec<&Step>)| {
+    let second_vote = |((term, raft_group, node), steps): (&Voter<'_>, &Vec<&Step>)| {
         // A crash may have undone any vote, so each is taken for the first in turn.
         let pairs = (0..steps.len())
             .filter(|start| is_ballot(steps[*start]))
@@ -101,7 +106,10 @@ pub(crate) fn second_votes(
             at_ns: second.at_ns,
             term: *term,
             node: Some((*node).to_owned()),
-            text: format!("{node} voted twice in term {term}: {one}, and {other}"),
+            text: format!(
+                "{node} voted twice in {}: {one}, and {other}",
+                term_name(*term, *raft_group)
+            ),
         };
         let rests_on_candidacy = has(&[first, second], Event::Candidate);
         Some(SecondVote {
@@ -238,6 +246,23 @@ mod tests {
         let own = "n1 candidate; n1 for a";
         assert_eq!(judged(own, true), Some(Valid));
         assert_eq!(judged(&format!("{own}; n1 for b"), true), Some(Invalid));
+    }
+
+    #[test]
+    fn each_raft_group_has_its_own_terms() {
+        let poll = "role {:node :n2 :leads true :term 5 :term_is_kept true}";
+        let traced = "log-events {:unmatched [] :unread [] :has_raft_groups true}";
+        for (story, expected) in [
+            ("n1 leader @a; n2 leader @b", Valid),
+            ("n1 leader @b; n3 leader @a; n2 leader @b", Invalid),
+            ("n1 for b @a; n1 for c @b; n1 candidate @c", Valid),
+            ("n1 for b @a; n1 for c @a", Invalid),
+            (&format!("n1 leader @a; {poll}"), Valid),
+            (&format!("n1 leader; n2 leader; {traced}"), Unknown),
+        ] {
+            let story = story.replace('@', ":raft_group :");
+            assert_eq!(judged(&story, false), Some(expected), "{story}");
+        }
     }
 
     #[test]

@@ -144,6 +144,8 @@ impl Run<'_> {
             // A leader that hands over as the nodes stop is no change of the run.
             if let (Event::Leader, Some(term)) = (logged.event, logged.term)
                 && signal.phase() < Phase::Over
+                // The polled terms may be those of another Raft group.
+                && logged.raft_group.is_none()
             {
                 for (group, leaders) in &monitors {
                     let on_change =

@@ -17,7 +17,7 @@ use crate::units::ms;
 
 /// How many events a run records. A pattern that matches a flood must not fill the history.
 const EVENTS_MAX: u64 = 200_000;
-const CANDIDATE_CHARS_MAX: usize = 100;
+const NAME_CHARS_MAX: usize = 100;
 
 type Listener = Box<dyn Fn(Logged) + Send>;
 
@@ -108,12 +108,13 @@ impl Follower {
         }
         let own = self.groups.iter().filter(|it| it.nodes.contains(node));
         for told in own.flat_map(|it| it.events.in_line(line)) {
-            let shorten = |name: &str| name.chars().take(CANDIDATE_CHARS_MAX).collect();
+            let shorten = |name: &str| name.chars().take(NAME_CHARS_MAX).collect();
             let logged = Logged {
                 node: node.to_string(),
                 event: told.event,
                 term: storable(told.term),
                 candidate: told.candidate.map(shorten),
+                raft_group: told.raft_group.map(shorten),
                 age_ms: 0,
             };
             self.found.lock().add(logged, since);
@@ -148,7 +149,7 @@ impl Follower {
 
     /// Returns a note on the search for each group that names events. The first says what was not read.
     pub(super) fn to_notes(&self, mut unread: Vec<String>) -> Vec<LogEvents> {
-        let found = self.found.lock();
+        let (traces, found) = (self.traces.lock(), self.found.lock());
         if found.count > EVENTS_MAX {
             unread.push(format!("all but the first {EVENTS_MAX} events"));
         }
@@ -163,6 +164,9 @@ impl Follower {
                 group: of.group.clone(),
                 unmatched: of.events.shown().filter(|it| !has_matched(it)).collect(),
                 unread: std::mem::take(&mut unread),
+                has_raft_groups: traces
+                    .iter()
+                    .any(|traces| traces.nodes == of.nodes && traces.has_raft_groups()),
             }
         };
         self.with_events().map(note).collect()

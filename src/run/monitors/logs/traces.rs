@@ -8,6 +8,7 @@ use cluster::raft_trace;
 use faults::Name;
 use faults::schedule::Event;
 use histories::Recorder;
+use indexmap::IndexSet;
 use serde_json::json;
 use systems::definition::Definition;
 
@@ -27,6 +28,9 @@ pub(super) struct Traces {
     settings: Settings,
     /// Most systems write no trace.
     checker: Option<Checker>,
+    /// The Raft groups, in the order of their first elections. The nodes' roles are those in the
+    /// first, since the terms and indexes of two groups cannot be compared.
+    raft_groups: IndexSet<Option<String>>,
     /// The lines since the last check, each with its node and the time after which it was written.
     /// An error stands for lines that are lost.
     lines: Vec<(usize, Result<String, &'static str>, Instant)>,
@@ -57,6 +61,7 @@ impl Traces {
             definition,
             settings,
             checker: None,
+            raft_groups: IndexSet::new(),
             lines: Vec::new(),
             begun,
             history: None,
@@ -100,7 +105,12 @@ impl Traces {
             }
         }
         checker.drain();
-        let milestones = checker.take_milestones();
+        let milestones = checker.take_grouped_milestones();
+        for (_, raft_group, milestone) in &milestones {
+            if let Milestone::Role(Role::Leader, _) = milestone {
+                self.raft_groups.insert(raft_group.clone());
+            }
+        }
         self.record_violations();
         if !self.definition.is_traced() {
             return Vec::new();
@@ -108,26 +118,37 @@ impl Traces {
         self.publish_roles();
         let events = milestones
             .into_iter()
-            .filter_map(|(source, milestone)| logged(&self.nodes[source], milestone));
+            .filter_map(|(source, raft_group, milestone)| {
+                logged(&self.nodes[source], raft_group, milestone)
+            });
         events
             .filter(|logged| !self.definition.events.shows(logged.event))
             .map(|logged| (logged, oldest))
             .collect()
     }
 
+    pub fn has_raft_groups(&self) -> bool {
+        self.raft_groups.len() > 1
+    }
+
     pub fn publish_roles(&self) {
+        let Some(checker) = &self.checker else { return };
+        let raft_group = self.raft_groups.first().and_then(Option::as_deref);
         for (source, node) in self.nodes.iter().enumerate() {
-            if let Some(state) = self
-                .checker
-                .as_ref()
-                .and_then(|checker| checker.state(source))
-            {
-                let commit = Some(state.commit.max(state.applied)).filter(|index| *index > 0);
-                let answer = json!({ "role": state.role, "term": state.term, "commit": commit });
-                self.roles
-                    .lock()
-                    .insert(node.to_string(), answer.to_string());
-            }
+            let answer = match checker.state_in(source, raft_group) {
+                Some(state) => {
+                    // One group of several may be idle, or move to other nodes, so a node need not catch up.
+                    let commit = Some(state.commit.max(state.applied))
+                        .filter(|index| *index > 0 && !self.has_raft_groups());
+                    json!({ "role": state.role, "term": state.term, "commit": commit })
+                }
+                // It has only other groups.
+                None if checker.state(source).is_some() => json!({ "role": Role::Follower }),
+                None => continue,
+            };
+            self.roles
+                .lock()
+                .insert(node.to_string(), answer.to_string());
         }
     }
 
@@ -173,7 +194,7 @@ fn count_from(violation: &mut Violation, zero_ns: u64) {
     }
 }
 
-fn logged(node: &str, milestone: Milestone) -> Option<Logged> {
+fn logged(node: &str, raft_group: Option<String>, milestone: Milestone) -> Option<Logged> {
     let (event, term, candidate) = match milestone {
         Milestone::Role(Role::Candidate, term) => (Event::Candidate, Some(term), None),
         Milestone::Role(Role::Leader, term) => (Event::Leader, Some(term), None),
@@ -189,6 +210,7 @@ fn logged(node: &str, milestone: Milestone) -> Option<Logged> {
         event,
         term,
         candidate,
+        raft_group,
         age_ms: 0,
     })
 }
