@@ -10,7 +10,6 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use formats::Reach;
 pub use reader::{Reader, Report};
 pub(crate) use reader::{last_exception, last_report};
 
@@ -76,8 +75,7 @@ impl Crash {
         });
         let is_memory_error = |crash: &Crash| crash.class == Class::MemoryError;
         let reported = last_report(last_lines.iter().map(String::as_str))
-            // A wrapper script or a main thread can turn a crash into status 0.
-            .filter(|report| code != 0 || report.reach >= Reach::Thread)
+            .filter(|report| code != 0 || report.outweighs_success())
             .map(|report| report.crash)
             .filter(|crash| is_memory_error(crash) || !by_signal.iter().any(is_memory_error));
         reported.or(by_signal)

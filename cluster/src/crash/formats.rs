@@ -16,6 +16,8 @@ pub(crate) enum Reach {
     Caught,
     /// A sanitizer goes on, unless it was told to halt.
     Warning,
+    /// It is printed alike whether or not the program caught it. Only an exit can tell.
+    Unclear,
     Thread,
     Process,
 }
@@ -29,8 +31,8 @@ pub(super) struct Format {
     label: &'static str,
     stack: &'static Stack,
     pub reach: Reach,
-    /// For an exception: what shows that nothing caught it.
-    uncaught: Option<Pattern>,
+    /// The first of these that is in a report gives it another reach.
+    signs: &'static [(Pattern, Reach)],
 }
 
 /// How a runtime prints frames.
@@ -142,7 +144,7 @@ const fn format(
         label: "",
         stack,
         reach,
-        uncaught: None,
+        signs: &[],
     }
 }
 
@@ -152,30 +154,36 @@ impl Format {
         self
     }
 
-    const fn exception(
-        beginning: &'static str,
-        message: &'static str,
-        stack: &'static Stack,
-        uncaught: &'static str,
-    ) -> Self {
-        Format {
-            beginning,
-            message: pattern(message),
-            label: "",
-            stack,
-            reach: Reach::Caught,
-            uncaught: Some(pattern(uncaught)),
-        }
+    const fn unless(mut self, signs: &'static [(Pattern, Reach)]) -> Self {
+        self.signs = signs;
+        self
     }
 }
+
+/// A handler that recovers from a panic often imitates the runtime's report.
+#[rustfmt::skip]
+static GO_SIGNS: [(Pattern, Reach); 3] = [
+    // Only the runtime names a signal, or an earlier panic.
+    (pattern(r"^\[signal SIG|^\tpanic: |\A.* \[recovered"), Reach::Process),
+    // A handler's stack still has the panic in it.
+    (pattern(r"^runtime/debug\.Stack\(|^\t.*\npanic\(|\A.*nil pointer dereference"), Reach::Unclear),
+    (pattern(r"^goroutine \d"), Reach::Process),
+];
+/// A traceback begins at the frame that caught the exception, or else at the outermost one.
+#[rustfmt::skip]
+static PYTHON_SIGNS: [(Pattern, Reach); 2] = [
+    (pattern(r"\A.*\n.* in (?:_run_module_as_main|_bootstrap(?:_inner)?)$"), Reach::Thread),
+    (pattern(r"\A.*\n.* in <module>$"), Reach::Unclear),
+];
+static JVM_SIGNS: [(Pattern, Reach); 1] = [(pattern(r"\AException in thread "), Reach::Thread)];
 
 const FIRST_LINE: &str = r"\A(.+)";
 
 #[rustfmt::skip]
 pub(super) static FORMATS: [Format; 25] = [
-    format(r"^panic: ", r"\A(.+?)(?: \[recovered.*\])?$", &GO, Reach::Process),
+    format(r"^panic: ", r"\A(.+?)(?: \[recovered.*\])?$", &GO, Reach::Unclear).unless(&GO_SIGNS),
     format(r"^(?:fatal error|SIG[A-Z]+): ", r"\A(.+)(?:\n\[signal (SIG\w+))?(?s:.*?)^goroutine ", &GO, Reach::Process),
-    format(r"http2?: panic serving ", r"serving \S+ (.+)", &GO, Reach::Thread).labelled("panic:"),
+    format(r"http2?: panic serving ", r"serving \S+ (.+)", &GO, Reach::Unclear).labelled("panic:"),
     format(r"^WARNING: DATA RACE", r"(DATA RACE)", &GO, Reach::Warning),
 
     format(r"thread '.*' (?:\(\d+\) )?panicked at |panicked at \S+\.rs:\d+:\d+:$", r"panicked at (?:'(.*?)(?:', \S+)?$|.*(?:\n(.*))?)", &RUST, Reach::Thread).labelled("panic:"),
@@ -195,11 +203,11 @@ pub(super) static FORMATS: [Format; 25] = [
     format(r"ERROR: LeakSanitizer: ", SANITIZER, &NATIVE, Reach::AtExit),
     format(r"\.[ch]\w*:\d+:\d+: runtime error: ", r"(runtime error: .+)", &NATIVE, Reach::Warning).labelled("UndefinedBehaviorSanitizer:"),
 
-    Format::exception(r"Traceback \(most recent call last\):$", r#"(?s:.*)File ".*\n(?s:.*?)^(?: +\| )?([A-Za-z_][\w.<>]*(?:: .*)?)$"#, &PYTHON, r"\A.*\n.* in (?:<module>|_run_module_as_main|_bootstrap(?:_inner)?)$"),
+    format(r"Traceback \(most recent call last\):$", r#"(?s:.*)File ".*\n(?s:.*?)^(?: +\| )?([A-Za-z_][\w.<>]*(?:: .*)?)$"#, &PYTHON, Reach::Caught).unless(&PYTHON_SIGNS),
     format(r"^Fatal Python error: ", FIRST_LINE, &PYTHON_FAULT, Reach::Process),
 
     // The last cause is the first thing that went wrong.
-    Format::exception(r#"^Exception in thread "|^(?:[\w$]+\.)+[\w$]*(?:Exception|Error)(?::|$)"#, r#"\A(?:(?s:.*)^Caused by: |Exception in thread ".*?" |)(.+)(?s:.*?)^\s+(?:at \S+\(|\.\.\. )"#, &JVM, r"\AException in thread "),
+    format(r#"^Exception in thread "|^(?:[\w$]+\.)+[\w$]*(?:Exception|Error)(?::|$)"#, r#"\A(?:(?s:.*)^Caused by: |Exception in thread ".*?" |)(.+)(?s:.*?)^\s+(?:at \S+\(|\.\.\. )"#, &JVM, Reach::Caught).unless(&JVM_SIGNS),
     format(r"^# A fatal error has been detected by the Java", r"^#  (SIG\w+|.+?, )", &JVM, Reach::Process).labelled("fatal error of the JVM:"),
     format(r"^Terminating due to java\.|^# There is insufficient memory for the Java", r"\A(?:# )?(.+)", &JVM, Reach::Process),
 
@@ -249,14 +257,12 @@ impl Format {
             let is_foreign = self.stack.foreign.regex().is_match(&frame[0]);
             (is_foreign, Some(frame.get_match().start()) < cause)
         });
-        let reach = match self.uncaught.iter().any(|sign| sign.is_in(text)) {
-            true => Reach::Thread,
-            false => self.reach,
-        };
+        let sign = self.signs.iter().find(|(sign, _)| sign.is_in(text));
+        let reach = sign.map_or(self.reach, |(_, reach)| *reach);
         let class = match (class_of(message.trim()), reach) {
             (Class::Stop, Reach::Warning | Reach::AtExit) => Class::Warning,
             // The runtime has caught a nil pointer, and only a request has failed.
-            (Class::MemoryError, Reach::Thread | Reach::Caught) => Class::Stop,
+            (Class::MemoryError, Reach::Thread | Reach::Unclear | Reach::Caught) => Class::Stop,
             (class, _) => class,
         };
         let crash = Crash::new(&message, top.map(describe), class);
@@ -300,12 +306,14 @@ pub(super) fn class_of(message: &str) -> Class {
     }
 }
 
-/// Returns whether a line looks like one of a stack trace or a register dump.
+/// Returns whether a line looks like one of a stack trace or a register dump, or like what a
+/// runtime adds as it ends.
 pub(super) fn is_part_of_report(line: &str) -> bool {
     static PARTS: Pattern = pattern(
-        r"^(?:$|[\s#}]|=[=>]|goroutine |created by |\S+\(.*\)$|\w+ +0x\w+$|Caused by: |SUMMARY: |note: |stack backtrace:|Node\.js v)",
+        r"^(?:$|[\s#}]|=[=>]|goroutine |created by |\S+\(.*\)$|\w+ +0x\w+$|Caused by: |SUMMARY: |note: |stack backtrace:|Node\.js v|exit status \d|Task was destroyed|task: <|Exception ignored|\S+:\d+: \w+Warning: )",
     );
-    PARTS.is_in(line)
+    static PADDED_LEVEL: Pattern = pattern(r"^ +(?:INFO|WARN)\b");
+    PARTS.is_in(line) && !PADDED_LEVEL.is_in(line)
 }
 
 /// Returns whether a line reads like the message of a home-made assertion.

@@ -13,6 +13,8 @@ const ORDINARY_LINES_MAX: usize = 30;
 /// How many lines a program may log while it shuts down because of an exception.
 const SHUTDOWN_LINES_MAX: usize = 10;
 const REPORT_LINES_MAX: usize = 200;
+/// How many lines are kept of a cause in the middle of a longer report.
+const CAUSE_LINES: usize = 20;
 const LINE_CHARS_MAX: usize = 2_000;
 
 /// Reads one log, line by line.
@@ -28,6 +30,23 @@ struct Draft {
     time: u64,
     lines: Vec<String>,
     ordinary_lines: usize,
+}
+
+impl Draft {
+    /// A long report loses its middle. Its end has Python's message, and shows whether the program
+    /// went on.
+    fn push(&mut self, line: &str) {
+        self.ordinary_lines += usize::from(!formats::is_part_of_report(line));
+        if self.lines.len() == REPORT_LINES_MAX {
+            let middle = REPORT_LINES_MAX / 2;
+            let dropped = match self.lines[middle].starts_with("Caused by: ") {
+                true => middle - CAUSE_LINES..middle,
+                false => middle..middle + 1,
+            };
+            self.lines.drain(dropped);
+        }
+        self.lines.push(line.chars().take(LINE_CHARS_MAX).collect());
+    }
 }
 
 /// A report in a log.
@@ -58,17 +77,9 @@ impl Reader {
             };
             complete.extend(self.open.insert(format, draft).map(|old| (format, old)));
         }
-        complete.extend(self.open.extract_if(.., |format, draft| {
-            let is_full = draft.lines.len() == REPORT_LINES_MAX;
-            draft.ordinary_lines += usize::from(!formats::is_part_of_report(&line));
-            if !is_full {
-                draft
-                    .lines
-                    .push(line.chars().take(LINE_CHARS_MAX).collect());
-            }
-            // A dying Go program may list thousands of goroutines.
-            let may_go_on = FORMATS[*format].reach == Reach::Process;
-            draft.ordinary_lines > ORDINARY_LINES_MAX || is_full && !may_go_on
+        complete.extend(self.open.extract_if(.., |_, draft| {
+            draft.push(&line);
+            draft.ordinary_lines > ORDINARY_LINES_MAX
         }));
         parsed(complete).filter(Report::is_uncaught).collect()
     }
@@ -89,9 +100,15 @@ impl Report {
     fn may_be_fatal(&self) -> bool {
         match self.reach {
             Reach::Process | Reach::Thread => true,
-            Reach::Caught | Reach::Warning => self.lines_after == 0,
+            Reach::Caught | Reach::Warning | Reach::Unclear => self.lines_after == 0,
             Reach::AtExit => false,
         }
+    }
+
+    /// Returns whether it is a crash even with the status 0, which a wrapper script or a main thread
+    /// can make of any other.
+    pub(super) fn outweighs_success(&self) -> bool {
+        self.reach == Reach::Process || self.reach == Reach::Thread && self.lines_after == 0
     }
 }
 
@@ -99,11 +116,13 @@ fn parsed(drafts: impl IntoIterator<Item = (usize, Draft)>) -> impl Iterator<Ite
     drafts.into_iter().filter_map(|(format, draft)| {
         let text = draft.lines.join("\n");
         let (crash, reach, rest) = FORMATS[format].parse(&text)?;
+        // So far from the last frame, even an indented line is an ordinary one.
+        let is_far = |distance| distance >= REPORT_LINES_MAX / 2;
         Some(Report {
             crash,
             reach,
-            lines_after: (rest.lines().skip(1))
-                .filter(|line| !formats::is_part_of_report(line))
+            lines_after: (rest.lines().enumerate().skip(1))
+                .filter(|(distance, line)| is_far(*distance) || !formats::is_part_of_report(line))
                 .count(),
             time: draft.time,
             lines: draft.lines,
@@ -136,7 +155,7 @@ pub(crate) fn last_report<'a>(lines: impl Iterator<Item = &'a str>) -> Option<Re
     })
 }
 
-/// Returns the exception that a program caught and logged shortly before its output ends. Its
+/// Returns the exception that a program may have caught, shortly before its output ends. Its
 /// `time` is the index of its first line.
 pub(crate) fn last_exception(lines: &[String]) -> Option<Report> {
     let mut reader = Reader::default();
@@ -144,6 +163,7 @@ pub(crate) fn last_exception(lines: &[String]) -> Option<Report> {
         reader.push(line, number);
     }
     parsed(reader.open)
-        .filter(|report| !report.is_uncaught() && report.lines_after <= SHUTDOWN_LINES_MAX)
+        .filter(|report| matches!(report.reach, Reach::Caught | Reach::Unclear))
+        .filter(|report| report.lines_after <= SHUTDOWN_LINES_MAX)
         .max_by_key(|report| report.time)
 }

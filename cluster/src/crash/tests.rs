@@ -55,6 +55,35 @@ fn an_earlier_report_that_the_program_outlived_changes_nothing() {
 }
 
 #[test]
+fn the_depth_of_a_stack_changes_nothing() {
+    let outputs = |depth| {
+        let java = |method| format!("\tat kv.Log.{method}(Log.java:3)\n").repeat(depth);
+        let python = "  File \"log.py\", line 3, in find\n    find()\n".repeat(depth);
+        let rust = "   7: kv::find\n             at ./log.rs:3:1\n".repeat(depth);
+        let overflow = format!("java.lang.StackOverflowError\n{}", java("find"));
+        [
+            format!("Exception in thread \"main\" {overflow}"),
+            format!(
+                "kv.LoadException: no log\n{}Caused by: {overflow}",
+                java("load")
+            ),
+            format!("Traceback (most recent call last):\n{python}RecursionError: too deep\n"),
+            format!("thread 'main' panicked at log.rs:3:1:\na gap\nstack backtrace:\n{rust}"),
+        ]
+    };
+    for depth in [99, 100, 199, 1_024] {
+        for (shallow, deep) in outputs(1).into_iter().zip(outputs(depth)) {
+            assert_ne!(found("1", &shallow), "nothing");
+            for sequel in ["", "removed from the cluster"] {
+                let [shallow, deep] =
+                    [&shallow, &deep].map(|output| found("1", &format!("{output}{sequel}")));
+                assert_eq!(shallow, deep, "{depth}");
+            }
+        }
+    }
+}
+
+#[test]
 fn a_poisoned_lock_is_traced_to_the_panic_that_poisoned_it() {
     let panic = |line, message| format!("thread 'a' panicked at a.rs:{line}:1:\n{message}\n");
     for lines_between in [0, 1, 29, 30, 100] {
