@@ -1,5 +1,6 @@
 //! Notes on the steps that follow the healing of all faults, in their order.
 
+use histories::Value;
 use serde::{Deserialize, Serialize};
 
 use super::stall::Stall;
@@ -125,6 +126,9 @@ pub(crate) struct ReadBack {
     /// Why a key that was never written could not be read, if so.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub absent_key_error: Option<String>,
+    /// What such a key was read as, unless that was nil.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub absent_key_value: Option<Value>,
     #[serde(flatten)]
     pub stall: Option<Stall>,
 }

@@ -282,6 +282,7 @@ impl ClientLoop {
                             .await;
                     }
                 }
+                Phase::Rest if all.final_reads.has_samples() => self.read_shared(all).await?,
                 Phase::Rest => {
                     self.rest(all);
                     tokio::time::sleep(Duration::from_millis(IDLE_POLL_MS)).await;
@@ -337,11 +338,11 @@ impl ClientLoop {
             all.final_reads.refused();
             return Ok(());
         }
-        let completion = match read.is_of_absent_key {
-            true => self.client.invoke(read.invocation()).await,
-            false => self.operate(all, read.invocation()).await?,
+        let completion = match read.is_recorded() {
+            true => self.operate(all, read.invocation()).await?,
+            false => self.client.invoke(read.invocation()).await,
         };
-        if read.is_of_absent_key && completion.outcome == workloads::Outcome::Info {
+        if !read.is_recorded() && completion.outcome == workloads::Outcome::Info {
             self.retire_process(all);
         }
         self.client.keep_to(None, false);

@@ -171,7 +171,7 @@ impl<'a> Relaxed<'a> {
             }
             if !self.reads.is_empty() {
                 new.details.push(
-                    "checked with stale reads allowed, except for the final reads".to_owned(),
+                    "checked with stale reads allowed, except for the final reads (--settle delays those)".to_owned(),
                 );
                 new.reason.get_or_insert_with(|| {
                     format!("that reads are current, by the check `{}`", new.name)

@@ -24,8 +24,26 @@ pub struct FinalRead {
     /// Whether that node answers from its own state.
     stale: bool,
     attempt: u32,
-    /// Whether it only shows that the client can see a missing key. It is not recorded.
-    pub is_of_absent_key: bool,
+    purpose: Purpose,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Purpose {
+    /// The checks judge it.
+    History,
+    /// It shows that the client can see a missing key.
+    AbsentKey,
+    /// It shows whether a node is still catching up. Reads of one key have the same number.
+    Sample(usize),
+}
+
+/// The answer to a [sample](FinalRead::sample).
+#[derive(Debug, PartialEq, Eq, Hash)]
+pub struct Sample {
+    pub number: usize,
+    /// `None` if the client chose the node.
+    pub node: Option<Arc<str>>,
+    pub value: Value,
 }
 
 impl FinalRead {
@@ -36,7 +54,7 @@ impl FinalRead {
             through: None,
             stale: false,
             attempt: 1,
-            is_of_absent_key: false,
+            purpose: Purpose::History,
         }
     }
 
@@ -46,14 +64,31 @@ impl FinalRead {
         unused.take(used.slots());
         let read = workload.final_reads(&unused).pop()?;
         (workload.has_pure_reads() || read.is_read_only_txn()).then(|| FinalRead {
-            is_of_absent_key: true,
+            purpose: Purpose::AbsentKey,
             ..FinalRead::anywhere(read)
         })
     }
 
+    /// Creates a read that is tried once. Its answer goes to [`Progress::samples`].
+    pub fn sample(number: usize, invocation: &Invocation, through: Option<Arc<str>>) -> Self {
+        FinalRead {
+            through,
+            purpose: Purpose::Sample(number),
+            ..FinalRead::anywhere(invocation.clone())
+        }
+    }
+
+    fn is_sample(&self) -> bool {
+        matches!(self.purpose, Purpose::Sample(_))
+    }
+
+    pub fn is_recorded(&self) -> bool {
+        self.purpose == Purpose::History
+    }
+
     /// Returns whether the verdict needs its answer. It is then tried until the run gives up.
     pub fn is_required(&self) -> bool {
-        self.through.is_none()
+        self.through.is_none() && !self.is_sample()
     }
 
     /// Creates a read pinned to `node`.
@@ -81,6 +116,7 @@ impl FinalRead {
     /// Returns the read to queue again after `outcome`, if any.
     fn again(self, workload: &dyn Workload, outcome: &Outcome) -> Option<Self> {
         match outcome {
+            _ if self.is_sample() => None,
             Outcome::Ok(_) => workload
                 .is_unfinished(&self.invocation, outcome)
                 .then_some(self),
@@ -104,15 +140,16 @@ pub struct FinalReads {
     pub progress: Mutex<Progress>,
 }
 
-/// How far the required reads have come.
+/// How far the reads have come.
 #[derive(Debug, Default)]
 pub struct Progress {
     /// How many reads of used keys were answered, and how many of those keys are finished.
     pub answers: u64,
     pub keys: u64,
     pub errors: Errors,
-    pub has_read_absent_key: bool,
+    pub absent_key_value: Option<Value>,
     pub absent_key_errors: Errors,
+    pub samples: Vec<Sample>,
 }
 
 impl FinalReads {
@@ -126,6 +163,14 @@ impl FinalReads {
         self.open.fetch_add(added as u64, Ordering::Relaxed);
     }
 
+    /// Returns whether the next read is a sample. Only those come before the last phase.
+    pub fn has_samples(&self) -> bool {
+        self.waiting
+            .lock()
+            .front()
+            .is_some_and(FinalRead::is_sample)
+    }
+
     /// Takes the next read. [`FinalReads::done`] or [`FinalReads::refused`] must follow.
     pub fn take(&self) -> Option<FinalRead> {
         self.waiting.lock().pop_front()
@@ -133,18 +178,28 @@ impl FinalReads {
 
     /// Completes a read, or queues it again if its outcome calls for that.
     pub fn done(&self, read: FinalRead, workload: &dyn Workload, completion: &Completion) {
-        let (is_required, is_of_absent_key) = (read.is_required(), read.is_of_absent_key);
+        let (is_required, purpose, node) = (read.is_required(), read.purpose, read.through.clone());
         let again = read.again(workload, &completion.outcome);
         let mut progress = self.progress.lock();
-        match (&completion.outcome, is_of_absent_key) {
+        match (&completion.outcome, purpose) {
+            (Outcome::Ok(value), Purpose::Sample(number)) => {
+                let value = value.clone();
+                progress.samples.push(Sample {
+                    number,
+                    node,
+                    value,
+                });
+            }
             _ if !is_required => {}
-            (Outcome::Ok(_), true) => progress.has_read_absent_key = true,
-            (Outcome::Ok(_), false) => {
+            (Outcome::Ok(value), Purpose::AbsentKey) => {
+                progress.absent_key_value = Some(value.clone())
+            }
+            (Outcome::Ok(_), Purpose::History) => {
                 progress.answers += 1;
                 progress.keys += u64::from(again.is_none());
             }
-            (_, true) => progress.absent_key_errors.add(completion.error.clone()),
-            (_, false) => progress.errors.add(completion.error.clone()),
+            (_, Purpose::AbsentKey) => progress.absent_key_errors.add(completion.error.clone()),
+            _ => progress.errors.add(completion.error.clone()),
         }
         let mut waiting = self.waiting.lock();
         match again.filter(|_| !self.is_given_up.load(Ordering::Relaxed)) {

@@ -1,6 +1,7 @@
 //! The steps of one run, from starting the nodes to stopping them.
 
 mod beginning;
+mod catch_up;
 mod checkpoint;
 mod doctor;
 mod ending;

@@ -28,7 +28,7 @@ const RETRY_MS: u64 = 50;
 /// A longer answer is kept as a hash of it.
 const DIGEST_BYTES_MAX: usize = 100;
 /// How much longer than the settle time nodes that still advance are awaited.
-const CATCH_UP_LIMIT_MS: u64 = 60_000;
+pub const CATCH_UP_LIMIT_MS: u64 = 60_000;
 /// Nodes that are known to have diverged, and are all at one position, have nothing to wait for.
 const DIVERGED_SETTLE_MS: u64 = 300;
 /// If no digest shows the first updates within this time, they cannot show replication either.

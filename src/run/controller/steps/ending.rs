@@ -274,6 +274,10 @@ impl Run<'_> {
             self.note(Settled);
         }
         let mut reads = workload.final_reads(&clients.load.keys);
+        if !self.await_current_reads(&reads, probes, &wait) {
+            self.note_skip("the nodes were still catching up, so there were no final reads; --settle gives them longer");
+            return Ok(());
+        }
         let (digests, stall) = self.compare_replicas(probes, reads.len() as u64)?;
         self.notifier.phase(match reads.len() as u64 {
             0 => "last reads".to_owned(),

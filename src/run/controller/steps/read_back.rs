@@ -16,7 +16,7 @@ const TOTAL_LIMIT_MS: u64 = 120_000;
 const REST_LIMIT_MS: u64 = 20_000;
 
 /// Waits up to so many milliseconds for a condition, and returns whether it holds.
-type Wait<'a> = &'a dyn Fn(u64, &dyn Fn() -> bool) -> bool;
+pub(super) type Wait<'a> = &'a dyn Fn(u64, &dyn Fn() -> bool) -> bool;
 
 impl Run<'_> {
     /// Tries these reads until each is answered, or none has been for the recovery limit.
@@ -55,12 +55,15 @@ impl Run<'_> {
             self.note_skip("the final reads ran out of time, so some keys were not read");
         }
         if self.must_serve() && !self.is_broken() {
-            let absent_key_error = absent.filter(|_| !progress.has_read_absent_key).map(|_| {
-                progress
-                    .absent_key_errors
-                    .commonest()
-                    .unwrap_or_else(|| "no answer".to_owned())
-            });
+            let absent_key_error =
+                absent
+                    .filter(|_| progress.absent_key_value.is_none())
+                    .map(|_| {
+                        progress
+                            .absent_key_errors
+                            .commonest()
+                            .unwrap_or_else(|| "no answer".to_owned())
+                    });
             self.note(ReadBack {
                 keys,
                 unread: keys - progress.keys,
@@ -69,6 +72,10 @@ impl Run<'_> {
                 limit_ms,
                 error: progress.errors.commonest().filter(|_| progress.keys < keys),
                 absent_key_error,
+                absent_key_value: progress
+                    .absent_key_value
+                    .clone()
+                    .filter(|value| !value.is_nil()),
                 stall: Some(stall),
             });
         }
