@@ -1,14 +1,16 @@
 //! Rules that amend the results of checks, mostly where they would blame the system unfairly.
 
 use checkers::Verdict;
-use checkers::results::{Check, Report};
-use histories::Outcome;
+use checkers::models::ModelKind;
+use checkers::results::{Check, Concern, Report};
+use histories::{Outcome, Value};
 
 use super::checks::{
-    assumptions, availability, emulation, liveness, nodes, protocol, recovery, replicas,
+    assumptions, availability, emulation, linearizability, liveness, nodes, protocol, recovery,
+    replicas,
 };
 use super::record::Record;
-use crate::notes::ending::{Nodes, Recovery, Replicas, Settled};
+use crate::notes::ending::{Nodes, ReadBack, Recovery, Replicas, Settled};
 use crate::notes::incidents::{CutShort, NodeExit};
 use crate::notes::stall::Stall;
 
@@ -28,6 +30,8 @@ const RULES: &[Rule] = &[
     recovery_may_only_be_reported,
     mistaken_replies_explain_missing_answers,
     unsettled_nodes_need_not_agree,
+    a_placeholder_may_stand_for_a_missing_key,
+    a_protocol_may_trim_or_wrap_each_text,
 ];
 
 /// Applies the rules to the result of one check.
@@ -167,6 +171,51 @@ fn unsettled_nodes_need_not_agree(record: &Record<'_>, check: &Check) -> Option<
         Check::unknown(name, "the run ended before the nodes had time to agree")
             .with_details(Vec::from_iter(check.reason.clone()))
     })
+}
+
+fn a_placeholder_may_stand_for_a_missing_key(record: &Record<'_>, check: &Check) -> Option<Check> {
+    violated(check).filter(|name| *name == linearizability::NAME)?;
+    let value = record.note::<ReadBack>()?.absent_key_value?;
+    let is_placeholder = match (record.criteria.model.as_ref()?.kind, &value) {
+        (ModelKind::Register | ModelKind::CasRegister, Value::Int(0 | -1)) => true,
+        // Each text that a client writes has digits.
+        (ModelKind::Kv, Value::Text(text)) => !text.contains(char::is_numeric),
+        _ => false,
+    };
+    (is_placeholder && record.criteria.initial.is_none()).then(|| {
+        let why = format!("a key that was never written reads as {value}, which the client takes for a value");
+        withdrawn(check, &why).with_concern(Concern::ClientData).with_hint(format!(
+            "if that means \"not found\", the client must report nil; begin the read's answers with a \
+             rule such as {{ equals.\"/value\" = {value}, ok = \"nil\" }}"
+        ))
+    })
+}
+
+/// The texts of the workload `kv` end with a space. If none ever came back so, the client misreads them.
+fn a_protocol_may_trim_or_wrap_each_text(record: &Record<'_>, check: &Check) -> Option<Check> {
+    violated(check).filter(|name| *name == linearizability::NAME && record.has::<ReadBack>())?;
+    record.run.filter(|run| run.workload == "kv")?;
+    let mut example = None;
+    for operation in record.operations.iter() {
+        match operation.output.as_text() {
+            Some(text) if text.ends_with(' ') => return None,
+            Some(text) if example.is_none() && !text.is_empty() => {
+                example = Some(basics::quoted(text))
+            }
+            _ => {}
+        }
+    }
+    let why = format!(
+        "each text was written with a final space, but none was read with one, such as {}",
+        example?
+    );
+    let hint = "the client must return texts exactly: extract them with `ok.pattern` or `ok.pointer`, \
+                or use --workload register if the protocol drops spaces";
+    Some(
+        withdrawn(check, &why)
+            .with_concern(Concern::ClientData)
+            .with_hint(hint),
+    )
 }
 
 /// Returns the name of a check that found a violation.

@@ -24,7 +24,8 @@ pub(super) const CHECK: Checker = Checker {
 };
 
 pub(super) const ABSENT_KEY_HINT: &str = "if that answer means \"not found\", the client must report it \
-    as a read of nil; for HTTP, add a rule such as { status = 404, ok = \"nil\" } to the read's answers";
+    as a read of nil; begin the read's answers with a rule such as { status = 404, ok = \"nil\" } or \
+    { lacks = \"/value\", ok = \"nil\" }";
 
 fn read_back(record: &Record<'_>) -> Option<Check> {
     let Some(noted) = record.note::<ReadBack>() else {

@@ -104,6 +104,28 @@ impl Answer {
             .chain(self.equals.keys())
     }
 
+    /// Returns whether this rule of a read may take a stored 0 for a missing key. Go's JSON and
+    /// protobuf's leave out a field that is 0.
+    pub(super) fn may_hide_zero(&self, rules: &[Answer]) -> bool {
+        let holds_value = |pointer: &String| {
+            let mut sources = rules.iter().flat_map(|rule| &rule.ok);
+            sources.any(|source| matches!(source, Source::Pointer(own) if own == pointer))
+        };
+        let zeros = self
+            .equals
+            .iter()
+            .filter(|(_, value)| **value == 0 || **value == "0");
+        let mut tested = zeros.map(|(pointer, _)| pointer).chain(&self.lacks);
+        let is_in_pattern = self.pattern().is_some_and(|pattern| {
+            let mut numbers = pattern
+                .regex()
+                .as_str()
+                .split(|letter: char| !letter.is_ascii_digit());
+            numbers.any(|number| number == "0")
+        });
+        matches!(self.ok, Some(Source::Nil)) && (tested.any(holds_value) || is_in_pattern)
+    }
+
     /// Returns the pattern that a body must match. Without a status, that of the result will do.
     pub(super) fn pattern(&self) -> Option<&Pattern> {
         self.matches.as_ref().or(
@@ -252,7 +274,7 @@ impl Response {
         match (expected, source) {
             (Expected::One(kind), _) => Ok(self.result(source, kind)),
             (Expected::Steps(steps, data), Source::Pointer(pointer)) => {
-                steps::results(self.json.as_ref(), pointer, steps, data).map(Some)
+                steps::results(self.json.as_ref(), pointer, steps, data, self.transport).map(Some)
             }
             (Expected::Steps(..), _) => {
                 Err(Error::failed("it has no pointer to the steps' results"))

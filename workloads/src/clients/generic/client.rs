@@ -91,6 +91,10 @@ impl Generic {
             let why = format!("the client has no operation {}", invocation.f);
             return completion(Outcome::Fail, Some(why), Vec::new());
         };
+        if self.data == Data::Register && writes_hidden_zero(&options, invocation) {
+            let why = "not sent: the rules may read 0 as a missing key".to_owned();
+            return completion(Outcome::Fail, Some(why), Vec::new());
+        }
         let Some(first) = &operation.after else {
             return self.ask(operation, invocation, Vec::new(), until).await;
         };
@@ -335,6 +339,17 @@ fn operation_of<'a>(options: &'a Table, invocation: &Invocation) -> Option<&'a O
         return Some(operation);
     }
     options.operations.get(&*invocation.f)
+}
+
+/// Returns whether an update stores 0, and would then seem to be lost.
+fn writes_hidden_zero(options: &Table, update: &Invocation) -> bool {
+    let swapped_in = update.value.as_list().and_then(<[_]>::last);
+    *swapped_in.unwrap_or(&update.value) == Value::Int(0)
+        && options.operations.get("read").is_some_and(|read| {
+            read.answers
+                .iter()
+                .any(|rule| rule.may_hide_zero(&read.answers))
+        })
 }
 
 fn default_kind(f: &str) -> ResultKind {

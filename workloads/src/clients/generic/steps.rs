@@ -9,6 +9,7 @@ use histories::Value;
 use serde_json::{Map, Value as Json};
 
 use super::answer::number;
+use super::transport::Transport;
 use crate::clients::Data;
 
 /// The placeholder for the steps.
@@ -97,6 +98,7 @@ pub(super) fn results(
     pointer: &str,
     steps: &[Value],
     data: Data,
+    transport: Transport,
 ) -> Result<Value> {
     let (list, rest) = split(pointer).ok_or_else(|| {
         Error::failed(format!(
@@ -116,7 +118,9 @@ pub(super) fn results(
             return Ok(step.clone());
         };
         let at = format!("{list}/{number}{rest}");
-        let found = item.pointer(rest);
+        // Protobuf has no null. Its pointers were checked against the message, so none is misspelt.
+        let unset = (transport == Transport::Grpc).then_some(&Json::Null);
+        let found = item.pointer(rest).or(unset);
         let found = found.ok_or_else(|| Error::failed(format!("there is nothing at {at:?}")))?;
         let value = read(found, data).ok_or_else(|| {
             Error::failed(match data {
@@ -144,7 +148,12 @@ fn read(found: &Json, data: Data) -> Option<Value> {
             items.map(Value::List)
         }
         (_, Data::Lists) => None,
-        (item, _) => whole(item),
+        // Transactions write numbers from 1 on, so these are the defaults of typed fields.
+        (Json::String(text), _) if text.is_empty() => Some(Value::Nil),
+        (item, _) => whole(item).map(|value| match value {
+            Value::Int(0 | -1) => Value::Nil,
+            written => written,
+        }),
     }
 }
 
@@ -209,7 +218,7 @@ mod tests {
             ),
         ];
         for (pointer, answer, expected) in lists {
-            let found = results(Some(&answer), pointer, steps, Data::Lists);
+            let found = results(Some(&answer), pointer, steps, Data::Lists, Transport::Http);
             let found = found.map_or_else(|why| why.to_string(), |value| value.to_string());
             assert_eq!(found, expected);
         }
@@ -224,10 +233,25 @@ mod tests {
             (json!([1.5]), false),
             (json!([true]), false),
         ] {
-            let found = results(Some(&answer), "/*", steps, Data::Registers);
+            let found = results(Some(&answer), "/*", steps, Data::Registers, Transport::Http);
             assert_eq!(found.is_ok(), is_understood, "{answer}");
         }
-        assert!(results(None, "/*", steps, Data::Registers).is_err());
+        assert!(results(None, "/*", steps, Data::Registers, Transport::Http).is_err());
+    }
+
+    #[test]
+    fn an_unset_field_is_an_unwritten_key() {
+        let read = [value(json!(["r", "a", null]))];
+        for item in [json!({}), json!({ "value": 0 }), json!({ "value": "" })] {
+            let found = results(
+                Some(&json!([item])),
+                "/*/value",
+                &read,
+                Data::Registers,
+                Transport::Grpc,
+            );
+            assert_eq!(found.ok(), Some(Value::List(read.to_vec())), "{item}");
+        }
     }
 
     #[test]
