@@ -5,6 +5,7 @@ mod balances;
 mod choice;
 mod dialects;
 mod example;
+mod guesses;
 mod initial;
 pub(crate) mod input;
 pub(crate) mod options;
@@ -126,7 +127,11 @@ impl Source<'_> {
         let (history, mut choice) = self.prepare(numbers)?;
         let (mut criteria, mut notes) = (choice.criteria.clone(), take(&mut choice.notes));
         // A violation must not be announced while another reading may excuse it.
-        let unheard = (!choice.readings.is_empty()).then(Cancel::new);
+        let has_guesses = choice
+            .origin
+            .iter()
+            .any(|origin| !origin.guesses.is_empty());
+        let unheard = (has_guesses || !choice.readings.is_empty()).then(Cancel::new);
         let cancel = unheard.as_ref().unwrap_or(cancel);
         let limits = left(Limits {
             all: options.all,
@@ -153,6 +158,14 @@ impl Source<'_> {
         }
         if let Some(origin) = &choice.origin {
             notes.extend(records::details(origin, &history, report));
+            guesses::review(report, &history, origin, &criteria, |other| {
+                Some(
+                    judge(other, &criteria, &left(limits), cancel)
+                        .ok()?
+                        .report
+                        .verdict,
+                )
+            });
         }
         if !options.numbers_by_value {
             note_number_format(&history, &criteria, report);

@@ -5,7 +5,7 @@ use checkers::{Cancel, Limits};
 
 use super::input::Source;
 use super::options::KeysArg;
-use super::{Checked, Left, TORN, example, qualify, records};
+use super::{Checked, Left, TORN, example, guesses, qualify, records};
 use crate::judge::judgement::judge;
 use crate::plan::criteria::Criteria;
 use crate::plan::model_program::{MODEL_NAME, ModelProgram};
@@ -46,7 +46,17 @@ impl Source<'_> {
         let origin = history.origin();
         records::require(&history, origin.as_deref(), &criteria)?;
         let mut judged = judge(&history, &criteria, &limits, cancel)?;
-        let details = origin.map(|it| records::details(&it, &history, &judged.report));
+        let details = origin.map(|origin| {
+            guesses::review(&mut judged.report, &history, &origin, &criteria, |other| {
+                Some(
+                    judge(other, &criteria, &left(limits), cancel)
+                        .ok()?
+                        .report
+                        .verdict,
+                )
+            });
+            records::details(&origin, &history, &judged.report)
+        });
         qualify(&mut judged.report, details.unwrap_or_default());
         qualify(&mut judged.report, example::describe(&history, form.format));
         Ok(Checked {

@@ -120,11 +120,16 @@ fn compare(
         "the store does not record how the test was checked: it is {verdict} as read here, but \
          {other} with {option}"
     );
+    let hint = "name the test's workload with --workload, and give its settings as options";
+    withhold(report, reason, hint);
+}
+
+/// Makes the verdict `unknown`, because it depends on how the history is read.
+pub fn withhold(report: &mut Report, reason: String, hint: &str) {
     for check in (report.checks.iter_mut()).filter(|it| it.verdict == Verdict::Invalid) {
         check.verdict = Verdict::Unknown;
     }
     report.counterexample = None;
-    let hint = "name the test's workload with --workload, and give its settings as options";
     add(report, Check::unknown("reading", reason).with_hint(hint));
 }
 

@@ -45,6 +45,108 @@ fn the_files_of_several_clients_are_one_history() {
 }
 
 #[test]
+fn a_verdict_that_rests_on_a_guessed_success_is_withheld() {
+    let folder = store();
+    // What the first and the second write end with, and the field that is in doubt.
+    for (first, second, doubted) in [
+        ("", r#","why":"EOF""#, Some("why")),
+        (r#","why":null"#, r#","why":{"number":104}"#, Some("why")),
+        (
+            r#","msg":"stored""#,
+            r#","msg":"connection reset""#,
+            Some("msg"),
+        ),
+        (r#","http":200"#, r#","http":503"#, Some("http")),
+        (
+            "",
+            r#","metadata":{"last":"IOError"}"#,
+            Some("metadata.last"),
+        ),
+        ("", r#","remark":"after the failover""#, None),
+        (r#","zone":"a""#, r#","zone":"b""#, None),
+        (r#","bytes":90"#, r#","bytes":503"#, None),
+        (r#","ok":true"#, r#","ok":true,"why":"EOF""#, None),
+    ] {
+        // The file is not in order of time.
+        let operations = [
+            (3, r#""op":"put","key":"x","value":2"#, second),
+            (1, r#""op":"put","key":"x","value":1"#, first),
+            (
+                5,
+                r#""op":"get","key":"x""#,
+                r#","result":1,"remark":"this should fail""#,
+            ),
+        ];
+        let records = operations.map(|(at, request, reply)| {
+            format!(r#"{{"call":{at}0,"return":{at}5,{request}{reply}}}"#)
+        });
+        let events = operations.map(|(at, request, reply)| {
+            format!(
+                r#"{{"event":"call","client":1,"ts":{at}0,{request}}}
+                   {{"event":"return","client":1,"ts":{at}5{reply}}}"#
+            )
+        });
+        for rows in [records, events] {
+            let file = write(folder.path(), "log.jsonl", &rows.join("\n"));
+            let check = |options: &[&str]| {
+                whitewater(&[&["check", &file, "--model", "kv"], options].concat())
+            };
+            let Some(path) = doubted else {
+                check(&[]).expect(1);
+                continue;
+            };
+            let [error, ignore] = ["error", "ignore"].map(|role| format!("{role}={path}"));
+            check(&[]).expect(3).says(&[&error, &ignore]);
+            check(&["--field", &ignore]).expect(1);
+            check(&["--field", &error, "--status", "*=unknown"]).expect(0);
+            // No reading explains a value that nobody wrote.
+            fs::write(
+                &file,
+                rows.join("\n").replace(r#""result":1"#, r#""result":9"#),
+            )
+            .unwrap();
+            check(&[]).expect(1);
+        }
+    }
+}
+
+#[test]
+fn a_result_that_may_be_a_total_is_not_passed_over() {
+    let folder = store();
+    let rows = "op,value,result,call,return\nincr,5,5,1,2\nincr,5,5,3,4\n";
+    let file = write(folder.path(), "log.csv", rows);
+    let check =
+        |options: &[&str]| whitewater(&[&["check", &file, "--model", "counter"], options].concat());
+    check(&[]).expect(3).says(&["--op incr=add-and-get"]);
+    check(&["--op", "incr=add-and-get"]).expect(1);
+    check(&["--op", "incr=add"]).expect(0);
+}
+
+#[test]
+fn a_history_in_which_no_read_counts_is_not_valid() {
+    let folder = store();
+    let rows = "op,value,status,call,return\nread,,served,1,2\nwrite,1,ok,3,4\n";
+    let file = write(folder.path(), "log.csv", rows);
+    let check = |options: &[&str]| {
+        whitewater(
+            &[
+                &["check", &file, "--model", "register", "--status"],
+                options,
+            ]
+            .concat(),
+        )
+    };
+    check(&["served=ok"]).expect(0);
+    for options in [
+        &["*=unknown"][..],
+        &["served=fail"],
+        &["served=ok", "--nil-reads", "any"],
+    ] {
+        check(options).expect(3).says(&["1 read, but none counts"]);
+    }
+}
+
+#[test]
 fn versions_are_not_passed_over() {
     let folder = store();
     let rows = "call,return,Input.Op,Input.Value,Input.Version,Output.Err\n\

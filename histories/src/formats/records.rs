@@ -11,6 +11,7 @@
 mod calls;
 mod csv;
 mod edn;
+mod guesses;
 mod json;
 mod literals;
 mod mapping;
@@ -39,6 +40,8 @@ use super::{BYTE_ORDER_MARK, Format, Opened, polysi, wrapping};
 use crate::history::History;
 use crate::scanner::SyntaxError;
 use crate::value::Value;
+#[doc(hidden)]
+pub use guesses::Guess;
 pub use mapping::Mapping;
 use table::{Row, Table};
 
@@ -79,6 +82,9 @@ pub struct Origin {
     pub reading: Option<String>,
     /// The initial value that its metadata gives.
     pub initial: Option<Value>,
+    /// What had to be guessed, each with the indexes of the invocations that it is about.
+    #[doc(hidden)]
+    pub guesses: guesses::Guessed,
     /// Whether its events have another order than in the files.
     is_reordered: bool,
     files: Vec<String>,

@@ -1,18 +1,33 @@
 //! Checks that the history could have shown a violation.
 
 use checkers::results::Check;
-use checkers::{Contention, Verdict};
-use histories::{History, RunInfo};
+use checkers::{Contention, NilReads, Verdict};
+use histories::{History, Outcome, RunInfo, Value};
 
 use super::{Checker, Method, Obligation, Scope, drivers, protocol};
 use crate::judge::coverage;
 use crate::judge::record::Record;
 use crate::notes::drivers::TestsOver;
+use crate::units::amount;
 
 pub(crate) const NAME: &str = "assumptions";
 
 /// What the verdict of a run without clients must say.
 pub(crate) const NO_HISTORY: &str = "only the tests checked the data, and no history was checked";
+
+/// The operations that are made for their result.
+const QUERIES: [&str; 7] = [
+    "read",
+    "get",
+    "contains",
+    "dequeue",
+    "drain",
+    "pop",
+    "remove-min",
+];
+
+/// A few reads may all fail by chance. Updates that observe the state make up for that many.
+const UNLUCKY_READS_MAX: u64 = 4;
 
 pub(super) const CHECK: Checker = Checker {
     name: NAME,
@@ -44,7 +59,56 @@ pub(crate) fn demanding(record: &Record<'_>, is_demanded: impl Fn(&str) -> bool)
         return of_tests(record, &run.faults);
     }
     let contention = record.conventions.contention;
-    checkers::analyses::assumptions(&record.operations, &record.faults, run.as_ref(), contention)
+    let check = checkers::analyses::assumptions(
+        &record.operations,
+        &record.faults,
+        run.as_ref(),
+        contention,
+    );
+    // A run has an obligation to read its data back.
+    let is_open = check.verdict == Verdict::Valid && run.is_none();
+    match is_open.then(|| without_reads(record)).flatten() {
+        Some(unread) => unread.with_details(check.details),
+        None => check,
+    }
+}
+
+/// Objects to a history that has reads, of which none counts. No stale read could show in it.
+fn without_reads(record: &Record<'_>) -> Option<Check> {
+    let (operations, mut reads, mut has_observed) = (&record.operations, 0, false);
+    let skips_nil = record
+        .criteria
+        .model
+        .iter()
+        .any(|model| model.nil_reads == NilReads::Any);
+    let mut hint = "only a successful read counts; if a status means success, say --status WORD=ok";
+    for number in 0..operations.len() {
+        let operation = operations.packed(number);
+        let name = operations.symbol_name(operation.f);
+        let is_read = match name {
+            "txn" => has_read_step(&operations.value_of(operation.input)),
+            _ => QUERIES.contains(&name),
+        };
+        if is_read && operation.outcome == Outcome::Ok {
+            if !(skips_nil && operation.output.is_nil() && matches!(name, "read" | "get")) {
+                return None;
+            }
+            hint = "with --nil-reads any, a read of nil does not count";
+        }
+        reads += u64::from(is_read);
+        has_observed |= operation.outcome == Outcome::Ok && matches!(name, "cas" | "add-and-get");
+    }
+    let excused = if has_observed { UNLUCKY_READS_MAX } else { 0 };
+    (reads > excused).then(|| {
+        let reason = format!("the history has {}, but none counts", amount(reads, "read"));
+        Check::unknown(NAME, reason).with_hint(hint)
+    })
+}
+
+fn has_read_step(steps: &Value) -> bool {
+    let steps = steps.as_list().unwrap_or_default().iter();
+    let mut names = steps.filter_map(|step| step.as_list()?.first()?.as_text());
+    names.any(|name| matches!(name, "r" | "read"))
 }
 
 /// The check of a run without operations. Each of these kinds must have met a test.

@@ -187,7 +187,7 @@ impl<'m> Calls<'m> {
             ("cas", _) => {
                 return Ok(match (from, to, value) {
                     (None, None, Some(both @ Value::List(_))) => both.clone(),
-                    (None, None, _) if record.has(Role::Event) && !record.others.is_empty() => {
+                    (None, None, _) if record.has_unknown_arguments => {
                         return Err(Error::usage("the cas does not say what it expects")
                             .with_hint("--field from=NAME,to=NAME"));
                     }
@@ -429,6 +429,6 @@ impl<'m> Calls<'m> {
     }
 }
 
-fn is_placeholder(value: &Value) -> bool {
+pub(super) fn is_placeholder(value: &Value) -> bool {
     *value == Value::Int(-1) || value.as_text().is_some_and(outcomes::is_like_status)
 }

@@ -55,6 +55,17 @@ pub(super) fn is_bad_news(text: &str) -> bool {
     matches!(usual(text), Some(Meaning::Fail | Meaning::Unknown))
 }
 
+/// Returns true if a text that is no status reads like the message or the log level of an error.
+pub(super) fn hints_at_failure(text: &str) -> bool {
+    const PARTS: &str = "error fail exception traceback warn fatal refused reset unavailable unreachable \
+                         notleader noleader brokenpipe cancel abort reject";
+    let letters = String::from_iter(plain(text));
+    PARTS
+        .split(' ')
+        .chain(TIMEOUTS)
+        .any(|part| letters.contains(part))
+}
+
 /// Returns true if a result looks more like a status or a placeholder than like a value.
 pub(super) fn is_like_status(text: &str) -> bool {
     const BYTES_MAX: usize = 64;

@@ -53,6 +53,8 @@ pub(super) struct Record<'a> {
     pub stranger: Option<Field<'a>>,
     /// The fields at the top that have no role.
     pub others: Vec<Field<'a>>,
+    /// Whether its invocation had such fields. Of a pair of events, those are the completion's.
+    pub has_unknown_arguments: bool,
     /// The fields whose names say that no model needs them.
     bystanders: Vec<Field<'a>>,
     /// The fields that the user mapped, and the maps around them.

@@ -7,7 +7,7 @@ use std::collections::{BTreeSet, HashSet};
 
 use basics::{Error, Result};
 
-use super::calls::{Calls, Sign};
+use super::calls::{Calls, Sign, is_placeholder, is_zero};
 use super::mapping::Mapping;
 use super::metadata::Metadata;
 use super::names::{self, Role};
@@ -395,6 +395,24 @@ impl<'m> Table<'m> {
                 _ => self.calls.result(record, (f, &argument), meaning)?,
             };
             entry.output = self.timeline.events.pack(&result);
+            let (number, guesses) = (
+                self.timeline.entries.len() as u64,
+                &mut self.timeline.guesses,
+            );
+            if meaning.is_none() {
+                let has_result =
+                    !is_zero(&result) && !is_placeholder(&result) && result != argument;
+                guesses.note_success(
+                    number,
+                    self.timeline.events.symbols.intern(f),
+                    record,
+                    has_result,
+                );
+            }
+            if ["add", "increment"].contains(&f) && result.as_int().is_some() && result == argument
+            {
+                guesses.note_echo(number, record, self.mapping);
+            }
             if told.is_none() && meaning != Some(Meaning::Negative) && result != false.into() {
                 self.successes
                     .note(record, f, place, result.is_nil() && meaning.is_none());

@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use basics::{Error, Result};
 
 use super::Origin;
+use super::guesses::Guesses;
 use super::times::{Clock, Time, UNIT};
 use crate::event::EventType;
 use crate::events::{EVENTS_MAX, Events, Packed, Symbol};
@@ -51,6 +52,8 @@ pub(super) struct Timeline {
     annotations: HashMap<u32, Annotation>,
     /// The number of operations without a return.
     pub unanswered: usize,
+    /// They number the operations as `entries` does.
+    pub guesses: Guesses,
     clients: Vec<Client>,
     /// Finds a client by its id. Without one, each file is a client.
     places: HashMap<Result<Packed, u32>, u32>,
@@ -150,6 +153,7 @@ impl Timeline {
         let first = turns.first().map_or(0, |it| it.0);
         let (mut last, mut time_ns, mut ties, mut calls) = (first, 0_u64, 0, 0);
         self.events.reserve(turns.len());
+        let mut invoked = vec![0; self.entries.len()];
         for (index, &(time, _, ends, at)) in (0..).zip(&turns) {
             let entry = &self.entries[at as usize];
             if time != last {
@@ -159,7 +163,10 @@ impl Timeline {
                 time_ns = (scaled.min(TIME_NS_MAX.into()) as u64).max(time_ns + 1);
                 (last, calls) = (time, 0);
             }
-            calls += usize::from(!ends);
+            if !ends {
+                calls += 1;
+                invoked[at as usize] = index;
+            }
             let others = calls - usize::from(ends && entry.call == time);
             ties += usize::from(ends && entry.kind == EventType::Ok && others > 0);
             let (kind, value) = match ends {
@@ -184,6 +191,10 @@ impl Timeline {
         }
         if let Some(why) = clock.rounding(first == last).filter(|_| ties > 0) {
             return Err((None, why));
+        }
+        origin.guesses = self.guesses.finish();
+        for number in origin.guesses.values_mut().flatten() {
+            *number = invoked[*number as usize];
         }
         origin.lacks_sessions = is_unnamed || overlaps > 0;
         let counted = [

@@ -70,6 +70,8 @@ impl<'m> Roles<'m> {
             call.fields[role as usize] = end.get(role)?;
         }
         call.fields[Role::Node as usize] = end.first(Role::Node).or(call.first(Role::Node));
+        call.has_unknown_arguments = !call.others.is_empty();
+        (call.others, call.bystanders) = (end.others, end.bystanders);
         (call.outcomes, call.inner) = (end.outcomes, end.inner);
         Ok(call)
     }

@@ -1,0 +1,76 @@
+//! Withholds a verdict that rests on what the reader of a home-made log had to guess.
+
+use std::collections::HashSet;
+
+use checkers::Verdict;
+use checkers::models::ModelKind;
+use checkers::results::Report;
+use histories::records::{Guess, Origin};
+use histories::{History, Operation};
+
+use super::{dialects, readings};
+use crate::plan::criteria::Criteria;
+
+/// The other reading of a guess.
+struct Alternative {
+    /// Completes "the history is valid if …".
+    condition: String,
+    /// The options that settle it either way.
+    options: String,
+    apply: fn(&mut Operation),
+}
+
+/// Returns the other reading, if it could change this verdict.
+fn alternative(guess: &Guess, verdict: Verdict, criteria: &Criteria) -> Option<Alternative> {
+    match (guess, verdict) {
+        (Guess::Success(path), Verdict::Invalid) => Some(Alternative {
+            condition: format!("the field {path} reports errors"),
+            options: format!("--field error={path} if it does, or else --field ignore={path}"),
+            apply: dialects::doubt,
+        }),
+        (Guess::Echo(name), Verdict::Valid) if criteria.has_model(ModelKind::Counter) => {
+            Some(Alternative {
+                condition: format!("each {name} returns the new total"),
+                options: format!("--op {name}=add-and-get if it does, or else --op {name}=add"),
+                apply: |addition| addition.f = "add-and-get".into(),
+            })
+        }
+        _ => None,
+    }
+}
+
+/// Makes the verdict `unknown` unless it is the same with all guesses taken the other way.
+pub fn review(
+    report: &mut Report,
+    history: &History,
+    origin: &Origin,
+    criteria: &Criteria,
+    judge: impl Fn(&History) -> Option<Verdict>,
+) {
+    let (verdict, mut operations) = (report.verdict, None);
+    let (mut conditions, mut options) = (Vec::new(), Vec::new());
+    for (guess, indexes) in &origin.guesses {
+        let Some(other) = alternative(guess, verdict, criteria) else {
+            continue;
+        };
+        let indexes = HashSet::<_>::from_iter(indexes);
+        let all = operations.get_or_insert_with(|| history.operations().to_vec());
+        let guessed = all
+            .iter_mut()
+            .filter(|operation| indexes.contains(&operation.invoked.index));
+        guessed.for_each(other.apply);
+        conditions.push(other.condition);
+        options.push(other.options);
+    }
+    let Some(operations) = operations else { return };
+    let mut changed = history.clone();
+    changed.replace_operations(&operations);
+    let other = judge(&changed).unwrap_or(Verdict::Unknown);
+    if other != verdict {
+        let reason = format!(
+            "the history is {verdict} as read here, but {other} if {}",
+            conditions.join(" and ")
+        );
+        readings::withhold(report, reason, &options.join("; "));
+    }
+}
