@@ -5,11 +5,15 @@
 //! 3. Shrink each candidate to a *core*: a few operations that are not linearizable by themselves.
 //!    The smallest wins (`shrink`).
 //! 4. Confirm the core with the [`oracle`](crate::engines::oracle).
-//! 5. Choose the operations to list (`context`, `sums`), and describe them in sentences (`reasons`).
+//! 5. Choose the operations to list (`context`, `sums`).
+//! 6. Build the graph of their forced orderings (`orderings`), find who may be at fault (`blame`),
+//!    and say why (`reasons`).
 
+mod blame;
 mod changes;
 mod context;
 mod lost;
+mod orderings;
 mod orders;
 mod pairs;
 mod place;
@@ -23,7 +27,7 @@ mod weaken;
 pub(crate) mod weaker;
 pub(crate) mod words;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use histories::{Operations, Outcome};
 use rustc_hash::FxHashSet;
@@ -71,9 +75,18 @@ pub(crate) fn explain<M: Model>(
     }
     let needed = context::listed(core, budget);
     let (listed, summary) = sums::abridged(core, &needed).unzip();
-    let listed = listed.as_ref().unwrap_or(&needed);
-    let last = core.moments.last().map(|moment| moment.call as usize);
-    let culprit = listed.iter().position(|&call| Some(call) == last);
+    let is_abridged = summary.is_some();
+    let blame = reasons::blame(core, &needed, summary, operations, subject, budget);
+    let listed = BTreeSet::from_iter(
+        listed
+            .unwrap_or(needed)
+            .into_iter()
+            .chain(blame.suspects.clone()),
+    );
+    let mut places = blame
+        .suspects
+        .iter()
+        .map(|call| listed.range(..call).count());
     let shown = listed.iter().map(|&call| {
         let call = core.calls[call];
         let operation = operations.get(call.source as usize);
@@ -82,31 +95,27 @@ pub(crate) fn explain<M: Model>(
             operation,
         }
     });
-    let is_abridged = summary.is_some();
-    let (pattern, explanation) =
-        reasons::reasons(core, &needed, summary, operations, subject, budget);
     let counterexample = Counterexample {
-        pattern,
+        pattern: blame.pattern,
         key: key.filter(|key| !key.is_nil()).cloned(),
         core: shown.collect(),
         is_abridged,
-        culprit: culprit.unwrap_or_default(),
+        culprit: places.next().unwrap_or_default(),
+        other_suspects: places.collect(),
         any_start: core.starts.len() > 1 || core.pinned.is_some(),
         prefix_events: event.map_or(subject.moments().len(), |event| event + 1) as u64,
         confirmed: has_order == Some(false),
         minimal: shrunk.minimal,
-        explanation,
+        explanation: blame.reasons,
         guarantees: None,
         descriptions: BTreeMap::new(),
     };
-    let unexplained = last.map_or("them".to_owned(), |last| {
-        reasons::name_of_call(core, last, operations)
-    });
-    let pattern = pattern.map_or(String::new(), |pattern| format!("{pattern}: "));
-    let reason = format!(
-        "{}{pattern}no order of the operations explains {unexplained}",
-        name_of(key)
-    );
+    let name = |&call: &usize| reasons::name_of_call(core, call, operations);
+    let unexplained = Counterexample::unexplained(&Vec::from_iter(blame.suspects.iter().map(name)));
+    let pattern = blame
+        .pattern
+        .map_or(String::new(), |pattern| format!("{pattern}: "));
+    let reason = format!("{}{pattern}{unexplained}", name_of(key));
     (violated(reason), Some(counterexample))
 }
 

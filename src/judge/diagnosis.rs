@@ -17,7 +17,7 @@ pub(super) mod tests;
 
 use std::collections::BTreeSet;
 
-use checkers::results::Report;
+use checkers::results::{Counterexample, Report};
 use checkers::{Pattern, Verdict};
 use histories::History;
 use serde::{Deserialize, Serialize};
@@ -155,16 +155,10 @@ pub(super) fn correct_headline(history: &History, report: &mut Report) {
             .findings
             .iter()
             .find(|finding| finding.check == linearizability::NAME)?;
-        let culprit = &proof.core.get(proof.culprit)?.operation;
         let key = String::from_iter(proof.key.iter().map(|key| format!("key {key}: ")));
-        let node = String::from_iter(culprit.node.iter().map(|node| format!(" on {node}")));
-        (own.symptom.kind != claimed).then(|| {
-            format!(
-                "{key}{}: no order of the operations explains {}{node}",
-                own.symptom,
-                story::call(culprit)
-            )
-        })
+        let suspects = Vec::from_iter(data::suspects(proof).map(story::call_on_node));
+        let unexplained = Counterexample::unexplained(&suspects);
+        (own.symptom.kind != claimed).then(|| format!("{key}{}: {unexplained}", own.symptom))
     };
     let Some(reason) = corrected() else { return };
     for check in report

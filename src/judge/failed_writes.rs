@@ -24,6 +24,9 @@ pub(super) fn list(counterexample: &mut Counterexample, operations: &Operations<
     }
     let at = core.partition_point(|it| it.operation.invoked.index < operation.invoked.index);
     counterexample.culprit += usize::from(at <= counterexample.culprit);
+    for suspect in &mut counterexample.other_suspects {
+        *suspect += usize::from(at <= *suspect);
+    }
     let weakened = false;
     core.insert(
         at,

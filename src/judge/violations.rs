@@ -37,6 +37,8 @@ pub(crate) struct Violation {
     pub operations: Vec<Operation>,
     /// The position of the operation that cannot be placed. An anomaly blames none of its own.
     pub culprit: Option<usize>,
+    /// The positions of those that may be at fault in its place.
+    pub other_suspects: Vec<usize>,
     /// How far an order of the key gets, if the model is known and the time sufficed.
     pub order: Option<LongestOrder>,
 }
@@ -74,6 +76,7 @@ impl Violations {
                     text: anomaly.text.clone(),
                     operations: witnesses(history, anomaly),
                     culprit: None,
+                    other_suspects: Vec::new(),
                     order: None,
                 });
             }
@@ -157,9 +160,18 @@ impl Violation {
         Violation {
             // A model may split a key further, as a set into its elements.
             key: found.core.first().and_then(|it| it.operation.key.clone()),
-            text: found.explanation.first().cloned().unwrap_or_default(),
+            // Each suspect may have a sentence of its own.
+            text: Vec::from_iter(
+                found
+                    .explanation
+                    .iter()
+                    .take(found.suspects().count())
+                    .cloned(),
+            )
+            .join("; "),
             operations: found.core.iter().map(|it| it.operation.clone()).collect(),
             culprit: Some(found.culprit),
+            other_suspects: found.other_suspects.clone(),
             order,
         }
     }

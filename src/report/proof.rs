@@ -93,7 +93,7 @@ fn explain(counterexample: &Counterexample, history: &History) -> Vec<Passage> {
     let shown = shown_rows(operations.len(), counterexample.culprit);
     let mut rows = vec![["", from, to, "process", "node", "operation"].map(str::to_owned)];
     rows.extend(shown.clone().map(|place| {
-        let mark = if place == counterexample.culprit {
+        let mark = if is_suspect(counterexample, place) {
             ">"
         } else {
             ""
@@ -106,7 +106,8 @@ fn explain(counterexample: &Counterexample, history: &History) -> Vec<Passage> {
     let lanes = checkers::results::lanes(counterexample, fit(&mut rows, wanted));
     let lanes = lanes.into_iter().enumerate().map(|(place, lane)| {
         let remark = match operations[place].outcome {
-            _ if place == counterexample.culprit => "impossible",
+            _ if counterexample.suspects().eq([place]) => "impossible",
+            _ if is_suspect(counterexample, place) => "suspect",
             Outcome::Info => "unknown",
             Outcome::Fail => "failed",
             Outcome::Ok => "",
@@ -174,6 +175,18 @@ fn explain_transactions(violation: &Violation<'_>, history: &History) -> Vec<Pas
             history,
         )),
     ]
+}
+
+pub(super) fn is_suspect(counterexample: &Counterexample, place: usize) -> bool {
+    counterexample.suspects().any(|suspect| suspect == place)
+}
+
+/// Returns what a page says of each operation that may be at fault.
+pub(super) fn charge(other_suspects: &[usize]) -> &'static str {
+    match other_suspects {
+        [] => "cannot be placed",
+        _ => "may be the one at fault",
+    }
 }
 
 /// Returns the range of operations to show: all of them, or those nearest to the culprit.

@@ -205,7 +205,10 @@ released_with_facts! {
         prefix_events: u64, confirmed: bool, minimal: bool, explanation: Vec<String>,
         guarantees: Option<Guarantees>,
     }
-    and |old| { pattern: old.pattern(), is_abridged: old.is_abridged(), descriptions: [].into() }
+    and |old| {
+        pattern: old.pattern(), is_abridged: old.is_abridged(), descriptions: [].into(),
+        other_suspects: Vec::new()
+    }
 }
 
 impl Counterexample {

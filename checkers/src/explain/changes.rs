@@ -2,7 +2,8 @@
 
 use histories::{Operations, Value};
 
-use super::reasons::{Explainer, NamedAnomaly, name_of_call};
+use super::blame::Blame;
+use super::reasons::{Explainer, name_of_call};
 use super::shrink::{CHECK_NODES_MIN, READABLE_MAX};
 use crate::engines::normalise::Part;
 use crate::engines::search::{Decision, Problem};
@@ -18,7 +19,7 @@ const BACK_MOMENTS: [usize; 2] = [256, 2_048];
 const MONITOR_TIME_MS: u64 = 200;
 const SEARCH_TIME_MS: u64 = 400;
 /// How far the window reaches past the core. What follows tells which observer was wrong.
-const AFTER_MOMENTS: usize = 64;
+pub(super) const AFTER_MOMENTS: usize = 64;
 /// How many calls are considered for the start of the window.
 const PINS_MAX: usize = 32;
 /// Open calls invoked this many operations before the window are assumed to have no effect in it.
@@ -39,7 +40,7 @@ impl<M: Model> Explainer<'_, '_, M> {
         subject: &Subject<M::Op>,
         budget: &Budget,
         only_lost: bool,
-    ) -> Option<NamedAnomaly> {
+    ) -> Option<Blame> {
         let (model, last) = (self.core.model, self.last()?);
         let is_sum = model.term(self.op(last)).is_some();
         // A single observation from the initial state contradicts no order of time.
@@ -74,15 +75,8 @@ impl<M: Model> Explainer<'_, '_, M> {
             .take(if is_sum { UPDATES_MAX } else { 0 })
             .flat_map(|it| [(it.source, LostWrite), (it.source, AppliedTwice)])
             .collect();
-        // The shorter the pin, the fewer updates may or may not have come before it.
-        let length = |(pin, _): &(u32, _)| whole.return_of(*pin) as usize - whole.begin_of(*pin);
         let prefix = whole.weakened(end, |_| true);
-        let [short, long] = BACK_MOMENTS.map(|back| {
-            // A pin gives the window a start state that did exist.
-            let pins = whole.pins(begins.saturating_sub(back)).take(PINS_MAX);
-            let (pin, start) = pins.min_by_key(length)?;
-            Some(whole.pinned_at(pin, start, end, |_| true))
-        });
+        let [short, long] = BACK_MOMENTS.map(|back| whole.window(begins.saturating_sub(back), end));
         let fits = |window: &Problem<'_, M>, change, may_search: bool, budget: &Budget| {
             let changed = changed(window, change, subject.key());
             match may_search {
@@ -122,9 +116,12 @@ impl<M: Model> Explainer<'_, '_, M> {
             .take(if only_lost { 1 } else { usize::MAX });
         let (source, pattern) = attempts.find_map(|(it, window, how)| attempt(it, window, how))?;
         let mut calls = self.core.calls.iter();
-        let named = match calls.position(|call| call.source == source) {
-            Some(call) if pattern == StaleRead => self.named(call),
-            _ => name_of_call(&whole, whole.call_of(source)? as usize, operations),
+        let (culprit, named) = match calls.position(|call| call.source == source) {
+            Some(call) if pattern == StaleRead => (call, self.named(call)),
+            _ => (
+                last,
+                name_of_call(&whole, whole.call_of(source)? as usize, operations),
+            ),
         };
         let read = self.named(last);
         let why = match pattern {
@@ -135,7 +132,25 @@ impl<M: Model> Explainer<'_, '_, M> {
                  if it is moved back"
             ),
         };
-        Some((pattern, why))
+        let mut blame = Blame::of([culprit], (pattern, why));
+        if culprit != last {
+            blame.suspects.push(last);
+            blame
+                .reasons
+                .push(format!("or, less likely, {read} has a wrong result"));
+        }
+        Some(blame)
+    }
+}
+
+impl<M: Model> Problem<'_, M> {
+    /// Returns the moments from shortly before `from` to `end`. A pin gives them a start state that
+    /// did exist.
+    pub(super) fn window(&self, from: usize, end: usize) -> Option<Self> {
+        // The shorter the pin, the fewer updates may or may not have come before it.
+        let length = |(pin, _): &(u32, _)| self.return_of(*pin) as usize - self.begin_of(*pin);
+        let (pin, start) = self.pins(from).take(PINS_MAX).min_by_key(length)?;
+        Some(self.pinned_at(pin, start, end, |_| true))
     }
 }
 

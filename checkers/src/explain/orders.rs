@@ -22,7 +22,10 @@ impl<M: Model> Explainer<'_, '_, M> {
         }
         let is_completed = |call: &usize| intervals[*call].ends.is_some();
         let completed = |order: &[usize]| order.iter().copied().filter(is_completed).count();
-        let progress = |order: &[usize]| Reverse((completed(order), order.len()));
+        // Of equally good orders, one that is stuck at the call which the headline names.
+        let last = self.last()?;
+        let progress =
+            |order: &[usize]| Reverse((completed(order), !order.contains(&last), order.len()));
         let (order, state) = orders.iter().min_by_key(|(order, _)| progress(order))?;
         let blocked = next_calls(&intervals, order).filter(is_completed);
         let blocked: Vec<String> = blocked.map(|call| self.named(call)).collect();

@@ -3,7 +3,8 @@
 use histories::Value;
 use rustc_hash::FxHashSet;
 
-use super::reasons::{Explainer, NamedAnomaly, bounded_end, describe_process};
+use super::blame::Blame;
+use super::reasons::{Explainer, bounded_end, describe_process};
 use crate::engines::replaced;
 use crate::model::{Marks, Model, Moves, brief, is_done};
 use crate::results::Pattern;
@@ -11,21 +12,41 @@ use crate::words::amount;
 
 impl<M: Model> Explainer<'_, '_, M> {
     /// Returns the first pairwise anomaly found.
-    pub(super) fn explain_pairs(&self) -> Option<NamedAnomaly> {
-        let holders = || Some((Pattern::TwoHolders, self.two_holders()?));
-        let back = || {
-            let lagging = || Some((Pattern::StaleRead, self.lagging_observation()?));
-            self.value_regression().or_else(lagging)
-        };
+    pub(super) fn explain_pairs(&self) -> Option<Blame> {
+        let last = self.last()?;
         let reversed = || {
             let why = self.order_reversed().or_else(|| self.token_regression());
-            Some((
-                Pattern::OrderReversed,
-                why.or_else(|| self.out_of_order_take())?,
-            ))
+            let why = why.or_else(|| self.out_of_order_take())?;
+            Some(Blame::of([last], (Pattern::OrderReversed, why)))
         };
-        let update = self.lost_update().map(|why| (Pattern::LostUpdate, why));
-        update.or_else(holders).or_else(back).or_else(reversed)
+        self.lost_update()
+            .or_else(|| self.two_holders())
+            .or_else(|| self.value_regression())
+            .or_else(|| self.lagging_observation())
+            .or_else(reversed)
+    }
+
+    /// Blames two calls of which only one can have succeeded: the later one, or else either.
+    fn blame_rivals(&self, rivals: [usize; 2], pattern: Pattern, why: String) -> Option<Blame> {
+        let last = self.last()?;
+        let concurrent = self.bounded().filter(|call| {
+            (rivals == [*call, last] || rivals == [last, *call])
+                && !self.orderings.is_before(*call, last)
+        });
+        let suspects = Vec::from_iter([last].into_iter().chain(concurrent));
+        Some(Blame::of(
+            suspects,
+            (pattern, self.ending_in_last(why, &rivals)?),
+        ))
+    }
+
+    /// Ties a sentence about the `named` calls to the last call, which the headline names.
+    pub(super) fn ending_in_last(&self, why: String, named: &[usize]) -> Option<String> {
+        let last = self.last()?;
+        Some(match named.contains(&last) {
+            true => why,
+            false => format!("{why}; that shows in {}", self.named(last)),
+        })
     }
 
     /// Returns the listed calls that are not open.
@@ -72,15 +93,16 @@ impl<M: Model> Explainer<'_, '_, M> {
     }
 
     /// Finds two calls that made the same version, or replaced a value that was there at most once.
-    fn lost_update(&self) -> Option<String> {
+    fn lost_update(&self) -> Option<Blame> {
         let (model, core) = (self.core.model, self.core);
         self.pairs().find_map(|(one, other)| {
+            let blame = |why| self.blame_rivals([one, other], Pattern::LostUpdate, why);
             let made = |call| model.marks(self.op(call));
             if let Some((_, Marks::Leaves(version))) =
                 made(one).filter(|_| made(one) == made(other))
             {
                 let (one, other) = (self.named(one), self.named(other));
-                return Some(format!("{one} and {other} both made version {version}"));
+                return blame(format!("{one} and {other} both made version {version}"));
             }
             let others = replaced::by(model, self.op(other));
             let mut replaced = replaced::by(model, self.op(one)).into_iter();
@@ -93,13 +115,13 @@ impl<M: Model> Explainer<'_, '_, M> {
             // A version never returns, whatever else was written.
             let is_version = matches!(model.marks(self.op(one)), Some((_, Marks::Leaves(_))));
             (is_version || writes.count() + usize::from(is_present_at_start) <= 1).then(|| {
-                format!(
+                blame(format!(
                     "{} and {} both replaced {}, which was there once",
                     self.named(one),
                     self.named(other),
                     brief(&held.1.to_string())
-                )
-            })
+                ))
+            })?
         })
     }
 
@@ -108,7 +130,7 @@ impl<M: Model> Explainer<'_, '_, M> {
     }
 
     /// Finds a lock that was granted while it was held.
-    fn two_holders(&self) -> Option<String> {
+    fn two_holders(&self) -> Option<Blame> {
         let last = self.last()?;
         let mut others = (0..self.core.calls.len())
             .rev()
@@ -119,9 +141,11 @@ impl<M: Model> Explainer<'_, '_, M> {
         }
         if self.core.calls.len() == 2 && self.bounded().count() == 2 {
             let (one, other) = (self.named(0), self.named(1));
-            return Some(format!(
-                "{one} and {other} were both granted before either released the lock"
-            ));
+            return self.blame_rivals(
+                [0, 1],
+                Pattern::TwoHolders,
+                format!("{one} and {other} were both granted before either released the lock"),
+            );
         }
         // If the core has releases, the cause may be a fencing token or the order of other owners.
         let process = |call: usize| self.operation(call).process;
@@ -130,11 +154,12 @@ impl<M: Model> Explainer<'_, '_, M> {
         let is_plain = is_done(self.operation(last))
             && updates.all(|call| (call == last) != (process(call) == process(holder)));
         let granted = self.named(last);
+        let blame = |why| Blame::of([last], (Pattern::TwoHolders, why));
         if is_plain {
             let holder = describe_process(self.operation(holder));
-            return Some(format!(
+            return Some(blame(format!(
                 "{granted} was granted while {holder} held the lock"
-            ));
+            )));
         }
         let model = self.core.model;
         let grants = self.bounded().filter(|&call| self.is_granted(call)).count();
@@ -144,11 +169,11 @@ impl<M: Model> Explainer<'_, '_, M> {
         let held = model.step(&self.core.initial, self.op(holder))?;
         let is_rival = is_done(self.operation(last)) && model.step(&held, self.op(last)).is_none();
         (is_rival && grants > releases + 1).then(|| {
-            format!(
+            blame(format!(
                 "{granted} was granted while the lock was held: that makes {grants} grants and at \
                  most {}",
                 amount(releases as u64, "release")
-            )
+            ))
         })
     }
 
@@ -194,10 +219,7 @@ impl<M: Model> Explainer<'_, '_, M> {
     /// Returns all pairs of bounded calls where the first returned before the second was invoked.
     pub(super) fn ordered(&self) -> impl Iterator<Item = (usize, usize)> {
         self.bounded().flat_map(move |first| {
-            let is_later = move |second: &usize| {
-                let end = bounded_end(self.operation(first));
-                end.is_some_and(|end| end < self.operation(*second).invoked.index)
-            };
+            let is_later = move |second: &usize| self.orderings.is_before(first, *second);
             let later = self.bounded().filter(is_later);
             later.map(move |second| (first, second))
         })
@@ -213,7 +235,7 @@ impl<M: Model> Explainer<'_, '_, M> {
     }
 
     /// Finds an observation of a value that an earlier observation had shown to be overwritten.
-    fn value_regression(&self) -> Option<NamedAnomaly> {
+    fn value_regression(&self) -> Option<Blame> {
         if !self.knows_all_writers {
             return None;
         }
@@ -233,11 +255,11 @@ impl<M: Model> Explainer<'_, '_, M> {
         let ago = self.gap(self.operation(first).ended?, self.operation(second).invoked);
         let ((pattern, late), first) = (self.late(second), self.named(first));
         let why = format!("{late}: {first}, which ended {ago} before it began, found another");
-        Some((pattern, why))
+        Some(Blame::of([second], (pattern, why)))
     }
 
     /// Finds an observation of a level or of elements that lags behind an earlier operation.
-    fn lagging_observation(&self) -> Option<String> {
+    fn lagging_observation(&self) -> Option<Blame> {
         let marks = |call: usize| self.core.model.marks(self.op(call));
         let removed = (0..self.core.calls.len()).filter_map(|call| match marks(call)? {
             (_, Marks::Removes(element)) => Some(element),
@@ -247,26 +269,26 @@ impl<M: Model> Explainer<'_, '_, M> {
         self.ordered().find_map(|(first, second)| {
             let ((one, earlier), (other, later)) = (marks(first)?, marks(second)?);
             (one == other && later.is_behind(&earlier, &removed)).then(|| {
-                format!(
+                let why = format!(
                     "{} does not show {}, which ended before it began",
                     self.named(second),
                     self.named(first)
-                )
+                );
+                Blame::of([second], (Pattern::StaleRead, why))
             })
         })
     }
 
     /// Finds two values that were observed in both orders.
-    fn order_reversed(&self) -> Option<String> {
+    pub(super) fn order_reversed(&self) -> Option<String> {
         let ordered: Vec<_> = self.observed_in_order().collect();
         ordered.iter().find_map(|(first, one, second, other)| {
             let is_reversed = |(_, a, _, b): &&(usize, Value, usize, Value)| a == other && b == one;
             let (third, _, fourth, _) = ordered.iter().find(is_reversed)?;
-            let [first, second, third, fourth] =
-                [*first, *second, *third, *fourth].map(|call| self.named(call));
-            Some(format!(
-                "{first} came before {second}, and {third} before {fourth}"
-            ))
+            let calls = [*first, *second, *third, *fourth];
+            let [first, second, third, fourth] = calls.map(|call| self.named(call));
+            let why = format!("{first} came before {second}, and {third} before {fourth}");
+            self.ending_in_last(why, &calls)
         })
     }
 }

@@ -3,6 +3,8 @@
 use histories::{Operation, Operations, Outcome, Point, Value};
 use rustc_hash::FxHashSet;
 
+use super::blame::Blame;
+use super::orderings::Orderings;
 use crate::engines::normalise;
 use crate::engines::search::{Call, Problem};
 use crate::engines::subject::Subject;
@@ -11,8 +13,6 @@ use crate::model::{Model, Moves, brief};
 use crate::results::Pattern;
 use crate::words::amount;
 
-/// The maximum number of sentences.
-const REASONS_MAX: usize = 8;
 /// Cores that list more calls, or have more in all, get no explanation.
 const LISTED_MAX: usize = 64;
 const CALLS_MAX: usize = 4_096;
@@ -21,39 +21,37 @@ const CONTEXT_NAMED_MAX: usize = 32;
 /// The orders of larger cores are not tried.
 const ORDERED_CALLS_MAX: usize = 4;
 
-/// Returns the core's pattern and the reasons why it is not linearizable, simplest first. A long
-/// sum has a `summary` of its terms.
-pub(super) fn reasons<M: Model>(
+/// Says who is at fault in the core, and why. A long sum has a `summary` of its terms.
+pub(super) fn blame<M: Model>(
     core: &Problem<'_, M>,
     listed: &[usize],
     summary: Option<String>,
     operations: &Operations<'_>,
     subject: &Subject<M::Op>,
     budget: &Budget,
-) -> (Option<Pattern>, Vec<String>) {
+) -> Blame {
     let calls = core.calls.len();
     let is_sum = summary.is_some();
-    let (pattern, mut reasons) = match core.moments.last() {
-        Some(last) if !is_sum && (listed.len() > LISTED_MAX || calls > CALLS_MAX) => (
-            None,
-            vec![format!(
-                "no short contradiction was found: it takes {calls} operations to rule out {}, too \
-             many to explain",
-                name_of_call(core, last.call as usize, operations)
-            )],
-        ),
-        _ => contradictions(core, listed, is_sum, operations, subject, budget),
+    let Some(last) = core.moments.last().map(|moment| moment.call as usize) else {
+        return Blame::default();
     };
-    if reasons.len() > REASONS_MAX {
-        let more = reasons.len() - REASONS_MAX + 1;
-        reasons.truncate(REASONS_MAX - 1);
-        reasons.push(format!("and so on, {more} more"));
-    }
-    reasons.extend(summary);
+    let mut blame = match !is_sum && (listed.len() > LISTED_MAX || calls > CALLS_MAX) {
+        true => Blame {
+            pattern: None,
+            suspects: vec![last],
+            reasons: vec![format!(
+                "no short contradiction was found: it takes {calls} operations to rule out {}, too \
+                 many to explain",
+                name_of_call(core, last, operations)
+            )],
+        },
+        false => contradictions(core, listed, is_sum, operations, subject, budget),
+    };
+    blame.reasons.extend(summary);
     if listed.len() < calls {
-        reasons.push(context(core, listed, operations));
+        blame.reasons.push(context(core, listed, operations));
     }
-    (pattern, reasons)
+    blame
 }
 
 /// Names the calls that are not listed.
@@ -88,8 +86,7 @@ fn contradictions<M: Model>(
     operations: &Operations<'_>,
     subject: &Subject<M::Op>,
     budget: &Budget,
-) -> (Option<Pattern>, Vec<String>) {
-    let key = subject.key();
+) -> Blame {
     let has_times = (0..operations.len()).any(|number| {
         let invoked = operations.packed(number).invoked;
         invoked.time_ns != invoked.index
@@ -99,7 +96,12 @@ fn contradictions<M: Model>(
         true => (Vec::new(), false),
         false => writers(core, operations, subject),
     };
-    let explainer = Explainer {
+    let mut explainer = Explainer {
+        // A long sum has too many pairs.
+        orderings: Orderings::in_real_time(
+            core,
+            &listed[listed.len().saturating_sub(LISTED_MAX)..],
+        ),
         core,
         listed,
         recorded: recorded
@@ -109,57 +111,29 @@ fn contradictions<M: Model>(
         knows_all_writers,
         has_times,
     };
-    let explain_call = |&call: &usize| explainer.explain_observation(call);
-    let explain_short = || {
-        explainer
-            .explain_pairs()
-            .or_else(|| explainer.explain_takes(operations, key))
-            .or_else(|| explainer.explain_reversal(operations))
-            .or_else(|| explainer.explain_repetition())
-    };
-    let lost = explainer.explain_lost_write(subject, operations);
-    let mut named = Vec::from_iter(lost.or_else(|| explainer.explain_sum(subject)));
-    // These compare all pairs of calls, which are too many in a long sum.
-    if named.is_empty() && !is_sum {
-        named.extend(listed.iter().filter_map(explain_call));
-        named.extend(named.is_empty().then(explain_short).flatten());
-    }
-    if let [(Pattern::StaleRead, _)] = named[..]
-        && let Some(lost) = explainer.explain_by_change(operations, subject, budget, true)
-    {
-        named = vec![lost];
-    }
-    if named.is_empty() {
-        let changed = explainer.explain_by_change(operations, subject, budget, false);
-        let single = || explainer.explain_single_call();
-        let low = || explainer.explain_low_read(subject);
-        named.extend(changed.or_else(single).or_else(low));
-    }
-    let pattern = named.first().map(|(pattern, _)| *pattern);
-    let mut reasons = match named.is_empty() {
-        true => Vec::from_iter(
-            explainer
-                .summarize()
-                .or_else(|| explainer.explain_best_order()),
-        ),
-        false => {
-            let sentences = named.into_iter();
-            sentences
-                .map(|(pattern, why)| format!("{pattern}: {why}"))
-                .collect()
-        }
-    };
+    let mut blame = explainer
+        .find_cycles(operations, subject, budget)
+        .or_else(|| explainer.name_anomaly(is_sum, operations, subject, budget))
+        .unwrap_or_else(|| Blame {
+            pattern: None,
+            suspects: Vec::from_iter(explainer.last()),
+            reasons: Vec::from_iter(
+                explainer
+                    .summarize()
+                    .or_else(|| explainer.explain_best_order()),
+            ),
+        });
     if let Some(start) = explainer.learned_start() {
-        reasons.push(start);
+        blame.reasons.push(start);
     } else if !explainer.starts_from_initial()
         && let Some(first) = core.calls.first()
     {
         let index = operations.packed(first.source as usize).invoked.index;
-        reasons.push(format!(
+        blame.reasons.push(format!(
             "this holds for any value before operation {index} began"
         ));
     }
-    (pattern, reasons)
+    blame
 }
 
 /// Names a call of the core, such as `the read of 7 by process 4`.
@@ -203,6 +177,7 @@ pub(super) type NamedAnomaly = (Pattern, String);
 pub(super) struct Explainer<'a, 'm, M: Model> {
     pub core: &'a Problem<'m, M>,
     pub listed: &'a [usize],
+    pub orderings: Orderings,
     /// The operation of each call of the core.
     recorded: Vec<Operation>,
     pub writers: Vec<Writer>,
@@ -213,12 +188,45 @@ pub(super) struct Explainer<'a, 'm, M: Model> {
 }
 
 impl<M: Model> Explainer<'_, '_, M> {
+    /// Returns the first known anomaly that the core shows, the most specific first.
+    fn name_anomaly(
+        &self,
+        is_sum: bool,
+        operations: &Operations<'_>,
+        subject: &Subject<M::Op>,
+        budget: &Budget,
+    ) -> Option<Blame> {
+        let last = self.last()?;
+        let of_last = |anomaly| Blame::of([last], anomaly);
+        let by_change = |only_lost| self.explain_by_change(operations, subject, budget, only_lost);
+        // These compare all pairs of calls, which are too many in a long sum.
+        let of_few_calls = || {
+            self.bounded()
+                .find_map(|call| Some(Blame::of([call], self.explain_observation(call)?)))
+                .or_else(|| self.explain_pairs())
+                .or_else(|| self.explain_takes(operations, subject.key()).map(of_last))
+                .or_else(|| self.explain_reversal(operations))
+                .or_else(|| self.explain_repetition().map(of_last))
+        };
+        let named = self
+            .explain_lost_write(subject, operations)
+            .map(of_last)
+            .or_else(|| self.explain_sum(subject))
+            .or_else(|| (!is_sum).then(of_few_calls)?);
+        match named {
+            Some(stale) if stale.pattern == Some(Pattern::StaleRead) => {
+                by_change(true).or(Some(stale))
+            }
+            Some(named) => Some(named),
+            None => by_change(false)
+                .or_else(|| self.explain_single_call().map(of_last))
+                .or_else(|| self.explain_low_read(subject).map(of_last)),
+        }
+    }
+
     /// Explains an observation whose value was never written, not yet written, or overwritten.
     fn explain_observation(&self, call: usize) -> Option<NamedAnomaly> {
         let reader = self.operation(call);
-        if self.core.calls[call].open {
-            return None;
-        }
         // The list of writers proves nothing if some update, such as an append, produces a value
         // that the model cannot name.
         let op = self.op(call);

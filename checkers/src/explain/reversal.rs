@@ -3,6 +3,7 @@
 
 use histories::{Operations, Outcome};
 
+use super::blame::Blame;
 use super::reasons::{Explainer, NamedAnomaly};
 use super::shrink::READABLE_MAX;
 use crate::engines::oracle;
@@ -18,36 +19,21 @@ const EARLIER_MAX: usize = 10_000;
 
 impl<M: Model> Explainer<'_, '_, M> {
     /// Reports a stale read if the later operation is an observer, and a reversed order otherwise.
-    pub(super) fn explain_reversal(&self, operations: &Operations<'_>) -> Option<NamedAnomaly> {
+    pub(super) fn explain_reversal(&self, operations: &Operations<'_>) -> Option<Blame> {
         let last = self.last()?;
-        // In a long chain of calls, the last is no more suspect than any other.
-        let is_short = self.bounded().count() <= READABLE_MAX;
-        // Otherwise an order of the core may pass through states that never existed.
-        let is_exact = self.starts_from_initial() && !self.sets_bound(last);
-        let may_swap = is_exact && self.core.calls.len() <= CALLS_MAX;
-        let is_stale = |&(first, second): &(usize, usize)| {
-            self.observation(second).is_some_and(|op| match may_swap {
-                true => self.fits_reversed(first, second),
-                false => {
-                    is_short && second == last && self.was_possible(&op, second, first, operations)
-                }
-            })
-        };
-        if let Some((first, second)) = self.ordered().filter(is_stale).last() {
-            let (late, earlier) = (self.named(second), self.named_before(first, second)?);
-            let why = format!("{late} shows a state older than {earlier}");
-            return Some((Pattern::StaleRead, why));
+        if let Some(why) = self.stale_observation(last, operations) {
+            return Some(Blame::of([last], (Pattern::StaleRead, why)));
         }
         let is_old = |call| {
             let op = self.observation(call);
             op.is_some_and(|op| self.was_possible(&op, call, 0, operations))
         };
         if self.core.calls.len() == 2 && !self.starts_from_initial() && (0..2).all(is_old) {
-            let (one, other) = (self.named(0), self.named(1));
+            let (one, other) = (self.named(last), self.named(1 - last));
             let why = format!(
                 "{one} or {other} shows an old state: nothing can have turned one into the other"
             );
-            return Some((Pattern::StaleRead, why));
+            return Some(Blame::of([last, 1 - last], (Pattern::StaleRead, why)));
         }
         if self.sets_bound(last) {
             return None;
@@ -61,7 +47,31 @@ impl<M: Model> Explainer<'_, '_, M> {
             self.named(second),
             self.named_before(first, second)?
         );
-        Some((Pattern::OrderReversed, why))
+        let why = self.ending_in_last(why, &[first, second])?;
+        Some(Blame::of([last], (Pattern::OrderReversed, why)))
+    }
+
+    /// Describes the call's cycle. If the graph could not be searched for one, it is enough that the
+    /// call shows a state that once existed.
+    fn stale_observation(&self, call: usize, operations: &Operations<'_>) -> Option<String> {
+        let op = self.observation(call)?;
+        let cycle = self.describe_cycle(call, operations);
+        // In a long chain of calls, the last is no more suspect than any other.
+        if cycle.is_some() || self.has_real_states() || self.bounded().count() > READABLE_MAX {
+            return cycle;
+        }
+        let earlier = self.bounded().filter(|&first| {
+            self.orderings.is_before(first, call) && self.was_possible(&op, call, first, operations)
+        });
+        let (late, earlier) = (self.named(call), self.named_before(earlier.last()?, call)?);
+        Some(format!("{late} shows a state older than {earlier}"))
+    }
+
+    /// Returns whether the core is small, and no order of it passes through states that cannot exist.
+    pub(super) fn has_real_states(&self) -> bool {
+        self.starts_from_initial()
+            && self.core.calls.len() <= CALLS_MAX
+            && self.last().is_some_and(|last| !self.sets_bound(last))
     }
 
     /// Reports an update applied twice if the core fits once it is there twice. Projections of sums

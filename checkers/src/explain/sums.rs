@@ -1,5 +1,6 @@
 //! Explains counters and banks, where a proof can need every term of a long sum.
 
+use super::blame::Blame;
 use super::reasons::{Explainer, NamedAnomaly, describe_process};
 use super::shrink::READABLE_MAX;
 use crate::engines::normalise::Part;
@@ -49,7 +50,7 @@ pub(super) fn abridged<M: Model>(
 
 impl<M: Model> Explainer<'_, '_, M> {
     /// Finds a change in a sum that nothing changes, or additions that the last read lacks too.
-    pub(super) fn explain_sum(&self, subject: &Subject<M::Op>) -> Option<NamedAnomaly> {
+    pub(super) fn explain_sum(&self, subject: &Subject<M::Op>) -> Option<Blame> {
         let (Subject::Part(part), model, last) = (subject, self.core.model, self.last()?) else {
             return None;
         };
@@ -65,7 +66,7 @@ impl<M: Model> Explainer<'_, '_, M> {
                 model.describe(&read),
                 describe_process(self.operation(call))
             );
-            return Some((Pattern::OutOfNowhere, why));
+            return Some(Blame::of([call], (Pattern::OutOfNowhere, why)));
         }
         let (_, why) = self.explain_low_read(subject)?;
         // The reads that follow must be too low as well. The first and the last few stand for all.
@@ -83,7 +84,7 @@ impl<M: Model> Explainer<'_, '_, M> {
             true => why + ", and it is the last read",
             false => why + ", and the last read is too low as well",
         };
-        Some((Pattern::LostWrite, why))
+        Some(Blame::of([last], (Pattern::LostWrite, why)))
     }
 
     /// Reports a stale read if the last call of the core lacks acknowledged additions.

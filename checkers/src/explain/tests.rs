@@ -1,6 +1,7 @@
 //! Tests that counterexamples and their explanations are correct.
 
 mod bank;
+mod blame;
 mod context;
 mod long;
 mod names;

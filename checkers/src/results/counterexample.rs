@@ -30,8 +30,12 @@ pub struct Counterexample {
     /// more than six terms, as in a counter or a bank, only up to three reads are listed.
     #[serde(rename = "abridged")]
     pub is_abridged: bool,
-    /// The index in `core` of the operation that cannot be linearized by the time it returns.
+    /// The index in `core` of the operation that cannot be linearized. If several may be at fault,
+    /// it is the likeliest, or else the one that returned last.
     pub culprit: usize,
+    /// The indexes in `core` of the operations that may be at fault in place of `culprit`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub other_suspects: Vec<usize>,
     /// Whether the earlier history is omitted. If so, the operations are not linearizable from
     /// any value that had been written by the time they begin.
     pub any_start: bool,
@@ -50,6 +54,26 @@ pub struct Counterexample {
     /// A model program's own words for operations of `core`, by the index of their invocation.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub descriptions: BTreeMap<u64, String>,
+}
+
+impl Counterexample {
+    /// Returns the indexes in `core` of all operations that may be at fault, `culprit` first.
+    pub fn suspects(&self) -> impl Iterator<Item = usize> {
+        std::iter::once(self.culprit).chain(self.other_suspects.iter().copied())
+    }
+
+    /// Returns the end of a headline that blames the operations with these names.
+    #[doc(hidden)]
+    pub fn unexplained(suspects: &[String]) -> String {
+        let names = crate::words::listed(suspects);
+        let what = match suspects.len() {
+            0 => "them".to_owned(),
+            1 => names,
+            2 => format!("both {names}; either may be at fault"),
+            _ => format!("all of {names}; any of them may be at fault"),
+        };
+        format!("no order of the operations explains {what}")
+    }
 }
 
 /// One operation of a counterexample.

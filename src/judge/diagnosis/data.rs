@@ -41,6 +41,13 @@ pub(super) fn of_check(scene: &Scene<'_>, check: &Check) -> Vec<Finding> {
         .collect()
 }
 
+/// Returns the operations that may be at fault, the likeliest first.
+pub(super) fn suspects(found: &Counterexample) -> impl Iterator<Item = &Operation> {
+    found
+        .suspects()
+        .filter_map(|place| Some(&found.core.get(place)?.operation))
+}
+
 fn of_counterexample(scene: &Scene<'_>, found: &Counterexample) -> Option<Finding> {
     let operations = Vec::from_iter(found.core.iter().map(|core| core.operation.clone()));
     let culprit = operations.get(found.culprit)?;
@@ -89,7 +96,7 @@ fn of_counterexample(scene: &Scene<'_>, found: &Counterexample) -> Option<Findin
         }));
         Some(finding)
     };
-    let finding = refused_write(scene, culprit)
+    let mut finding = refused_write(scene, culprit)
         .or_else(|| applied_twice(scene, &operations, culprit))
         .or_else(|| met_itself(scene, &operations, culprit))
         .or_else(by_pattern)
@@ -98,6 +105,14 @@ fn of_counterexample(scene: &Scene<'_>, found: &Counterexample) -> Option<Findin
             super::invariant::of_digests(scene).filter(|conflict| conflict.at_ns <= end_ns(culprit))
         })
         .unwrap_or_else(|| shown_by(scene, SymptomKind::Inconsistent, &operations));
+    // Of two updates that replaced one state, a story tells both.
+    if !found.other_suspects.is_empty() && found.pattern != Some(Pattern::LostUpdate) {
+        let names = Vec::from_iter(suspects(found).map(story::call_on_node));
+        finding.remarks.push(format!(
+            "That is one reading: the wrong answer may be {}.",
+            names.join(" or ")
+        ));
+    }
     Some(Finding {
         operations,
         ..finding

@@ -116,11 +116,15 @@ pub(super) fn faults<'a>(scene: &'a Scene<'_>, finding: &Finding) -> Vec<&'a Fau
 }
 
 /// Names an operation with its result, in a few words.
-pub(super) fn call(operation: &Operation) -> String {
+fn call(operation: &Operation) -> String {
     match &*operation.f {
         "txn" => format!("transaction {}", operation.invoked.index),
         _ => shortened(&describe_operation(operation), QUOTED_COLUMNS_MAX).into_owned(),
     }
+}
+
+pub(super) fn call_on_node(operation: &Operation) -> String {
+    call(operation) + &String::from_iter(operation.node.iter().map(|node| format!(" on {node}")))
 }
 
 pub(super) fn of_operation(scene: &Scene<'_>, operation: &Operation) -> Line {

@@ -19,6 +19,7 @@ use super::facts::{Facts, plain};
 use super::{Page, order};
 use crate::judge::diagnosis::Scene;
 use crate::judge::violations::Violation;
+use crate::report::proof::charge;
 use crate::terminal::{harmless, shortened};
 
 const SCRIPT: &str = concat!(
@@ -136,7 +137,7 @@ pub(super) fn script(page: &Page<'_>, facts: &Facts) -> Markup {
         json!({
             "key": it.key.as_ref().map(|key| text(&plain(key), 80)),
             "operations": it.operations.iter().map(|it| it.invoked.index).collect::<Json>(),
-            "culprit": it.culprit,
+            "suspects": Vec::from_iter(it.culprit.iter().chain(&it.other_suspects)),
             "story": story_ns(&scene, &it.operations).map(|it| it.map(us)),
             "notes": notes,
             "order": order.collect::<Json>(),
@@ -183,12 +184,11 @@ fn notes(violation: &Violation) -> Vec<(u64, &'static str)> {
             );
             notes.push((&allowed.until, "makes the result impossible"));
         }
-        notes.push((&order.stuck, "cannot be placed"));
+        notes.push((&order.stuck, "no order gets past it"));
     }
-    let culprit = violation
-        .culprit
-        .and_then(|place| violation.operations.get(place));
-    notes.extend(culprit.map(|it| (it, "cannot be placed")));
+    let suspects = violation.culprit.iter().chain(&violation.other_suspects);
+    let suspects = suspects.filter_map(|place| violation.operations.get(*place));
+    notes.extend(suspects.map(|suspect| (suspect, charge(&violation.other_suspects))));
     Vec::from_iter(notes.into_iter().map(|(it, note)| (it.invoked.index, note)))
 }
 

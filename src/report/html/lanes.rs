@@ -11,6 +11,7 @@ use super::facts::{Facts, describe, details, shorten, who};
 use super::frame::{RIGHT, Strips, WIDTH, axis_height, swatch, time_axis};
 use super::scale::{CHARACTER_PX, Px, TimeAxis, in_ms};
 use crate::judge::words::describe_in;
+use crate::report::proof::{charge, is_suspect};
 
 /// The maximum number of operations drawn. The table lists all of them.
 const CORE_LANES_MAX: usize = 40;
@@ -22,7 +23,7 @@ const CORE_LANE: f64 = 44.0;
 
 /// The picture of a counterexample, without its explanation.
 pub(super) fn counterexample(facts: &Facts, found: &Counterexample) -> Markup {
-    let (core, culprit) = shown(found);
+    let (core, skipped) = shown(found);
     if core.is_empty() {
         return html! { p.muted { "The counterexample has no operations to show." } };
     }
@@ -33,11 +34,11 @@ pub(super) fn counterexample(facts: &Facts, found: &Counterexample) -> Markup {
     let height = plot.end + axis_height(&axis);
     let y = |i: usize| plot.start + i as f64 * CORE_LANE;
     html! {
-        (core_legend())
+        (core_legend(found))
         svg.picture viewBox={ "0 0 " (WIDTH) " " (Px(height)) } role="img"
             aria-label="the operations that contradict each other, over time" {
-            @if culprit < core.len() {
-                rect.culprit-lane x="0" y=(Px(y(culprit))) width=(WIDTH)
+            @for i in (0..core.len()).filter(|i| is_suspect(found, skipped + i)) {
+                rect.culprit-lane x="0" y=(Px(y(i))) width=(WIDTH)
                     height=(Px(CORE_LANE)) {}
             }
             (strips.shade(&plot))
@@ -46,7 +47,7 @@ pub(super) fn counterexample(facts: &Facts, found: &Counterexample) -> Markup {
             @if core.len() <= GUIDED_MAX { (guides(core, &axis, &plot)) }
             (strips.draw(4.0))
             @for (i, operation) in core.iter().enumerate() {
-                (core_lane(found, operation, i == culprit, &axis, y(i)))
+                (core_lane(found, operation, is_suspect(found, skipped + i), &axis, y(i)))
             }
         }
         (core_caption(&strips, &axis))
@@ -59,7 +60,7 @@ pub(super) fn counterexample(facts: &Facts, found: &Counterexample) -> Markup {
     }
 }
 
-/// Returns the operations to draw and the culprit's index among them. If there are too many, keeps
+/// Returns the operations to draw and how many precede them. If there are too many, keeps
 /// those leading up to the culprit.
 fn shown(found: &Counterexample) -> (&[CoreOperation], usize) {
     let end = if found.core.len() <= CORE_LANES_MAX {
@@ -71,7 +72,7 @@ fn shown(found: &Counterexample) -> (&[CoreOperation], usize) {
             .clamp(CORE_LANES_MAX, found.core.len())
     };
     let begin = end.saturating_sub(CORE_LANES_MAX);
-    (&found.core[begin..end], found.culprit.wrapping_sub(begin))
+    (&found.core[begin..end], begin)
 }
 
 /// Builds the time axis from the invocations and the completions that constrain the order.
@@ -125,7 +126,10 @@ fn core_lane(
     let end = ended.map_or(axis.plot.end, |ended| {
         axis.x(ended.time_ns).max(begin + 3.0)
     });
-    let note = note(one, culprit);
+    let note = match culprit {
+        true => Some(format!("✗ {}", charge(&found.other_suspects))),
+        false => note(one),
+    };
     // The note goes where there is more room.
     let leftwards = begin > (axis.plot.start + axis.plot.end) / 2.0;
     let (note_x, anchor) = if leftwards { (end, "end") } else { (begin, "") };
@@ -166,12 +170,9 @@ fn core_class(one: &CoreOperation, culprit: bool) -> &'static str {
     }
 }
 
-/// Returns the annotation for the culprit or an unbounded operation.
-fn note(one: &CoreOperation, culprit: bool) -> Option<String> {
+/// Returns the annotation for an unbounded operation.
+fn note(one: &CoreOperation) -> Option<String> {
     let operation = &one.operation;
-    if culprit {
-        return Some("✗ cannot be placed anywhere in the order".to_owned());
-    }
     if one.is_bounded() {
         return None;
     }
@@ -185,13 +186,13 @@ fn note(one: &CoreOperation, culprit: bool) -> Option<String> {
     })
 }
 
-fn core_legend() -> Markup {
+fn core_legend(found: &Counterexample) -> Markup {
     html! {
         p.legend {
             span.key { (swatch("bar ok")) "ok: took effect within the bar" }
             span.key { (swatch("bar fading-info")) "unknown: at any later time, or never" }
             span.key { (swatch("bar fading-ok")) "ok, but its end does not matter" }
-            span.key { (swatch("bar culprit")) "cannot be placed" }
+            span.key { (swatch("bar culprit")) (charge(&found.other_suspects)) }
             span.key { (swatch("band")) "fault" }
         }
     }

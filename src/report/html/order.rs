@@ -113,7 +113,7 @@ fn step(one: &CoreOperation, placed: Option<&Placed>, axis: &TimeAxis, y: f64) -
         (_, false, _) => "bar fading-info",
     };
     let fitted = |text: &str, width: f64| shorten(text, (width / CHARACTER_PX) as usize);
-    let state = placed.map_or("✗ cannot be placed", |it| &it.state);
+    let state = placed.map_or("✗ does not fit here", |it| &it.state);
     html! {
         g.step {
             title { (details(operation)) "\n" (state) }

@@ -11,6 +11,7 @@ use crate::judge::coverage::KindCoverage;
 use crate::judge::words::describe_in;
 use crate::notes::versions::VersionSpan;
 use crate::notice::UnavailableFault;
+use crate::report::proof::{charge, is_suspect};
 
 /// Longer values are folded away.
 const SHOWN_CHARACTERS_MAX: usize = 160;
@@ -95,7 +96,7 @@ pub(super) fn core(found: &Counterexample) -> Markup {
             tbody {
                 @for (i, one) in found.core.iter().enumerate() {
                     @let operation = &one.operation;
-                    tr.bad-row[i == found.culprit] {
+                    tr.bad-row[is_suspect(found, i)] {
                         td { a href={ "#op-" (operation.invoked.index) } { (operation.invoked.index) }
                             @if let Some(ended) = operation.ended { "–" (ended.index) } }
                         td { code { (describe_in(found, operation, describe)) } }
@@ -107,7 +108,7 @@ pub(super) fn core(found: &Counterexample) -> Markup {
                         td.number { (at(operation.ended)) }
                         td { (outcome_name(operation.outcome))
                             @if one.weakened { ", its end does not matter" }
-                            @if i == found.culprit { ", cannot be placed" }
+                            @if is_suspect(found, i) { ", " (charge(&found.other_suspects)) }
                             @if let Some(error) = &operation.error { div.muted { (error) } } }
                     }
                 }

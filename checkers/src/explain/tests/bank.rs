@@ -95,7 +95,8 @@ fn the_read_at_which_the_history_fails_need_not_be_the_stale_one() {
     let moved = [done('a', 'b', 10), done('a', 'b', 1)];
     let reads = [90, 89, 89].map(|a| read([a, 200 - a, 100, 100]));
     let found = shown(&[('b', 'a')], &[moved.as_slice(), &reads].concat());
-    assert_eq!(indexes(&found)[found.culprit], 1_006);
+    let suspects = found.suspects().map(|place| indexes(&found)[place]);
+    assert_eq!(Vec::from_iter(suspects), [1_004, 1_006]);
     let why = &found.explanation[0];
     let is_named = |read| why.starts_with(&format!("stale read: the read of {read} "));
     assert!(is_named(90) || is_named(110), "{why}");

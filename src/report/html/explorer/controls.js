@@ -53,7 +53,7 @@ function showViolation(number) {
   const [from, to] = violation?.story ?? data.onset;
   viewAround(from, to, violation?.story ? (to - from) / 8 : 1e6);
   showLogs();
-  const shown = violation?.culprit ?? violation?.operations.at(-1);
+  const shown = violation?.suspects[0] ?? violation?.operations.at(-1);
   for (const name of FILTERS) $(`#filter-${name}`).value = name === 'key' ? (shown?.key ?? '') : '';
   select(shown);
 }

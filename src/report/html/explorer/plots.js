@@ -60,7 +60,7 @@ class Pen {
   }
 }
 
-const colourOf = (operation) => (operation === state.violation?.culprit ? 'bad' : operation.kind);
+const colourOf = (operation) => (state.violation?.suspects.includes(operation) ? 'bad' : operation.kind);
 
 // The colours of a node's state, and of its name.
 const ROLES = {

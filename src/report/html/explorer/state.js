@@ -12,7 +12,7 @@ const operations = decode();
 const violations = data.violations.map((violation) => ({
   ...violation,
   operations: violation.operations.map(byIndex).filter(Boolean),
-  culprit: byIndex(violation.operations[violation.culprit]),
+  suspects: violation.suspects.map((place) => byIndex(violation.operations[place])),
   notes: new Map(violation.notes),
   order: new Map(violation.order),
 }));

@@ -21,7 +21,7 @@ function fill(section, rows, className) {
 
 const range = (first, shown, all) => `${first + Math.min(shown.length, 1)} to ${first + shown.length} of ${all.length}`;
 
-const tint = (operation) => (operation === state.violation.culprit ? 'bad-row' : 'marked');
+const tint = (operation) => (state.violation.suspects.includes(operation) ? 'bad-row' : 'marked');
 
 const isWrite = ({ text, outcome }) => outcome !== 'fail' && !/^(read|get)\b| → false$/.test(text);
 
