@@ -9,6 +9,7 @@ mod data;
 mod fate;
 mod finding;
 mod invariant;
+mod line;
 mod outage;
 mod scene;
 mod story;
@@ -32,8 +33,8 @@ pub(crate) use cause::UNKNOWN;
 pub use cause::{Cause, diagnose};
 pub(crate) use finding::Finding;
 use invariant::Broken;
+use line::Line;
 pub(crate) use scene::{Scene, witnesses};
-use story::Line;
 
 /// What the history of an invalid run shows.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

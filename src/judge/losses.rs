@@ -1,10 +1,13 @@
 //! Describes data lost in crashes and power failures, which often explains a violation.
 
+use std::sync::LazyLock;
+
 use checkers::Verdict;
 use checkers::results::Report;
 use faults::evidence::{Losses, NameChange};
 use faults::kinds::Kind;
 use histories::{FaultSpan, History};
+use regex::Regex;
 
 use super::diagnosis::Scene;
 use super::record::Record;
@@ -16,6 +19,8 @@ use crate::units::seconds;
 /// The maximum number of names or files listed per loss.
 const NAMES_MAX: usize = 3;
 const LOSSES_MAX: usize = 8;
+/// What a history has in place of the path of a file that the node had removed.
+const REMOVED: &str = "(removed)";
 
 /// Adds the losses that can have had a part in a run's violation to its leading check.
 pub(super) fn add(history: &History, record: &Record<'_>, report: &mut Report) {
@@ -128,17 +133,30 @@ fn unsynced_names(loss: &Losses) -> Option<String> {
     let top: Vec<&str> = made
         .iter()
         .copied()
-        .filter(|name| !is_below(name))
+        .filter(|name| !is_below(name) && !is_temporary(name))
         .collect();
     let list = listed(top.iter().map(|name| format!("`{name}`")))?;
     Some(format!(
-        "{list}, made or renamed, but the parent directory was not synced"
+        "{list}, made or renamed since the parent directory was last synced"
     ))
+}
+
+/// Returns whether a path is, by its name, that of something which was still being prepared. A correct
+/// node does not rely on it before the rename, so its loss explains nothing.
+fn is_temporary(path: &str) -> bool {
+    static TEMPORARY: LazyLock<Regex> = LazyLock::new(|| {
+        let suffix = r"[._-](?:te?mp|new|part|partial)(?:[._-][^/]*|\d*)(?:/|$)|~$";
+        let prefix = r"(?:^|/)\.?(?:tmp|temp[\d._-])[^/]*$";
+        Regex::new(&format!("{suffix}|{prefix}")).expect("a valid pattern")
+    });
+    TEMPORARY.is_match(path)
 }
 
 /// Describes lost unsynced writes.
 fn unsynced_bytes(loss: &Losses) -> Option<String> {
-    let list = bytes(&loss.files)?;
+    let mut files = loss.files.clone();
+    files.retain(|(file, _)| file != REMOVED && !is_temporary(file));
+    let list = bytes(&files)?;
     let cause = match loss.stranded[..] {
         [] => "",
         _ => ", some or all because an fsync failed",

@@ -417,7 +417,7 @@ fn an_ordered_disk_keeps_the_names_of_synced_files() {
     ];
     run_in(store.path(), &args).expect(1).says(&[
         "lost with the power of n",
-        "the parent directory was not synced",
+        "since the parent directory was last synced",
         "the disks were strict",
     ]);
     run_in(store.path(), &[&args[..], &["--disk", "ordered"]].concat())

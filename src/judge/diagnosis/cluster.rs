@@ -6,14 +6,15 @@ use faults::schedule::Event;
 use histories::FaultSpan;
 
 use super::finding::Finding;
+use super::line::{Citation, Line};
 use super::scene::{ROLE_LAG_NS, Scene, begin_ns, hits, is};
-use super::story::Line;
 use crate::judge::checks::assertions::{self, Sequel};
 use crate::judge::checks::{drivers, node_exits};
 use crate::notes::Note;
 use crate::notes::drivers::TestEnded;
 use crate::notes::ending::{Nodes, Recovery, Replicas};
-use crate::notes::incidents::{LogFailures, NodeExit};
+use crate::notes::incidents::{LogFailures, LoggedCrash, NodeExit};
+use crate::notes::inside::FailedAssertion;
 use crate::symptom::{Invariant, SymptomKind};
 
 /// A cluster at rest has no reason to send one node this many snapshots.
@@ -25,6 +26,9 @@ pub(super) fn failed_assertions(scene: &Scene<'_>) -> Vec<Finding> {
     let failures = failures.filter(|failure| failure.sequel() != Some(Sequel::Exited));
     Vec::from_iter(failures.map(|failure| {
         let (text, assertion) = (failure.describe(), failure.assertion);
+        let events = scene.cite(failure.at_ns..=failure.at_ns, |noted: FailedAssertion| {
+            noted == assertion
+        });
         let symptom = SymptomKind::FailedAssertion.with_site(&assertion.message);
         // It may be the assertion of a test.
         let node = Some(assertion.who).filter(|who| scene.nodes().contains(who));
@@ -32,7 +36,7 @@ pub(super) fn failed_assertions(scene: &Scene<'_>) -> Vec<Finding> {
         Finding {
             invariant: Some(Invariant::Asserted(assertion.message)),
             remarks: Vec::from_iter(details.map(|details| format!("Its details: {details}."))),
-            ..Finding::at(scene, symptom, failure.at_ns, text).on(node)
+            ..Finding::of_line(scene, symptom, Line::new(failure.at_ns, text, events)).on(node)
         }
     }))
 }
@@ -40,6 +44,9 @@ pub(super) fn failed_assertions(scene: &Scene<'_>) -> Vec<Finding> {
 pub(super) fn failed_tests(scene: &Scene<'_>) -> Vec<Finding> {
     let failures = TestEnded::all(&scene.nemesis).filter_map(drivers::Failure::of);
     Vec::from_iter(failures.map(|failure| {
+        let events = scene.cite(failure.to_ns..=failure.to_ns, |test: TestEnded| {
+            test.name == failure.name
+        });
         Finding {
             from_ns: failure.from_ns,
             focus_ns: failure.from_ns,
@@ -49,11 +56,10 @@ pub(super) fn failed_tests(scene: &Scene<'_>) -> Vec<Finding> {
                     .last()
                     .map(|line| format!("Its last line: {line}.")),
             ),
-            ..Finding::at(
+            ..Finding::of_line(
                 scene,
                 SymptomKind::FailedTest.with_site(failure.name),
-                failure.to_ns,
-                failure.reason,
+                Line::new(failure.to_ns, failure.reason, events),
             )
         }
     }))
@@ -63,7 +69,14 @@ pub(super) fn crash(scene: &Scene<'_>) -> Option<Finding> {
     let faults = scene.history.faults();
     let first = node_exits::blamed(&scene.nemesis, &faults)?;
     let symptom = SymptomKind::Crash.with_site(first.identity());
-    Some(Finding::at(scene, symptom, first.at_ns, first.headline()).on([first.note.node]))
+    let exits = scene.cite(first.at_ns..=first.at_ns, |exit: NodeExit| {
+        exit.node == first.note.node
+    });
+    let reports = scene.cite(.., |report: LoggedCrash| {
+        report.node == first.note.node && Some(report.crash) == first.note.crash
+    });
+    let line = Line::new(first.at_ns, first.headline(), [exits, reports].concat());
+    Some(Finding::of_line(scene, symptom, line).on([first.note.node]))
 }
 
 pub(super) fn logged_failures(scene: &Scene<'_>) -> Vec<Finding> {
@@ -75,16 +88,13 @@ pub(super) fn logged_failures(scene: &Scene<'_>) -> Vec<Finding> {
     Vec::from_iter(lines.map(|line| {
         let first = line.text.split(" | ").next().unwrap_or_default();
         let symptom = SymptomKind::LoggedFailure.with_site(constant_words(first));
+        let text = format!("by the end of the run, a log has {}", line.text);
+        let line = Line::new(scene.end_ns(), text, scene.cite(.., |_: LogFailures| true));
         // The note does not say when the line was written.
         Finding {
             from_ns: scene.end_ns(),
             focus_ns: 0,
-            ..Finding::at(
-                scene,
-                symptom,
-                scene.end_ns(),
-                format!("by the end of the run, a log has {}", line.text),
-            )
+            ..Finding::of_line(scene, symptom, line)
         }
     }))
 }
@@ -126,13 +136,17 @@ pub(super) fn replicas(scene: &Scene<'_>, check: &Check) -> Finding {
         Concern::Liveness => SymptomKind::StuckReplica.into(),
         _ => SymptomKind::ReplicasDiffer.into(),
     };
-    Finding::at(
-        scene,
-        symptom,
-        at_ns,
-        check.reason.clone().unwrap_or_default(),
-    )
-    .on(nodes)
+    let text = check.reason.clone().unwrap_or_default();
+    let mut line = Line::new(at_ns, text, scene.cite(.., |_: Replicas| true));
+    let anomaly = check
+        .findings
+        .iter()
+        .flat_map(|findings| &findings.anomalies)
+        .find(|anomaly| anomaly.is_violation);
+    let reads = anomaly.iter().flat_map(|anomaly| &anomaly.operations);
+    line.events
+        .extend(reads.filter_map(|read| read.end_index.map(Citation::Completion)));
+    Finding::of_line(scene, symptom, line).on(nodes)
 }
 
 pub(super) fn nodes_down(scene: &Scene<'_>) -> Vec<Finding> {
@@ -153,8 +167,8 @@ pub(super) fn nodes_down(scene: &Scene<'_>) -> Vec<Finding> {
             "{node} still does not serve, though no fault is left: {}",
             why.as_ref()?
         );
-        let mut finding =
-            Finding::at(scene, SymptomKind::NodeDown, at_ns, text).on([node.to_owned()]);
+        let line = Line::new(at_ns, text, scene.cite(at_ns..=at_ns, |_: Nodes| true));
+        let mut finding = Finding::of_line(scene, SymptomKind::NodeDown, line).on([node.to_owned()]);
         finding.symptom.site =
             NodeExit::error_at_start(&scene.nemesis, node).map(|error| error.identity());
         if let Some(fault) = survived_disk_error(scene, node, at_ns) {
@@ -178,7 +192,8 @@ pub(super) fn nodes_down(scene: &Scene<'_>) -> Vec<Finding> {
                 0,
                 Line {
                     at_ns: silent.at_ns,
-                    text: format!("{node} stops answering for good"),
+                    text: format!("{node} stops reporting a role for good"),
+events: scene.cite_reports(silent.at_ns..=silent.at_ns, |reporter, _| reporter == node),
                 },
             );
         }

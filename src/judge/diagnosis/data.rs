@@ -8,8 +8,9 @@ use histories::{Operation, Outcome};
 
 use super::fate::Miss;
 use super::finding::Finding;
+use super::line::Line;
 use super::scene::{Scene, end_ns, witnesses};
-use super::story::{self, Line};
+use super::story;
 use crate::judge::checks::{digests, linearizability, positions};
 use crate::judge::failed_writes;
 use crate::judge::values::{is_refused, seen, written};
@@ -82,13 +83,30 @@ fn of_counterexample(scene: &Scene<'_>, found: &Counterexample) -> Option<Findin
         Some(finding)
     };
     let by_fate = || {
-        let missed = predecessor(&operations, culprit).filter(|_| {
-            matches!(
-                found.pattern,
-                Some(Pattern::StaleRead | Pattern::OrderReversed | Pattern::LostWrite)
-            )
-        })?;
-        let mut finding = Miss::new(scene, missed, culprit).finding();
+        // A proof that blames the first of two reads need not list the write that it missed.
+        let unlisted = || {
+            let all = scene.history.operations();
+            let sources = Vec::from_iter(all.iter().filter(|update| {
+                update.key == culprit.key
+                    && !is_refused(update)
+                    && !written(update).is_empty()
+                    && seen(culprit) != Some(written(update))
+                    && operations
+                        .iter()
+                        .any(|other| seen(other) == Some(written(update)))
+            }));
+            predecessor(&sources, culprit).cloned()
+        };
+        let missed = predecessor(&operations, culprit)
+            .cloned()
+            .or_else(unlisted)
+            .filter(|_| {
+                matches!(
+                    found.pattern,
+                    Some(Pattern::StaleRead | Pattern::OrderReversed | Pattern::LostWrite)
+                )
+            })?;
+        let mut finding = Miss::new(scene, &missed, culprit).finding();
         let is_renamed = found.pattern == Some(Pattern::StaleRead)
             && finding.symptom.kind < SymptomKind::StaleRead;
         finding.remarks.extend(is_renamed.then(|| {
@@ -167,10 +185,7 @@ fn of_anomaly(scene: &Scene<'_>, check: &Check, anomaly: &Anomaly) -> Finding {
     if let ([] | [_], SymptomKind::LostWrite) | ([], _) = (&operations[..], finding.symptom.kind) {
         // Only the end of the run shows that something never came back.
         (finding.at_ns, finding.nodes) = (scene.end_ns(), BTreeSet::new());
-        finding.evidence.push(Line {
-            at_ns: finding.at_ns,
-            text: format!("the run ends: {}", anomaly.text),
-        });
+        finding.evidence.push(scene.at_end(&anomaly.text));
     }
     finding
 }
@@ -190,7 +205,7 @@ pub(super) fn shown_by(
     told.drain(..told.len().saturating_sub(TOLD_MAX));
     let (evidence, told): (Vec<Line>, Vec<&Operation>) = told.into_iter().unzip();
     let at_ns = evidence.last().map_or(0, |line| line.at_ns);
-    let finding = Finding::at(scene, symptom, at_ns, String::new()).on(told
+    let finding = Finding::at(scene, symptom, at_ns).on(told
         .iter()
         .filter_map(|operation| operation.node.as_deref().map(String::from)));
     let focus_ns = told

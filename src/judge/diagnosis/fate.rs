@@ -12,6 +12,7 @@ use histories::{Operation, Outcome, Position, Value};
 
 use super::data::shown_by;
 use super::finding::Finding;
+use super::line::Citation;
 use super::scene::{Scene, end_ns};
 use super::story;
 use crate::judge::values::{is_read, is_refused, seen, written};
@@ -172,7 +173,9 @@ impl<'a> Miss<'a> {
         // read may be the wrong one, and the culprit right.
         let (rival, is_steady) = (self.rival(), !self.has_failover());
         match rival.and_then(|rival| Some((rival, self.lagging_read(rival)?))) {
-            Some((rival, read)) if is_steady && self.shows(self.culprit, rival) => {
+            Some((rival, read))
+                if is_steady && self.shows(self.culprit, rival) && !self.is_only_suspect() =>
+            {
                 Miss::new(self.scene, rival, read)
                     .told(StaleRead, Some((self.culprit, "the write is still there")))
             }
@@ -221,7 +224,15 @@ impl<'a> Miss<'a> {
         finding
             .remarks
             .push("The evidence is the log positions that the system reports.".to_owned());
-        for (line, position) in finding.evidence.iter_mut().zip([earlier, later]) {
+        for (operation, position) in [(self.missed, earlier), (self.culprit, later)] {
+            let invocation = Citation::Invocation(operation.invoked.index);
+            let Some(line) = finding
+                .evidence
+                .iter_mut()
+                .find(|line| line.events.contains(&invocation))
+            else {
+                continue;
+            };
             let (change, state) = (
                 position.change,
                 position
@@ -270,7 +281,7 @@ impl<'a> Miss<'a> {
         }
         finding.remarks.extend(match (kind, proof) {
             (SymptomKind::MissedWrite, _) => Some("No later answer shows whether the write was lost or the answer only stale.".to_owned()),
-            (SymptomKind::StaleRead, None) if at != Some(Responder::DeposedLeader) => Some("No later answer shows the write, but no failover that could have lost it came in between.".to_owned()),
+            (SymptomKind::StaleRead, None) if at != Some(Responder::DeposedLeader) => Some("No request that began later is known to have seen the write, but no failover that could have lost it came in between.".to_owned()),
             _ => None,
         });
         finding

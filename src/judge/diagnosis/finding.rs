@@ -6,8 +6,8 @@ use checkers::Verdict;
 use checkers::results::Check;
 use histories::Operation;
 
+use super::line::Line;
 use super::scene::Scene;
-use super::story::Line;
 use super::{cluster, data, outage};
 use crate::judge::checks::{
     assertions, digests, drivers, liveness, logs, node_exits, nodes, positions, raft, recovery,
@@ -40,12 +40,7 @@ pub(crate) struct Finding {
 
 impl Finding {
     /// Creates a finding that may have come about at any time since the cluster was last healthy.
-    pub(super) fn at(
-        scene: &Scene<'_>,
-        symptom: impl Into<Symptom>,
-        at_ns: u64,
-        text: String,
-    ) -> Self {
+    pub(super) fn at(scene: &Scene<'_>, symptom: impl Into<Symptom>, at_ns: u64) -> Self {
         Finding {
             symptom: symptom.into(),
             check: "",
@@ -54,9 +49,18 @@ impl Finding {
             at_ns,
             focus_ns: at_ns,
             nodes: BTreeSet::new(),
-            evidence: vec![Line { at_ns, text }],
+            evidence: Vec::new(),
             remarks: Vec::new(),
             operations: Vec::new(),
+        }
+    }
+
+    /// Like `at`, for a finding that one line shows.
+    pub(super) fn of_line(scene: &Scene<'_>, symptom: impl Into<Symptom>, line: Line) -> Self {
+        let finding = Finding::at(scene, symptom, line.at_ns);
+        Finding {
+            evidence: vec![line],
+            ..finding
         }
     }
 
@@ -167,15 +171,8 @@ fn of_check(scene: &Scene<'_>, check: &Check) -> Vec<Finding> {
         return found;
     }
     let symptom = SymptomKind::Anomaly.with_site(check.name);
-    let mut finding = Finding::at(
-        scene,
-        symptom,
-        scene.end_ns(),
-        format!(
-            "the run ends: {}",
-            check.reason.as_deref().unwrap_or_default()
-        ),
-    );
+    let line = scene.at_end(check.reason.as_deref().unwrap_or_default());
+    let mut finding = Finding::of_line(scene, symptom, line);
     // Its time is not known, so no event can be said to bear on it.
     (finding.from_ns, finding.focus_ns) = (finding.at_ns, 0);
     vec![finding]

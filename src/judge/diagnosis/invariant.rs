@@ -4,13 +4,14 @@ use checkers::raft::Rule;
 use serde::{Deserialize, Serialize};
 
 use super::finding::Finding;
+use super::line::{Citation, Line};
 use super::scene::{ROLE_LAG_NS, Scene};
-use super::story::Line;
 use crate::judge::checks::raft::{self, Rulings};
 use crate::judge::checks::terms::{self, votes};
 use crate::notes::Note;
 use crate::notes::events::{Step, leaderships};
 use crate::notes::groups::Group;
+use crate::notes::raft::BrokenRule;
 use crate::notes::roles::Roles;
 use crate::notes::watch::{Conflict, Sampled};
 use crate::symptom::{Invariant, SymptomKind};
@@ -54,9 +55,13 @@ pub(super) fn earliest(scene: &Scene<'_>, symptom: &Finding) -> Option<Broken> {
 pub(super) fn of_trace(scene: &Scene<'_>) -> Vec<Finding> {
     let rulings = Rulings::of_run(&scene.nemesis, &scene.history.faults());
     Vec::from_iter(rulings.blamed.iter().map(|violation| {
+        let events = scene.cite(.., |broken: BrokenRule| {
+            broken.violation.evidence == violation.evidence
+        });
         let lines = violation.evidence.iter().map(|cited| Line {
             at_ns: cited.time_ns.unwrap_or(0),
             text: raft::located(cited),
+            events: events.clone(),
         });
         let place = violation.evidence.last().map(|cited| {
             format!(
@@ -68,7 +73,6 @@ pub(super) fn of_trace(scene: &Scene<'_>) -> Vec<Finding> {
             scene,
             SymptomKind::BrokenInvariant,
             violation.time_ns().unwrap_or(0),
-            String::new(),
         );
         Finding {
             invariant: Some(Invariant::Raft(violation.rule)),
@@ -107,14 +111,10 @@ pub(super) fn of_terms(scene: &Scene<'_>) -> Vec<Finding> {
             let winners = leaders
                 .iter()
                 .filter(|leader| is_election && leader.term == Some(breach.term));
+            let events = reports_of(scene, &breach);
             let nodes = winners.map(|leader| leader.node.clone()).chain(breach.node);
-            let finding = Finding::at(
-                scene,
-                SymptomKind::BrokenInvariant,
-                breach.at_ns,
-                breach.text,
-            )
-            .on(nodes);
+            let line = Line::new(breach.at_ns, breach.text, events);
+            let finding = Finding::of_line(scene, SymptomKind::BrokenInvariant, line).on(nodes);
             Finding {
                 invariant: Some(Invariant::Raft(breach.rule)),
                 from_ns: breach.since_ns,
@@ -126,13 +126,35 @@ pub(super) fn of_terms(scene: &Scene<'_>) -> Vec<Finding> {
     found
 }
 
+/// Cites the reports that contradict each other.
+fn reports_of(scene: &Scene<'_>, breach: &terms::Breach) -> Vec<Citation> {
+    let is_own = |node: &str| breach.node.as_deref().is_none_or(|own| own == node);
+    let at = |at_ns| scene.cite_reports(at_ns..=at_ns, |node, _| is_own(node));
+    match (breach.rule, &breach.node) {
+        // The times of votes are only bounds.
+        (Rule::OneVotePerTerm, _) => {
+            scene.cite_reports(.., |node, term| is_own(node) && term == Some(breach.term))
+        }
+        // The term that it had surely stored need not be the last that it reported.
+        (_, Some(_)) => {
+            let higher = scene.cite_reports(..breach.at_ns, |node, term| {
+                is_own(node) && term > Some(breach.term)
+            });
+            [higher, at(breach.at_ns)].concat()
+        }
+        (_, None) => [at(breach.since_ns), at(breach.at_ns)].concat(),
+    }
+}
+
 /// Returns the violation of the check `digests`.
 pub(super) fn of_digests(scene: &Scene<'_>) -> Option<Finding> {
+    let (index, conflict) = Sampled::all(&scene.nemesis)
+        .find_map(|noted| Some((noted.index, noted.ok()?.conflict?)))?;
     let Conflict {
         position,
         first,
         second,
-    } = Sampled::all(&scene.nemesis).find_map(|noted| noted.ok()?.conflict)?;
+    } = conflict;
     let text = match first.node == second.node {
         true => format!(
             "{} reports a second, different state for log position {position}",
@@ -144,8 +166,9 @@ pub(super) fn of_digests(scene: &Scene<'_>) -> Option<Finding> {
         ),
     };
     let at_ns = first.at_ms.max(second.at_ms).saturating_mul(1_000_000);
+    let line = Line::new(at_ns, text, [Citation::Note(index)]);
     Some(Finding {
         invariant: Some(Invariant::OneStatePerPosition),
-        ..Finding::at(scene, SymptomKind::ReplicasDiffer, at_ns, text).on([first.node, second.node])
+        ..Finding::of_line(scene, SymptomKind::ReplicasDiffer, line).on([first.node, second.node])
     })
 }

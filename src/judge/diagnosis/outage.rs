@@ -9,9 +9,10 @@ use histories::{Operation, Outcome};
 
 use super::cluster::constant_words;
 use super::finding::Finding;
-use super::scene::{Scene, begin_ns, end_ns};
+use super::line::Line;
+use super::scene::{Scene, end_ns};
 use crate::judge::checks::liveness;
-use crate::judge::values::is_read;
+use crate::judge::values::{is_read, is_refused};
 use crate::notes::Note;
 use crate::notes::ending::Recovery;
 use crate::notes::roles::Leader;
@@ -35,33 +36,29 @@ pub(super) fn no_progress(scene: &Scene<'_>, check: &Check) -> Finding {
         .unwrap_or_else(|| {
             let at_ns =
                 Recovery::last(&scene.nemesis).map_or(scene.end_ns(), |noted| noted.time_ns);
-            let healed = scene
-                .faults
-                .iter()
-                .map(|fault| fault.heal.map_or(begin_ns(fault), |heal| heal.time_ns));
-            let (healed_ns, operations) =
-                (healed.max().unwrap_or(at_ns), scene.history.operations());
-            let latest_first = (0..operations.len())
-                .rev()
-                .map(|number| operations.get(number));
-            let mut updates = latest_first
-                .filter(|operation| operation.outcome == Outcome::Ok && !is_read(operation));
+            let operations = scene.history.operations();
+            let updates = operations.iter().filter(|operation| {
+                operation.outcome == Outcome::Ok && !is_read(operation) && !is_refused(operation)
+            });
+            let ends_ns = updates.map(|update| end_ns(&update));
             (
                 at_ns,
-                updates
-                    .find(|update| end_ns(update) <= healed_ns)
-                    .as_ref()
-                    .map_or(0, end_ns),
+                ends_ns.filter(|end_ns| *end_ns <= at_ns).max().unwrap_or(0),
             )
         });
     let text = format!(
         "no update has succeeded for {}",
         span(at_ns.saturating_sub(from_ns))
     );
+    let notes = [
+        scene.cite(at_ns..=at_ns, |_: Outage| true),
+        scene.cite(at_ns..=at_ns, |_: Recovery| true),
+    ];
+    let line = Line::new(at_ns, text, notes.concat());
     let mut finding = Finding {
         from_ns,
         focus_ns: from_ns,
-        ..Finding::at(scene, SymptomKind::NoProgress, at_ns, text)
+        ..Finding::of_line(scene, SymptomKind::NoProgress, line)
     };
     let tenure = scene.roles.leader_at(from_ns.midpoint(at_ns));
     let leader = tenure.and_then(|tenure| tenure.node.as_ref());

@@ -1,5 +1,7 @@
 //! The facts around a violation: the roles of the nodes, their logged events, and the faults.
 
+use std::ops::RangeBounds;
+
 use checkers::Verdict;
 use checkers::results::{Anomaly, Check, Concern, Report};
 use faults::evidence::DiskHits;
@@ -7,11 +9,12 @@ use faults::kinds::Kind;
 use histories::{Event, FaultSpan, History, Operation};
 
 use super::finding::{self, Finding};
+use super::line::{Citation, Line};
 use super::story;
 use crate::judge::checks::{digests, replicas};
 use crate::notes::Note;
-use crate::notes::events::Step;
-use crate::notes::roles::{Role, Roles};
+use crate::notes::events::{Logged, Step};
+use crate::notes::roles::{Role, RoleChange, Roles};
 use crate::notes::watch::Checkpoint;
 use crate::symptom::Responder;
 
@@ -89,6 +92,49 @@ impl<'a> Scene<'a> {
 
     pub(super) fn end_ns(&self) -> u64 {
         self.history.events.times_ns().last().copied().unwrap_or(0)
+    }
+
+    /// Returns a line on something that only the whole run shows.
+    pub(super) fn at_end(&self, text: &str) -> Line {
+        let last = self
+            .history
+            .events
+            .last()
+            .map(|event| Citation::End(event.index));
+        Line::new(self.end_ns(), format!("the run ends: {text}"), last)
+    }
+
+    /// Cites the notes of one kind that were recorded in this time and pass a test.
+    pub(super) fn cite<N: Note>(
+        &self,
+        times_ns: impl RangeBounds<u64>,
+        is_meant: impl Fn(N) -> bool,
+    ) -> Vec<Citation> {
+        let events = self
+            .nemesis
+            .iter()
+            .filter(|event| times_ns.contains(&event.time_ns));
+        Vec::from_iter(
+            N::all(events).filter_map(|noted| {
+                is_meant(noted.note.ok()?).then_some(Citation::Note(noted.index))
+            }),
+        )
+    }
+
+    /// Cites the polls and the logged events of this time whose node and term pass a test.
+    pub(super) fn cite_reports(
+        &self,
+        times_ns: impl RangeBounds<u64> + Clone,
+        is_meant: impl Fn(&str, Option<u64>) -> bool,
+    ) -> Vec<Citation> {
+        let polls = self.cite(times_ns.clone(), |poll: RoleChange| {
+            is_meant(&poll.node.unwrap_or_default(), poll.term)
+        });
+        [
+            polls,
+            self.cite(times_ns, |line: Logged| is_meant(&line.node, line.term)),
+        ]
+        .concat()
     }
 
     /// Returns when a checkpoint last found the cluster healthy before this time, or 0.

@@ -1,6 +1,7 @@
 //! The story of a violation: its evidence, and what happened to its nodes meanwhile.
 
 mod fault;
+mod role;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,36 +10,23 @@ use faults::evidence::Parameters;
 use faults::kinds::{Family, Kind};
 use faults::schedule::Event;
 use histories::{FaultSpan, Operation, Outcome};
-use serde::{Deserialize, Serialize};
 
 use super::finding::Finding;
+use super::line::{Citation, Line};
 use super::scene::{ROLE_LAG_NS, Scene, end_ns, is};
 use crate::judge::checks::raft;
 use crate::judge::values::{is_read, is_refused};
 use crate::judge::words::describe_operation;
 use crate::notes::Note;
+use crate::notes::events::Logged;
 use crate::notes::incidents::NodeExit;
 use crate::symptom::{Invariant, Responder, SymptomKind};
 use crate::terminal::shortened;
-use crate::units::{precise_seconds, seconds};
+use crate::units::seconds;
 use fault::of_fault;
 
 const LINES_MAX: usize = 10;
 const QUOTED_COLUMNS_MAX: usize = 48;
-
-/// One event of a story.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Line {
-    pub at_ns: u64,
-    pub text: String,
-}
-
-impl Line {
-    /// Returns its time, to the millisecond.
-    pub fn time(&self) -> String {
-        precise_seconds(self.at_ns)
-    }
-}
 
 /// Returns the lines in order of time, and how many more there was no room for.
 pub(super) fn tell(scene: &Scene<'_>, finding: &Finding) -> (Vec<Line>, u64) {
@@ -129,18 +117,18 @@ pub(super) fn call_on_node(operation: &Operation) -> String {
 
 pub(super) fn of_operation(scene: &Scene<'_>, operation: &Operation) -> Line {
     let mut node = operation.node.as_deref().unwrap_or("a node").to_owned();
-    node.extend(
-        scene
-            .role(operation)
-            .filter(|_| operation.outcome == Outcome::Ok)
-            .map(|role| {
-                let term = String::from_iter(role.term.map(|term| format!(", term {term}")));
-                format!(
-                    " ({}{term})",
-                    if role.leads { "leader" } else { "follower" }
-                )
-            }),
+    let mut events = vec![Citation::Invocation(operation.invoked.index)];
+    events.extend(
+        operation
+            .ended
+            .map(|ended| Citation::Completion(ended.index)),
     );
+    if operation.outcome == Outcome::Ok
+        && let Some((role, sightings)) = role::of_answer(scene, operation)
+    {
+        node += &format!(" ({role})");
+        events.extend(sightings);
+    }
     let mut call = call(operation);
     call.extend(operation.key.iter().map(|key| {
         format!(
@@ -165,7 +153,7 @@ pub(super) fn of_operation(scene: &Scene<'_>, operation: &Operation) -> Line {
         }
         Outcome::Ok => (end_ns(operation), format!("{node} acknowledges {call}")),
     };
-    Line { at_ns, text }
+    Line::new(at_ns, text, events)
 }
 
 /// Every election touches every node. That of a deposed leader's successor may precede the write.
@@ -226,6 +214,7 @@ fn elections(scene: &Scene<'_>, finding: &Finding) -> Vec<Line> {
             "{node} is seen to lead{}",
             String::from_iter(term.map(|term| format!(" term {term}")))
         ),
+        events: scene.cite_reports(*at_ns..=*at_ns, |reporter, _| reporter == *node),
     }))
 }
 
@@ -251,22 +240,30 @@ fn snapshots(scene: &Scene<'_>, finding: &Finding) -> Vec<Line> {
             }
             _ => continue,
         };
-        times_ns.entry((node, what)).or_default().push(step.at_ns);
+        times_ns
+            .entry((node, what, step.logged.event))
+            .or_default()
+            .push(step.at_ns);
     }
-    Vec::from_iter(times_ns.into_iter().filter_map(|((node, what), times_ns)| {
-        let text = match times_ns[..] {
-            [first_ns, _, ..] => format!(
-                "{node} {what}, the last of {} since {}",
-                times_ns.len(),
-                seconds(first_ns)
-            ),
-            _ => format!("{node} {what}"),
-        };
-        Some(Line {
-            at_ns: *times_ns.last()?,
-            text,
-        })
-    }))
+    Vec::from_iter(
+        times_ns
+            .into_iter()
+            .filter_map(|((node, what, event), times_ns)| {
+                let text = match times_ns[..] {
+                    [first_ns, _, ..] => format!(
+                        "{node} {what}, the last of {} since {}",
+                        times_ns.len(),
+                        seconds(first_ns)
+                    ),
+                    _ => format!("{node} {what}"),
+                };
+                let (first_ns, last_ns) = (*times_ns.first()?, *times_ns.last()?);
+                let events = scene.cite(first_ns..=last_ns, |line: Logged| {
+                    line.node == *node && line.event == event
+                });
+                Some(Line::new(last_ns, text, events))
+            }),
+    )
 }
 
 /// Returns each node's first exit that no fault ordered.
@@ -275,10 +272,11 @@ fn exits(scene: &Scene<'_>, finding: &Finding) -> Vec<Line> {
     let exits = NodeExit::all(&scene.nemesis)
         .filter(|noted| (finding.from_ns..finding.at_ns).contains(&noted.time_ns));
     Vec::from_iter(exits.filter_map(|noted| {
-        let (at_ns, exit) = (noted.time_ns, noted.ok()?);
+        let (index, at_ns, exit) = (noted.index, noted.time_ns, noted.ok()?);
         (finding.concerns(&exit.node) && told.insert(exit.node.clone())).then(|| Line {
             at_ns,
             text: exit.summary().to_owned(),
+            events: vec![Citation::Note(index)],
         })
     }))
 }

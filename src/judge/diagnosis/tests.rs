@@ -256,11 +256,13 @@ fn irrelevant_events_change_nothing() {
             noisy.extend(["n2 follows 9", "n2 kill", "n2 follows 8"]);
         }
         let [plain, noisy] = [plain, noisy].map(|steps| steps.join("; "));
-        assert_eq!(
-            diagnosis("register", &plain),
-            diagnosis("register", &noisy),
-            "{noisy}"
-        );
+        // The noise shifts the indexes of the events.
+        let uncited = |steps| {
+            let mut found = diagnosis("register", steps);
+            found.story.iter_mut().for_each(|line| line.events.clear());
+            found
+        };
+        assert_eq!(uncited(&plain), uncited(&noisy), "{noisy}");
     }
 }
 
@@ -681,4 +683,55 @@ fn a_node_that_stops_serving_after_a_disk_error_is_told_from_one_that_was_restar
         let symptom = diagnosis("register", &format!("{START}; {faults}; n2 is-down")).symptom;
         assert_eq!(symptom.site.as_deref(), site, "{faults}");
     }
+}
+
+#[test]
+fn a_node_that_was_seen_to_step_down_is_not_called_the_leader() {
+    for (sighting, expected) in [
+        ("n1 follows 3", "seen to step down from term 2 at 2.104 s"),
+        (
+            "n1 logs follower",
+            "seen to step down from term 2 at 2.104 s",
+        ),
+        ("n1 logs leader", "leader, term 5"),
+        ("n3 follows 3", "leader, term 2"),
+    ] {
+        let steps =
+            format!("n1 leads 2; n1 write 1; n1 write 2; {sighting}; n2 follows 3; n2 read 1");
+        let history = overlapped(history("register", &steps), 4);
+        let told = diagnose(&history, &report(&history))[0].to_string();
+        assert!(
+            told.contains(&format!("n1 ({expected}) acknowledges write 2")),
+            "{told}"
+        );
+    }
+}
+
+#[test]
+fn the_loss_of_a_temporary_file_is_not_told() {
+    for (change, is_told) in [
+        ("create state.tmp", false),
+        ("create snapshots/2-17.tmp/meta.json", false),
+        ("create .tmpA7xQ2b", false),
+        ("create dump.1.new", false),
+        ("rename state.tmp to state", true),
+        ("create tmp/log", true),
+        ("create template.partition", true),
+    ] {
+        let file = change.rsplit(' ').next().unwrap();
+        let loss = format!(r#"{{:n2 {{:names ["{change}"] :files {{"{file}" 9}}}}}}"#);
+        let told = story(&format!(
+            "{START}; n2 power-loss :evidence {loss}; n2 is-down"
+        ))
+        .concat();
+        assert_eq!(told.contains("loses"), is_told, "{told}");
+    }
+}
+
+#[test]
+fn an_outage_begins_after_the_last_update_that_succeeded() {
+    let told = story(&format!(
+        "{START}; n2 kill; n1 write 3; recovery {{:limit_ms 9 :took_ms nil}}"
+    ));
+    assert_eq!(told.last().unwrap(), "no update has succeeded for 1.0 s");
 }

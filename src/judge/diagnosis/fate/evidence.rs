@@ -7,7 +7,7 @@ use super::{Miss, is_update};
 use crate::judge::checks::replicas;
 use crate::judge::diagnosis::finding::Finding;
 use crate::judge::diagnosis::scene::{ROLE_LAG_NS, end_ns, is};
-use crate::judge::diagnosis::{cluster, invariant};
+use crate::judge::diagnosis::{cluster, data, invariant};
 use crate::judge::values::{is_read, is_refused, seen, written};
 use crate::notes::Note;
 use crate::notes::ending::Replicas;
@@ -313,6 +313,19 @@ impl Miss<'_> {
                     || &*rival.f == "delete"
                     || self.shows(self.culprit, rival))
         })
+    }
+
+    /// Returns whether the counterexample blames the culprit alone, so that a story must not clear it.
+    pub(super) fn is_only_suspect(&self) -> bool {
+        let suspects = self
+            .scene
+            .report
+            .counterexample
+            .iter()
+            .flat_map(data::suspects);
+        suspects
+            .map(|suspect| suspect.invoked)
+            .eq([self.culprit.invoked])
     }
 
     /// Returns a read that has the write in place of its rival, at a node that can lag.

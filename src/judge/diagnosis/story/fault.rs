@@ -5,8 +5,8 @@ use faults::evidence::{DiskHits, FailpointHit, Parameters};
 use faults::kinds::{Family, Kind};
 use histories::{FaultSpan, Value};
 
-use super::Line;
 use crate::judge::diagnosis::finding::Finding;
+use crate::judge::diagnosis::line::{Citation, Line};
 use crate::judge::diagnosis::scene::{Scene, begin_ns, is};
 use crate::judge::losses;
 use crate::units::seconds;
@@ -45,10 +45,14 @@ pub(super) fn of_fault(scene: &Scene<'_>, fault: &FaultSpan, finding: &Finding) 
             .iter()
             .find_map(|node| Some(format!("; {node} loses {}", losses::of_node(fault, node)?))),
     );
-    Line {
-        at_ns: begin_ns(fault),
+    let phases = [fault.begin, fault.inject, fault.heal]
+        .into_iter()
+        .flatten();
+    Line::new(
+        begin_ns(fault),
         text,
-    }
+        phases.map(|phase| Citation::Fault(phase.index)),
+    )
 }
 
 fn parameter<'a>(fault: &'a FaultSpan, name: &str) -> Option<&'a str> {
