@@ -11,6 +11,7 @@ mod finding;
 mod invariant;
 mod line;
 mod outage;
+mod quotes;
 mod scene;
 mod story;
 #[cfg(test)]
@@ -45,6 +46,9 @@ pub(crate) struct Diagnosis {
     /// The earliest broken invariant that precedes the symptom and involves its nodes.
     pub invariant: Option<Broken>,
     pub story: Vec<Line>,
+    /// New errors in the logs of its nodes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub log_errors: Vec<Line>,
     /// Sentences on what the story leaves open.
     pub remarks: Vec<String>,
     /// What the system's own documentation says about the symptom.
@@ -81,6 +85,7 @@ impl Diagnosis {
             title: finding.title(),
             invariant: invariant::earliest(scene, finding),
             story,
+            log_errors: quotes::of(scene, finding),
             remarks,
             documented: documented(scene, finding),
         })
@@ -91,6 +96,13 @@ impl Diagnosis {
             symptom: self.symptom.clone(),
             invariant: self.invariant.as_ref().map(|broken| broken.name.clone()),
         }
+    }
+
+    /// Returns a sentence for each quoted line of a log.
+    pub fn quotes(&self) -> impl Iterator<Item = String> {
+        self.log_errors
+            .iter()
+            .map(|line| format!("New in the logs at {}, {}", line.time(), line.text))
     }
 
     /// Returns the sentences that follow the story.
@@ -142,13 +154,14 @@ pub(crate) fn other_violations(history: &History, report: &Report) -> BTreeSet<F
     }))
 }
 
-/// Rewords a headline that says "stale read" or "lost write" if the rest of the history shows something else.
+/// Rewords a headline that names a pattern, if the rest of the history shows something else.
 pub(super) fn correct_headline(history: &History, report: &mut Report) {
     let corrected = || {
         let proof = report.counterexample.as_ref()?;
         let claimed = match proof.pattern? {
             Pattern::StaleRead => SymptomKind::StaleRead,
             Pattern::LostWrite => SymptomKind::LostWrite,
+            Pattern::AppliedTwice => SymptomKind::AppliedTwice,
             _ => return None,
         };
         let scene = scene_of(history, report)?;

@@ -138,6 +138,39 @@ impl Note for LogFailures {
     const NAME: &str = "log-failures";
 }
 
+/// What the nodes complained of, and had not while the cluster started. Recorded at the end, unless
+/// that is nothing. It explains a verdict, and never decides one.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct LogErrors(pub Vec<LoggedError>);
+
+impl Note for LogErrors {
+    const NAME: &str = "log-errors";
+}
+
+/// The first of the lines in one log that differ only in their numbers.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct LoggedError {
+    pub node: String,
+    /// Such as `n1/stdout.log`.
+    pub log: String,
+    pub line: u64,
+    /// When it was read.
+    pub at_ms: u64,
+    pub severity: Severity,
+    pub text: String,
+    pub count: u64,
+}
+
+/// How likely a line is to name a bug, the likeliest first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Severity {
+    Error,
+    Warning,
+    /// A peer or a leader is out of reach, as under any fault.
+    Connection,
+}
+
 /// A group of similar failures in one log.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(from = "StoredFailure")]

@@ -8,7 +8,7 @@ use super::screen::{Extent, Passage, Rank};
 use super::transactions::Violation;
 use crate::judge::diagnosis::Diagnosis;
 use crate::symptom::SymptomKind;
-use crate::terminal::hanging;
+use crate::terminal::{hanging, one_line};
 
 /// Returns the diagnosis, with what a check of transactions adds. Of a history from another tool,
 /// only that is known.
@@ -23,6 +23,7 @@ pub(super) fn heading(history: &History, report: &Report) -> Option<Diagnosis> {
         title: String::new(),
         invariant: None,
         story: Vec::new(),
+        log_errors: Vec::new(),
         remarks: Vec::new(),
         documented: None,
     });
@@ -53,6 +54,7 @@ pub(super) fn passages(diagnosis: &Diagnosis) -> Vec<Passage> {
         Rank::Proof.entries(story).around(diagnosis.story.len() - 1),
         // They qualify the story, which could mislead without them.
         Rank::Essential.entries(notes.iter().map(|note| hanging("", note))),
+        Rank::Proof.entries(diagnosis.quotes().map(|quote| hanging("", &quote))),
     ]
 }
 
@@ -63,5 +65,6 @@ pub(crate) fn markup(diagnosis: &Diagnosis) -> Markup {
             ol.story { @for line in &diagnosis.story { li { span.muted { (line.time()) } " " span { (line.text) } " " } } }
         }
         (diagnosis.notes().join(" "))
+        @for quote in diagnosis.quotes() { " " code.quote { (one_line(&quote)) } }
     }
 }

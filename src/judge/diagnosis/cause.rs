@@ -54,7 +54,10 @@ impl Cause {
             .map(|line| format!("At {}, {}.", line.time(), line.text));
         Some(Cause {
             name: name(scene, finding, diagnosis.fingerprint().invariant),
-            evidence: story.chain(diagnosis.notes()).collect(),
+            evidence: story
+                .chain(diagnosis.notes())
+                .chain(diagnosis.quotes())
+                .collect(),
             title: diagnosis.title,
             operations: finding
                 .operations

@@ -380,6 +380,8 @@ fn only_an_update_that_one_replica_has_twice_was_applied_twice() {
             false,
         ),
     ] {
+        let headline = report(&history(workload, steps)).reason.unwrap();
+        assert_eq!(headline.contains("applied twice"), expected, "{headline}");
         assert_eq!(
             diagnosis(workload, steps).symptom.to_string() == "applied twice",
             expected,
@@ -708,12 +710,21 @@ fn a_node_that_was_seen_to_step_down_is_not_called_the_leader() {
 }
 
 #[test]
+fn a_node_that_last_told_only_its_term_has_no_role() {
+    let told = story(&format!(
+        "{START}; role {{:node :n1 :silent :unavailable :term 3}}; n1 read 1"
+    ));
+    assert!(told.last().unwrap().starts_with("n1 answers"), "{told:?}");
+}
+
+#[test]
 fn the_loss_of_a_temporary_file_is_not_told() {
     for (change, is_told) in [
         ("create state.tmp", false),
         ("create snapshots/2-17.tmp/meta.json", false),
         ("create .tmpA7xQ2b", false),
         ("create dump.1.new", false),
+        ("remove (removed)", false),
         ("rename state.tmp to state", true),
         ("create tmp/log", true),
         ("create template.partition", true),
@@ -734,4 +745,37 @@ fn an_outage_begins_after_the_last_update_that_succeeded() {
         "{START}; n2 kill; n1 write 3; recovery {{:limit_ms 9 :took_ms nil}}"
     ));
     assert_eq!(told.last().unwrap(), "no update has succeeded for 1.0 s");
+}
+
+#[test]
+fn the_first_new_error_of_the_nodes_concerned_is_quoted() {
+    // Each has a node, a severity, a time and a count. The read is answered at 4.1 s.
+    for (errors, expected) in [
+        (
+            "n3 error 1 1, n1 connection 2 99, n2 error 4 1, n1 error 3 1",
+            &[3][..],
+        ),
+        ("n1 error 1 1, n2 warning 2 144", &[1, 2]),
+        ("n1 connection 2 1, n1 warning 9 1", &[2]),
+        ("n2 error 9 1", &[9]),
+        ("n3 error 1 1", &[]),
+    ] {
+        let note = String::from_iter(errors.split(", ").map(|error| {
+            let [node, severity, second, count] =
+                Vec::from_iter(error.split(' ')).try_into().unwrap();
+            format!(
+                "{{:node :{node} :log :log :line 1 :at_ms {second}000 :severity :{severity} \
+                 :text :{severity} :count {count}}}"
+            )
+        }));
+        let found = diagnosis(
+            "register",
+            &format!("{START}; n2 read 1; log-errors [{note}]"),
+        );
+        let seconds = found
+            .log_errors
+            .iter()
+            .map(|line| line.at_ns / 1_000_000_000);
+        assert_eq!(Vec::from_iter(seconds), expected, "{errors}");
+    }
 }

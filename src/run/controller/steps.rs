@@ -168,6 +168,7 @@ fn start_run_and_stop(
         clock: &clock,
         notifier,
     };
+    logs.end_startup();
     run.note_beginning()?;
     run.note_events(recorder.clone());
     logs.record_failures(recorder.clone(), &clock);
@@ -195,6 +196,9 @@ fn start_run_and_stop(
     }
     if let Some(failures) = logs.failures {
         failures.record(&recorder);
+    }
+    if let Some(errors) = logs.errors {
+        errors.record(&recorder);
     }
     for crash in logs.crashes {
         crash.record(&recorder);

@@ -1,7 +1,8 @@
-//! Finds failures, crashes, events and assertions in the logs of nodes and tests, and reads log tails.
+//! Finds failures, errors, crashes, events and assertions in the logs of nodes and tests, and reads log tails.
 
 mod assertions;
 mod crashes;
+mod errors;
 mod events;
 mod excuses;
 mod keeper;

@@ -12,13 +12,14 @@ use cluster::sdk::{self, Collector};
 use histories::Recorder;
 use parking_lot::Mutex;
 
+use super::errors::Errors;
 use super::events::{Followed, Follower};
 use super::log::Log;
 use super::search::{Content, Search};
 use super::traces::Traces;
 use super::{Excuses, shown};
 use crate::notes::events::LogEvents;
-use crate::notes::incidents::{LogFailures, LoggedCrash};
+use crate::notes::incidents::{LogErrors, LogFailures, LoggedCrash};
 use crate::notes::inside::Assertions;
 use crate::notes::raft::RaftTrace;
 use crate::plan::format::Plan;
@@ -50,6 +51,8 @@ pub struct Kept {
     /// `None` if the definition names no failures.
     pub failures: Option<LogFailures>,
     pub crashes: Vec<LoggedCrash>,
+    /// `None` if no node logged a new error.
+    pub errors: Option<LogErrors>,
     /// One for each group that names events.
     pub events: Vec<LogEvents>,
     /// `None` if no program wrote for the SDK.
@@ -172,6 +175,19 @@ impl Keeper {
         self.follower.book.lock().record_into(recorder);
     }
 
+    /// Takes the errors that the nodes have logged until now for normal.
+    pub fn end_startup(&self) {
+        for log in self
+            .logs
+            .lock()
+            .iter_mut()
+            .filter(|log| log.search.errors.is_some())
+        {
+            log.poll(&self.excuses);
+            log.search.errors.iter_mut().for_each(Errors::end_startup);
+        }
+    }
+
     /// Reads the assertions that were written until now, so that they precede the next event.
     pub fn flush_assertions(&self) {
         self.assertion_flusher()();
@@ -288,7 +304,10 @@ impl Keeper {
                     .filter_map(Search::unread),
             )
         };
+        let errors = Vec::from_iter(logs.iter().flat_map(|log| &log.search.errors));
+        let errors = Errors::new_among(&errors, zero);
         Kept {
+            errors: (!errors.is_empty()).then_some(LogErrors(errors)),
             events: self.follower.to_notes(unread(Content::Text)),
             assertions: self.follower.book.lock().to_note(unread(Content::Sdk)),
             failures: Search::to_note(logs.iter().map(|log| &log.search), &self.excuses),

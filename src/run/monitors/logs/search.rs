@@ -11,6 +11,7 @@ use faults::Name;
 use systems::definition::Definition;
 
 use super::crashes::CrashReports;
+use super::errors::Errors;
 use super::events::Follower;
 use super::excuses::Cover;
 use super::{Excuses, LINE_CHARS_MAX};
@@ -40,6 +41,8 @@ pub(super) struct Search {
     feed: Option<Feed>,
     /// `None` unless it is a node's log.
     pub crashes: Option<CrashReports>,
+    /// Likewise.
+    pub errors: Option<Errors>,
     pub content: Content,
     offset: u64,
     /// The number of complete lines before the offset.
@@ -70,10 +73,11 @@ impl Search {
         }
     }
 
-    /// Like `new`, and also looks for the crashes of this node.
+    /// Like `new`, and also looks for the crashes and errors of this node.
     pub fn of_node(name: String, definition: Option<Arc<Definition>>, node: &str) -> Self {
         Search {
             crashes: Some(CrashReports::new(node, definition.clone())),
+            errors: Some(Errors::new(node, &name)),
             ..Search::new(name, definition)
         }
     }
@@ -199,6 +203,9 @@ impl Search {
             }
             if let Some(crashes) = &mut self.crashes {
                 crashes.read(&line, now);
+            }
+            if let Some(errors) = &mut self.errors {
+                errors.read(&line, self.lines + 1, now);
             }
             if (self.definition.as_ref()).is_some_and(|it| it.logs.is_failure(&line)) {
                 let under = excuses.note_failure(path, self.offset);

@@ -13,6 +13,7 @@ fn run(symptom: &str) -> RunSummary {
         title: String::new(),
         invariant: None,
         story: Vec::new(),
+        log_errors: Vec::new(),
         remarks: Vec::new(),
         documented: None,
     };
