@@ -65,6 +65,7 @@ mod screen;
 mod serve;
 mod sql;
 mod stores;
+mod stories;
 mod support;
 mod systems;
 mod table;

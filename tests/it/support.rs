@@ -3,6 +3,7 @@
 pub mod docker_engine;
 pub mod flawed_store;
 pub mod ssh_hosts;
+pub mod stories;
 
 use std::ffi::OsStr;
 use std::fs;
@@ -97,16 +98,35 @@ pub struct Output {
     /// Its standard error.
     pub stderr: String,
     command: String,
+    directory: PathBuf,
 }
 
 impl Output {
-    /// Requires an exit code, and that nothing panicked.
+    /// Requires an exit code, that nothing panicked, and that a failed run tells a true story.
     #[track_caller]
     pub fn expect(self, code: i32) -> Self {
         assert_eq!(self.status.code(), Some(code), "{self}");
         let panicked = self.stdout.contains("panicked") || self.stderr.contains("panicked");
         assert!(!panicked, "{self}");
+        if code == 1
+            && let Some(run) = self.run_folder()
+        {
+            stories::assert_true(&["--stored", text(&run)]);
+        }
         self
+    }
+
+    /// Returns the directory of the run that the command made.
+    fn run_folder(&self) -> Option<PathBuf> {
+        let document: Value = serde_json::from_str(&self.stdout).unwrap_or_default();
+        let printed = self
+            .stdout
+            .lines()
+            .find_map(|line| line.strip_prefix("run:    "));
+        let folder = self
+            .directory
+            .join(printed.or(document["run"]["folder"].as_str())?);
+        folder.join("verdict.json").is_file().then_some(folder)
     }
 
     /// Asserts that each text appears on standard output or standard error.
@@ -138,6 +158,7 @@ impl std::fmt::Display for Output {
             stdout,
             stderr,
             command,
+            ..
         } = self;
         write!(
             f,
@@ -150,6 +171,7 @@ impl std::fmt::Display for Output {
 pub struct Running {
     child: Child,
     command: String,
+    directory: PathBuf,
     stdout: Stream,
     stderr: Stream,
     deadline: Instant,
@@ -171,6 +193,10 @@ impl Running {
             .stderr(Stdio::piped())
             .process_group(0)
             .spawn();
+        let directory = command
+            .get_current_dir()
+            .map(PathBuf::from)
+            .unwrap_or_default();
         let command = format!("{command:?}");
         let mut child = child.unwrap_or_else(|error| panic!("{command}: {error}"));
         Running {
@@ -178,6 +204,7 @@ impl Running {
             stderr: Stream::of(child.stderr.take().unwrap()),
             child,
             command,
+            directory,
             deadline: Instant::now() + LIMIT,
         }
     }
@@ -265,6 +292,7 @@ impl Running {
             stdout: self.stdout.read_to_end(),
             stderr: self.stderr.read_to_end(),
             command: std::mem::take(&mut self.command),
+            directory: std::mem::take(&mut self.directory),
         }
     }
 }

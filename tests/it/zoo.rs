@@ -15,7 +15,9 @@ use std::time::Instant;
 use raft_kv::Bug;
 use serde_json::Value;
 
-use crate::support::{cluster_lock, has_namespaces, only_run, run_in, store, text, whitewater};
+use crate::support::{
+    cluster_lock, has_namespaces, only_run, run_in, store, stories, text, whitewater,
+};
 
 /// The maximum number of runs per bug.
 const RUNS_MAX: &str = "10";
@@ -133,6 +135,9 @@ fn is_found_or_unavailable(bug: Bug) -> bool {
         "{bug}: {}, seed {}, {} runs, {} ms, {}",
         row["status"], row["seed"], row["runs"], row["elapsed_ms"], row["reason"]
     ));
+    if let Some(folder) = row["folder"].as_str() {
+        stories::assert_true(&["--stored", folder]);
+    }
     code != Some(MISSED)
 }
 

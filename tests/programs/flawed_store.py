@@ -49,6 +49,10 @@ def journal():
         os._exit(2)
 
 
+def complain(message):
+    print(message, file=sys.stdout if flaw.endswith("stdout") else sys.stderr, flush=True)
+
+
 def status():
     is_loading = flaw == "loads-slowly" and life > 0 and next(status_requests) < 5
     if is_loading or not is_member:
@@ -67,7 +71,9 @@ def answer(path, value):
     file = data / path[1:]
     if value is not None:
         journal()
-        if flaw != "ignores-writes":
+        if flaw.startswith("complains-on-"):
+            complain(f"\x1b[31mcannot\x1b[0m store <b>entry</b> {time.time_ns()}\x1b[2J")
+        elif flaw != "ignores-writes":
             (data / "new").write_bytes(value)
             (data / "new").rename(file)
         return 200, ""
@@ -98,6 +104,8 @@ class Handler(BaseHTTPRequestHandler):
 
 if life > 0 and name == "n1":
     load()
+if flaw.startswith("complains-on-"):
+    complain("cannot find a snapshot")
 if flaw == "segfaults":
     signal.signal(signal.SIGTERM, lambda *_: ctypes.string_at(0))
 ThreadingHTTPServer.request_queue_size = 64
