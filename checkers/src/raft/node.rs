@@ -120,6 +120,7 @@ impl Node {
 pub(super) struct Process {
     /// Whether its `boot` and all events since are known.
     pub is_followed: bool,
+    pub boot: Option<Evidence>,
     /// Counts its events, and so serves as its clock.
     pub moment: u64,
     /// When the last read with `read_index` arrived, and the last message of the kind `other`.

@@ -29,17 +29,23 @@ impl Step<'_> {
         state.write(recovered, self.event);
         self.node.disk.limit_promises();
         let was_followed = self.node.process.is_followed;
+        let last_boot = self.node.process.boot.take();
         self.node.process = Process {
             is_followed: true,
+            boot: Some(self.event.clone()),
             ..Process::default()
         };
         if !is_fresh {
+            // The last start is cited, since a fault at any time after it may have damaged the data.
+            let invented = self
+                .invented_entry(recovered)
+                .or_else(|| self.invented_commit(commit.max(state.snapshot)))
+                .map(|suspicion| suspicion.citing(&last_boot));
             let loss = self
                 .lost_ballot(recovered)
                 .or_else(|| self.lost_entries(&state))
                 .or_else(|| self.lost_acknowledgement(&state))
-                .or_else(|| self.invented_entry(recovered))
-                .or_else(|| self.invented_commit(commit.max(state.snapshot)))
+                .or(invented)
                 .or_else(|| self.wrong_members(recovered.snapshot.as_ref()?))
                 .filter(|_| was_followed);
             self.suspect(loss.or_else(|| self.forgotten_vote(recovered)));
