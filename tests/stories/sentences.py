@@ -140,6 +140,8 @@ def verify_role(claim, node, words):
     role, term, when = found[1], number(found[2]), found[3].strip(" ats")
     cited, reports = claim.notes("role", "logged"), claim.history.notes("role", "logged", node=node)
     first, last = cited[0], cited[-1]
+    raft_groups = {report["value"].get("raft_group") for report in reports} - {None}
+    require(len(raft_groups) < 2, "the node has a role in each of several Raft groups")
     require(first in reports and last in reports, "the role is that of another node")
     require((leads(first), term_of(first)) == (role != "follower", term), "the node reported another role")
     require(not when or is_time(when, last["time"]), "the role was seen at another time")
@@ -238,8 +240,8 @@ def verify_loss(claim, node, words):
 # What the nodes reported
 
 
-def reports_of(claim, node, term):
-    reports = claim.notes("role", "logged")
+def reports_of(claim, node, term, raft_group=None):
+    reports = [note for note in claim.notes("role", "logged") if raft_group in (None, note["value"].get("raft_group"))]
     return [report for report in reports if (report["value"]["node"], term_of(report)) == (node, number(term))]
 
 
@@ -249,10 +251,11 @@ def election(claim, node, term):
     require(claim.at_ns in wins, "the node did not say so then")
 
 
-@sentence(r"2 leaders in term (\d+): (\S+), (\S+)")
-def two_leaders(claim, term, one, other):
+@sentence(r"2 leaders in term (\d+)(?: of Raft group (\S+))?: (\S+), (\S+)")
+def two_leaders(claim, term, raft_group, one, other):
     claim.note_of_its_time("role", "logged")
-    require(one != other and all(any(map(leads, reports_of(claim, node, term))) for node in (one, other)), "one led")
+    leaders = {node for node in (one, other) if any(map(leads, reports_of(claim, node, term, raft_group)))}
+    require(len(leaders) == 2, "one led")
 
 
 @sentence(r"(\S+) forgot its term: it was in term (\d+), and in term (\d+) at (\S+) s")
@@ -269,9 +272,9 @@ def terms_went_back(claim, first, old, last, new):
     require(any(leads(poll) and poll in reports_of(claim, last, new) for poll in final), "it did not lead in the end")
 
 
-@sentence(r"(\S+) voted twice in term (\d+): for (.+) at (\S+) s, and for (.+) at (\S+) s")
-def second_vote(claim, node, term, one, first, other, second):
-    votes = [report for report in reports_of(claim, node, term) if report["f"] == "logged"]
+@sentence(r"(\S+) voted twice in term (\d+)(?: of Raft group (\S+))?: for (.+) at (\S+) s, and for (.+) at (\S+) s")
+def second_vote(claim, node, term, raft_group, one, first, other, second):
+    votes = [report for report in reports_of(claim, node, term, raft_group) if report["f"] == "logged"]
     for choice, when in (one, first), (other, second):
         cast = [vote["value"] for vote in votes if is_time(when, vote["time"])]
         require(choice in [vote.get("candidate", f"itself as {vote['event']}") for vote in cast], "no such vote")

@@ -27,6 +27,14 @@ pub(super) fn of_answer(
     operation: &Operation,
 ) -> Option<(String, Vec<Citation>)> {
     let (likely, answered_ns) = (scene.role(operation)?, end_ns(operation));
+    // Nothing tells which of several Raft groups has the operation's key.
+    let mut raft_groups = Logged::all(&scene.nemesis).filter_map(|noted| noted.ok()?.raft_group);
+    if raft_groups
+        .next()
+        .is_some_and(|first| raft_groups.any(|other| other != first))
+    {
+        return None;
+    }
     let all = sightings(scene, &likely.node);
     let (before, after) = all.split_at(all.partition_point(|seen| seen.at_ns <= answered_ns));
     let leads = |seen: &&Sighting| seen.role == Event::Leader;
