@@ -167,10 +167,9 @@ impl Cluster {
                     .rule
                     .is_none_or(|rule| !source.settings.waive.contains(&rule));
             let proviso = suspicion.proviso.take().filter(|proviso| {
-                let is_dispute = matches!(**proviso, Proviso::StaysDisputed(_));
                 // It may be taken back, and must then have hidden nothing.
-                is_named &= !is_dispute;
-                is_dispute || self.misnaming(proviso).is_some()
+                is_named &= proviso.is_about_names();
+                !proviso.is_about_names() || self.misnaming(proviso).is_some()
             });
             let finding = match suspicion.rule {
                 Some(rule) => Finding::Violation(
@@ -190,7 +189,7 @@ impl Cluster {
     fn misnaming(&self, proviso: &Proviso) -> Option<String> {
         let is_listed = |node: &Id| self.agreement.members.contains(node);
         match proviso {
-            Proviso::StaysDisputed(_) => None,
+            Proviso::StaysDisputed(_) | Proviso::ShowsSnapshots => None,
             Proviso::AreNodes(nodes)
                 if nodes.iter().all(is_listed)
                     || nodes.iter().all(|node| self.names.knows(node)) =>
@@ -215,10 +214,17 @@ impl Cluster {
             let member = &mut self.members[place];
             member.release(member.node.traced.with_receipts_of(seen), output);
             for (proviso, violation) in std::mem::take(&mut self.members[place].provisional) {
-                if matches!(proviso, Proviso::StaysDisputed(entry) if !self.agreement.contents.is_disputed(entry))
-                {
-                    continue;
-                }
+                let needs: &[_] = match proviso {
+                    Proviso::StaysDisputed(entry)
+                        if !self.agreement.contents.is_disputed(entry) =>
+                    {
+                        continue;
+                    }
+                    Proviso::ShowsSnapshots if seen.has(Traced::Snapshot) => {
+                        &[Traced::ReceiveSnapshot]
+                    }
+                    _ => &[],
+                };
                 let finding = match self.misnaming(&proviso).zip(violation.evidence.last()) {
                     Some((
                         deed,
@@ -228,7 +234,7 @@ impl Cluster {
                     )) => Finding::Contradiction(format!("{file}:{line}: {node} {deed}")),
                     None => Finding::Violation(violation, None),
                 };
-                self.members[place].charge(TracedSet::default(), finding, output);
+                self.members[place].charge(TracedSet::of(needs), finding, output);
             }
         }
     }

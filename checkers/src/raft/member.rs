@@ -116,6 +116,10 @@ impl Member {
         suspicion
             .rule
             .is_some_and(|rule| self.broken.contains(&rule))
+            || self.provisional.iter().any(|(proviso, violation)| {
+                suspicion.proviso.as_deref() == Some(proviso)
+                    && suspicion.rule == Some(violation.rule)
+            })
             || self.deferred.iter().any(|(needs, finding)| {
                 *needs == suspicion.needs && finding.rule() == suspicion.rule
             })
@@ -131,7 +135,7 @@ impl Member {
                 output.violated(violation);
             }
             Finding::Violation(mut violation, Some(proviso)) => {
-                if !matches!(*proviso, Proviso::StaysDisputed(_)) {
+                if proviso.is_about_names() {
                     self.distrust();
                 }
                 if !self.provisional.is_empty() {

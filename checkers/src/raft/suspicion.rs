@@ -5,7 +5,7 @@ use super::rule::Rule;
 use super::traced::{Traced, TracedSet};
 
 /// A condition that later lines of other nodes may decide.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq)]
 pub(super) enum Proviso {
     /// No node takes back its version of this entry.
     StaysDisputed(EntryId),
@@ -13,6 +13,14 @@ pub(super) enum Proviso {
     AreNodes([Id; 2]),
     /// Some configuration lists each of these. Otherwise a voter may go by another name.
     AreListed(Vec<Id>),
+    /// The node traces the snapshots that it receives, or no node has any.
+    ShowsSnapshots,
+}
+
+impl Proviso {
+    pub fn is_about_names(&self) -> bool {
+        matches!(self, Proviso::AreNodes(_) | Proviso::AreListed(_))
+    }
 }
 
 /// A violation, provided that the node traces all that it needs.

@@ -1,11 +1,11 @@
 //! What a follower may acknowledge (Raft §5.3 and figure 2).
 
-use super::{Step, Suspicion};
-use crate::raft::event::{Message, MessageType, Write};
+use super::{Proviso, Step, Suspicion};
+use crate::raft::event::{Action, Message, MessageType, Write};
 use crate::raft::node::Heard;
 use crate::raft::rule::Rule;
 use crate::raft::traced::Traced::{
-    Boot, Commit, Complete, Entries, ReceiveAppend, ReceiveSnapshot,
+    self, Boot, Commit, Complete, Entries, ReceiveAppend, ReceiveSnapshot,
 };
 
 impl Step<'_> {
@@ -17,70 +17,72 @@ impl Step<'_> {
     }
 
     fn acknowledge_entries(&mut self, reply: &Message) {
-        let process = &self.node.process;
-        if process
-            .leaders
-            .get(&reply.term)
-            .is_none_or(|heard| heard.leader != reply.peer)
-        {
-            // It may answer a current request of a kind that is not traced.
-            let traced = self.node.traced;
-            let shows_snapshots = traced.has(ReceiveSnapshot)
-                || self.node.disk.written.snapshot == 0 && self.knows_log();
-            self.suspect(self.stale_request_accepted(|request| {
-                request.peer == reply.peer
-                    && shows_snapshots
-                    && (request.kind == MessageType::Append || traced.has(ReceiveAppend))
-                    && request
-                        .named_entries()
-                        .last()
-                        .is_some_and(|last| last.index == reply.matched)
-            }));
-        }
+        self.suspect(self.stale_request_acknowledged(reply));
         self.suspect(self.unsynced_term(Rule::DurableVote, reply.term, "acknowledged entries"));
         self.suspect(self.unrequested_ack(reply));
+        let (process, written) = (&self.node.process, &self.node.disk.written);
+        let heard = process.leaders.get(&reply.term);
         // What a leader's snapshot covers is committed, so no quorum rests on this reply.
-        let offered = self
-            .node
-            .process
-            .leaders
-            .get(&reply.term)
+        let offered = heard
             .or(self.newest_leader())
             .and_then(|heard| heard.snapshot);
         if offered.is_some_and(|snapshot| snapshot.index >= reply.matched) {
             return;
         }
-        let (process, own) = (
-            &self.node.process,
-            self.node.disk.written.log.get(reply.matched),
-        );
-        let requested = process
-            .leaders
-            .get(&reply.term)
-            .and_then(|heard| heard.log.get(reply.matched));
-        if process.has_left(reply.term) {
-            let undisturbed = requested.filter(|_| {
-                !process.has_heard_since(reply.term + 1) && reply.matched > process.commit.value
-            });
-            self.suspect(undisturbed.and_then(|entry| {
-                self.entry_behind_vote(entry, reply.term, "acknowledged entries to the leader")
-            }));
+        let own = written.log.get(reply.matched);
+        let requested = heard.and_then(|heard| heard.log.get(reply.matched));
+        let is_uncommitted = reply.matched > process.commit.value;
+        if let Some(entry) = requested.filter(|_| {
+            is_uncommitted
+                && process.term.value > reply.term
+                && !process.has_heard_since(reply.term + 1)
+        }) {
+            self.suspect(self.entry_behind_vote(
+                entry,
+                reply.term,
+                "acknowledged entries to the leader",
+            ));
         }
-        // A later leader may have replaced the entries while the reply waited.
-        let (process, written) = (&self.node.process, &self.node.disk.written);
-        let shows_leaders = self.node.traced.has(ReceiveAppend)
-            && (written.snapshot == 0 || self.node.traced.has(ReceiveSnapshot));
-        if !process.has_left(reply.term)
-            || shows_leaders && !process.has_heard_since(reply.term + 1)
-        {
+        if self.has_log_of(reply.term) {
             self.suspect(self.unmatched_ack(reply));
         } else if own.is_none() || own != requested {
             return;
         }
         self.suspect(self.unsynced_ack(reply.matched));
-        if own.is_some_and(|own| own.index > self.node.process.commit.value) {
+        if own.is_some() && is_uncommitted {
             self.node.acknowledged.raise(reply.matched, self.event);
         }
+    }
+
+    /// Whether no later leader can have replaced entries while a reply of this term waited.
+    fn has_log_of(&self, term: u64) -> bool {
+        let (process, traced) = (&self.node.process, self.node.traced);
+        let shows_leaders = traced.has(ReceiveAppend)
+            && (self.node.disk.written.snapshot == 0 || traced.has(ReceiveSnapshot));
+        !process.has_left(term) || shows_leaders && !process.has_heard_since(term + 1)
+    }
+
+    fn stale_request_acknowledged(&self, reply: &Message) -> Option<Suspicion> {
+        let process = &self.node.process;
+        let Action::Receive(stale) = &process.stale_request.as_ref()?.action else {
+            return None;
+        };
+        let is_from_leader = process
+            .leaders
+            .get(&reply.term)
+            .is_some_and(|heard| heard.leader == reply.peer);
+        let last = stale.named_entries().last()?;
+        let suspicion = self.stale_request_accepted(|_| {
+            !is_from_leader && stale.peer == reply.peer && last.index == reply.matched
+        })?;
+        // Otherwise it may answer a timely request of the other kind.
+        Some(match stale.kind {
+            MessageType::Snapshot => suspicion.also_needing(ReceiveAppend),
+            _ if self.node.traced.has(ReceiveSnapshot) => suspicion,
+            _ => suspicion
+                .also_needing(Traced::Write)
+                .provided(Proviso::ShowsSnapshots),
+        })
     }
 
     /// A complete trace shows all that a leader has sent, and what the log was in that leader's term.

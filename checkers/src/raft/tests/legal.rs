@@ -50,6 +50,8 @@ pub(super) const VARIATIONS: &[(&str, &str)] = &[
         b restore snapshot=9:2; b send append_reply c 2 matched=9; b boot term=2 snapshot=9:2"),
     ("a snapshot that is loaded over acknowledged entries", "REPLICATED; b send append_reply a 1 matched=2; DEPOSED
         b receive snapshot c 2 last=2:2; b restore snapshot=2:2; b boot term=2 entries=1:1,2:1"),
+    ("a reply to an untraced snapshot, after an old request", "a write snapshot=1:1; DEPOSED; b receive append a 1 previous=1:1
+        b send append_reply a 2 matched=1"),
     ("a no-op that is not applied", "a write entries=2:1,3:1; a synced; a receive append_reply b 1 matched=3; a commit 3; a apply 3 term=1"),
     ("a bootstrap", "c role follower 0; c write term=1 entries=1:1#x; c receive append a 1 previous=1:1 entries=2:1"),
     ("a bootstrap that is committed without a leader", "c role follower 1; c write term=1 entries=1:1#x; c commit 1
