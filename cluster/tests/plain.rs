@@ -9,6 +9,7 @@ use std::time::Duration;
 use cluster::{Mode, NodeCommand, Program, ProgramSpec, Readiness};
 use faults::Target;
 use histories::Value;
+use nix::sys::signal::{SigHandler, Signal, signal};
 
 use crate::inside::{check_kill_of_a_tree, check_pause, check_unexpected_exit};
 use crate::limits;
@@ -32,6 +33,7 @@ pub const TESTS: &[Test] = &[
         "a_program_is_not_paused_before_its_exec",
         early_pause_of_a_program,
     ),
+    ("an_early_kill_works_under_nohup", early_kill_under_nohup),
     ("an_unexpected_exit_is_reported", || {
         check_unexpected_exit(Mode::Plain)
     }),
@@ -117,6 +119,14 @@ fn early_pause_of_a_node() {
     cluster.start("n1").unwrap();
     assert_eq!(names(&cluster.pause("n1").unwrap()), ["sleep\n"]);
     assert_eq!(gone(&cluster.kill("n1").unwrap()).len(), 1);
+}
+
+fn early_kill_under_nohup() {
+    // SAFETY: this installs no handler.
+    let before = unsafe { signal(Signal::SIGHUP, SigHandler::SigIgn) }.unwrap();
+    (0..10).for_each(|_| early_pause_of_a_node());
+    // SAFETY: this restores what was there.
+    unsafe { signal(Signal::SIGHUP, before) }.unwrap();
 }
 
 fn early_pause_of_a_program() {

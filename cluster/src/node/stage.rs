@@ -9,7 +9,7 @@ use std::process::Command;
 use nix::fcntl::{OFlag, open};
 use nix::sched::{CloneFlags, unshare};
 use nix::sys::prctl;
-use nix::sys::signal::Signal;
+use nix::sys::signal::{SigHandler, Signal, signal};
 use nix::sys::stat;
 use nix::sys::wait::waitpid;
 use nix::unistd::{chdir, getcwd, geteuid, getpid, sethostname, setsid, write};
@@ -92,6 +92,12 @@ pub(crate) fn command(
                 command.env(name, value);
             }
         }
+    }
+    if matches!(mode, Mode::Plain) {
+        // SIGHUP asks this init to end. Under `nohup` it would ignore one that comes while it starts.
+        // SAFETY: between fork and exec the closure makes one system call (sigaction), which is
+        // async-signal-safe, and it installs no handler.
+        unsafe { command.pre_exec(|| Ok(signal(Signal::SIGHUP, SigHandler::SigDfl).map(drop)?)) };
     }
     lifeline.attach(&mut command);
     if let Some(mount) = disk {
