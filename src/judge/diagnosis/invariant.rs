@@ -63,12 +63,10 @@ pub(super) fn of_trace(scene: &Scene<'_>) -> Vec<Finding> {
             text: raft::located(cited),
             events: events.clone(),
         });
-        let place = violation.evidence.last().map(|cited| {
-            format!(
-                " The last event above is line {} of {}.",
-                cited.line, cited.file
-            )
-        });
+        let place = violation
+            .evidence
+            .last()
+            .map(|cited| format!(" The faulty step is line {} of {}.", cited.line, cited.file));
         let finding = Finding::at(
             scene,
             SymptomKind::BrokenInvariant,
