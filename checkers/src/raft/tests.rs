@@ -121,6 +121,7 @@ const VIOLATIONS: &[(Rule, &str)] = &[
     (MonotonicTerms, "HEALTHY; b write term=0"),
     (MonotonicTerms, "b boot; b send vote_reply a 4 granted=true; b boot term=3"),
     (MonotonicTerms, "b boot term=2 entries=1:2; b send vote a 2 last=1:2"),
+    (MonotonicTerms, "b boot term=2 complete=true; b role follower 2; b receive append a 2; b role candidate 2"),
     (OneVotePerTerm, "HEALTHY; b write term=1 vote=c; b synced; b send vote_reply c 1 granted=true"),
     (OneVotePerTerm, "HEALTHY; c write term=1 vote=c; c send vote_reply a 1 granted=true"),
     (OneVotePerTerm, "a role leader 2; a boot; a send vote_reply b 2 granted=true"),

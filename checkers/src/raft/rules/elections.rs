@@ -10,6 +10,7 @@ use crate::raft::traced::Traced::{self, Ballot, Boot, Synced};
 impl Step<'_> {
     pub(super) fn take_role(&mut self, role: Role, term: u64) {
         self.suspect(fallen_term(&self.node.process.role_term, term));
+        self.suspect(self.candidacy_under_leader(role, term));
         let process = &mut self.node.process;
         (process.role, process.role_term) = (role, Mark::new(term, self.event));
         process.term.raise(term, self.event);
@@ -351,18 +352,18 @@ impl Step<'_> {
         let last = request
             .anchor
             .filter(|last| last.term >= request.term.max(2))?;
-        Some(
-            Suspicion::of(
-                Rule::MonotonicTerms,
-                format!(
-                    "stood for election in term {} without raising its term",
-                    request.term
-                ),
-            )
-            .needing(&[Boot])
-            .citing(&self.node.process.last_log_write)
-            .but(format!("term {} has already had a leader", last.term)),
-        )
+        Some(late_candidacy(request.term, last.term).citing(&self.node.process.last_log_write))
+    }
+
+    /// The same mistake, by a node without an entry of that term. Unless a trace is complete, it may
+    /// show the new role before the new term.
+    fn candidacy_under_leader(&self, role: Role, term: u64) -> Option<Suspicion> {
+        let process = &self.node.process;
+        let heard = process.leaders.get(&term)?;
+        let stands =
+            role == Role::Candidate && process.role != role && process.role_term.value == term;
+        (stands && self.node.traced.has(Traced::Complete))
+            .then(|| late_candidacy(term, term).citing(&heard.request))
     }
 
     pub(super) fn write_term(&mut self, write: &Write) {
@@ -373,6 +374,7 @@ impl Step<'_> {
         };
         self.suspect(fallen_term(&before, term));
         self.suspect(self.withdrawn_vote(term, write.vote.as_ref()));
+
         self.node.process.term.raise(term, self.event);
     }
 
@@ -410,6 +412,15 @@ impl Step<'_> {
             )
         })
     }
+}
+
+fn late_candidacy(term: u64, led: u64) -> Suspicion {
+    Suspicion::of(
+        Rule::MonotonicTerms,
+        format!("stood for election in term {term} without raising its term"),
+    )
+    .needing(&[Boot])
+    .but(format!("term {led} has already had a leader"))
 }
 
 /// §5.1: a node's term only grows.
