@@ -36,7 +36,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb"
+
+	"whitewater/adapters/hashicorpraft"
 )
 
 var (
@@ -51,12 +52,15 @@ var (
 	fsync    = choice("fsync", "what is synced (library: not the names of snapshots' files)", "all", "library", "none")
 	tracing  = choice("trace", "write a Raft trace to the file that WHITEWATER_RAFT_TRACE names", "off", "on")
 
-	join          = flag.Bool("join", false, "without data, wait for a leader instead of founding the cluster")
+	join          = flag.Bool("join", false, "do not found the cluster: wait for a leader, or with -join ADDRESS ask that node to be added")
 	electionMs    = flag.Int("election-ms", 1000, "the shortest election timeout")
 	snapshotEvery = flag.Uint64("snapshot-entries", 500, "entries between two snapshots, at least")
 	entriesKept   = flag.Uint64("trailing-entries", 500, "entries kept after a snapshot, for nodes a little behind")
 	batch         = flag.Int("batch", 64, "entries in a message, at most")
 	fastPath      = flag.Bool("fast-path", false, "handle heartbeats beside the main loop, as the library's transport does")
+	preVote       = flag.Bool("pre-vote", true, "ask for pre-votes; the library has them from 1.7 on")
+	batching      = flag.Bool("batching", false, "apply entries in batches, and from 1.7 on buffer new ones with BatchApplyCh")
+	monotonic     = flag.Bool("monotonic", false, "declare a log store without gaps, which the library empties from 1.5 on after a leader's snapshot")
 )
 
 const digestsKept = 256
@@ -112,6 +116,19 @@ func (s *store) Apply(entry *raft.Log) interface{} {
 	return fits
 }
 
+// A batchingStore is a raft.BatchingFSM.
+type batchingStore struct{ *store }
+
+func (s batchingStore) ApplyBatch(entries []*raft.Log) []interface{} {
+	results := make([]interface{}, len(entries))
+	for i, entry := range entries {
+		if entry.Type == raft.LogCommand {
+			results[i] = s.Apply(entry)
+		}
+	}
+	return results
+}
+
 func (s *store) get(key string) json.RawMessage {
 	s.RLock()
 	defer s.RUnlock()
@@ -147,6 +164,11 @@ func (s *store) Restore(from io.ReadCloser) error {
 	}
 	return nil
 }
+
+// A monotonicLog is a raft.MonotonicLogStore, as raft-wal is.
+type monotonicLog struct{ raft.LogStore }
+
+func (monotonicLog) IsMonotonic() bool { return true }
 
 // Snapshots are directories. The library syncs their files but not the directory entries, and then
 // compacts the log. A power loss could lose both the snapshot and the compacted entries.
@@ -254,7 +276,7 @@ func redialing(call func() error) error {
 type server struct {
 	raft  *raft.Raft
 	store *store
-	trace *Trace // nil without a trace
+	trace *hashicorpraft.Tracer // nil without a trace
 	// A place for each request in the library, which also serves those whose clients have left.
 	pending chan struct{}
 }
@@ -283,7 +305,7 @@ func (s *server) change(c change) (bool, error) {
 	if err := applied.Error(); err != nil {
 		return false, err
 	}
-	s.trace.ServeWrite(applied.Index())
+	s.trace.ServeWrite(applied)
 	return applied.Response().(bool), nil
 }
 
@@ -305,7 +327,11 @@ func (s *server) serveKey(w http.ResponseWriter, r *http.Request) {
 	}
 	switch r.Method {
 	case http.MethodGet:
-		read := s.trace.Read()
+		arrive := s.trace.Read
+		if *reads == "barrier" || *reads == "verify" {
+			arrive = s.trace.QuorumRead
+		}
+		read := arrive()
 		if err := s.beforeRead(); err != nil {
 			s.refuse(w, r, err)
 		} else {
@@ -428,7 +454,7 @@ func answer(w http.ResponseWriter, status int, body interface{}) {
 }
 
 // Opens log, snapshots and network, and joins the cluster.
-func start(store *store, trace *Trace) (*raft.Raft, error) {
+func start(store *store) (*server, error) {
 	config := raft.DefaultConfig()
 	config.LocalID = raft.ServerID(*ip)
 	config.LogLevel = "INFO"
@@ -441,8 +467,9 @@ func start(store *store, trace *Trace) (*raft.Raft, error) {
 	config.TrailingLogs = *entriesKept
 	config.MaxAppendEntries = *batch
 	config.ShutdownOnRemove = false // It may be added again.
+	configureByVersion(config)
 
-	disk, err := raftboltdb.New(raftboltdb.Options{Path: filepath.Join(*data, "raft.db"), NoSync: *fsync == "none"})
+	disk, err := openBolt(filepath.Join(*data, "raft.db"), *fsync == "none")
 	if err != nil {
 		return nil, err
 	}
@@ -464,8 +491,11 @@ func start(store *store, trace *Trace) (*raft.Raft, error) {
 	network := transport{tcp, make(chan raft.RPC), new(atomic.Uint64)}
 	go network.listen()
 	var entries raft.LogStore = disk
+	if *monotonic {
+		entries = monotonicLog{disk}
+	}
 	if *cache > 0 {
-		if entries, err = raft.NewLogCache(*cache, disk); err != nil {
+		if entries, err = raft.NewLogCache(*cache, entries); err != nil {
 			return nil, err
 		}
 	}
@@ -481,7 +511,32 @@ func start(store *store, trace *Trace) (*raft.Raft, error) {
 			return nil, err
 		}
 	}
-	return trace.NewRaft(config, store, entries, disk, snapshots, network)
+	var machine raft.FSM = store
+	if *batching {
+		machine = batchingStore{store}
+	}
+	node, trace, err := hashicorpraft.NewRaft(config, machine, entries, disk, snapshots, network)
+	return &server{raft: node, store: store, trace: trace, pending: make(chan struct{}, 4**batch)}, err
+}
+
+// Asks a node to add this one, until a leader has sent entries. The address is IP, or IP:PORT with the port of clients.
+func (s *server) askToJoin(address string) {
+	if _, _, err := net.SplitHostPort(address); err != nil {
+		address = net.JoinHostPort(address, *httpPort)
+	}
+	client := http.Client{Timeout: 2 * election()}
+	for ; s.raft.LastIndex() == 0; time.Sleep(election() / 2) {
+		response, err := client.Post("http://"+address+"/add/"+*ip, "", nil)
+		if err != nil {
+			log.Printf("failed to ask %s to join: %v", address, err)
+			continue
+		}
+		response.Body.Close()
+		log.Printf("asked %s to join: %s", address, response.Status)
+		if response.StatusCode == http.StatusOK {
+			return
+		}
+	}
 }
 
 func member(ip string) raft.Server {
@@ -521,22 +576,30 @@ func choice(name, usage string, values ...string) *string {
 	return &chosen
 }
 
-func main() {
+// Returns the address after -join, if there is one.
+func parseFlags() (peer string) {
 	flag.Parse()
-	store := &store{state: state{Values: make(map[string]json.RawMessage)}}
-	var trace *Trace
-	if *tracing == "on" {
-		var err error
-		if trace, err = OpenTrace(); err != nil {
-			log.Fatalf("failed to open the trace: %v", err)
-		}
+	if *join && flag.NArg() > 0 {
+		peer = flag.Arg(0)
+		flag.CommandLine.Parse(flag.Args()[1:])
 	}
-	node, err := start(store, trace)
+	return peer
+}
+
+func main() {
+	peer := parseFlags()
+	store := &store{state: state{Values: make(map[string]json.RawMessage)}}
+	if *tracing == "off" {
+		os.Unsetenv("WHITEWATER_RAFT_TRACE")
+	}
+	s, err := start(store)
 	if err != nil {
 		log.Fatalf("the node cannot start: %v", err)
 	}
-	node.RegisterObserver(raft.NewObserver(nil, false, logLeader))
-	s := &server{raft: node, store: store, trace: trace, pending: make(chan struct{}, 4**batch)}
+	s.raft.RegisterObserver(raft.NewObserver(nil, false, logLeader))
+	if peer != "" {
+		go s.askToJoin(peer)
+	}
 	http.HandleFunc("/kv/", s.serveKey)
 	http.HandleFunc("/status", s.serveStatus)
 	http.HandleFunc("/digest", store.serveDigest)

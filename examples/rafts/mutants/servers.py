@@ -7,7 +7,6 @@ import shutil
 import subprocess
 from collections.abc import Callable
 from dataclasses import dataclass
-from functools import partial
 from pathlib import Path
 
 import tomllib
@@ -16,7 +15,7 @@ from mutant import HERE, Edit, Failure
 
 GALLERY = HERE.parent
 TARGET = HERE / "target"
-GO_SOURCES = Path("/usr/share/gocode/src")
+ADAPTERS = GALLERY.parents[1] / "adapters"
 
 
 @dataclass(frozen=True)
@@ -47,11 +46,16 @@ def change(folder: Path, edits: list[Edit]) -> None:
         path.write_text(edit.apply(path.read_text()))
 
 
-def build_go(package: str, _gallery: Path, folder: Path, edits: list[Edit]) -> None:
+def point_to_adapters(manifest: Path) -> None:
+    """A copy of the manifest is in another folder, where its relative path leads nowhere."""
+    manifest.write_text(manifest.read_text().replace("../../../adapters/", f"{ADAPTERS}/"))
+
+
+def build_go(version: str, package: Path, folder: Path, edits: list[Edit]) -> None:
     """Lays the edited files over the package, so that Go's cache still has everything else."""
     overlay = {}
     for file in {edit.file for edit in edits}:
-        packaged, copy = GO_SOURCES / package / file, folder / "_library" / file
+        packaged, copy = package / file, folder / "_library" / file
         copy.parent.mkdir(parents=True, exist_ok=True)
         shutil.copyfile(packaged, copy)
         overlay[str(packaged)] = str(copy)
@@ -62,7 +66,30 @@ def build_go(package: str, _gallery: Path, folder: Path, edits: list[Edit]) -> N
         copy = folder / "_library" / file
         copy.write_text(f"//line {folder / '_edited' / file}:2\n{copy.read_text()}")
     (folder / "overlay.json").write_text(json.dumps({"Replace": overlay}))
-    call(folder / "build", folder=folder, GOFLAGS="-overlay=overlay.json -ldflags=-compressdwarf=false")
+    call(folder / "build", version, folder=folder, GOFLAGS="-overlay=overlay.json -ldflags=-compressdwarf=false")
+
+
+def build_etcd(gallery: Path, folder: Path, edits: list[Edit]) -> None:
+    """Shares the GOPATH that the gallery's build unpacks."""
+    version, gopath = "3.4.23", gallery / "target" / "gopath"
+    call(gallery / "build", version, folder=gallery)
+    (folder / "target").mkdir()
+    (folder / "target" / "gopath").symlink_to(gopath)
+    build_go(version, gopath.resolve() / "src" / "go.etcd.io" / "etcd", folder, edits)
+
+
+def build_hashicorp(_gallery: Path, folder: Path, edits: list[Edit]) -> None:
+    """Replaces the module by a copy, since Go allows no overlay in its module cache."""
+    version, module = "1.1.2", "github.com/hashicorp/raft"
+    manifest, package = folder / f"go-{version}.mod", TARGET / "go" / f"hashicorp-raft-{version}"
+    point_to_adapters(manifest)
+    cached = json.loads(call("go", "mod", "download", f"-modfile={manifest}", "-json", module, folder=folder))["Dir"]
+    package.mkdir(parents=True, exist_ok=True)
+    for path in Path(cached).iterdir():
+        if path.is_file():
+            shutil.copyfile(path, package / path.name)
+    call("go", "mod", "edit", f"-replace={module}={package}", manifest, folder=folder)
+    build_go(version, package, folder, edits)
 
 
 def build_python(gallery: Path, folder: Path, edits: list[Edit]) -> None:
@@ -84,6 +111,7 @@ def build_rust(gallery: Path, folder: Path, edits: list[Edit]) -> None:
     # Cargo sees a change by a file's time, so the copies must not keep theirs.
     shutil.copytree(folder, sources / "server", copy_function=shutil.copy)
     shutil.copytree(packaged, sources / "raft", copy_function=shutil.copy)
+    point_to_adapters(sources / "server" / "Cargo.toml")
     change(sources / "raft", edits)
     command = "cargo build --release --quiet --example server --config patch.crates-io.raft.path='../raft'"
     variables = {"CARGO_TARGET_DIR": str(built), "CARGO_INCREMENTAL": "1", "CARGO_PROFILE_RELEASE_DEBUG": "true"}
@@ -93,10 +121,17 @@ def build_rust(gallery: Path, folder: Path, edits: list[Edit]) -> None:
 
 
 BUILDERS: dict[str, Callable[[Path, Path, list[Edit]], None]] = {
-    "etcd-raft": partial(build_go, "go.etcd.io/etcd"),
-    "hashicorp-raft": partial(build_go, "github.com/hashicorp/raft"),
+    "etcd-raft": build_etcd,
+    "hashicorp-raft": build_hashicorp,
     "pysyncobj": build_python,
     "tikv-raft": build_rust,
+}
+
+ADAPTER_SOURCES: dict[str, list[str]] = {
+    "etcd-raft": ["go/internal/**/*.go", "go/etcdraft/**/*.go"],
+    "hashicorp-raft": ["go/internal/**/*.go", "go/hashicorpraft/*.go"],
+    "pysyncobj": [],  # The server's folder has a link to it.
+    "tikv-raft": ["raft-rs/src/**/*.rs"],
 }
 
 
@@ -107,10 +142,12 @@ def build(name: str, library: str, edits: tuple[Edit, ...]) -> Server:
     gallery, folder = GALLERY / library, TARGET / name
     files = sorted(path for path in gallery.iterdir() if path.is_file())
     sources = [path for path in files if path.suffix not in (".md", ".toml") or path.name == "Cargo.toml"]
+    sources += sorted(path for pattern in ADAPTER_SOURCES[library] for path in ADAPTERS.glob(pattern))
     server = Server(folder, checksum(repr((edits, MARK)).encode(), *(path.read_bytes() for path in sources)))
     stamp = folder / "checksum"
     if stamp.exists() and stamp.read_text() == server.checksum:
-        shutil.copy(gallery / "system.toml", folder)
+        for definition in gallery.glob("system*.toml"):
+            shutil.copy(definition, folder)
         return server
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)

@@ -1,0 +1,14 @@
+//go:build raft_before_1_7
+
+package main
+
+import (
+	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb"
+)
+
+func configureByVersion(*raft.Config) {}
+
+func openBolt(path string, noSync bool) (*raftboltdb.BoltStore, error) {
+	return raftboltdb.New(raftboltdb.Options{Path: path, NoSync: noSync})
+}
