@@ -1,24 +1,18 @@
 //! The state machine. It is kept in memory and in snapshots.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::fs;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
-use std::io::{self, Cursor};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
+use std::{fmt, fs, io};
 
-use openraft::storage::{RaftStateMachine, Snapshot};
-use openraft::{
-    BasicNode, Entry, EntryPayload, LogId, RaftSnapshotBuilder, SnapshotMeta, StorageIOError,
-    StoredMembership,
-};
+use openraft::EntryPayload;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::sync::watch;
 
-use crate::Types;
-use crate::store::{Result, replace};
-use crate::trace::Trace;
+use crate::store::replace;
+use crate::{Entry, LogId, Members, Trace};
 
 const DIGESTS_KEPT: usize = 256;
 
@@ -26,6 +20,19 @@ const DIGESTS_KEPT: usize = 256;
 pub struct Command {
     pub key: String,
     pub change: Change,
+}
+
+impl fmt::Display for Command {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "{}: {:?}", self.key, self.change)
+    }
+}
+
+/// A state as JSON, with what the library wants to know of it.
+pub struct Image {
+    pub applied: Option<LogId>,
+    pub membership: Members,
+    pub content: Vec<u8>,
 }
 
 /// The body of a request.
@@ -39,8 +46,8 @@ pub enum Change {
 /// The state after the commands up to `applied`. Its JSON is the snapshot.
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct State {
-    applied: Option<LogId<u64>>,
-    membership: StoredMembership<u64, BasicNode>,
+    applied: Option<LogId>,
+    membership: Members,
     values: BTreeMap<String, Value>,
     /// The sum of the hashes of all pairs, so that a change updates it cheaply.
     digest: u64,
@@ -65,16 +72,12 @@ impl State {
         true
     }
 
-    fn snapshot(&self) -> Snapshot<Types> {
-        let meta = SnapshotMeta {
-            last_log_id: self.applied,
-            last_membership: self.membership.clone(),
-            snapshot_id: self.applied.map_or_else(String::new, |id| id.to_string()),
-        };
-        Snapshot {
-            meta,
-            snapshot: Box::new(Cursor::new(serde_json::to_vec(self).unwrap())),
-        }
+    fn image(&self) -> io::Result<Image> {
+        Ok(Image {
+            applied: self.applied,
+            membership: self.membership.clone(),
+            content: serde_json::to_vec(self)?,
+        })
     }
 }
 
@@ -86,7 +89,7 @@ pub struct StateMachine {
     state: Arc<Mutex<State>>,
     path: PathBuf,
     /// How far the snapshot on disk reaches.
-    pub saved: watch::Sender<Option<LogId<u64>>>,
+    pub saved: watch::Sender<Option<LogId>>,
     trace: Trace,
 }
 
@@ -107,7 +110,7 @@ impl StateMachine {
     }
 
     /// Returns the value, and the last entry that was applied by then.
-    pub fn get(&self, key: &str) -> (Option<Value>, Option<LogId<u64>>) {
+    pub fn get(&self, key: &str) -> (Option<Value>, Option<LogId>) {
         let state = self.state.lock().unwrap();
         (state.values.get(key).cloned(), state.applied)
     }
@@ -120,87 +123,57 @@ impl StateMachine {
     }
 }
 
-impl RaftSnapshotBuilder<Types> for StateMachine {
-    async fn build_snapshot(&mut self) -> Result<Snapshot<Types>> {
+/// What the library asks of a state machine, in any version.
+impl StateMachine {
+    pub fn applied(&self) -> (Option<LogId>, Members) {
         let state = self.state.lock().unwrap();
-        let snapshot = state.snapshot();
-        replace(&self.path, snapshot.snapshot.get_ref())
-            .map_err(|error| StorageIOError::write_snapshot(None, &error))?;
+        (state.applied, state.membership.clone())
+    }
+
+    /// Returns whether the entry changed a value.
+    pub fn run(&self, entry: Entry) -> bool {
+        let mut state = self.state.lock().unwrap();
+        state.applied = Some(entry.log_id);
+        let changed = match entry.payload {
+            EntryPayload::Blank => false,
+            EntryPayload::Normal(command) => state.run(command),
+            EntryPayload::Membership(members) => {
+                state.membership = Members::new(Some(entry.log_id), members);
+                false
+            }
+        };
+        let noted = format!("{}={:x}", entry.log_id.index, state.digest);
+        state.recent.push_back(noted);
+        if state.recent.len() > DIGESTS_KEPT {
+            state.recent.pop_front();
+        }
+        changed
+    }
+
+    pub fn take_snapshot(&self) -> io::Result<Image> {
+        let state = self.state.lock().unwrap();
+        let image = state.image()?;
+        replace(&self.path, &image.content)?;
         self.saved.send_replace(state.applied);
         eprintln!("took a snapshot");
-        Ok(snapshot)
-    }
-}
-
-impl RaftStateMachine<Types> for StateMachine {
-    type SnapshotBuilder = Self;
-
-    async fn applied_state(
-        &mut self,
-    ) -> Result<(Option<LogId<u64>>, StoredMembership<u64, BasicNode>)> {
-        let state = self.state.lock().unwrap();
-        Ok((state.applied, state.membership.clone()))
+        Ok(image)
     }
 
-    async fn apply<I>(&mut self, entries: I) -> Result<Vec<bool>>
-    where
-        I: IntoIterator<Item = Entry<Types>> + Send,
-        I::IntoIter: Send,
-    {
+    pub fn install(&self, content: &[u8]) -> io::Result<()> {
         let mut state = self.state.lock().unwrap();
-        let apply = |entry: Entry<Types>| {
-            state.applied = Some(entry.log_id);
-            let changed = match entry.payload {
-                EntryPayload::Blank => false,
-                EntryPayload::Normal(command) => state.run(command),
-                EntryPayload::Membership(members) => {
-                    state.membership = StoredMembership::new(Some(entry.log_id), members);
-                    false
-                }
-            };
-            let noted = format!("{}={:x}", entry.log_id.index, state.digest);
-            state.recent.push_back(noted);
-            if state.recent.len() > DIGESTS_KEPT {
-                state.recent.pop_front();
-            }
-            changed
-        };
-        Ok(entries.into_iter().map(apply).collect())
-    }
-
-    async fn get_snapshot_builder(&mut self) -> Self {
-        self.clone()
-    }
-
-    async fn begin_receiving_snapshot(&mut self) -> Result<Box<Cursor<Vec<u8>>>> {
-        eprintln!("receiving a snapshot");
-        Ok(Box::default())
-    }
-
-    async fn install_snapshot(
-        &mut self,
-        meta: &SnapshotMeta<u64, BasicNode>,
-        snapshot: Box<Cursor<Vec<u8>>>,
-    ) -> Result<()> {
-        let mut state = self.state.lock().unwrap();
-        let error =
-            |error: io::Error| StorageIOError::write_snapshot(Some(meta.signature()), &error);
-        *state = serde_json::from_slice(snapshot.get_ref()).map_err(|wrong| error(wrong.into()))?;
-        replace(&self.path, snapshot.get_ref()).map_err(error)?;
+        *state = serde_json::from_slice(content)?;
+        replace(&self.path, content)?;
         self.trace.snapshot_synced();
         self.saved.send_replace(state.applied);
         eprintln!("installed a snapshot");
         Ok(())
     }
 
-    async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot<Types>>> {
+    pub fn stored_snapshot(&self) -> io::Result<Option<Image>> {
         if !self.path.exists() {
             return Ok(None);
         }
-        let content =
-            fs::read(&self.path).map_err(|error| StorageIOError::read_snapshot(None, &error))?;
-        let state: State = serde_json::from_slice(&content)
-            .map_err(|error| StorageIOError::read_snapshot(None, &error))?;
-        Ok(Some(state.snapshot()))
+        let state: State = serde_json::from_slice(&fs::read(&self.path)?)?;
+        state.image().map(Some)
     }
 }

@@ -14,50 +14,35 @@
 //! A node that does not lead answers 307 with the leader's address, or 503 if it knows of none: in both
 //! cases nothing was done. After a 500 or 504 the outcome is unknown.
 
-mod machine;
-mod store;
-mod trace;
-
 use std::collections::BTreeMap;
 use std::error::Error;
-use std::io::Cursor;
-use std::iter;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use axum::Json;
 use axum::extract::{DefaultBodyLimit, Path, State};
 use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
-use axum::{Json, Router};
 use clap::{Parser, ValueEnum};
-use machine::{Change, Command, StateMachine};
-use openraft::error::{
-    InstallSnapshotError, NetworkError, RPCError, RaftError, RemoteError, Unreachable,
-};
-use openraft::network::{Backoff, RPCOption, RaftNetwork, RaftNetworkFactory};
-use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, InstallSnapshotRequest, InstallSnapshotResponse,
-    VoteRequest, VoteResponse,
-};
-use openraft::{BasicNode, ChangeMembers, Config, Raft, SnapshotPolicy};
+use openraft::{BasicNode, ChangeMembers, Config, SnapshotPolicy};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::json;
-use store::LogStore;
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
-use trace::Trace;
+
+use crate::machine::{Change, Command, StateMachine};
+use crate::store::LogStore;
+use crate::{Raft, Trace};
 
 const CHANGES_PENDING_MAX: usize = 8;
-/// The library never answers a change whose entry was replaced by a snapshot.
+/// 0.9 never answers a change whose entry was replaced by a snapshot.
 const CHANGE_LIMIT: Duration = Duration::from_secs(2);
 
-openraft::declare_raft_types!(
-    /// A command changes the state, and says whether it did.
-    pub Types: D = Command, R = bool
-);
+/// The library's default is 500 ms, in which a node that is back may already begin an election.
+pub const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 #[derive(Parser)]
 struct Args {
@@ -102,6 +87,12 @@ struct Args {
     /// Stop waiting for a change that the library does not answer
     #[arg(long, value_enum, default_value = "on")]
     give_up: Switch,
+    /// A node asks before it begins an election; only in 0.10
+    #[arg(long, value_enum, default_value = "off")]
+    pre_vote: Switch,
+    /// How long a change waits for others, to be written with them; only in 0.10
+    #[arg(long, default_value_t = 0)]
+    linger_ms: u64,
     /// Write a Raft trace to the file that WHITEWATER_RAFT_TRACE names
     #[arg(long, value_enum, default_value = "off")]
     trace: Switch,
@@ -135,22 +126,22 @@ fn parse_node(text: &str) -> Result<(u64, BasicNode), String> {
 
 /// The state shared by request handlers.
 #[derive(Clone)]
-struct Node {
+pub struct Node {
     id: u64,
     addresses: Arc<BTreeMap<u64, BasicNode>>,
-    raft: Raft<Types>,
+    pub raft: Raft,
     state: StateMachine,
     reads: Reads,
     /// The library queues changes without a limit, also those whose clients have left.
     pending: Arc<Semaphore>,
     change_limit: Duration,
-    trace: Trace,
+    pub trace: Trace,
 }
 
 impl Node {
     /// Returns a redirect or a refusal if this node is not the leader.
     fn elsewhere(&self, uri: &Uri) -> Option<Response> {
-        match self.raft.metrics().borrow().current_leader {
+        match crate::metrics(&self.raft).current_leader {
             Some(leader) if leader == self.id => None,
             Some(leader) => {
                 let address = &self.addresses[&leader].addr;
@@ -199,7 +190,7 @@ async fn read(State(node): State<Node>, uri: Uri, Path(key): Path<String>) -> Re
     }
     let read_id = node.trace.read(node.reads == Reads::Confirmed);
     if node.reads == Reads::Confirmed
-        && let Err(error) = node.raft.ensure_linearizable().await
+        && let Err(error) = crate::confirm_leadership(&node.raft).await
     {
         return (StatusCode::SERVICE_UNAVAILABLE, error.to_string()).into_response();
     }
@@ -209,7 +200,7 @@ async fn read(State(node): State<Node>, uri: Uri, Path(key): Path<String>) -> Re
 }
 
 async fn status(State(node): State<Node>) -> Response {
-    let metrics = node.raft.metrics().borrow().clone();
+    let metrics = crate::metrics(&node.raft);
     let status = if metrics.current_leader.is_some() {
         StatusCode::OK
     } else {
@@ -225,9 +216,10 @@ async fn status(State(node): State<Node>) -> Response {
 }
 
 async fn members(State(node): State<Node>) -> Response {
-    let config = node.raft.metrics().borrow().membership_config.clone();
-    let voters = Vec::from_iter(config.voter_ids());
-    let learners = Vec::from_iter(config.membership().learner_ids());
+    let config = crate::metrics(&node.raft).membership_config;
+    let voters = Vec::from_iter(config.membership().voter_ids());
+    let nodes = config.membership().nodes().map(|(id, _)| *id);
+    let learners = Vec::from_iter(nodes.filter(|id| !voters.contains(id)));
     Json(json!({ "voters": voters, "learners": learners })).into_response()
 }
 
@@ -255,90 +247,43 @@ async fn change_member(
     StatusCode::OK.into_response()
 }
 
-async fn log_roles(raft: Raft<Types>) {
-    let (mut metrics, mut role) = (raft.server_metrics(), None);
-    while let Ok(now) = metrics.wait_for(move |now| Some(now.state) != role).await {
+async fn log_roles(raft: Raft) {
+    let mut role = None;
+    let waiting = raft.wait(None);
+    while let Ok(now) = waiting
+        .metrics(move |now| Some(now.state) != role, "a role")
+        .await
+    {
         eprintln!("became {:?}", now.state);
         role = Some(now.state);
     }
 }
 
 /// The client for another node.
-struct Peer {
-    id: u64,
+pub struct Peer {
     address: String,
     http: reqwest::Client,
 }
 
 impl Peer {
-    /// Calls one of the handlers below on the peer. The response may carry the peer's error.
-    async fn ask<A: DeserializeOwned, E: Error + DeserializeOwned>(
+    /// Calls one of the peer's handlers under /raft/.
+    pub async fn post<A: DeserializeOwned>(
         &self,
         path: &str,
         question: impl Serialize,
-        option: RPCOption,
-    ) -> Result<A, RPCError<u64, BasicNode, RaftError<u64, E>>> {
+        limit: Duration,
+    ) -> reqwest::Result<A> {
         let url = format!("http://{}/raft/{path}", self.address);
-        let request = self
-            .http
-            .post(url)
-            .timeout(option.hard_ttl())
-            .json(&question);
-        let answer: Result<A, RaftError<u64, E>> = match request.send().await {
-            Ok(response) => response
-                .json()
-                .await
-                .map_err(|error| NetworkError::new(&error))?,
-            // openraft waits a while before it asks an unreachable node again.
-            Err(error) if error.is_connect() => return Err(Unreachable::new(&error).into()),
-            Err(error) => return Err(NetworkError::new(&error).into()),
-        };
-        answer.map_err(|error| RemoteError::new(self.id, error).into())
+        let request = self.http.post(url).timeout(limit).json(&question);
+        request.send().await?.json().await
     }
 }
 
-impl RaftNetwork<Types> for Peer {
-    /// By default 500 ms, in which a node that is back may already begin an election.
-    fn backoff(&self) -> Backoff {
-        Backoff::new(iter::repeat(Duration::from_millis(50)))
-    }
+pub struct Network(reqwest::Client);
 
-    async fn append_entries(
-        &mut self,
-        request: AppendEntriesRequest<Types>,
-        option: RPCOption,
-    ) -> Result<AppendEntriesResponse<u64>, RPCError<u64, BasicNode, RaftError<u64>>> {
-        self.ask("append", request, option).await
-    }
-
-    async fn vote(
-        &mut self,
-        request: VoteRequest<u64>,
-        option: RPCOption,
-    ) -> Result<VoteResponse<u64>, RPCError<u64, BasicNode, RaftError<u64>>> {
-        self.ask("vote", request, option).await
-    }
-
-    async fn install_snapshot(
-        &mut self,
-        request: InstallSnapshotRequest<Types>,
-        option: RPCOption,
-    ) -> Result<
-        InstallSnapshotResponse<u64>,
-        RPCError<u64, BasicNode, RaftError<u64, InstallSnapshotError>>,
-    > {
-        self.ask("snapshot", request, option).await
-    }
-}
-
-struct Network(reqwest::Client);
-
-impl RaftNetworkFactory<Types> for Network {
-    type Network = Peer;
-
-    async fn new_client(&mut self, id: u64, node: &BasicNode) -> Peer {
+impl Network {
+    pub fn peer(&self, node: &BasicNode) -> Peer {
         Peer {
-            id,
             address: node.addr.clone(),
             http: self.0.clone(),
         }
@@ -346,7 +291,7 @@ impl RaftNetworkFactory<Types> for Network {
 }
 
 #[tokio::main]
-async fn main() -> Result<(), Box<dyn Error>> {
+pub async fn main() -> Result<(), Box<dyn Error>> {
     let args = Args::parse();
     let addresses: BTreeMap<_, _> = args.nodes.into_iter().collect();
     let address = addresses
@@ -363,7 +308,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
         snapshot_policy: SnapshotPolicy::LogsSinceLast(args.snapshot_entries),
         max_in_snapshot_log_to_keep: args.trailing_entries,
         max_payload_entries: args.batch,
-        ..Config::default()
+        ..crate::config(args.pre_vote == Switch::On, args.linger_ms)
     };
     let trace = match args.trace {
         Switch::On => Trace::from_env(args.id)?,
@@ -401,7 +346,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
         },
         trace,
     };
-    let app = Router::new()
+    let app = crate::routes()
         .route("/kv/{key}", get(read).put(change))
         .route("/kv/{key}/cas", post(change))
         .route("/status", get(status))
@@ -415,24 +360,6 @@ async fn main() -> Result<(), Box<dyn Error>> {
             "/snapshot",
             post(async |State(node): State<Node>| Json(node.raft.trigger().snapshot().await)),
         )
-        .route(
-            "/raft/append",
-            post(async |State(node): State<Node>, Json(request)| {
-                Json(node.trace.append_entries(&node.raft, request).await)
-            }),
-        )
-        .route(
-            "/raft/vote",
-            post(async |State(node): State<Node>, Json(request)| {
-                Json(node.trace.vote(&node.raft, request).await)
-            }),
-        )
-        .route(
-            "/raft/snapshot",
-            post(async |State(node): State<Node>, Json(request)| {
-                Json(node.trace.install_snapshot(&node.raft, request).await)
-            }),
-        )
         .layer(DefaultBodyLimit::disable()) // a snapshot may be large
         .with_state(node);
     let listener = tokio::net::TcpListener::bind(address).await?;
@@ -442,11 +369,11 @@ async fn main() -> Result<(), Box<dyn Error>> {
     }
 
     // Without Raft the node cannot serve: exit, so that a supervisor notices.
-    let mut metrics = raft.metrics();
+    let waiting = raft.wait(None);
     tokio::select! {
         served = async { axum::serve(listener, app).await } => Ok(served?),
-        last = metrics.wait_for(|now| now.running_state.is_err()) => {
-            Err(format!("Raft has stopped: {:?}", last?.running_state).into())
+        _ = waiting.metrics(|now| now.running_state.is_err(), "the end") => {
+            Err(format!("Raft has stopped: {:?}", crate::metrics(&raft).running_state).into())
         }
     }
 }

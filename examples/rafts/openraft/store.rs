@@ -1,7 +1,6 @@
 //! A node's log, term and vote, in one file.
 
 use std::collections::BTreeMap;
-use std::fmt::Debug;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::ops::RangeBounds;
@@ -10,34 +9,31 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::sync::{Arc, Mutex};
 use std::{iter, process, thread};
 
-use openraft::storage::{LogFlushed, LogState, RaftLogStorage};
-use openraft::{Entry, LogId, RaftLogReader, StorageError, Vote};
+use openraft::storage::LogState;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{oneshot, watch};
 
-use crate::Types;
-
-pub type Result<T> = std::result::Result<T, StorageError<u64>>;
+use crate::{Entry, LogId, Types, Vote};
 
 /// A line of the log's file.
 #[derive(Serialize, Deserialize)]
 enum Record {
-    Vote(Vote<u64>),
-    Committed(Option<LogId<u64>>),
-    Entry(Entry<Types>),
+    Vote(Vote),
+    Committed(Option<LogId>),
+    Entry(Entry),
     /// The entries from this index on are gone.
     Truncated(u64),
     /// The entries up to this one were removed because a snapshot covers them.
-    Purged(LogId<u64>),
+    Purged(LogId),
 }
 
 /// The log that results from replaying all records.
 #[derive(Default)]
 struct Log {
-    vote: Option<Vote<u64>>,
-    committed: Option<LogId<u64>>,
-    purged: Option<LogId<u64>>,
-    entries: BTreeMap<u64, Entry<Types>>,
+    vote: Option<Vote>,
+    committed: Option<LogId>,
+    purged: Option<LogId>,
+    entries: BTreeMap<u64, Entry>,
 }
 
 impl Log {
@@ -80,7 +76,7 @@ pub struct LogStore {
     writer: Sender<Lines>,
     keeps_committed: bool,
     /// How far the snapshot on disk reaches. If it is set, a purge waits for it.
-    snapshot: Option<watch::Receiver<Option<LogId<u64>>>>,
+    snapshot: Option<watch::Receiver<Option<LogId>>>,
 }
 
 impl LogStore {
@@ -88,7 +84,7 @@ impl LogStore {
         folder: &Path,
         fsync: bool,
         keeps_committed: bool,
-        snapshot: Option<watch::Receiver<Option<LogId<u64>>>>,
+        snapshot: Option<watch::Receiver<Option<LogId>>>,
     ) -> io::Result<Self> {
         let path = folder.join("log");
         let text = if path.exists() {
@@ -190,85 +186,65 @@ pub fn replace(path: &Path, content: &[u8]) -> io::Result<File> {
     Ok(file)
 }
 
-impl RaftLogReader<Types> for LogStore {
-    async fn try_get_log_entries<R: RangeBounds<u64> + Clone + Debug + Send>(
-        &mut self,
-        range: R,
-    ) -> Result<Vec<Entry<Types>>> {
-        Ok(self
-            .log
-            .lock()
-            .unwrap()
-            .entries
-            .range(range)
-            .map(|(_, entry)| entry.clone())
-            .collect())
-    }
-}
-
-impl RaftLogStorage<Types> for LogStore {
-    type LogReader = Self;
-
-    async fn get_log_reader(&mut self) -> Self {
-        self.clone()
+/// What the library asks of a log store, in any version.
+impl LogStore {
+    pub fn entries(&self, range: impl RangeBounds<u64>) -> Vec<Entry> {
+        let log = self.log.lock().unwrap();
+        Vec::from_iter(log.entries.range(range).map(|(_, entry)| entry.clone()))
     }
 
-    async fn get_log_state(&mut self) -> Result<LogState<Types>> {
+    pub fn ends(&self) -> LogState<Types> {
         let log = self.log.lock().unwrap();
         let last = log.entries.values().next_back().map(|entry| entry.log_id);
-        Ok(LogState {
+        LogState {
             last_purged_log_id: log.purged,
             last_log_id: last.or(log.purged),
-        })
+        }
     }
 
-    async fn save_vote(&mut self, vote: &Vote<u64>) -> Result<()> {
-        self.write_and_wait(Record::Vote(*vote)).await;
-        Ok(())
+    pub fn vote(&self) -> Option<Vote> {
+        self.log.lock().unwrap().vote
     }
 
-    async fn read_vote(&mut self) -> Result<Option<Vote<u64>>> {
-        Ok(self.log.lock().unwrap().vote)
+    pub fn committed(&self) -> Option<LogId> {
+        self.log.lock().unwrap().committed
+    }
+
+    pub async fn set_vote(&self, vote: Vote) {
+        self.write_and_wait(Record::Vote(vote)).await;
     }
 
     /// Persists the commit index before entries are applied. A restarted leader resumes leading at
     /// once, and must not answer reads from a state older than one it has already exposed.
-    async fn save_committed(&mut self, id: Option<LogId<u64>>) -> Result<()> {
+    pub async fn set_committed(&self, id: Option<LogId>) {
         if self.keeps_committed {
             self.write_and_wait(Record::Committed(id)).await;
         }
-        Ok(())
     }
 
-    async fn read_committed(&mut self) -> Result<Option<LogId<u64>>> {
-        Ok(self.log.lock().unwrap().committed)
+    /// Returns at once, and calls `then` when the entries are durable.
+    pub fn add(
+        &self,
+        entries: impl IntoIterator<Item = Entry>,
+        then: impl FnOnce() + Send + 'static,
+    ) {
+        self.write(entries.into_iter().map(Record::Entry), Some(Box::new(then)));
     }
 
-    async fn append<I>(&mut self, entries: I, flushed: LogFlushed<Types>) -> Result<()>
-    where
-        I: IntoIterator<Item = Entry<Types>> + Send,
-        I::IntoIter: Send,
-    {
-        let then = Box::new(move || flushed.log_io_completed(Ok(())));
-        self.write(entries.into_iter().map(Record::Entry), Some(then));
-        Ok(())
+    pub async fn remove_from(&self, index: u64) {
+        self.write_and_wait(Record::Truncated(index)).await;
     }
 
-    async fn truncate(&mut self, from: LogId<u64>) -> Result<()> {
-        self.write_and_wait(Record::Truncated(from.index)).await;
-        Ok(())
-    }
-
-    async fn purge(&mut self, upto: LogId<u64>) -> Result<()> {
-        // The library purges while it still installs a snapshot. A crash could leave neither.
+    pub async fn remove_up_to(&mut self, last: LogId) {
+        // 0.9 purges while it still installs a snapshot. A crash could leave neither.
         if let Some(snapshot) = &mut self.snapshot {
             snapshot
-                .wait_for(|saved| *saved >= Some(upto))
+                .wait_for(|saved| *saved >= Some(last))
                 .await
                 .unwrap();
         }
         let mut log = self.log.lock().unwrap();
-        log.take(Record::Purged(upto));
+        log.take(Record::Purged(last));
         let mut text = Vec::new();
         log.records()
             .for_each(|record| add_line(&mut text, &record));
@@ -279,6 +255,5 @@ impl RaftLogStorage<Types> for LogStore {
                 then: None,
             })
             .unwrap();
-        Ok(())
     }
 }
