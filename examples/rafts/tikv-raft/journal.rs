@@ -9,8 +9,7 @@ use protobuf::Message;
 use raft::prelude::{Entry, HardState, RaftState, Snapshot};
 use raft::storage::MemStorage;
 use raft::{GetEntriesContext, Storage};
-
-use crate::trace;
+use whitewater_raft_rs::Trace;
 
 const ENTRY: u8 = 1;
 const HARD_STATE: u8 = 2;
@@ -25,11 +24,12 @@ pub struct Journal {
     memory: MemStorage,
     pub snapshot: Snapshot,
     fsync: bool,
+    trace: Trace,
 }
 
 impl Journal {
     /// A new journal begins with `first`, unless that is empty.
-    pub fn open(folder: &Path, first: Snapshot, fsync: bool) -> Result<Self> {
+    pub fn open(folder: &Path, first: Snapshot, fsync: bool, trace: Trace) -> Result<Self> {
         let path = folder.join("journal");
         let mut journal = Self {
             folder: folder.to_owned(),
@@ -37,6 +37,7 @@ impl Journal {
             memory: MemStorage::new(),
             snapshot: Snapshot::default(),
             fsync,
+            trace,
         };
         let content = fs::read(&path)?;
         if content.is_empty() && !first.is_empty() {
@@ -59,7 +60,7 @@ impl Journal {
     }
 
     pub fn save(&mut self, entries: &[Entry], state: Option<&HardState>) -> Result<()> {
-        trace::store(entries, state);
+        self.trace.store(entries, state);
         let mut records = Vec::new();
         for entry in entries {
             add_record(&mut records, ENTRY, entry)?;
@@ -73,7 +74,7 @@ impl Journal {
             self.file.write_all(&records)?;
             if self.fsync {
                 self.file.sync_data()?;
-                trace::synced();
+                self.trace.synced();
             }
         }
         Ok(())
@@ -90,7 +91,7 @@ impl Journal {
         let index = snapshot.get_metadata().index;
         self.snapshot = snapshot;
         self.rewrite()?;
-        trace::compact(index);
+        self.trace.compact(index);
         Ok(self.memory.wl().compact(index.saturating_sub(kept))?)
     }
 
@@ -101,7 +102,7 @@ impl Journal {
 
     /// Writes the file anew. A crash leaves either the old or the new one.
     fn rewrite(&mut self) -> Result<()> {
-        trace::store_snapshot(&self.snapshot);
+        self.trace.store_snapshot(&self.snapshot);
         let mut records = Vec::new();
         let index = self.snapshot.get_metadata().index;
         if index > 0 {
@@ -123,7 +124,7 @@ impl Journal {
         self.file.sync_all()?;
         fs::rename(new, self.folder.join("journal"))?;
         File::open(&self.folder)?.sync_all()?;
-        trace::synced();
+        self.trace.synced();
         Ok(())
     }
 }

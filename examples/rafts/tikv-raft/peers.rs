@@ -11,8 +11,9 @@ use std::{iter, net::AddrParseError};
 use protobuf::Message as _;
 use raft::prelude::{Message, MessageType, SnapshotStatus};
 use socket2::SockRef;
+use whitewater_raft_rs::Trace;
 
-use crate::{Event, trace};
+use crate::Event;
 
 const CONNECT_LIMIT: Duration = Duration::from_millis(500);
 /// TCP retries ever more rarely, and would stay silent long after a partition has healed.
@@ -22,10 +23,16 @@ const SILENCE_LIMIT: Duration = Duration::from_secs(2);
 pub struct Peers {
     queues: HashMap<u64, SyncSender<Message>>,
     node: Sender<Event>,
+    trace: Trace,
 }
 
 impl Peers {
-    pub fn start(own: u64, addresses: &[String], node: &Sender<Event>) -> io::Result<Self> {
+    pub fn start(
+        own: u64,
+        addresses: &[String],
+        node: &Sender<Event>,
+        trace: Trace,
+    ) -> io::Result<Self> {
         let listener = TcpListener::bind(&addresses[own as usize - 1])?;
         let inbox = node.clone();
         thread::spawn(move || {
@@ -48,12 +55,13 @@ impl Peers {
         Ok(Self {
             queues: others.map(start).collect::<io::Result<_>>()?,
             node: node.clone(),
+            trace,
         })
     }
 
     /// Raft tolerates lost messages, so a message for a full queue is dropped.
     pub fn send(&self, messages: Vec<Message>) {
-        trace::send(&messages);
+        self.trace.send(&messages);
         for message in messages {
             let (to, term) = (message.to, message.term);
             match message.msg_type {

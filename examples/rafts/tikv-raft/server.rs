@@ -20,7 +20,6 @@ mod http;
 mod journal;
 mod peers;
 mod store;
-mod trace;
 
 use std::collections::HashMap;
 use std::error::Error;
@@ -41,6 +40,7 @@ use raft::prelude::{
 use raft::{INVALID_ID, ReadOnlyOption, StateRole};
 use serde_json::{Value, json};
 use store::{Command, Store};
+use whitewater_raft_rs::{Trace, TracedNode};
 
 const ELECTION_TICKS: u32 = 10;
 
@@ -145,7 +145,8 @@ enum Event {
 /// The data owned by the node's thread: Raft, the state machine and pending requests.
 struct Node {
     args: Args,
-    raft: RawNode<Journal>,
+    raft: TracedNode<Journal>,
+    trace: Trace,
     peers: Peers,
     store: Store,
     /// The role, the leader and the term as of the last write. A crash could undo later ones.
@@ -176,21 +177,16 @@ impl Node {
             events.try_iter().for_each(|event| self.take(event));
             if Instant::now() >= next_tick {
                 self.raft.tick();
-                trace::observe(&self.raft);
                 next_tick = Instant::now() + tick;
             }
             while self.raft.has_ready() {
                 self.work()?;
             }
             self.compact()?;
-            trace::flush();
         }
     }
 
     fn take(&mut self, event: Event) {
-        if let Event::Message(message) = &event {
-            trace::receive(message);
-        }
         match event {
             // An emptied node keeps its ID, so a deposed leader may count on entries that it had before.
             Event::Message(message)
@@ -207,7 +203,6 @@ impl Node {
                 }
             }
         }
-        trace::observe(&self.raft);
     }
 
     /// Returns the answer, unless it comes later.
@@ -293,7 +288,7 @@ impl Node {
         if !ready.snapshot().is_empty() {
             self.raft.mut_store().install(ready.snapshot().clone())?;
             self.store = serde_json::from_slice(&ready.snapshot().data)?;
-            trace::restore(ready.snapshot());
+            self.trace.restore(ready.snapshot());
             self.changes.retain(|index, _| *index > self.store.applied);
             eprintln!("installed a snapshot at index {}", self.store.applied);
         }
@@ -303,13 +298,11 @@ impl Node {
 
         let committed = ready.take_committed_entries();
         let mut rest = self.raft.advance_append(ready);
-        trace::observe(&self.raft);
         self.peers.send(rest.take_messages());
         for entry in committed.iter().chain(rest.committed_entries()) {
             self.apply(entry)?;
         }
         self.raft.advance_apply();
-        trace::observe(&self.raft);
         if self.raft.raft.state != StateRole::Leader {
             self.asked.clear(); // these will not be confirmed
         }
@@ -333,7 +326,7 @@ impl Node {
     }
 
     fn apply(&mut self, entry: &Entry) -> Result<(), Box<dyn Error>> {
-        trace::apply(entry);
+        self.trace.apply(entry);
         // A new leader's first entry is empty, and so is a change of members while another is pending.
         let answer = if entry.data.is_empty() {
             self.store.apply(entry.index, None);
@@ -347,7 +340,7 @@ impl Node {
         };
         match self.changes.remove(&entry.index) {
             Some((term, asker)) if term == entry.term => {
-                trace::serve_write(entry.index);
+                self.trace.serve_write(entry.index, term);
                 tell(&asker, answer);
             }
             Some((_, asker)) => tell(&asker, refusal("another leader's entry took its place")),
@@ -360,7 +353,6 @@ impl Node {
         if let Err(error) = self.raft.apply_conf_change(change) {
             return refusal(&error.to_string());
         }
-        trace::members(&self.raft);
         // The library lets a leader without a vote go on leading.
         let raft = &mut self.raft.raft;
         if raft.state == StateRole::Leader && !raft.promotable() {
@@ -386,12 +378,12 @@ impl Node {
     }
 
     fn begin_read(&self, name: String) -> ReadKey {
-        let trace_id = trace::read(self.args.reads == Reads::Index);
+        let trace_id = self.trace.read(self.args.reads == Reads::Index);
         ReadKey { name, trace_id }
     }
 
     fn read(&self, key: &ReadKey) -> Answer {
-        trace::serve_read(key.trace_id, self.store.applied);
+        self.trace.serve_read(key.trace_id, self.store.applied);
         Answer::Done(json!({ "value": self.store.values.get(&key.name) }))
     }
 }
@@ -423,7 +415,11 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
     let voters = 1..=args.peers.len() as u64;
     let first = snapshot(&store, 1, ConfState::from((voters, 0..0)))?;
-    let journal = Journal::open(&args.data, first, args.fsync == Switch::On)?;
+    let trace = match args.trace {
+        Switch::On => Trace::from_env()?,
+        Switch::Off => Trace::default(),
+    };
+    let journal = Journal::open(&args.data, first, args.fsync == Switch::On, trace.clone())?;
     if !journal.snapshot.is_empty() {
         store = serde_json::from_slice(&journal.snapshot.data)?;
     }
@@ -445,7 +441,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         ..Config::default()
     };
     let (sender, events) = mpsc::channel();
-    let peers = Peers::start(args.id, &args.peers, &sender)?;
+    let peers = Peers::start(args.id, &args.peers, &sender, trace.clone())?;
 
     let clients = args.clients.clone();
     let server = tiny_http::Server::http(&clients[args.id as usize - 1])
@@ -457,13 +453,12 @@ fn main() -> Result<(), Box<dyn Error>> {
             thread::spawn(move || http::serve(request, &node, &clients));
         }
     });
+    let stored = journal.snapshot.clone();
+    let logger = slog::Logger::root(slog::Discard, slog::o!());
     let node = Node {
         args,
-        raft: RawNode::new(
-            &config,
-            journal,
-            &slog::Logger::root(slog::Discard, slog::o!()),
-        )?,
+        raft: trace.boot(RawNode::new(&config, journal, &logger)?, &stored)?,
+        trace,
         peers,
         store,
         status: Default::default(),
@@ -473,8 +468,5 @@ fn main() -> Result<(), Box<dyn Error>> {
         confirmed: Vec::new(),
         read_count: 0,
     };
-    if node.args.trace == Switch::On {
-        trace::boot(&node.raft, &node.raft.store().snapshot)?;
-    }
     node.run(&events)
 }
