@@ -23,7 +23,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "trace.h"
+#include "../../../adapters/canonical-raft/whitewater_trace.h"
 
 #ifdef RAFT_VERSION_NUMBER /* Later versions have other names. */
 #define RAFT_IO_REQUEST_VOTE RAFT_REQUEST_VOTE
@@ -54,6 +54,7 @@ struct client {
     raft_id member; /* whose role is to change */
     int role;
     trace_id read;
+    raft_term term; /* in which its change was proposed */
     char key[TEXT], path[TEXT], request[4096], answer[BODY + 256];
     size_t length; /* bytes of the request received so far */
 };
@@ -289,7 +290,7 @@ static void on_barrier(struct raft_barrier *barrier, int error) {
 }
 
 static void on_applied(struct raft_apply *apply, int error, void *pair) {
-    if (error == 0) trace_serve_write(apply->index);
+    if (error == 0) trace_serve_write(apply->index, ((struct client *)apply->data)->term);
     if (error != 0) answer_error(apply->data, error);
     else answer(apply->data, pair != NULL ? "200 OK" : "409 Conflict", "");
 }
@@ -313,6 +314,7 @@ static void serve_change(struct client *client, const struct change *change) {
         return;
     }
     memcpy(entry.base, change, sizeof *change);
+    client->term = raft.current_term;
     int error = raft_apply(&raft, &client->apply, &entry, 1, on_applied);
     if (error != 0) {
         raft_free(entry.base);

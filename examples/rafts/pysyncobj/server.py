@@ -25,7 +25,7 @@ import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import unquote
 
-import raft_trace
+import whitewater_pysyncobj  # a link to adapters/pysyncobj
 from pysyncobj import FAIL_REASON, SyncObj, SyncObjConf, SyncObjConsumer, SyncObjException
 from pysyncobj import replicated
 from pysyncobj.transport import TCPTransport
@@ -125,7 +125,7 @@ class Node(SyncObj):
         self.applied = {}
         self.tasks = queue.SimpleQueue()  # for the library's thread
         self.successor = None  # during a transfer: the node, or None for any, and the deadline
-        transport = raft_trace.traced(Transport) if args.trace == "on" else Transport
+        transport = whitewater_pysyncobj.traced(Transport) if args.trace == "on" else Transport
         super().__init__(address, peers, conf, consumers=[store], transportClass=transport)
         self.addOnTickCallback(self.note_status)
         self.addOnTickCallback(self.run_tasks)

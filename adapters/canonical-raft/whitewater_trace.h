@@ -5,29 +5,40 @@
  *
  * To have the answers to clients checked too:
  *
- *     trace_id read = trace_read();        when a linearizable read arrives
- *     trace_serve_read(read);              before it is answered
- *     trace_serve_write(request->index);   before a raft_apply is acknowledged
+ *     trace_id read = trace_read();              when a linearizable read arrives
+ *     trace_serve_read(read);                    before it is answered
+ *     trace_serve_write(request->index, term);   before a raft_apply is acknowledged, with the term of that call
  *
  * It follows one node in a process, on the thread of its loop. Without WHITEWATER_RAFT_TRACE it does nothing.
  */
 #ifndef WHITEWATER_TRACE_H
 #define WHITEWATER_TRACE_H
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <raft.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+/* This file reads the library's private fields, and relies on the order of its calls. */
 #ifdef RAFT_VERSION_NUMBER
+#if RAFT_VERSION_NUMBER != 2201
+#error "whitewater_trace.h knows only canonical/raft 0.15.0 and cowsql/raft 0.22.1: build without it, or with one of those"
+#endif
 #define TRACE_MESSAGE(name) RAFT_##name
 #define TRACE_PRE_VOTE true
 #else
+/* Early versions do not tell their number, so 0.15.0 is recognized by the layout of its structs. */
+static_assert(sizeof(struct raft) == 656 && offsetof(struct raft, commit_index) == 184 && sizeof(struct raft_io) == 408 &&
+                  sizeof(struct raft_fsm) == 56 && sizeof(struct raft_message) == 88,
+              "whitewater_trace.h knows only canonical/raft 0.15.0 (64-bit) and cowsql/raft 0.22.1: "
+              "build without it, or with one of those");
 #define TRACE_MESSAGE(name) RAFT_IO_##name
 #define TRACE_PRE_VOTE raft_tribool_true
 #endif
@@ -456,9 +467,21 @@ static int trace_restore(struct raft_fsm *fsm, struct raft_buffer *content) {
 
 /* What a server calls. */
 
+static inline void trace_refuse(const char *why) {
+    fprintf(stderr, "cannot write WHITEWATER_RAFT_TRACE: %s\n", why);
+    exit(1);
+}
+
+/* Replaces single functions of the node's raft_io and raft_fsm. Their other functions, data and versions stay. */
 static inline void trace_attach(struct raft *raft) {
     const char *path = getenv("WHITEWATER_RAFT_TRACE");
     if (path == NULL || path[0] == 0) return;
+    if (trace.raft != NULL) trace_refuse("this process already traces a node (hint: attach only one)");
+    if (raft->io == NULL || raft->fsm == NULL) trace_refuse("the node has no raft_io or no raft_fsm to wrap");
+#ifdef RAFT_VERSION_NUMBER
+    if (raft_version_number() != RAFT_VERSION_NUMBER)
+        trace_refuse("the library that is loaded is not the version of raft.h (hint: link with 0.22.1)");
+#endif
     trace.file = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0644);
     trace_require(trace.file >= 0);
     trace.raft = raft;
@@ -493,11 +516,12 @@ static inline void trace_serve_read(trace_id id) {
     trace_end_and_flush();
 }
 
-static inline void trace_serve_write(raft_index index) {
+static inline void trace_serve_write(raft_index index, raft_term term) {
     if (trace.raft == NULL) return;
     trace_state();
     trace_begin("serve");
     trace_number(",\"index\":", index);
+    trace_number(",\"term\":", term);
     trace_end_and_flush();
 }
 

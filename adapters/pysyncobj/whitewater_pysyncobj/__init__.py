@@ -1,6 +1,6 @@
-"""Writes Whitewater's Raft trace for PySyncObj 0.3.15 and 0.3.17:
+"""Writes Whitewater's Raft trace for PySyncObj:
 
-    SyncObj(address, peers, conf, transportClass=raft_trace.traced(TCPTransport))
+    SyncObj(address, peers, conf, transportClass=whitewater_pysyncobj.traced(TCPTransport))
 
 Without WHITEWATER_RAFT_TRACE it does nothing. The public hooks show neither the log nor what is applied, so this
 wraps private methods of that one object. There is no `synced`, because the library never syncs.
@@ -14,26 +14,41 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any
 
+from pysyncobj.version import VERSION
+
+__all__ = ["traced"]
+
 Entry = tuple[bytes, int, int]  # command, index, term
 Fields = dict[str, Any]
 Method = Callable[..., Any]
 
+# The versions whose private methods and messages are as this module expects.
+KNOWN_VERSIONS = ("0.3.11", "0.3.12", "0.3.13", "0.3.14", "0.3.15", "0.3.16", "0.3.17")
 ROLES = ("follower", "candidate", "leader")
 MEMBERSHIP_COMMAND = b"\x02"
 
 encode = json.JSONEncoder(separators=(",", ":"), check_circular=False).encode
 
 
-def traced(transport_class: Method) -> Method:
+def traced(transport_class: Method, *, group: str | None = None) -> Method:
+    """Returns what to pass as `transportClass`. Give each cluster a `group` if a process is in several.
+
+    Raises RuntimeError if a trace is asked for and the library's version is not known.
+    """
     path = os.environ.get("WHITEWATER_RAFT_TRACE")
     if not path:
         return transport_class
+    if VERSION not in KNOWN_VERSIONS:
+        raise RuntimeError(
+            f"cannot trace PySyncObj {VERSION}: the adapter wraps private methods, and knows them only in "
+            f"{KNOWN_VERSIONS[0]} to {KNOWN_VERSIONS[-1]} (hint: test one of those, or run without the adapter)"
+        )
 
     # The library calls this once it has read its journal, and before its thread starts.
     def make_transport(raft: Any, node: Any, peers: Any) -> Any:
         transport = transport_class(raft, node, peers)
         if node is not None:  # A read-only node has no name.
-            Tracer(path, raft).attach(transport)
+            Tracer(path, raft, group).attach(transport)
         return transport
 
     return make_transport
@@ -96,11 +111,11 @@ def describe_message(message: Fields) -> Fields | None:
 class Tracer:
     """Runs on the library's thread. Lines are flushed before a message of Raft leaves, and at each tick."""
 
-    def __init__(self, path: str, raft: Any) -> None:
+    def __init__(self, path: str, raft: Any, group: str | None) -> None:
         self.file = os.open(path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o644)
         self.raft = raft
         self.journal = raft._SyncObj__raftLog
-        self.name = encode(raft.selfNode.id)
+        self.origin = encode({"node": raft.selfNode.id} | ({} if group is None else {"group": group}))[1:-1]
         self.seq = 0
         self.lines: list[str] = []
         self.added: list[Entry] = []  # Entries in a row share one line.
@@ -121,7 +136,7 @@ class Tracer:
         wrap(self.journal, "add", self.add)
         wrap(self.journal, "deleteEntriesFrom", self.truncate)
         wrap(self.journal, "deleteEntriesTo", self.compact)
-        if hasattr(self.journal, "setCurrentTerm"):  # 0.3.15 stores no term.
+        if hasattr(self.journal, "setCurrentTerm"):  # Before 0.3.16, no term is stored.
             wrap(self.journal, "setCurrentTerm", self.write_term)
         self.raft.addOnTickCallback(self.tick)
 
@@ -131,7 +146,7 @@ class Tracer:
     def emit_encoded(self, event: str, fields: str) -> None:
         self.emit_added()
         self.seq += 1
-        self.lines.append(f'{{"node":{self.name},"seq":{self.seq},"event":"{event}",{fields}}}\n')
+        self.lines.append(f'{{{self.origin},"seq":{self.seq},"event":"{event}",{fields}}}\n')
 
     def emit_added(self) -> None:
         if self.added:

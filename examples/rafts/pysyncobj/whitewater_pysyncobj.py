@@ -1,0 +1,1 @@
+../../../adapters/pysyncobj/whitewater_pysyncobj/__init__.py
