@@ -167,6 +167,11 @@ final class Group extends StateMachineAdapter {
 
     /** Succeeds once it is committed that the node has this part, even if it had it before. */
     Answer assign(String ip, Part part) {
+        // A leader that is removing itself still counts itself when it confirms a read. If it leaves an odd number of
+        // voters, those that it has not heard from are a majority, and may have elected another.
+        if (settings.handsOver && part != Part.VOTER && ip.equals(settings.ip) && node.listPeers().size() % 2 == 0) {
+            return Answer.refused("handing the leadership over first: " + node.transferLeadershipTo(PeerId.ANY_PEER));
+        }
         // The library refuses to turn a voter into a learner, or a learner into a voter, in one change.
         List<PeerId> opposite = part == Part.VOTER ? node.listLearners() : part == Part.LEARNER ? node.listPeers() : List.of();
         Answer left = opposite.contains(peer(ip)) ? change(peer(ip), Part.OUTSIDE) : Answer.OK;

@@ -19,6 +19,7 @@ final class Settings {
     final Reads reads;
     final boolean pipelines;
     final boolean syncs;
+    final boolean handsOver;
     final boolean traces;
     /** Whether the node waits to be added to a running cluster. */
     final boolean joins;
@@ -51,6 +52,7 @@ final class Settings {
         };
         pipelines = isOn("--pipeline", "on");
         syncs = isOn("--fsync", "on");
+        handsOver = isOn("--hand-over", "on");
         traces = isOn("--trace", "off");
         joins = isOn("--join", "off");
         rehearses = isOn("--rehearse", "off");
