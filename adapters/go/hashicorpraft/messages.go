@@ -59,15 +59,13 @@ func replyMessage(request trace.Message, response any) trace.Message {
 	return reply
 }
 
-// A reply has no index. It acknowledges all of its request.
+// A reply has no index. The leader counts it for the last entry of its request, and for none if the request is empty.
 func lastIndex(request trace.Message) uint64 {
 	switch {
 	case request.Last != nil:
 		return request.Last.Index
 	case len(request.Entries) > 0:
 		return request.Entries[len(request.Entries)-1].Index
-	case request.Previous != nil:
-		return request.Previous.Index
 	}
 	return 0
 }

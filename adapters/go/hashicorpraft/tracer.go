@@ -131,10 +131,10 @@ func (t *Tracer) observe(node *raft.Raft) {
 // A Read is a read that has arrived.
 type Read struct{ id trace.ID }
 
-// Read traces the arrival of a linearizable read that relies on the leader's lease.
+// Read traces the arrival of a linearizable read that relies on Barrier, or on the leader's lease.
 func (t *Tracer) Read() Read { return t.read(false) }
 
-// QuorumRead traces the arrival of a linearizable read that is about to call Barrier or VerifyLeader.
+// QuorumRead traces the arrival of a linearizable read that relies on VerifyLeader. The rule read-index applies to it.
 func (t *Tracer) QuorumRead() Read { return t.read(true) }
 
 func (t *Tracer) read(asksQuorum bool) (read Read) {

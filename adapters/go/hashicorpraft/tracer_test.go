@@ -166,6 +166,16 @@ func TestALeadersSnapshotIsTracedAndReachesTheMachineUnwrapped(t *testing.T) {
 	}
 }
 
+// Bolt may show an entry whose write has failed, so a follower accepts an empty request after an unsynced entry.
+func TestOnlyARequestWithEntriesIsAcknowledged(t *testing.T) {
+	for matched, entries := range map[uint64][]*raft.Log{0: nil, 8: {{Index: 8, Term: 1}}} {
+		request, _ := requestMessage(&raft.AppendEntriesRequest{Term: 1, PrevLogEntry: 7, PrevLogTerm: 1, Entries: entries})
+		if reply := replyMessage(request, &raft.AppendEntriesResponse{Term: 1, Success: true}); reply.Matched != matched {
+			t.Errorf("%d entries after index 7 match up to %d", len(entries), reply.Matched)
+		}
+	}
+}
+
 func TestAnOldInstanceStopsTracing(t *testing.T) {
 	traceToFile(t)
 	a := leader(t)

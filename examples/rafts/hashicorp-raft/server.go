@@ -328,7 +328,7 @@ func (s *server) serveKey(w http.ResponseWriter, r *http.Request) {
 	switch r.Method {
 	case http.MethodGet:
 		arrive := s.trace.Read
-		if *reads == "barrier" || *reads == "verify" {
+		if *reads == "verify" {
 			arrive = s.trace.QuorumRead
 		}
 		read := arrive()

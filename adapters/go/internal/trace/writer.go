@@ -101,6 +101,11 @@ func encode(object any) []byte {
 	return text
 }
 
+var moduleFolder = func() string {
+	_, file, _, _ := runtime.Caller(0)
+	return strings.TrimSuffix(file, "internal/trace/writer.go")
+}()
+
 // Caller returns the innermost place on the stack that is outside the adapters, such as "raft.go:214".
 // It is empty in an adapter's own goroutine.
 func Caller() string {
@@ -109,7 +114,8 @@ func Caller() string {
 	for hasMore := true; hasMore; {
 		var frame runtime.Frame
 		frame, hasMore = frames.Next()
-		if !strings.HasPrefix(frame.Function, "whitewater/adapters/") && !strings.HasPrefix(frame.Function, "runtime.") {
+		// By file, since an inlined closure is named after the function that it ends up in.
+		if !strings.HasPrefix(frame.File, moduleFolder) && !strings.HasPrefix(frame.Function, "runtime.") {
 			return path.Base(frame.File) + ":" + strconv.Itoa(frame.Line)
 		}
 	}
