@@ -22,6 +22,7 @@ pub(crate) mod obligations;
 pub(crate) mod options;
 mod origin;
 pub(crate) mod programs;
+pub(crate) mod raft_groups;
 pub(crate) mod relocate;
 pub(crate) mod scenarios;
 mod secrets;

@@ -16,6 +16,7 @@ use crate::exit::Exit;
 use crate::plan::PlanError;
 use crate::plan::format::SystemPlan;
 use crate::plan::lacks::Lack;
+use crate::plan::lacks::checks::OffCheck;
 use crate::plan::programs;
 use crate::terminal::hanging;
 
@@ -56,6 +57,8 @@ struct Listed {
     remedy: Option<String>,
     /// What its definition leaves out.
     lacks: Vec<Lacking>,
+    /// The checks that its definition leaves off.
+    checks_off: Vec<OffCheck>,
 }
 
 /// A field that a definition leaves out, and what that costs.
@@ -94,6 +97,12 @@ pub fn systems(args: &SystemsArgs) -> Result<Exit> {
         print(&describe(system, width.unwrap_or(0)));
         if !args.systems.is_empty() {
             print(&String::from_iter(system.lacks.iter().map(describe_lack)));
+            for check in &system.checks_off {
+                print(&hanging(
+                    "     off: ",
+                    &format!("{}: {}", check.name, check.remedy()),
+                ));
+            }
         }
     }
     Ok(Exit::Valid)
@@ -138,6 +147,7 @@ fn inspect(name: &str) -> Result<Listed, PlanError> {
             .collect(),
         cause: missing.as_ref().map(|missing| missing.cause.clone()),
         remedy: missing.and_then(|missing| missing.remedy),
+        checks_off: OffCheck::all_of(&definition),
         lacks: Lack::all_of(&definition)
             .map(|lack| Lacking {
                 field: lack.field,

@@ -18,6 +18,9 @@ pub(crate) struct Recovery {
     /// Whether recovery affects the verdict.
     #[serde(default = "yes", skip_serializing_if = "Clone::clone")]
     pub decides: bool,
+    /// The Raft groups that still had no leader, although an update had succeeded.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub leaderless: Vec<String>,
 }
 
 impl Note for Recovery {
@@ -69,6 +72,9 @@ pub(crate) struct Replicas {
     /// Set if the system has several groups.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub group: Option<String>,
+    /// Set if it compares one declared Raft group. A note on the whole nodes follows those.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub raft_group: Option<String>,
     /// How many keys are read.
     #[serde(default)]
     pub keys: u64,

@@ -50,7 +50,12 @@ impl Step {
     /// Returns the main group's steps among nemesis events, without the malformed ones. The elections
     /// of several Raft groups are left out, since they would read as those of one.
     pub fn all(nemesis: &[histories::Event]) -> Vec<Step> {
-        let mut steps = Step::of_group(nemesis, &Group::main(nemesis));
+        Step::of_one_raft_group(nemesis, &Group::main(nemesis))
+    }
+
+    /// Like [`Step::all`], for any group.
+    pub fn of_one_raft_group(nemesis: &[histories::Event], group: &Group) -> Vec<Step> {
+        let mut steps = Step::of_group(nemesis, group);
         if Step::by_raft_group(&steps).keys().flatten().count() > 1 {
             steps.retain(|step| step.logged.raft_group.is_none() || step.logged.term.is_none());
         }
@@ -67,12 +72,22 @@ impl Step {
         groups
     }
 
+    /// Within a declared Raft group, the steps name none, as if it were the only one.
     pub fn of_group(nemesis: &[histories::Event], group: &Group) -> Vec<Step> {
         let steps = Logged::all(nemesis).filter_map(|noted| {
             let at_ns = noted.time_ns;
             noted.ok().map(|logged| Step { at_ns, logged })
         });
-        steps.filter(|it| group.has(&it.logged.node)).collect()
+        let is_own = |Step { logged, .. }: &Step| {
+            group.has(&logged.node) && group.covers(logged.raft_group.as_ref())
+        };
+        let mut steps = Vec::from_iter(steps.filter(is_own));
+        if group.raft_group().is_some() {
+            steps
+                .iter_mut()
+                .for_each(|step| step.logged.raft_group = None);
+        }
+        steps
     }
 
     /// Returns the earliest time at which its line can have been written.
@@ -112,6 +127,9 @@ pub(crate) struct LogEvents {
     /// Whether the nodes' traces show several Raft groups, which a pattern may mix up.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_raft_groups: bool,
+    /// The declared Raft groups that no matching line named.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unnamed: Vec<String>,
 }
 
 impl Note for LogEvents {

@@ -13,6 +13,9 @@ pub(crate) struct LeaderChange {
     /// Set if the system has several groups.
     #[serde(deserialize_with = "as_text", skip_serializing_if = "Option::is_none")]
     pub group: Option<String>,
+    /// Set if the definition declares Raft groups.
+    #[serde(deserialize_with = "as_text", skip_serializing_if = "Option::is_none")]
+    pub raft_group: Option<String>,
     #[serde(deserialize_with = "as_text")]
     pub leader: Option<String>,
     #[serde(
@@ -58,6 +61,9 @@ pub(crate) enum Clue {
 pub(crate) struct RoleChange {
     #[serde(deserialize_with = "as_text")]
     pub node: Option<String>,
+    /// Set if the definition declares Raft groups.
+    #[serde(deserialize_with = "as_text", skip_serializing_if = "Option::is_none")]
+    pub raft_group: Option<String>,
     #[serde(
         deserialize_with = "or_default",
         skip_serializing_if = "Option::is_none"
@@ -193,7 +199,7 @@ impl Roles {
 
     fn add_leader(&mut self, noted: Noted<LeaderChange>, group: &Group) {
         let change = noted.note.unwrap_or_default();
-        if change.group != group.name {
+        if change.group != group.name || !group.covers(change.raft_group.as_ref()) {
             return;
         }
         let leader = Leader {
@@ -209,7 +215,9 @@ impl Roles {
 
     fn add_role(&mut self, noted: Noted<RoleChange>, group: &Group) {
         let change = noted.note.unwrap_or_default();
-        if !group.has(change.node.as_deref().unwrap_or_default()) {
+        if !group.has(change.node.as_deref().unwrap_or_default())
+            || !group.covers(change.raft_group.as_ref())
+        {
             return;
         }
         self.terms_are_kept |= change.term_is_kept == Some(true);

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use checkers::results::Check;
+use histories::History;
 use serde::ser::Error;
 use serde::{Deserialize, Serialize, Serializer};
 use systems::definition::Documented;
@@ -10,6 +12,7 @@ use workloads::clients::sql::Script;
 use super::Note;
 use crate::plan::DiskKind;
 use crate::plan::accepted::Accepted;
+use crate::plan::lacks::checks::OffCheck;
 use crate::plan::obligations::Obligation;
 
 /// What the plan obliges the run to demonstrate. Recorded first, so a run that is cut short owes it.
@@ -18,6 +21,30 @@ pub(crate) struct Obligations(pub BTreeSet<Obligation>);
 
 impl Note for Obligations {
     const NAME: &str = "obligations";
+}
+
+/// The checks that the definition leaves off.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct OffChecks(pub Vec<OffCheck>);
+
+impl Note for OffChecks {
+    const NAME: &str = "checks-off";
+}
+
+impl OffChecks {
+    /// Returns those of a history without one of these results. A trace is checked even if the
+    /// definition does not announce it.
+    pub fn besides(results: &[Check], history: &History) -> Vec<OffCheck> {
+        let noted = OffChecks::all(history.events.nemesis()).next();
+        let mut all = noted
+            .and_then(|noted| noted.ok())
+            .map_or_else(Vec::new, |noted| noted.0);
+        // The result may be that of another group.
+        all.retain(|off| {
+            off.group.is_some() || results.iter().all(|result| result.name != off.name)
+        });
+        all
+    }
 }
 
 /// The problems that do not fail the run.

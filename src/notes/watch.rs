@@ -23,6 +23,9 @@ impl Note for Liveness {
 /// One more step of a time in which no update has succeeded.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Outage {
+    /// Set if it is a time in which this Raft group had no leader, whatever the others did.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub raft_group: Option<String>,
     /// When that time began. All its steps tell the same.
     pub since_ms: u64,
     /// How many updates each node was asked for in vain, during this step.
@@ -54,6 +57,8 @@ impl Note for Checkpoint {
 pub(crate) enum Problem {
     #[strum(to_string = "no update succeeded")]
     Service,
+    #[strum(to_string = "a Raft group had no leader")]
+    Leader,
     #[strum(to_string = "a node did not serve")]
     Nodes,
     #[strum(to_string = "the replicas differed")]
@@ -66,6 +71,9 @@ pub(crate) struct Sampled {
     /// Set if the system has several groups.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub group: Option<String>,
+    /// Set if each declared Raft group has its own digest.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub raft_group: Option<String>,
     /// How many digests came with a position, without a node's repetitions.
     pub samples: u64,
     /// At how many positions two nodes were compared.

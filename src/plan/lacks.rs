@@ -1,5 +1,7 @@
 //! What a definition leaves out, and which scenarios, states and checks that costs.
 
+pub(crate) mod checks;
+
 use std::collections::BTreeMap;
 
 use faults::kinds::Kind;
@@ -154,8 +156,7 @@ const OF_ELECTING: &[Lack] = &[
 impl Lack {
     /// Returns what a definition lacks.
     pub fn all_of(definition: &Definition) -> impl Iterator<Item = &'static Lack> {
-        let may_elect =
-            definition.has_elections() || definition.infers_leader() && definition.nodes >= 3;
+        let may_elect = may_elect(definition, definition.nodes);
         let of_electing = OF_ELECTING.iter().filter(move |_| may_elect);
         let all = OF_ALL.iter().chain(of_electing);
         all.filter(|lack| (lack.is_lacking)(definition))
@@ -170,6 +171,10 @@ impl Lack {
         all.filter(|it| (self.prevents)(*it) && !is_tried(it))
             .collect()
     }
+}
+
+fn may_elect(definition: &Definition, nodes: u64) -> bool {
+    definition.has_elections() || definition.infers_leader() && nodes >= 3
 }
 
 fn all_kinds_but(is_left_out: fn(Kind) -> bool) -> BTreeMap<Kind, u32> {

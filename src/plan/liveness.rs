@@ -1,5 +1,7 @@
 //! Decides whether a run must serve under faults, and within which limit.
 
+use std::collections::BTreeMap;
+
 use systems::definition::Definition;
 
 use super::elections::USUAL_MS;
@@ -23,15 +25,24 @@ impl Plan {
 
     /// Returns the default limit, if the definition shows that any majority can elect a leader.
     pub(crate) fn default_liveness_limit_ms(&self, definition: &Definition) -> Option<u64> {
-        // Only Raft and its kin keep their terms, or have both terms and a commit index.
-        let has_terms = definition.roles.as_ref().is_some_and(|roles| {
-            roles.term_is_kept || roles.term.is_some() && roles.commit.is_some()
-        });
-        let is_raft = has_terms && definition.has_elections()
-            || definition.survives_partial_partitions(&self.system.options);
         let election_ms = self.election_ms().unwrap_or(USUAL_MS);
-        // Otherwise the clients also wait for a group that has its own pace.
-        (is_raft && definition.has_clients())
+        promises_liveness(definition, &self.system.options)
             .then(|| faults::liveness::limit_ms(election_ms, self.system.main_count()))
     }
+}
+
+/// Returns whether a definition shows that any majority can elect a leader, and then serve.
+pub(super) fn promises_liveness(
+    definition: &Definition,
+    options: &BTreeMap<String, String>,
+) -> bool {
+    // Only Raft and its kin keep their terms, or have both terms and a commit index.
+    let has_terms = definition
+        .roles
+        .as_ref()
+        .is_some_and(|roles| roles.term_is_kept || roles.term.is_some() && roles.commit.is_some());
+    let is_raft =
+        has_terms && definition.has_elections() || definition.survives_partial_partitions(options);
+    // Otherwise the clients also wait for a group that has its own pace.
+    is_raft && definition.has_clients()
 }

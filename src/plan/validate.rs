@@ -31,6 +31,7 @@ impl Plan {
         self.bound_nodes(nodes, self.system.nodes.len() as u64)?;
         for group in self.system.groups().unwrap_or_default() {
             group.definition().map_or(Ok(()), |definition| {
+                definition.raft_group_names(&group.options)?;
                 definition.check_size(group.nodes.len())
             })?;
         }

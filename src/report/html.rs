@@ -32,6 +32,7 @@ use crate::judge::coverage::coverage;
 use crate::judge::diagnosis::Scene;
 use crate::judge::violations::Violations;
 use crate::judge::{accepted, parts};
+use crate::notes::setup::OffChecks;
 use crate::notes::versions::versions;
 use crate::notice::UnavailableFault;
 use crate::plan::format::Plan;
@@ -179,6 +180,9 @@ impl Page<'_> {
             @if let Some(reason) = &self.report.reason { p.reason.muted[heading.is_some()] { (reason) } }
             @else if verdict == Verdict::Valid {
                 p.reason { "A correct system could have produced this history." }
+            }
+            @for check in OffChecks::besides(&self.report.checks, self.history) {
+                p.muted { "Not checked: " (check.name) " (" (check.remedy()) ")." }
             }
             @if self.history.torn {
                 p.warning { "The last line of the history was cut off in the middle and is left out." }

@@ -13,9 +13,11 @@ use crate::judge::diagnosis::{Cause, Diagnosis, diagnose};
 use crate::judge::judgement::Judged;
 use crate::judge::obligations::Account;
 use crate::judge::outcome::Outcome;
+use crate::notes::setup::OffChecks;
 use crate::notes::versions::{VersionSpan, versions};
 use crate::notice::UnavailableFault;
 use crate::plan::accepted::Accepted;
+use crate::plan::lacks::checks::OffCheck;
 use crate::report::operations::{OperationType, by_type};
 use crate::report::transactions::{Transaction, Violation};
 use crate::terminal::harmless_json;
@@ -47,6 +49,9 @@ pub struct Document<'a> {
     /// What the history of a run had to demonstrate.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     obligations: Vec<Account>,
+    /// The checks that the run's definition leaves off.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    checks_off: Vec<OffCheck>,
     /// The crashes and other exits of its nodes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     crashes: Vec<CrashCount>,
@@ -114,6 +119,7 @@ impl<'a> Document<'a> {
             keys: report.keys,
             elapsed_ms: judged.elapsed_ms,
             checks: &report.checks,
+            checks_off: Vec::new(),
             obligations: Vec::new(),
             crashes: Vec::new(),
             operation_types: Vec::new(),
@@ -143,6 +149,7 @@ impl<'a> Document<'a> {
                 .run
                 .as_ref()
                 .map_or_else(Vec::new, |_| Account::all(self.checks)),
+            checks_off: OffChecks::besides(self.checks, history),
             crashes: CrashCount::of(history),
             operation_types: by_type(history),
             versions: versions(history),
@@ -174,6 +181,7 @@ impl<'a> Document<'a> {
                 keys: 0,
                 elapsed_ms: 0,
                 checks: &[],
+                checks_off: Vec::new(),
                 obligations: Vec::new(),
                 crashes: Vec::new(),
                 operation_types: Vec::new(),

@@ -64,6 +64,8 @@ pub(crate) struct Outline {
     duration_ms: u64,
     /// Whether the counts are those of tests, since there are no operations.
     has_only_tests: bool,
+    /// Whether a violation was announced. That of a trace or an assertion is on no key.
+    is_violated: bool,
 }
 
 impl Outline {
@@ -71,6 +73,7 @@ impl Outline {
         Outline {
             duration_ms: plan.duration_ms,
             has_only_tests: plan.has_only_tests(),
+            is_violated: false,
         }
     }
 
@@ -78,6 +81,7 @@ impl Outline {
         Outline {
             duration_ms,
             has_only_tests: false,
+            is_violated: false,
         }
     }
 }
@@ -135,9 +139,12 @@ impl Display {
                 self.line(&format!("cluster ready after {}", seconds(*after_ms)));
             }
             Notice::Progress(progress) => self.progress(progress),
-            Notice::Violation { text } => self.line(&format!("violation: {text}")),
+            Notice::Violation { text } => {
+                self.outline.is_violated = true;
+                self.line(&format!("violation: {text}"));
+            }
             Notice::Online(_) if self.outline.has_only_tests => {}
-            Notice::Online(live) => self.line(&checked(live)),
+            Notice::Online(live) => self.line(&checked(live, self.outline.is_violated)),
             Notice::Fault { at_ms, text } => {
                 self.line(&format!("{:>8}  {text}", seconds(*at_ms)));
             }
@@ -211,7 +218,9 @@ pub(crate) fn describe(progress: &Progress, outline: Outline) -> String {
         progress.faults.join(" + ")
     };
     let live = progress.online.as_ref().filter(|_| !outline.has_only_tests);
-    let live = live.map_or_else(String::new, |live| format!("  {}", checked(live)));
+    let live = live.map_or_else(String::new, |live| {
+        format!("  {}", checked(live, outline.is_violated))
+    });
     let counts = match outline.has_only_tests {
         true => format!(
             "{} passed, {} failed",
@@ -250,7 +259,7 @@ fn folded(text: &str) -> String {
 }
 
 /// `checked through t = 12.3 s ✓`
-fn checked(live: &OnlineProgress) -> String {
+fn checked(live: &OnlineProgress, is_violated: bool) -> String {
     if let Some(why) = &live.ended {
         return format!("not checked while it runs: {why}");
     }
@@ -258,6 +267,7 @@ fn checked(live: &OnlineProgress) -> String {
         return "nothing checked yet".to_owned();
     };
     let mark = match live.violations {
+        0 if is_violated => ", with a violation".to_owned(),
         0 => " ✓".to_owned(),
         count => format!(", {} in violation", amount(count, "key")),
     };
@@ -355,7 +365,9 @@ mod tests {
                 "not checked while it runs: no file",
             ),
         ] {
-            assert_eq!(checked(&live), expected);
+            assert_eq!(checked(&live, live.violations > 0), expected);
         }
+        let of_trace = checked(&live(0, 0, false), true);
+        assert_eq!(of_trace, "checked through t = 0.9 s, with a violation");
     }
 }

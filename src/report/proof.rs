@@ -10,6 +10,7 @@ use super::context::{describe_fault, faults_between};
 use super::screen::{Extent, Passage, Rank};
 use super::transactions::Violation;
 use crate::judge::words::{describe_in, describe_operation};
+use crate::notes::groups::{Group, in_raft_group};
 use crate::notes::roles::{Leader, Roles};
 use crate::notes::versions::{told_at, versions};
 use crate::terminal::{COLUMNS, hanging, one_line, shortened, width};
@@ -310,8 +311,10 @@ fn around(operations: &[&Operation], culprit: usize, history: &History) -> Strin
     }) = leader
     {
         let term = term.map_or_else(String::new, |term| format!(", in term {term}"));
+        let main = Group::main(&Vec::from_iter(history.events.nemesis()));
+        let place = in_raft_group(main.raft_group());
         text.push_str(&bullet(&format!(
-            "{node} was the newest known leader{term}"
+            "{node} was the newest known leader{place}{term}"
         )));
     }
     if let Some(versions) = versions {

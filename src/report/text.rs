@@ -1,6 +1,7 @@
 //! The text report, for a 100-column terminal.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use checkers::Verdict;
@@ -16,10 +17,12 @@ use crate::judge::judgement::Judged;
 use crate::judge::obligations::Account;
 use crate::notes::Note;
 use crate::notes::drivers::TestEnded;
-use crate::notes::setup::Disk;
+use crate::notes::groups::Declared;
+use crate::notes::setup::{Disk, OffChecks};
 use crate::notes::versions::{VersionSpan, told, versions};
 use crate::notice::UnavailableFault;
 use crate::plan::DiskKind;
+use crate::plan::lacks::checks::OffCheck;
 use crate::terminal::{hanging, harmless, one_line, one_message};
 use crate::units::{amount, listed};
 
@@ -92,7 +95,14 @@ pub(crate) fn render_with_keys(
             details.entries(check_details(check)),
         ]);
     }
-    passages.extend((extent == Extent::Screen).then(|| other_checks(report)));
+    let off = OffChecks::besides(&report.checks, history);
+    passages.push(Rank::Detail.entries(off.iter().map(|check| {
+        hanging(
+            &format!("  {:<16} off      ", one_line(&check.name)),
+            &one_line(&check.remedy()),
+        )
+    })));
+    passages.extend((extent == Extent::Screen).then(|| other_checks(report, &off)));
     passages.push(Rank::Detail.text(statistics(judged, history, context, aims)));
     for (name, value) in [
         ("run:", &context.run),
@@ -109,7 +119,7 @@ pub(crate) fn render_with_keys(
 }
 
 /// Counts the checks that a screen has no row for.
-fn other_checks(report: &Report) -> Passage {
+fn other_checks(report: &Report, off: &[OffCheck]) -> Passage {
     let with = |verdict| {
         report
             .checks
@@ -119,9 +129,14 @@ fn other_checks(report: &Report) -> Passage {
     let unknown =
         String::from_iter(with(Verdict::Unknown).map(|check| format!(", {} unknown", check.name)));
     let valid = with(Verdict::Valid).count();
+    let names = BTreeSet::from_iter(off.iter().map(|check| one_line(&check.name)));
+    let off = match Vec::from_iter(names).join(", ") {
+        names if names.is_empty() => names,
+        names => format!("; off: {names}"),
+    };
     Rank::Essential.text(hanging(
         "  other checks: ",
-        &format!("{valid} valid{unknown} (--details prints everything)"),
+        &format!("{valid} valid{unknown}{off} (--details prints everything)"),
     ))
 }
 
@@ -166,6 +181,7 @@ fn statistics(
     };
     text.push_str(&coverage_lines(&judged.coverage, context.unavailable, load));
     text.extend(aims.map(|aims| hanging("  ", aims)));
+    text.push_str(&raft_group_lines(history));
     text.push_str(disk_line(history));
     text.push_str(&version_lines(&versions(history)));
     let messages = messages::lines(judged.messages.as_ref());
@@ -332,6 +348,19 @@ fn coverage_lines(
         let _ = writeln!(text, "  {kind:<width$}  unavailable: {cause}");
     }
     format!("\n{text}")
+}
+
+/// Says which of several Raft groups the faults and the counts of leader changes are about.
+fn raft_group_lines(history: &History) -> String {
+    let declared = Declared::all(history.events.nemesis()).filter_map(|noted| noted.ok());
+    String::from_iter(declared.map(|Declared { group, raft_groups }| {
+        let of = String::from_iter(group.map(|group| format!(" of {group}")));
+        let (names, aimed) = (raft_groups.names.join(", "), raft_groups.aimed);
+        let text = format!(
+            "Raft groups{of}: {names}; faults followed the leader and the events of {aimed}"
+        );
+        hanging("  ", &one_line(&text))
+    }))
 }
 
 /// Describes the durability mode of the fault-injecting disks, if any.

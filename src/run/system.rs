@@ -34,6 +34,7 @@ use workloads::clients::protocol::Setting;
 
 use crate::plan::format::SystemPlan;
 use crate::plan::programs::{self, Found};
+use crate::plan::raft_groups::RaftGroups;
 use crate::store::RunFolder;
 
 /// One group of the system's nodes, or all if it has no groups. Nodes are numbered within it.
@@ -42,6 +43,7 @@ pub struct System {
     /// Whether it is the run's main group.
     pub is_main: bool,
     pub definition: Arc<Definition>,
+    pub raft_groups: Option<RaftGroups>,
     pub program: Found,
     /// What `program` has started, if it is only a wrapper.
     wrapped: Option<Found>,
@@ -108,6 +110,7 @@ impl System {
             addresses.mode() == Mode::Sandbox && !definition.each_group().iter().any(serves_names);
         Ok(System {
             is_main: false,
+            raft_groups: None,
             groups: BTreeMap::new(),
             has_names,
             captured: None,
@@ -163,6 +166,7 @@ impl System {
         let places: Vec<Place> = places.collect();
         Ok(System {
             is_main: false,
+            raft_groups: None,
             groups: BTreeMap::new(),
             has_names: plan.docker.is_some(),
             captured: None,
@@ -197,6 +201,11 @@ impl System {
             .group
             .as_deref()
             .filter(|_| self.groups.len() > 1)
+    }
+
+    /// Returns the Raft group that faults and commands aim at, if the definition declares any.
+    pub fn aimed_raft_group(&self) -> Option<&str> {
+        self.raft_groups.as_ref().map(|groups| &*groups.aimed)
     }
 
     /// Returns whether its leader is inferred. Between two nodes, traffic has no centre.
@@ -267,6 +276,12 @@ impl System {
         }
         if let Some(mix) = self.mix() {
             text.push_str(&format!(", {mix}"));
+        }
+        if let Some(RaftGroups { names, aimed }) = &self.raft_groups {
+            let count = crate::units::amount(names.len() as u64, "Raft group");
+            text.push_str(&format!(
+                ", with {count}, of which faults aim at group {aimed}"
+            ));
         }
         if self.infers_leader() {
             text.push_str(": it has no [roles], so its leader is inferred");
@@ -366,7 +381,8 @@ impl System {
             .layout()
             .scope(at)
             .map_err(Error::usage)?
-            .running(&path);
+            .running(&path)
+            .of_raft_group(self.aimed_raft_group());
         // A remote node's program may be a bare name. Its tools are then where a candidate is.
         let candidates = self.candidates();
         let mut paths = [path.as_path()]

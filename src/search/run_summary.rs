@@ -19,9 +19,11 @@ use crate::judge::obligations::{Account, Status};
 use crate::judge::outcome::Outcome;
 use crate::notes::Note;
 use crate::notes::files::FileOperations;
+use crate::notes::setup::OffChecks;
 use crate::notice::UnavailableFault;
 use crate::plan::accepted::Accepted;
 use crate::plan::format::Plan;
+use crate::plan::lacks::checks::OffCheck;
 use crate::report::text::not_tried;
 use crate::search::explain::{Explanation, Need};
 use crate::search::inside::Inside;
@@ -92,6 +94,9 @@ pub struct RunSummary {
     /// The obligations that are open or waived, unless the run is invalid.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) obligations: Vec<Account>,
+    /// The checks that the definition leaves off.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) checks_off: Vec<OffCheck>,
     /// The crashes and other exits of its nodes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) crashes: Vec<CrashCount>,
@@ -185,6 +190,7 @@ impl Default for RunSummary {
             unavailable: Vec::new(),
             lacking: Vec::new(),
             obligations: Vec::new(),
+            checks_off: Vec::new(),
             crashes: Vec::new(),
             operations: 0,
             began: None,
@@ -322,6 +328,9 @@ impl RunSummary {
         });
         RunSummary {
             obligations,
+            checks_off: judged.map_or_else(Vec::new, |(history, judged)| {
+                OffChecks::besides(&judged.report.checks, history)
+            }),
             crashes: judged.map_or_else(Vec::new, |(history, _)| CrashCount::of(history)),
             signature: Signature::of(outcome),
             diagnosis: judged.and_then(|(history, judged)| Diagnosis::of(history, &judged.report)),

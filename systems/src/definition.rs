@@ -11,6 +11,7 @@ pub(crate) mod options;
 pub(crate) mod ports;
 pub(crate) mod probe;
 pub(crate) mod raft;
+pub(crate) mod raft_groups;
 pub(crate) mod replicas;
 pub(crate) mod roles;
 pub(crate) mod start;
@@ -31,6 +32,7 @@ pub use ports::NodePorts;
 use probe::client;
 pub use probe::{HttpProbe, Probe, TcpProbe};
 pub use raft::Raft;
+pub use raft_groups::RaftGroups;
 pub use replicas::Replicas;
 pub use roles::{Extract, Roles, Status, Test};
 use serde::{Deserialize, Serialize};
@@ -148,6 +150,10 @@ of_each_group {
     /// Declares that the nodes write a Raft trace, which can replace `[roles]` and `[events]`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub raft: Option<Raft>,
+    /// The Raft groups that every node runs: how many, or their names. `{raft_group}` stands for
+    /// each in `[roles]` and `[replicas]`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub raft_groups: Option<RaftGroups>,
     /// How to find the leader. Without it, the leader is inferred.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub roles: Option<Roles>,

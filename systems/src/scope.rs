@@ -8,6 +8,14 @@ use basics::{Error, Result, nearest};
 use workloads::Pattern;
 use workloads::template::{self, TemplateError};
 
+const RAFT_GROUP: &str = "raft_group";
+
+pub(crate) fn misplaced_raft_group() -> Error {
+    Error::usage(
+        "{raft_group} needs `raft_groups`, and works only in [roles], [replicas] and the requests of [commands]",
+    )
+}
+
 /// A node's name, address and folders in a run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Place {
@@ -38,6 +46,7 @@ pub struct Place {
 /// | `{asked.name}`, `{asked.ip}` | the node that receives a request about another node |
 /// | `{member.id}` | the id that the system gave a member, in the request that removes it |
 /// | `{failpoint.name}`, `{failpoint.actions}` | a failpoint and what it is to do, in requests about it |
+/// | `{raft_group}` | one of `raft_groups`, in `[roles]`, `[replicas]` and `[commands]` |
 /// | `{option.NAME}` | an option of `[options]`, as the user set it |
 /// | `{group.NAME.…}` | `first.…`, `port.…` and `list.…` of a group |
 /// | `{tls.authority}`, `{tls.certificate}`, `{tls.key}`, … | the files of the throw-away certificates |
@@ -90,6 +99,19 @@ impl Scope {
         self.set("failpoint.name".to_owned(), name.to_owned());
         self.set("failpoint.actions".to_owned(), actions.to_owned());
         self
+    }
+
+    /// Sets `{raft_group}`, or takes it away.
+    pub fn of_raft_group(mut self, name: Option<&str>) -> Self {
+        self.known.remove(RAFT_GROUP);
+        self.known
+            .extend(name.map(|name| (RAFT_GROUP.to_owned(), name.to_owned())));
+        self
+    }
+
+    /// Returns the value of `{raft_group}`.
+    pub fn raft_group(&self) -> Option<&str> {
+        self.known.get(RAFT_GROUP).map(String::as_str)
     }
 
     /// Builds a regular expression from a template. Substituted values match literally.
@@ -148,6 +170,7 @@ impl Scope {
     pub fn expand(&self, template: &str) -> Result<String> {
         template::fill(template, |name| self.known.get(name).cloned()).map_err(
             |error| match error {
+                TemplateError::Unknown(name) if name == RAFT_GROUP => misplaced_raft_group(),
                 TemplateError::Unknown(name) => self.unknown(&name),
                 error => Error::usage(error),
             },

@@ -51,6 +51,7 @@ impl Definition {
         self.validate_program()?;
         self.validate_program_names()?;
         self.validate_ports()?;
+        self.validate_raft_groups()?;
         self.validate_templates()?;
         self.validate_texts()?;
         if let Some(roles) = &self.roles {
@@ -95,6 +96,7 @@ impl Definition {
                 let options = BTreeMap::from([(name.clone(), value.clone())]);
                 self.timing_with(&options, None)
                     .and(self.trailing_writes(&options))
+                    .and(self.raft_group_names(&options))
                     .map_err(|problem| invalid_field(&field, problem))?;
             }
         }
@@ -346,11 +348,15 @@ impl Definition {
         }
         self.validate_start(&fill)?;
         self.validate_tls(&fill)?;
-        let ready = self.ready.ask.as_ref().map(|ask| ("ready.ask", ask));
+        if let Some(ask) = &self.ready.ask {
+            self.validate_probe("ready.ask", ask, &fill)?;
+        }
+        let scope = self.with_sample_raft_group(&scope);
+        let fill = administration::filler(&scope);
         let roles = self.roles.as_ref().map(|roles| ("roles.ask", &roles.ask));
         let replicas = self.replicas.as_ref();
         let digest = replicas.map(|replicas| ("replicas.ask", &replicas.ask));
-        for (field, probe) in ready.into_iter().chain(roles).chain(digest) {
+        for (field, probe) in roles.into_iter().chain(digest) {
             self.validate_probe(field, probe, &fill)?;
         }
         if let Some((field, why)) = replicas.and_then(|replicas| replicas.problem()) {

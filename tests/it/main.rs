@@ -53,6 +53,7 @@ mod online;
 mod pages;
 mod problems;
 mod processes;
+mod raft_groups;
 mod raft_trace;
 mod records;
 mod released;

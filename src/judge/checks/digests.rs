@@ -6,6 +6,7 @@ use checkers::results::{Check, Concern};
 
 use super::{Checker, Method, Scope, groups};
 use crate::judge::record::Record;
+use crate::notes::groups::label;
 use crate::notes::watch::{Sample, Sampled};
 use crate::units::{amount, seconds};
 
@@ -22,7 +23,10 @@ pub(super) const CHECK: Checker = Checker {
 
 fn digests(record: &Record<'_>) -> Option<Check> {
     groups::join(record.notes::<Sampled>().map(|noted| match noted.ok() {
-        Some(sampled) => (sampled.group.clone(), of_group(sampled)),
+        Some(sampled) => (
+            label(sampled.group.as_deref(), sampled.raft_group.as_deref()),
+            of_group(sampled),
+        ),
         None => (None, Check::unknown(NAME, "its note is malformed")),
     }))
 }

@@ -7,6 +7,7 @@ use histories::FaultSpan;
 
 use super::{Checker, Method, Obligation, Scope};
 use crate::judge::record::Record;
+use crate::notes::groups::{Group, in_raft_group};
 use crate::notes::roles::{InferredLeader, Roles};
 use crate::notes::setup::Failover;
 use crate::units::{amount, span};
@@ -38,6 +39,7 @@ fn failover(record: &Record<'_>) -> Option<Check> {
         return (changes > 0).then(|| Check::valid(NAME).with_details(vec![detail]));
     }
     let (roles, faults) = (&record.roles, &record.faults);
+    let place = in_raft_group(Group::main(&record.nemesis).raft_group());
     let led: Vec<_> = roles
         .leaders
         .iter()
@@ -48,7 +50,7 @@ fn failover(record: &Record<'_>) -> Option<Check> {
         pair[0].node != pair[1].node || roles.terms_are_kept && pair[0].term != pair[1].term
     });
     if let changes @ 1.. = changes.count() as u64 {
-        let detail = format!("{} of leader", amount(changes, "change"));
+        let detail = format!("{} of leader{place}", amount(changes, "change"));
         return Some(Check::valid(NAME).with_details(vec![detail]));
     }
     let leader = led.first()?.node.as_deref()?;
@@ -58,7 +60,7 @@ fn failover(record: &Record<'_>) -> Option<Check> {
         .max_by_key(|(away_ns, _)| *away_ns)
         .filter(|(away_ns, _)| *away_ns >= MEANT_MIN_NS)?;
     let reason = format!(
-        "no failover happened: {leader} remained the only leader, although fault {} ({}) took it away for {}",
+        "no failover happened: {leader} remained the only leader{place}, although fault {} ({}) took it away for {}",
         fault.id,
         fault.kind,
         span(away_ns)

@@ -1,4 +1,4 @@
-//! Makes one result of a check that judges each group of nodes apart.
+//! Makes one result of a check that judges each group of nodes, and each Raft group, apart.
 
 use checkers::results::Check;
 
@@ -33,6 +33,64 @@ mod tests {
 
     const GROUPS: &str = "groups [{:name :a :nodes [:a1 :a2] :is_main false :has_clients false} \
                           {:name :b :nodes [:n1 :n2] :is_main true :has_clients true}]";
+
+    #[test]
+    fn each_declared_raft_group_is_judged_on_its_own() {
+        let leads = |node, group, term| {
+            format!(
+                "role {{:node :{node} :raft_group :{group} :leads true :term {term} :term_is_kept true}}"
+            )
+        };
+        let logs = |node, group| {
+            format!(
+                "logged {{:node :{node} :raft_group :{group} :event :leader :term 1 :age_ms 1}}"
+            )
+        };
+        let rest = |of_b| {
+            format!(
+                "recovery {{:limit_ms 9 :took_ms 1}}; replicas {{:raft_group :a :digests {{:n1 :x :n2 :x}}}}; \
+                 replicas {{:raft_group :b {of_b}}}; replicas {{:keys 1}}"
+            )
+        };
+        let outage = |failed: &str| {
+            let step = format!(
+                "wait 900; outage {{:raft_group :b :since_ms 0 :failed {{{failed}}} :lost_ms 0}}; "
+            );
+            format!("liveness {{:limit_ms 2000}}; {}wait 1", step.repeat(5))
+        };
+        let two = |first: String, second: String| format!("{first}; wait 300; {second}");
+        for (check, steps, expected) in [
+            (
+                "terms",
+                two(leads("n1", "a", 1), leads("n2", "b", 1)),
+                Valid,
+            ),
+            (
+                "terms",
+                two(leads("n1", "a", 7), leads("n1", "b", 3)),
+                Valid,
+            ),
+            (
+                "terms",
+                two(leads("n1", "b", 7), leads("n1", "b", 3)),
+                Invalid,
+            ),
+            ("terms", two(leads("n1", "b", 1), logs("n2", "a")), Valid),
+            ("terms", two(leads("n1", "b", 1), logs("n2", "b")), Invalid),
+            // The logs may show more groups than the definition lists.
+            ("terms", two(logs("n1", "c"), logs("n2", "d")), Valid),
+            ("terms", two(logs("n1", "c"), logs("n2", "c")), Invalid),
+            ("replicas", rest(":digests {:n1 :y :n2 :y}"), Valid),
+            ("replicas", rest(":digests {:n1 :y :n2 :z}"), Invalid),
+            ("replicas", rest(":digests {} :behind [:n2]"), Invalid),
+            ("liveness", outage(":n1 2 :n2 2 :n3 2"), Invalid),
+            ("liveness", outage(":n1 2 :n2 2"), Valid),
+        ] {
+            let declared = "raft-groups {:raft_groups {:names [:a :b] :aimed :a}}";
+            let all = format!("{declared}; {steps}").replace("; ", "\n");
+            assert_eq!(verdict(check, &all), Some(expected), "{steps}");
+        }
+    }
 
     #[test]
     fn nodes_are_compared_only_within_their_group() {

@@ -5,6 +5,7 @@ mod tests;
 mod troubles;
 mod windows;
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use checkers::Verdict;
@@ -12,9 +13,11 @@ use checkers::results::{Check, Concern};
 use faults::kinds::Kind;
 use histories::FaultSpan;
 
-use super::{Checker, Method, Obligation, Scope, failover};
+use super::{Checker, Method, Obligation, Scope, failover, groups};
 use crate::judge::record::Record;
 use crate::judge::rules::stalled;
+use crate::notes::groups::{Group, Within, in_raft_group, label};
+use crate::notes::roles::Roles;
 use crate::notes::stall::Stall;
 use crate::notes::watch::{Liveness, Outage};
 use crate::units::{amount, seconds, span};
@@ -40,6 +43,12 @@ const UNJUDGED_SHOWN_MAX: usize = 5;
 /// A failover within this time shows that the election timeout is a usual one.
 const USUAL_FAILOVER_NS: u64 = 4_000_000_000;
 
+/// The cluster, which must take updates, or one of its Raft groups, which must have a leader.
+struct Subject<'a> {
+    raft_group: Option<&'a str>,
+    roles: &'a Roles,
+}
+
 /// The part of an outage that lies in one window.
 struct Wait {
     /// The majority, and how often each of its nodes was asked in vain.
@@ -58,20 +67,54 @@ fn liveness(record: &Record<'_>) -> Option<Check> {
     let (Some(steps), Some(noted)) = (steps.collect::<Option<Vec<_>>>(), record.note()) else {
         return Some(Check::unknown(NAME, "its notes are malformed"));
     };
-    let (nodes, Liveness { limit_ms, .. }) = (&served_nodes(record)?, &noted);
-    let windows = troubles::windows_of(record, nodes, noted.covers_partial_partitions);
+    let mut subjects = BTreeMap::from([(None, Vec::new())]);
+    for (at_ms, step) in steps {
+        subjects
+            .entry(step.raft_group.clone())
+            .or_default()
+            .push((at_ms, step));
+    }
+    let main = Group::main(&record.nemesis);
+    groups::join(subjects.iter().filter_map(|(name, steps)| {
+        let own_roles = |name| Roles::of_group(&record.nemesis, &main.seen(Within::One(name)));
+        let own_roles = name.clone().map(own_roles);
+        let subject = Subject {
+            raft_group: name.as_deref(),
+            roles: own_roles.as_ref().unwrap_or(&record.roles),
+        };
+        Some((
+            label(None, name.as_deref()),
+            of_subject(record, &noted, &subject, steps)?,
+        ))
+    }))
+}
+
+fn of_subject(
+    record: &Record<'_>,
+    noted: &Liveness,
+    subject: &Subject<'_>,
+    steps: &[(u64, Outage)],
+) -> Option<Check> {
+    let (nodes, Liveness { limit_ms, .. }) = (&served_nodes(record)?, noted);
+    let windows = troubles::windows_of(
+        record,
+        subject.roles,
+        nodes,
+        noted.covers_partial_partitions,
+    );
+    let (wanted, missed) = subject.words();
     let outages = steps.chunk_by(|one, next| one.1.since_ms == next.1.since_ms);
     let waits = outages.clone().flat_map(|steps| {
         (windows.iter()).filter_map(|window| Wait::of(steps, window, nodes, *limit_ms))
     });
     let waits = Vec::from_iter(waits);
     let late = waits.iter().filter(|it| it.stall.waited_ms >= *limit_ms);
-    let judged = late.map(|wait| wait.judge(record, &noted));
+    let judged = late.map(|wait| wait.judge(record, noted, subject));
     // The first of the worst.
     let worst = judged.rev().max_by_key(|check| check.verdict);
     Some(worst.unwrap_or_else(|| {
         let longest = match waits.iter().map(|it| it.stall.waited_ms).max() {
-            Some(waited_ms) => format!("went at most {} without an update", length(waited_ms)),
+            Some(waited_ms) => format!("went at most {} without {wanted}", length(waited_ms)),
             None => "had no outage".to_owned(),
         };
         let limit = length(*limit_ms);
@@ -81,7 +124,7 @@ fn liveness(record: &Record<'_>) -> Option<Check> {
         details.extend(long.take(UNJUDGED_SHOWN_MAX).map(|it| {
             let (from, to) = (time(it.start), time(it.end));
             format!(
-                "not checked: no update succeeded from {from} to {to}, but no majority was known \
+                "not checked: {missed} from {from} to {to}, but no majority was known \
                  to be free of faults for that long"
             )
         }));
@@ -93,6 +136,16 @@ fn liveness(record: &Record<'_>) -> Option<Check> {
 fn served_nodes(record: &Record<'_>) -> Option<Vec<String>> {
     let group = record.groups.iter().find(|it| it.has_clients)?;
     Some(group.among(&record.run?.nodes))
+}
+
+impl Subject<'_> {
+    /// Returns what it owes, and what its outage means.
+    fn words(&self) -> (&'static str, &'static str) {
+        match self.raft_group {
+            Some(_) => ("a leader", "no leader was seen"),
+            None => ("an update", "no update succeeded"),
+        }
+    }
 }
 
 impl Wait {
@@ -127,15 +180,16 @@ impl Wait {
     }
 
     /// Judges a wait that took longer than the limit.
-    fn judge(&self, record: &Record<'_>, noted: &Liveness) -> Check {
+    fn judge(&self, record: &Record<'_>, noted: &Liveness, subject: &Subject<'_>) -> Check {
         let names = Vec::from_iter(self.nodes.iter().map(|(node, _)| &**node)).join(", ");
         let state = match self.is_partial {
             true => "up and connected under a partial partition",
             false => "up, connected and undisturbed",
         };
+        let (_, missed) = subject.words();
         let found = format!(
-            "the majority {names} was {state} from {} to {}, but no update \
-             succeeded in these {} (limit {})",
+            "the majority {names} was {state} from {} to {}, but {missed} \
+             in these {} (limit {})",
             time(self.time_ms.start),
             time(self.time_ms.end),
             length(self.stall.waited_ms),
@@ -156,14 +210,14 @@ impl Wait {
             _ => {
                 return Check::invalid(NAME, found)
                     .with_hint("the nodes' logs may say why; --liveness-limit sets another limit")
-                    .with_details(self.circumstances(record));
+                    .with_details(self.circumstances(record, subject));
             }
         };
-        check.with_details([vec![found], self.circumstances(record)].concat())
+        check.with_details([vec![found], self.circumstances(record, subject)].concat())
     }
 
     /// Describes the faults in force, and what each node of the majority did.
-    fn circumstances(&self, record: &Record<'_>) -> Vec<String> {
+    fn circumstances(&self, record: &Record<'_>, subject: &Subject<'_>) -> Vec<String> {
         let is_active = |fault: &&FaultSpan| {
             let began = fault.begin.map(|it| in_ms(it.time_ns));
             let healed = fault.heal.map(|it| in_ms(it.time_ns));
@@ -174,8 +228,11 @@ impl Wait {
             let targets = fault.targets.join(", ");
             format!("under fault {} ({}) of {targets}", fault.id, fault.kind)
         });
+        // The cluster's roles are those in the Raft group that the faults aimed at.
+        let main = Group::main(&record.nemesis);
+        let place = in_raft_group(main.raft_group().filter(|_| subject.raft_group.is_none()));
         let nodes = self.nodes.iter().map(|(node, count)| {
-            let mut said = record.roles.said.iter();
+            let mut said = subject.roles.said.iter();
             let role = said.rfind(|it| it.node == *node && in_ms(it.at_ns) <= self.time_ms.end);
             let state = match role.filter(|it| it.answers) {
                 Some(role) if role.leads => "led",
@@ -185,7 +242,7 @@ impl Wait {
             let term = role.and_then(|it| it.term);
             let term = term.map_or_else(String::new, |term| format!(", in term {term}"));
             let updates = amount(*count, "update");
-            format!("{node} was asked for {updates}, and in the end {state}{term}")
+            format!("{node} was asked for {updates}, and in the end {state}{term}{place}")
         });
         let promise = self
             .is_partial

@@ -32,7 +32,8 @@ fn membership(record: &Record<'_>) -> Option<Check> {
     let results = record
         .groups
         .iter()
-        .filter_map(|group| Some((group.name.clone(), of_group(record, group)?)));
+        .flat_map(Group::in_each_raft_group)
+        .filter_map(|group| Some((group.label(), of_group(record, &group)?)));
     groups::join(results)
 }
 
@@ -46,7 +47,10 @@ fn of_group(record: &Record<'_>, group: &Group) -> Option<Check> {
     let replicas = record.notes::<Replicas>().filter_map(|noted| noted.ok());
     let replicas = replicas
         .filter(|replicas| replicas.group == group.name)
-        .last();
+        .filter(|replicas| {
+            replicas.raft_group.is_none() || group.covers(replicas.raft_group.as_ref())
+        })
+        .max_by_key(|replicas| replicas.raft_group.is_some());
     let evidence = Evidence {
         roles: Roles::of_group(&record.nemesis, group),
         states: replicas

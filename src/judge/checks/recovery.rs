@@ -29,6 +29,12 @@ fn recovery(record: &Record<'_>) -> Option<Check> {
     if check.verdict == Verdict::Valid {
         check = without_reads(record).unwrap_or(check);
     }
+    if let Some(text) = record.note().as_ref().and_then(without_leaders) {
+        match check.verdict {
+            Verdict::Invalid => check.reason = Some(text),
+            _ => check.details.push(text),
+        }
+    }
     if record.has_only_tests() {
         check
             .details
@@ -38,6 +44,17 @@ fn recovery(record: &Record<'_>) -> Option<Check> {
         check.details.extend(last_errors(record));
     }
     Some(check)
+}
+
+/// Describes a cluster that took an update again, but only in some of its Raft groups.
+fn without_leaders(recovery: &Recovery) -> Option<String> {
+    (!recovery.leaderless.is_empty()).then(|| {
+        format!(
+            "no leader in Raft group {} within {} ms after every fault was healed",
+            recovery.leaderless.join(", "),
+            recovery.limit_ms
+        )
+    })
 }
 
 /// Judges a cluster that took an update again, but answered none of the final reads.

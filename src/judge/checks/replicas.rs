@@ -2,12 +2,13 @@
 
 use checkers::Verdict;
 use checkers::results::{Check, Concern};
-use histories::History;
+use histories::{Event, History};
 
 use super::{Checker, Method, Obligation, Scope, groups};
 use crate::judge::record::Record;
-use crate::notes::Note;
 use crate::notes::ending::Replicas;
+use crate::notes::groups::label;
+use crate::notes::{Note, Noted};
 
 pub(crate) const NAME: &str = "replicas";
 
@@ -24,34 +25,54 @@ fn replicas(record: &Record<'_>) -> Option<Check> {
     let notes = record
         .nemesis
         .iter()
-        .rev()
-        .filter_map(|it| Some((it, Replicas::of(it)?.ok())));
-    let no_history = History::default();
-    let no_reads = no_history.operations();
+        .filter_map(|event| Some((event, Replicas::of(event)?.ok())));
+    let (of_raft_groups, of_nodes): (Vec<_>, Vec<_>) =
+        notes.partition(|(_, note)| note.as_ref().is_some_and(|note| note.raft_group.is_some()));
     // The last note is on the clients' group. The others are compared by their digests alone.
-    groups::join(notes.enumerate().filter_map(|(at, (event, note))| {
-        let (reads, event) = (
-            if at == 0 {
-                &record.operations
-            } else {
-                &no_reads
-            },
-            std::slice::from_ref(event),
-        );
-        let mut compared = checkers::analyses::replicas(reads, event, &record.faults);
-        if let Some(check) = compared
-            .as_mut()
-            .filter(|it| at > 0 && !it.details.is_empty())
-        {
-            // It counts the reads.
-            check.details.remove(0);
-        }
-        let check = match compared {
-            Some(check) if check.verdict == Verdict::Invalid => Some(check),
-            compared => note.as_ref().and_then(behind).or(compared),
-        };
-        Some((note.and_then(|it| it.group), check?))
+    let of_nodes = of_nodes.into_iter().rev().enumerate();
+    let of_nodes = of_nodes.map(|(at, (event, note))| (event, note, (at == 0).then_some(record)));
+    let all = (of_raft_groups
+        .into_iter()
+        .map(|(event, note)| (event, note, None)))
+    .chain(of_nodes);
+    groups::join(all.filter_map(|(event, note, reads)| {
+        let check = compare(event, note.as_ref(), reads)?;
+        let label = note.and_then(|note| label(note.group.as_deref(), note.raft_group.as_deref()));
+        Some((label, check))
     }))
+}
+
+/// Judges one note, with the final reads of `reads` or without any.
+fn compare(event: &Event, note: Option<&Replicas>, reads: Option<&Record<'_>>) -> Option<Check> {
+    let (event, no_history) = (std::slice::from_ref(event), History::default());
+    let mut compared = match reads {
+        Some(record) => checkers::analyses::replicas(&record.operations, event, &record.faults),
+        None => checkers::analyses::replicas(&no_history.operations(), event, &[]),
+    };
+    if let Some(check) = compared.as_mut().filter(|_| reads.is_none()) {
+        // The first detail counts the reads, and so do the findings, which must not hide real ones.
+        check.details.drain(..check.details.len().min(1));
+        check
+            .findings
+            .take_if(|_| note.is_some_and(|note| note.raft_group.is_some()));
+    }
+    match compared {
+        Some(check) if check.verdict == Verdict::Invalid => Some(check),
+        compared => note.and_then(behind).or(compared),
+    }
+}
+
+/// Returns the note on the first Raft group whose replicas differ or are stuck.
+pub(crate) fn of_violated_raft_group(nemesis: &[Event]) -> Option<Noted<Replicas>> {
+    nemesis.iter().find_map(|event| {
+        let noted = Replicas::of(event)?;
+        let note = noted
+            .note
+            .as_ref()
+            .ok()
+            .filter(|note| note.raft_group.is_some())?;
+        (compare(event, Some(note), None)?.verdict == Verdict::Invalid).then_some(noted)
+    })
 }
 
 /// Judges the nodes that have no digest, and whose commit index has not caught up.

@@ -16,7 +16,7 @@ use histories::FaultSpan;
 use super::{Checker, Method, Scope, groups, raft, recovery};
 use crate::judge::record::Record;
 use crate::notes::events::{LogEvents, Logged, Step, leaderships, term_name};
-use crate::notes::groups::{Group, Groups};
+use crate::notes::groups::{Declared, Group, Groups, Within};
 use crate::notes::roles::{Role, RoleChange, Roles};
 use crate::units::seconds;
 
@@ -41,11 +41,16 @@ const RAFT_GROUPS_HINT: &str =
     "if the nodes run several Raft groups, capture `(?<group>…)` under [events]";
 
 fn terms(record: &Record<'_>) -> Option<Check> {
-    if record.notes::<Groups>().any(|it| it.note.is_err()) {
+    if record.notes::<Groups>().any(|it| it.note.is_err())
+        || record.notes::<Declared>().any(|noted| noted.note.is_err())
+    {
         return Some(Check::unknown(NAME, "the note on the groups is malformed"));
     }
-    let all = record.groups.iter().enumerate();
-    groups::join(all.filter_map(|(at, it)| Some((it.name.clone(), of_group(record, at)?))))
+    groups::join(record.groups.iter().enumerate().flat_map(|(at, nodes)| {
+        let (each, later) = (nodes.in_all_raft_groups(), &record.groups[at + 1..]);
+        each.into_iter()
+            .filter_map(move |group| Some((group.label(), of_group(record, &group, later)?)))
+    }))
 }
 
 /// Checks a group for forgotten terms and for two leaders in one term.
@@ -54,9 +59,8 @@ fn terms(record: &Record<'_>) -> Option<Check> {
 /// applied entry, which lags. By default, this therefore only checks that no earlier leader had a
 /// higher term than the last one. With persistent Raft terms (`term_is_kept`), no node's term may
 /// decrease and no term may have two leaders. Logged terms are Raft's, but may not be stored yet.
-fn of_group(record: &Record<'_>, at: usize) -> Option<Check> {
+fn of_group(record: &Record<'_>, group: &Group, later: &[Group]) -> Option<Check> {
     // A group may rest on those that start before it, so their lost data can be an excuse too.
-    let (group, later) = record.groups[at..].split_first()?;
     let is_later = |node: &faults::Name| later.iter().any(|it| it.has(node));
     let faults = record
         .faults
@@ -94,7 +98,9 @@ fn of_group(record: &Record<'_>, at: usize) -> Option<Check> {
     }
     all.retain(|breach| !raft::settles(&record.nemesis, group.name.as_deref(), breach.rule));
     let is_unnamed = |step: &Step| step.logged.term.is_some() && step.logged.raft_group.is_none();
-    let may_mix_groups = steps.iter().any(is_unnamed) && breaches(&roles, &[], true).is_empty();
+    let may_mix_groups = group.within == Within::Any
+        && steps.iter().any(is_unnamed)
+        && breaches(&roles, &[], true).is_empty();
     let has_raft_groups = search(record, group).is_some_and(|search| search.has_raft_groups);
     for breach in all {
         match faults.clone().find(|fault| explains(fault, &breach)) {
@@ -140,7 +146,10 @@ fn search(record: &Record<'_>, group: &Group) -> Option<LogEvents> {
 /// Says what the logs should have shown, and did not.
 fn gaps(record: &Record<'_>, group: &Group, roles: &Roles) -> Vec<String> {
     let Some(LogEvents {
-        unmatched, unread, ..
+        unmatched,
+        unread,
+        unnamed,
+        ..
     }) = search(record, group)
     else {
         return Vec::new();
@@ -159,7 +168,13 @@ fn gaps(record: &Record<'_>, group: &Group, roles: &Roles) -> Vec<String> {
         format!("not checked: `events.{event}` matched no line, although the leader changed")
     });
     let unread = unread.iter().map(|part| format!("not checked: {part}"));
-    unmatched.chain(unread).collect()
+    let is_unnamed = has_elected && unnamed.iter().any(|name| group.covers(Some(name)));
+    let unnamed = is_unnamed.then(|| {
+        "not checked: no line of [events] named it, although its leader changed".to_owned()
+    });
+    // What the search missed is said once, not for each Raft group.
+    let unread = unread.filter(|_| group.raft_group().is_none());
+    unmatched.chain(unnamed).chain(unread).collect()
 }
 
 /// Returns the reports that break what the nodes promise about their terms.

@@ -9,10 +9,12 @@ use super::finding::Finding;
 use super::line::{Citation, Line};
 use super::scene::{ROLE_LAG_NS, Scene, begin_ns, hits, is};
 use crate::judge::checks::assertions::{self, Sequel};
-use crate::judge::checks::{drivers, node_exits};
+use crate::judge::checks::{drivers, node_exits, replicas};
 use crate::notes::Note;
 use crate::notes::drivers::TestEnded;
 use crate::notes::ending::{Nodes, Recovery, Replicas};
+use crate::notes::events::Step;
+use crate::notes::groups::Within;
 use crate::notes::incidents::{LogFailures, LoggedCrash, NodeExit};
 use crate::notes::inside::FailedAssertion;
 use crate::symptom::{Invariant, SymptomKind};
@@ -108,11 +110,17 @@ pub(super) fn constant_words(text: &str) -> String {
 
 /// The final comparison concerns the nodes that differ from a majority, or else all that it compared.
 pub(super) fn replicas(scene: &Scene<'_>, check: &Check) -> Finding {
-    let noted = Replicas::last(&scene.nemesis);
+    let noted =
+        replicas::of_violated_raft_group(&scene.nemesis).or_else(|| Replicas::last(&scene.nemesis));
     let at_ns = noted.as_ref().map_or(scene.end_ns(), |noted| noted.time_ns);
-    let states = noted
-        .and_then(|noted| noted.ok()?.states)
+    let note = noted.and_then(|noted| noted.ok());
+    let (raft_group, states) = note
+        .map(|note| (note.raft_group, note.states))
         .unwrap_or_default();
+    let states = states.unwrap_or_default();
+    let own_steps = raft_group
+        .clone()
+        .map(|name| Step::of_group(&scene.nemesis, &scene.main.seen(Within::One(name))));
     let digests = Vec::from_iter(states.digests.iter());
     let odd = digests.iter().filter(|(_, own)| {
         2 * digests.iter().filter(|(_, other)| other == own).count() <= digests.len()
@@ -123,7 +131,11 @@ pub(super) fn replicas(scene: &Scene<'_>, check: &Check) -> Finding {
     );
     let rest_ns = Recovery::last(&scene.nemesis).map_or(at_ns, |noted| noted.time_ns);
     let installs_endlessly = |node: &String| {
-        let at_rest = scene.steps.iter().filter(|step| step.at_ns >= rest_ns);
+        let at_rest = own_steps
+            .as_ref()
+            .unwrap_or(&scene.steps)
+            .iter()
+            .filter(|step| step.at_ns >= rest_ns);
         let installs = at_rest.filter(|step| {
             step.logged.node == *node && step.logged.event == Event::SnapshotInstalled
         });
@@ -146,7 +158,10 @@ pub(super) fn replicas(scene: &Scene<'_>, check: &Check) -> Finding {
     let reads = anomaly.iter().flat_map(|anomaly| &anomaly.operations);
     line.events
         .extend(reads.filter_map(|read| read.end_index.map(Citation::Completion)));
-    Finding::of_line(scene, symptom, line).on(nodes)
+    Finding {
+        raft_group,
+        ..Finding::of_line(scene, symptom, line).on(nodes)
+    }
 }
 
 pub(super) fn nodes_down(scene: &Scene<'_>) -> Vec<Finding> {
@@ -193,7 +208,7 @@ pub(super) fn nodes_down(scene: &Scene<'_>) -> Vec<Finding> {
                 Line {
                     at_ns: silent.at_ns,
                     text: format!("{node} stops reporting a role for good"),
-events: scene.cite_reports(silent.at_ns..=silent.at_ns, |reporter, _| reporter == node),
+events: scene.cite_reports(&scene.main, silent.at_ns..=silent.at_ns, |reporter, _| reporter == node),
                 },
             );
         }

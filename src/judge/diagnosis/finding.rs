@@ -31,6 +31,8 @@ pub(crate) struct Finding {
     pub(super) focus_ns: u64,
     /// The nodes concerned. Empty if any may be.
     pub(super) nodes: BTreeSet<String>,
+    /// The declared Raft group concerned. `None` if any may be.
+    pub(super) raft_group: Option<String>,
     /// The lines of the story that show it.
     pub(super) evidence: Vec<Line>,
     pub(super) remarks: Vec<String>,
@@ -49,6 +51,7 @@ impl Finding {
             at_ns,
             focus_ns: at_ns,
             nodes: BTreeSet::new(),
+            raft_group: None,
             evidence: Vec::new(),
             remarks: Vec::new(),
             operations: Vec::new(),

@@ -10,7 +10,7 @@ use crate::judge::checks::raft::{self, Rulings};
 use crate::judge::checks::terms::{self, votes};
 use crate::notes::Note;
 use crate::notes::events::{Step, leaderships};
-use crate::notes::groups::Group;
+use crate::notes::groups::{Group, label};
 use crate::notes::raft::BrokenRule;
 use crate::notes::roles::Roles;
 use crate::notes::watch::{Conflict, Sampled};
@@ -84,7 +84,10 @@ pub(super) fn of_trace(scene: &Scene<'_>) -> Vec<Finding> {
 /// Returns the violations of the check `terms`, in order of time.
 pub(super) fn of_terms(scene: &Scene<'_>) -> Vec<Finding> {
     let (faults, mut found) = (scene.history.faults(), Vec::new());
-    for group in Group::all(&scene.nemesis) {
+    for group in Group::all(&scene.nemesis)
+        .iter()
+        .flat_map(Group::in_all_raft_groups)
+    {
         let (roles, steps) = (
             Roles::of_group(&scene.nemesis, &group),
             Step::of_group(&scene.nemesis, &group),
@@ -109,13 +112,15 @@ pub(super) fn of_terms(scene: &Scene<'_>) -> Vec<Finding> {
             let winners = leaders
                 .iter()
                 .filter(|leader| is_election && leader.term == Some(breach.term));
-            let events = reports_of(scene, &breach);
+            let events = reports_of(scene, &group, &breach);
             let nodes = winners.map(|leader| leader.node.clone()).chain(breach.node);
-            let line = Line::new(breach.at_ns, breach.text, events);
+            let text = in_front(group.raft_group(), breach.text);
+            let line = Line::new(breach.at_ns, text, events);
             let finding = Finding::of_line(scene, SymptomKind::BrokenInvariant, line).on(nodes);
             Finding {
                 invariant: Some(Invariant::Raft(breach.rule)),
                 from_ns: breach.since_ns,
+                raft_group: group.raft_group().map(String::from),
                 ..finding
             }
         }));
@@ -124,18 +129,22 @@ pub(super) fn of_terms(scene: &Scene<'_>) -> Vec<Finding> {
     found
 }
 
+fn in_front(raft_group: Option<&str>, text: String) -> String {
+    String::from_iter(label(None, raft_group).map(|label| label + ": ")) + &text
+}
+
 /// Cites the reports that contradict each other.
-fn reports_of(scene: &Scene<'_>, breach: &terms::Breach) -> Vec<Citation> {
+fn reports_of(scene: &Scene<'_>, group: &Group, breach: &terms::Breach) -> Vec<Citation> {
     let is_own = |node: &str| breach.node.as_deref().is_none_or(|own| own == node);
-    let at = |at_ns| scene.cite_reports(at_ns..=at_ns, |node, _| is_own(node));
+    let at = |at_ns| scene.cite_reports(group, at_ns..=at_ns, |node, _| is_own(node));
     match (breach.rule, &breach.node) {
         // The times of votes are only bounds.
-        (Rule::OneVotePerTerm, _) => {
-            scene.cite_reports(.., |node, term| is_own(node) && term == Some(breach.term))
-        }
+        (Rule::OneVotePerTerm, _) => scene.cite_reports(group, .., |node, term| {
+            is_own(node) && term == Some(breach.term)
+        }),
         // The term that it had surely stored need not be the last that it reported.
         (_, Some(_)) => {
-            let higher = scene.cite_reports(..breach.at_ns, |node, term| {
+            let higher = scene.cite_reports(group, ..breach.at_ns, |node, term| {
                 is_own(node) && term > Some(breach.term)
             });
             [higher, at(breach.at_ns)].concat()
@@ -146,8 +155,10 @@ fn reports_of(scene: &Scene<'_>, breach: &terms::Breach) -> Vec<Citation> {
 
 /// Returns the violation of the check `digests`.
 pub(super) fn of_digests(scene: &Scene<'_>) -> Option<Finding> {
-    let (index, conflict) = Sampled::all(&scene.nemesis)
-        .find_map(|noted| Some((noted.index, noted.ok()?.conflict?)))?;
+    let (index, conflict, raft_group) = Sampled::all(&scene.nemesis).find_map(|noted| {
+        let (index, sampled) = (noted.index, noted.ok()?);
+        Some((index, sampled.conflict?, sampled.raft_group))
+    })?;
     let Conflict {
         position,
         first,
@@ -164,8 +175,13 @@ pub(super) fn of_digests(scene: &Scene<'_>) -> Option<Finding> {
         ),
     };
     let at_ns = first.at_ms.max(second.at_ms).saturating_mul(1_000_000);
-    let line = Line::new(at_ns, text, [Citation::Note(index)]);
+    let line = Line::new(
+        at_ns,
+        in_front(raft_group.as_deref(), text),
+        [Citation::Note(index)],
+    );
     Some(Finding {
+        raft_group,
         invariant: Some(Invariant::OneStatePerPosition),
         ..Finding::of_line(scene, SymptomKind::ReplicasDiffer, line).on([first.node, second.node])
     })

@@ -26,13 +26,18 @@ const ERROR_COLUMNS_MAX: usize = 120;
 pub(super) fn no_progress(scene: &Scene<'_>, check: &Check) -> Finding {
     let outages = Outage::all(&scene.nemesis).filter(|_| check.name == liveness::NAME);
     let outages = outages.filter_map(|noted| {
+        let (to_ns, step) = (noted.time_ns, noted.ok()?);
         Some((
-            noted.time_ns,
-            noted.ok()?.since_ms.saturating_mul(1_000_000),
+            to_ns,
+            step.since_ms.saturating_mul(1_000_000),
+            step.raft_group,
         ))
     });
-    let (at_ns, from_ns) = outages
-        .max_by_key(|(to_ns, from_ns)| to_ns.saturating_sub(*from_ns))
+    let (at_ns, from_ns, raft_group) = outages
+        .max_by_key(|(to_ns, from_ns, raft_group)| {
+            (to_ns.saturating_sub(*from_ns), raft_group.is_none())
+        })
+        .or_else(|| leaderless_in_the_end(scene))
         .unwrap_or_else(|| {
             let at_ns =
                 Recovery::last(&scene.nemesis).map_or(scene.end_ns(), |noted| noted.time_ns);
@@ -44,12 +49,14 @@ pub(super) fn no_progress(scene: &Scene<'_>, check: &Check) -> Finding {
             (
                 at_ns,
                 ends_ns.filter(|end_ns| *end_ns <= at_ns).max().unwrap_or(0),
+                None,
             )
         });
-    let text = format!(
-        "no update has succeeded for {}",
-        span(at_ns.saturating_sub(from_ns))
-    );
+    let length = span(at_ns.saturating_sub(from_ns));
+    let text = match &raft_group {
+        Some(name) => format!("no leader has been seen in Raft group {name} for {length}"),
+        None => format!("no update has succeeded for {length}"),
+    };
     let notes = [
         scene.cite(at_ns..=at_ns, |_: Outage| true),
         scene.cite(at_ns..=at_ns, |_: Recovery| true),
@@ -58,9 +65,11 @@ pub(super) fn no_progress(scene: &Scene<'_>, check: &Check) -> Finding {
     let mut finding = Finding {
         from_ns,
         focus_ns: from_ns,
+        raft_group,
         ..Finding::of_line(scene, SymptomKind::NoProgress, line)
     };
     let tenure = scene.roles.leader_at(from_ns.midpoint(at_ns));
+    let tenure = tenure.filter(|_| scene.main.raft_groups.len() <= 1);
     let leader = tenure.and_then(|tenure| tenure.node.as_ref());
     finding
         .remarks
@@ -88,6 +97,18 @@ pub(super) fn no_progress(scene: &Scene<'_>, check: &Check) -> Finding {
     }
     finding.symptom.site = tenure.and_then(|tenure| refusal(tenure, updates()));
     finding
+}
+
+/// Returns the end and the beginning of the wait for recovery, if a Raft group had no leader in it.
+fn leaderless_in_the_end(scene: &Scene<'_>) -> Option<(u64, u64, Option<String>)> {
+    let noted = Recovery::last(&scene.nemesis)?;
+    let (at_ns, recovery) = (noted.time_ns, noted.ok()?);
+    let from_ns = at_ns.saturating_sub(recovery.limit_ms.saturating_mul(1_000_000));
+    Some((
+        at_ns,
+        from_ns,
+        Some(recovery.leaderless.into_iter().next()?),
+    ))
 }
 
 /// Returns the error with which a leader refused the updates of an outage. Timeouts, and the refusals
@@ -122,12 +143,14 @@ fn majority_error(errors: impl Iterator<Item = Option<Arc<str>>>) -> Option<(Arc
 
 /// Returns the first and the last of the longest row of terms without a leader, if it has several.
 pub(super) fn leaderless_terms(scene: &Scene<'_>, finding: &Finding) -> Option<[u64; 2]> {
-    let polled = scene
-        .roles
+    let [(_, roles, steps)] = &scene.raft_groups_of(finding)[..] else {
+        return None;
+    };
+    let polled = roles
         .said
         .iter()
         .map(|role| (role.at_ns, role.leads, role.term));
-    let logged = scene.steps.iter().map(|step| {
+    let logged = steps.iter().map(|step| {
         (
             step.at_ns,
             step.logged.event == Event::Leader,

@@ -14,6 +14,7 @@ use super::story;
 use crate::judge::checks::{digests, replicas};
 use crate::notes::Note;
 use crate::notes::events::{Logged, Step};
+use crate::notes::groups::Group;
 use crate::notes::roles::{Role, RoleChange, Roles};
 use crate::notes::watch::Checkpoint;
 use crate::symptom::Responder;
@@ -29,6 +30,8 @@ pub(crate) struct Scene<'a> {
     pub report: &'a Report,
     /// The events of faults and notes.
     pub(super) nemesis: Vec<Event>,
+    /// The main group, in the Raft group that the faults aimed at.
+    pub(super) main: Group,
     pub roles: Roles,
     /// What the nodes logged.
     pub(super) steps: Vec<Step>,
@@ -45,6 +48,7 @@ impl<'a> Scene<'a> {
         let mut scene = Scene {
             history,
             report,
+            main: Group::main(&nemesis),
             roles: Roles::among(&nemesis),
             steps: Step::all(&nemesis),
             nemesis,
@@ -124,17 +128,40 @@ impl<'a> Scene<'a> {
     /// Cites the polls and the logged events of this time whose node and term pass a test.
     pub(super) fn cite_reports(
         &self,
+        group: &Group,
         times_ns: impl RangeBounds<u64> + Clone,
         is_meant: impl Fn(&str, Option<u64>) -> bool,
     ) -> Vec<Citation> {
         let polls = self.cite(times_ns.clone(), |poll: RoleChange| {
-            is_meant(&poll.node.unwrap_or_default(), poll.term)
+            group.covers(poll.raft_group.as_ref())
+                && is_meant(&poll.node.unwrap_or_default(), poll.term)
         });
         [
             polls,
-            self.cite(times_ns, |line: Logged| is_meant(&line.node, line.term)),
+            self.cite(times_ns, |line: Logged| {
+                group.covers(line.raft_group.as_ref()) && is_meant(&line.node, line.term)
+            }),
         ]
         .concat()
+    }
+
+    /// Returns the main group in each Raft group that a finding may concern, with its roles and steps.
+    pub(super) fn raft_groups_of(&self, finding: &Finding) -> Vec<(Group, Roles, Vec<Step>)> {
+        let mut groups = self.main.in_each_raft_group();
+        groups.retain(|group| {
+            finding.raft_group.is_none() || group.covers(finding.raft_group.as_ref())
+        });
+        Vec::from_iter(groups.into_iter().map(|group| {
+            let roles = Roles::of_group(&self.nemesis, &group);
+            let steps = Step::of_one_raft_group(&self.nemesis, &group);
+            (group, roles, steps)
+        }))
+    }
+
+    /// Returns whether polls tell the role in which a node answered. Nothing tells which of several
+    /// Raft groups has an operation's key.
+    pub(super) fn has_roles_of_answers(&self) -> bool {
+        !self.roles.said.is_empty() && self.main.raft_groups.len() <= 1
     }
 
     /// Returns when a checkpoint last found the cluster healthy before this time, or 0.
@@ -151,7 +178,11 @@ impl<'a> Scene<'a> {
 
     /// Returns the role in which a node answered an operation, as far as the polls tell.
     pub(super) fn role(&self, operation: &Operation) -> Option<&Role> {
-        let (node, time_ns) = (operation.node.as_deref()?, end_ns(operation));
+        let node = operation
+            .node
+            .as_deref()
+            .filter(|_| self.has_roles_of_answers())?;
+        let time_ns = end_ns(operation);
         let said = || {
             self.roles
                 .said

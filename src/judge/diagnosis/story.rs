@@ -18,8 +18,10 @@ use crate::judge::checks::raft;
 use crate::judge::values::{is_read, is_refused};
 use crate::judge::words::describe_operation;
 use crate::notes::Note;
-use crate::notes::events::Logged;
+use crate::notes::events::{Logged, Step};
+use crate::notes::groups::{Group, in_raft_group};
 use crate::notes::incidents::NodeExit;
+use crate::notes::roles::Roles;
 use crate::symptom::{Invariant, Responder, SymptomKind};
 use crate::terminal::shortened;
 use crate::units::seconds;
@@ -158,13 +160,26 @@ pub(super) fn of_operation(scene: &Scene<'_>, operation: &Operation) -> Line {
 
 /// Every election touches every node. That of a deposed leader's successor may precede the write.
 fn elections(scene: &Scene<'_>, finding: &Finding) -> Vec<Line> {
-    let logged = scene
-        .steps
+    let groups = scene.raft_groups_of(finding);
+    Vec::from_iter(
+        groups
+            .iter()
+            .flat_map(|(group, roles, steps)| elections_in(scene, finding, group, roles, steps)),
+    )
+}
+
+fn elections_in(
+    scene: &Scene<'_>,
+    finding: &Finding,
+    group: &Group,
+    roles: &Roles,
+    steps: &[Step],
+) -> Vec<Line> {
+    let logged = steps
         .iter()
         .filter(|step| step.logged.event == Event::Leader);
     let logged = logged.map(|step| (step.at_ns, &step.logged.node, step.logged.term));
-    let polled = scene
-        .roles
+    let polled = roles
         .said
         .iter()
         .filter(|role| role.leads)
@@ -211,19 +226,30 @@ fn elections(scene: &Scene<'_>, finding: &Finding) -> Vec<Line> {
     Vec::from_iter(lines.map(|(_, (at_ns, node, term))| Line {
         at_ns: *at_ns,
         text: format!(
-            "{node} is seen to lead{}",
-            String::from_iter(term.map(|term| format!(" term {term}")))
+            "{node} is seen to lead{}{}",
+            String::from_iter(term.map(|term| format!(" term {term}"))),
+            in_raft_group(group.raft_group())
         ),
-        events: scene.cite_reports(*at_ns..=*at_ns, |reporter, _| reporter == *node),
+        events: scene.cite_reports(group, *at_ns..=*at_ns, |reporter, _| reporter == *node),
     }))
 }
 
 /// Returns each node's last snapshot event of each kind. Nodes take snapshots all the time, so
 /// that counts only before a restart, which loads it.
 fn snapshots(scene: &Scene<'_>, finding: &Finding) -> Vec<Line> {
+    let groups = scene.raft_groups_of(finding);
+    Vec::from_iter(
+        groups
+            .iter()
+            .flat_map(|(group, _, steps)| snapshots_in(scene, finding, group, steps)),
+    )
+}
+
+fn snapshots_in(scene: &Scene<'_>, finding: &Finding, group: &Group, steps: &[Step]) -> Vec<Line> {
+    let place = in_raft_group(group.raft_group());
     let mut times_ns: BTreeMap<_, Vec<u64>> = BTreeMap::new();
     let is_in_time = |at_ns| (finding.from_ns..=finding.at_ns).contains(&at_ns);
-    for step in scene.steps.iter().filter(|step| is_in_time(step.at_ns)) {
+    for step in steps.iter().filter(|step| is_in_time(step.at_ns)) {
         let node = &step.logged.node;
         let what = match step.logged.event {
             // The sender may be the one that logs it.
@@ -251,15 +277,17 @@ fn snapshots(scene: &Scene<'_>, finding: &Finding) -> Vec<Line> {
             .filter_map(|((node, what, event), times_ns)| {
                 let text = match times_ns[..] {
                     [first_ns, _, ..] => format!(
-                        "{node} {what}, the last of {} since {}",
+                        "{node} {what}{place}, the last of {} since {}",
                         times_ns.len(),
                         seconds(first_ns)
                     ),
-                    _ => format!("{node} {what}"),
+                    _ => format!("{node} {what}{place}"),
                 };
                 let (first_ns, last_ns) = (*times_ns.first()?, *times_ns.last()?);
                 let events = scene.cite(first_ns..=last_ns, |line: Logged| {
-                    line.node == *node && line.event == event
+                    line.node == *node
+                        && line.event == event
+                        && group.covers(line.raft_group.as_ref())
                 });
                 Some(Line::new(last_ns, text, events))
             }),

@@ -258,9 +258,6 @@ impl Follower {
                 findings.stopped = std::fs::write(stop, "").is_ok();
             }
         }
-        findings.violations = findings
-            .violations
-            .max(self.inside.violation.is_some().into());
         let is_too_much = |bytes: usize| bytes as u64 > self.memory_bytes;
         if (self.positions.as_ref()).is_some_and(|positions| is_too_much(positions.bytes())) {
             self.positions = None;

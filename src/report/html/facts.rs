@@ -8,6 +8,7 @@ use histories::{Event, Fault, FaultSpan, History, Operation, Outcome, Value};
 use super::roles;
 use super::scale::in_ms;
 use crate::notes::ending::{Replicas, Settled};
+use crate::notes::groups::Group;
 use crate::notes::incidents::NodeExit;
 use crate::notes::roles::{InferredLeader, Leader, Roles};
 use crate::notes::{Note, Noted};
@@ -24,7 +25,7 @@ pub(super) struct Facts {
     pub foreign_faults: Vec<(u64, String)>,
     pub leaders: Vec<Leader>,
     /// What the page calls them, which says so if they are inferred.
-    pub leader_title: &'static str,
+    pub leader_title: String,
     pub exits: Vec<Exit>,
     pub end_ns: u64,
     /// The number of clients, if the history records it.
@@ -78,7 +79,14 @@ impl Facts {
             foreign_faults: foreign.map(|it| (it.time_ns, told(it))).collect(),
             bands: faults.iter().filter_map(Band::new).collect(),
             leaders: roles::leaders(&Roles::aimed_at(&nemesis), &faults),
-            leader_title: InferredLeader::last(&nemesis).map_or("leader", |_| "inferred leader"),
+            leader_title: match (
+                InferredLeader::last(&nemesis),
+                Group::main(&nemesis).raft_group(),
+            ) {
+                (Some(_), _) => "inferred leader".to_owned(),
+                (None, Some(raft_group)) => format!("leader of {raft_group}"),
+                (None, None) => "leader".to_owned(),
+            },
             operations,
             faults,
             exits: NodeExit::all(&nemesis).map(exit).collect(),

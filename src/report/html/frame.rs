@@ -90,7 +90,7 @@ impl<'a> Strips<'a> {
                 }
             }
             @if self.leaders {
-                (self.name(self.facts.leader_title, row(leaders_at)))
+                (self.name(&self.facts.leader_title, row(leaders_at)))
                 (self.terms(row(leaders_at)))
             }
             @if self.exits {

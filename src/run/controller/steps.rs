@@ -129,8 +129,8 @@ fn start_run_and_stop(
             events: 0,
         });
     }
-    for group in &groups {
-        setup::find_leader(plan, group.system, &*backend, &group.leaders)?;
+    for (group, leaders) in groups.iter().flat_map(Group::monitors) {
+        setup::find_leader(plan, group.system, &*backend, leaders)?;
     }
     let (clock, signal) = (Clock::default(), Signal::default());
     let recorder = Arc::new(setup::start_recorder(
@@ -256,13 +256,56 @@ struct Run<'a> {
 /// A group of nodes, with the monitor of its leader.
 struct Group<'a> {
     system: &'a System,
+    /// Of the Raft group that faults aim at.
     leaders: Arc<LeaderMonitor>,
+    /// One for each declared Raft group, or else only `leaders`.
+    raft_groups: Vec<Arc<LeaderMonitor>>,
 }
 
 impl<'a> Group<'a> {
     fn new(system: &'a System) -> Result<Self> {
-        let leaders = LeaderMonitor::new(system.client_nodes(), system.role_probes()?).into();
-        Ok(Group { system, leaders })
+        let monitor = |raft_group: Option<&str>| -> Result<Arc<LeaderMonitor>> {
+            let (name, probes) = (
+                raft_group.map(String::from),
+                system.role_probes_in(raft_group)?,
+            );
+            Ok(LeaderMonitor::new(system.client_nodes(), name, probes).into())
+        };
+        let leaders = monitor(system.aimed_raft_group())?;
+        let raft_groups = match &system.raft_groups {
+            None => vec![leaders.clone()],
+            Some(declared) => (declared.names.iter())
+                .map(|name| match *name == declared.aimed {
+                    true => Ok(leaders.clone()),
+                    false => monitor(Some(name)),
+                })
+                .collect::<Result<_>>()?,
+        };
+        Ok(Group {
+            system,
+            leaders,
+            raft_groups,
+        })
+    }
+
+    /// Returns the monitors that poll or infer a leader. Only one leader can be inferred.
+    fn monitors(&self) -> impl Iterator<Item = (&Self, &LeaderMonitor)> {
+        let watched = match self.roles() {
+            Some(_) => &self.raft_groups[..],
+            None if self.is_watched() => std::slice::from_ref(&self.leaders),
+            None => &[],
+        };
+        watched.iter().map(move |leaders| (self, &**leaders))
+    }
+
+    /// Returns the Raft groups that must have a leader, if it has several. An update says nothing
+    /// about those that it does not go through.
+    fn must_be_led(&self) -> impl Iterator<Item = &LeaderMonitor> {
+        let is_promised = self.raft_groups.len() > 1
+            && self.system.definition.has_elections()
+            && self.roles().is_some_and(|roles| !roles.may_lack);
+        let all = self.raft_groups.iter().map(|leaders| &**leaders);
+        all.filter(move |_| is_promised)
     }
 
     /// Returns whether its leader is polled or inferred.
@@ -270,9 +313,10 @@ impl<'a> Group<'a> {
         self.roles().is_some() || self.system.infers_leader()
     }
 
-    /// Follows its leader on the calling thread until the run is over.
+    /// Runs one of its monitors on the calling thread until the run is over.
     fn watch(
         &self,
+        leaders: &LeaderMonitor,
         plan: &Plan,
         backend: &dyn Backend,
         signal: &Signal,
@@ -281,13 +325,12 @@ impl<'a> Group<'a> {
     ) -> Result<()> {
         if self.system.infers_leader() {
             let traffic = || backend.network()?.traffic(self.system.names());
-            self.leaders.infer(plan, signal, &traffic, tally, on_change);
+            leaders.infer(plan, signal, &traffic, tally, on_change);
             return Ok(());
         }
         backend.control_entrance().enter().map_err(Error::failed)?;
         let election_ms = plan.faults.scenarios.as_ref().and(plan.election_ms());
-        self.leaders
-            .watch(signal, election_ms, Pace::of(plan), on_change)
+        leaders.watch(signal, election_ms, Pace::of(plan), on_change)
     }
 
     fn roles(&self) -> Option<&systems::definition::Roles> {
@@ -311,12 +354,9 @@ impl Run<'_> {
         let (ready, clients_ready) = mpsc::channel();
         let milestones = Milestones { ready, recovered };
         let mut probes = Vec::new();
-        for Group { system, leaders } in self.groups {
-            probes.extend(Probes::of(
-                system,
-                &leaders.probes,
-                self.backend.control_entrance(),
-            )?);
+        for group in self.groups {
+            let entrance = self.backend.control_entrance();
+            probes.extend(Probes::all(group.system, &group.raft_groups, &entrance)?);
         }
         let replicated = &Vec::from_iter(probes.iter().filter(|it| it.system.nodes_count() > 1));
         let before = replicated.iter().map(|it| Ok((*it, it.ask()?)));
@@ -329,8 +369,8 @@ impl Run<'_> {
                 self.clients.run(&milestones)
             })?;
             self.await_clients(&clients_ready, &clients)?;
-            for group in self.groups.iter().filter(|group| group.is_watched()) {
-                spawn(scope, "leaders", || self.watch_leaders(group))?;
+            for (group, leaders) in self.groups.iter().flat_map(Group::monitors) {
+                spawn(scope, "leaders", || self.watch_leaders(group, leaders))?;
             }
             self.await_service(before)?;
             self.await_inference();
@@ -401,15 +441,18 @@ impl Run<'_> {
     }
 
     /// Records the changes of leader and roles until the run is over.
-    fn watch_leaders(&self, group: &Group<'_>) {
+    fn watch_leaders(&self, group: &Group<'_>, leaders: &LeaderMonitor) {
         let watched = group.watch(
+            leaders,
             self.plan,
             self.backend,
             &self.signal,
             &self.clients.tally,
             &|change| match change {
-                Change::Leader(leader) => self.note_leader(group, leader),
-                Change::Role(node, answer, text) => self.note_role(group, node, answer, text),
+                Change::Leader(leader) => self.note_leader(group, leaders, leader),
+                Change::Role(node, answer, text) => {
+                    self.note_role(group, leaders, node, answer, text)
+                }
                 Change::Inferred(inferred) => self.note(inferred),
             },
         );
@@ -428,7 +471,15 @@ impl Run<'_> {
 
     fn watch_outages(&self) {
         let (folder, note) = (self.folder.path(), |outage| self.note(outage));
-        outages::watch(&self.clients, &self.signal, self.clock, folder, &note);
+        let raft_groups = Vec::from_iter(self.main().into_iter().flat_map(Group::must_be_led));
+        outages::watch(
+            &self.clients,
+            &raft_groups,
+            &self.signal,
+            self.clock,
+            folder,
+            &note,
+        );
     }
 
     /// Returns whether a broken client or a lost cluster keeps the run from continuing.

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use systems::definition::Replicas;
+
 use crate::plan::format::Plan;
 
 /// The interval of the controller's heartbeats and the watchdog's checks.
@@ -61,6 +63,12 @@ impl Watchdog {
                     .recovery_limit_ms
                     .map(|it| it.saturating_mul(3)),
             );
+            // Each Raft group settles in its turn.
+            let raft_groups = definition.raft_group_names(&plan.system.options);
+            limits_ms.extend(raft_groups.iter().flatten().map(|_| {
+                (definition.replicas.as_ref())
+                    .map_or(Replicas::SETTLE_MS, |replicas| replicas.settle_ms)
+            }));
             limits_ms.extend(definition.commands.values().map(|command| command.limit_ms));
             limits_ms.extend(
                 definition

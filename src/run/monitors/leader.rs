@@ -11,6 +11,7 @@ use parking_lot::Mutex;
 use systems::definition::Status;
 use workloads::clients::Node;
 
+use crate::notes::groups::in_raft_group;
 use crate::notes::roles::InferredLeader;
 use crate::run::pace::{Pace, VIRTUAL_PERIOD};
 use crate::run::phase::{Phase, Signal};
@@ -37,6 +38,8 @@ pub type Answer = Result<Status, Silence>;
 #[derive(Debug)]
 pub struct LeaderMonitor {
     nodes: Arc<[Node]>,
+    /// The declared Raft group whose roles these are.
+    pub raft_group: Option<String>,
     /// The role probe of each node.
     pub probes: Vec<RoleProbe>,
     seen: Mutex<Seen>,
@@ -58,6 +61,10 @@ struct Seen {
     all_follow: bool,
     /// The number of polls so far.
     polls: u64,
+    /// How many of them found a leader whose term no majority had left behind.
+    led_polls: u64,
+    /// For each node, whether it answered the last poll, and did not claim to lead.
+    denials: Vec<bool>,
     /// For each node, the poll since which it has claimed to lead, or 0 if it does not.
     claims: Vec<u64>,
     /// The index of a node whose logged election the inference has not taken in yet.
@@ -83,10 +90,11 @@ impl std::fmt::Display for Leader {
 }
 
 impl LeaderMonitor {
-    pub fn new(nodes: Arc<[Node]>, probes: Vec<RoleProbe>) -> Self {
+    pub fn new(nodes: Arc<[Node]>, raft_group: Option<String>, probes: Vec<RoleProbe>) -> Self {
         let seen = Mutex::default();
         LeaderMonitor {
             nodes,
+            raft_group,
             probes,
             seen,
         }
@@ -116,6 +124,21 @@ impl LeaderMonitor {
     /// leader has not noticed yet, or if two were elected.
     pub fn leading(&self) -> u64 {
         self.seen.lock().leading
+    }
+
+    /// Returns a count that grows while a node leads that is not known to be deposed.
+    pub fn led_polls(&self) -> u64 {
+        self.seen.lock().led_polls
+    }
+
+    /// Whether a node said in the last poll that it does not lead.
+    pub fn denies_leading(&self, node: &str) -> bool {
+        let denies = |at: usize| self.seen.lock().denials.get(at) == Some(&true);
+        self.index_of(node).is_some_and(denies)
+    }
+
+    fn index_of(&self, node: &str) -> Option<usize> {
+        self.nodes.iter().position(|known| *known.name == *node)
     }
 
     /// Whether every node answered when last asked, and all agreed on one leader.
@@ -175,7 +198,14 @@ impl Seen {
             }
         }
         let leading = answers.iter().flatten().filter(|standing| standing.leads);
-        self.leading = leading.count() as u64;
+        self.leading = leading.clone().count() as u64;
+        let is_current = |term: Option<u64>| {
+            let later = answers.iter().flatten().filter(|other| other.term > term);
+            term.is_none() || later.count() <= answers.len() / 2
+        };
+        self.led_polls += u64::from(leading.map(|claim| claim.term).any(is_current));
+        let denies = |answer: &Answer| answer.as_ref().is_ok_and(|standing| !standing.leads);
+        self.denials = answers.iter().map(denies).collect();
         let followers = answers.iter().flatten().filter(|standing| !standing.leads);
         let followed: Vec<_> = followers.map(|standing| &standing.follows).collect();
         self.all_follow = self.leading == 1
@@ -330,7 +360,8 @@ impl LeaderMonitor {
                 let descriptions: Vec<String> = named
                     .map(|(node, answer)| format!("{} {}", node.name, describe(answer)))
                     .collect();
-                let none = format!("no leader within {limit_ms} ms of the start");
+                let place = in_raft_group(self.raft_group.as_deref());
+                let none = format!("no leader{place} within {limit_ms} ms of the start");
                 return Err(Error::failed(descriptions.join(", "))
                     .within(none)
                     .with_hint("the nodes' logs are in the run directory"));

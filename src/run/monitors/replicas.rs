@@ -8,6 +8,7 @@ mod tests;
 use std::borrow::Cow;
 use std::collections::hash_map::DefaultHasher;
 use std::hash::{Hash, Hasher};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
@@ -16,6 +17,7 @@ use cluster::Entrance;
 use futures_util::future::join_all;
 use systems::definition::Replicas;
 
+use super::leader::LeaderMonitor;
 use crate::notes::ending::States;
 use crate::run::system::System;
 use crate::run::system::probe::{NodeProbe, RoleProbe, runtime};
@@ -37,8 +39,10 @@ const FIRST_CHANGE_LIMIT_MS: u64 = 1_000;
 /// The digest probes of a group's nodes.
 pub struct Probes<'a> {
     pub system: &'a System,
+    /// `None` if they are about the whole nodes.
+    pub raft_group: Option<&'a str>,
     /// `None` if the nodes tell only their commit index.
-    replicas: Option<&'a Replicas>,
+    replicas: Option<Replicas>,
     names: Vec<String>,
     /// Empty without `replicas`.
     digests: Vec<NodeProbe>,
@@ -83,35 +87,68 @@ impl State {
 }
 
 impl<'a> Probes<'a> {
-    /// Returns `None` if the definition has neither a digest nor a commit index.
-    pub fn of(
+    /// Returns the probes of each Raft group that has a digest or a commit index, and those of a
+    /// digest that covers all.
+    pub fn all(
         system: &'a System,
+        raft_groups: &'a [Arc<LeaderMonitor>],
+        entrance: &Entrance,
+    ) -> Result<Vec<Self>> {
+        let definition = &system.definition;
+        let is_shared = system.raft_groups.is_some() && !definition.has_digest_per_raft_group();
+        let replicas = definition.replicas.as_ref();
+        let each = raft_groups.iter().map(|group| {
+            let own = replicas.filter(|_| !is_shared);
+            (group.raft_group.as_deref(), own, &group.probes[..])
+        });
+        let shared = is_shared.then_some((None, replicas, &[][..]));
+        each.chain(shared)
+            .filter(|(_, replicas, roles)| {
+                replicas.is_some() || roles.iter().any(|probe| probe.roles.commit.is_some())
+            })
+            .map(|(raft_group, replicas, roles)| {
+                Probes::of(system, raft_group, replicas, roles, entrance.clone())
+            })
+            .collect()
+    }
+
+    fn of(
+        system: &'a System,
+        raft_group: Option<&'a str>,
+        replicas: Option<&Replicas>,
         roles: &'a [RoleProbe],
         entrance: Entrance,
-    ) -> Result<Option<Self>> {
-        let replicas = system.definition.replicas.as_ref();
-        if replicas.is_none() && roles.iter().all(|it| it.roles.commit.is_none()) {
-            return Ok(None);
-        }
+    ) -> Result<Self> {
+        let scope = |at| {
+            system
+                .scope(at)
+                .map(|scope| scope.of_raft_group(raft_group))
+        };
         let places = 0..system.nodes_count();
-        let digests = places.clone().filter_map(|at| {
-            let probe = NodeProbe::new(&replicas?.ask, system, at);
-            Some(probe.map(|it| it.within(ANSWER_LIMIT_MS)))
+        let digests = replicas.iter().flat_map(|replicas| {
+            places.clone().map(|at| -> Result<NodeProbe> {
+                let probe = NodeProbe::about(&replicas.ask, system, at, &scope(at)?)?;
+                Ok(probe.within(ANSWER_LIMIT_MS))
+            })
         });
-        Ok(Some(Probes {
+        let digests = digests.collect::<Result<_>>()?;
+        let replicas = replicas.map(|replicas| replicas.filled(&scope(0)?));
+        Ok(Probes {
             system,
-            replicas,
-            digests: digests.collect::<Result<_>>()?,
+            raft_group,
+            replicas: replicas.transpose()?,
+            digests,
             names: places.map(|at| system.place(at).name.clone()).collect(),
             roles,
             entrance,
             has_conflict: AtomicBool::new(false),
-        }))
+        })
     }
 
     /// The definition's settle time.
     pub fn settle_ms(&self) -> u64 {
-        self.replicas.map_or(Replicas::SETTLE_MS, |it| it.settle_ms)
+        let replicas = self.system.definition.replicas.as_ref();
+        replicas.map_or(Replicas::SETTLE_MS, |replicas| replicas.settle_ms)
     }
 
     /// Asks all nodes at once.
@@ -126,7 +163,7 @@ impl<'a> Probes<'a> {
 
     async fn ask_node(&self, at: usize) -> State {
         let (mut told, mut position) = (DigestResult::Unasked, None);
-        if let Some((replicas, probe)) = self.replicas.zip(self.digests.get(at)) {
+        if let Some((replicas, probe)) = self.replicas.as_ref().zip(self.digests.get(at)) {
             let answer = probe.ask().await;
             position = (answer.as_ref().ok()).and_then(|it| replicas.position_in(it));
             told = digest(replicas, answer);
@@ -359,6 +396,18 @@ impl Digests {
         }
         note
     }
+}
+
+/// Returns one digest of each node for all its Raft groups, if they agree in each.
+pub fn combined(raft_groups: &[Digests]) -> Option<States> {
+    let mut note = States::default();
+    for (at, state) in raft_groups.first()?.states.iter().enumerate() {
+        let parts = raft_groups.iter().map(|group| group.states[at].digest());
+        let parts: Vec<&str> = parts.collect::<Option<_>>()?;
+        note.digests
+            .push(&state.node, shortened(&parts.join(" ")).into_owned());
+    }
+    raft_groups.iter().all(Digests::are_level).then_some(note)
 }
 
 /// Extracts the digest from a node's response.

@@ -42,6 +42,7 @@ pub fn of(
     for group in &mut groups {
         group.is_main = group.definition.group == main.group;
         group.groups.clone_from(&places);
+        group.raft_groups = group.plan.raft_groups(plan.seed).map_err(Error::failed)?;
         group.programs = group.inventory().map_err(|why| group.problem(why))?;
         group.certificates =
             (group.issue_certificates(folder)).map_err(|why| group.problem(why))?;

@@ -39,7 +39,10 @@ const REFLECTION_LIMIT: Duration = Duration::from_secs(10);
 const ANSWER_BYTES_MAX: u64 = 1 << 20;
 
 /// What the Raft trace says of each node, as the answer to a probe.
-pub type TracedRoles = Arc<Mutex<BTreeMap<String, String>>>;
+pub type TracedRoles = Arc<Mutex<BTreeMap<Member, String>>>;
+
+/// A node's name, and a declared Raft group.
+type Member = (String, Option<String>);
 
 /// A probe of one node, with placeholders filled in. Run it on a thread whose network reaches the
 /// node.
@@ -65,7 +68,7 @@ enum Query {
     /// Words for the client program, about the node of this name.
     Client(Arc<Probers>, Box<ProgramOptions>, String, Vec<String>),
     /// The trace of the node of this name, and the port that shows that it still runs.
-    RaftTrace(TracedRoles, String, SocketAddr),
+    RaftTrace(TracedRoles, Member, SocketAddr),
 }
 
 impl Query {
@@ -129,14 +132,17 @@ impl RoleProbe {
 }
 
 /// A trace does not say that its node was killed.
-async fn traced_role(roles: &TracedRoles, node: &str, address: SocketAddr) -> Result<String> {
+async fn traced_role(roles: &TracedRoles, member: &Member, address: SocketAddr) -> Result<String> {
     if address.port() > 0 {
         tokio::net::TcpStream::connect(address)
             .await
             .or_failed(address)?;
     }
-    let answer = roles.lock().get(node).cloned();
-    answer.ok_or_else(|| Error::failed("its file WHITEWATER_RAFT_TRACE has no event; `whitewater check --raft-trace RUN` says why"))
+    let answer = roles.lock().get(member).cloned();
+    answer.ok_or_else(|| match &member.1 {
+        Some(group) => Error::failed(format!("its file WHITEWATER_RAFT_TRACE has no event whose `group` is {group}")),
+        None => Error::failed("its file WHITEWATER_RAFT_TRACE has no event; `whitewater check --raft-trace RUN` says why"),
+    })
 }
 
 impl System {
@@ -161,17 +167,23 @@ impl System {
 
     /// Returns each node's role probe. Empty for a leaderless system.
     pub fn role_probes(&self) -> Result<Vec<RoleProbe>> {
+        self.role_probes_in(self.aimed_raft_group())
+    }
+
+    /// Like `role_probes`, for any of the declared Raft groups.
+    pub fn role_probes_in(&self, raft_group: Option<&str>) -> Result<Vec<RoleProbe>> {
         let Some(roles) = &self.definition.roles else {
             return Ok(Vec::new());
         };
         let of_node = |at| {
-            let mut probe = NodeProbe::new(&roles.ask, self, at)?;
+            let scope = self.scope(at)?.of_raft_group(raft_group);
+            let mut probe = NodeProbe::about(&roles.ask, self, at, &scope)?;
             if probe.query.is_secure() {
                 probe.limit_ms = SECURE_ROLE_LIMIT_MS;
             }
             Ok(RoleProbe {
                 probe,
-                roles: roles.filled(&self.scope(at)?)?,
+                roles: roles.filled(&scope)?,
             })
         };
         let probes: Result<_> = (0..self.nodes_count()).map(of_node).collect();
@@ -238,7 +250,10 @@ impl NodeProbe {
             }
             Probe::RaftTrace {} => Query::RaftTrace(
                 system.traced_roles.clone(),
-                system.place(at).name.clone(),
+                (
+                    system.place(at).name.clone(),
+                    scope.raft_group().map(String::from),
+                ),
                 system.ready_address(at),
             ),
             other => {
@@ -305,8 +320,8 @@ impl NodeProbe {
         let until = Instant::now() + Duration::from_millis(limit_ms);
         let late = |_| Err(Error::failed(format!("no answer within {limit_ms} ms")));
         let answer = match &self.query {
-            Query::RaftTrace(roles, node, address) => {
-                timeout_at(until, traced_role(roles, node, *address))
+            Query::RaftTrace(roles, member, address) => {
+                timeout_at(until, traced_role(roles, member, *address))
                     .await
                     .unwrap_or_else(late)
             }

@@ -1,4 +1,5 @@
-//! What a campaign's counts of verdicts leave out: obligations that were not discharged, and crashes.
+//! What a campaign's counts of verdicts leave out: obligations that were not discharged, checks that
+//! were off, and crashes.
 
 use std::collections::BTreeMap;
 
@@ -66,7 +67,18 @@ impl Reservation {
                 is_warning: crash.standing == Standing::Logged,
             }
         });
-        obligations.chain(crashes).collect()
+        let mut off: BTreeMap<_, usize> = BTreeMap::new();
+        for check in runs.iter().flat_map(|run| &run.checks_off) {
+            *off.entry(check).or_default() += 1;
+        }
+        let off = off.into_iter().map(|(check, count)| Reservation {
+            text: match count < runs.len() {
+                true => format!("in {count} of {} runs, {check}", runs.len()),
+                false => check.to_string(),
+            },
+            is_warning: false,
+        });
+        obligations.chain(off).chain(crashes).collect()
     }
 }
 

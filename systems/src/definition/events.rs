@@ -92,6 +92,23 @@ impl Events {
         })
     }
 
+    /// Returns whether any pattern captures a term.
+    pub fn captures_terms(&self) -> bool {
+        let patterns = self.shown().flat_map(|event| self.patterns(event));
+        let mut names = patterns.flat_map(|pattern| pattern.regex().capture_names());
+        names.any(|name| name == Some(TERM))
+    }
+
+    /// Returns an event with a pattern that does not capture the Raft group.
+    pub(super) fn without_raft_group(&self) -> Option<Event> {
+        let lacks_it = |pattern: &Pattern| {
+            let mut names = pattern.regex().capture_names();
+            !names.any(|name| name == Some(GROUP))
+        };
+        self.shown()
+            .find(|event| self.patterns(*event).iter().any(lacks_it))
+    }
+
     fn patterns(&self, event: Event) -> &[Pattern] {
         match event {
             Event::Candidate => &self.candidate.0,

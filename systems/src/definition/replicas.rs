@@ -4,7 +4,9 @@ use serde::{Deserialize, Serialize};
 use workloads::Pattern;
 
 use super::probe::Probe;
+use super::raft_groups::{self, Selector};
 use super::roles::Extract;
+use crate::scope::Scope;
 
 /// The name of the group that selects the position.
 const POSITION: &str = "position";
@@ -29,6 +31,7 @@ pub struct Replicas {
     /// A regular expression for earlier digests in the same response. In each match, the group
     /// named `position` is an applied index, and the first other group is the digest at that index.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "raft_groups::optional_pattern")]
     pub recent: Option<Pattern>,
     /// How long nodes may differ while none of them changes, in milliseconds.
     #[serde(default = "settle_ms")]
@@ -39,6 +42,19 @@ pub struct Replicas {
 impl Replicas {
     /// The default of `settle_ms`.
     pub const SETTLE_MS: u64 = 5_000;
+
+    /// Returns a copy with `{raft_group}` filled into its pointers and patterns.
+    ///
+    /// # Errors
+    /// Fails if a pattern is then no regular expression.
+    pub fn filled(&self, scope: &Scope) -> basics::Result<Self> {
+        Ok(Replicas {
+            digest: self.digest.in_scope(scope)?,
+            position: self.position.in_scope(scope)?,
+            recent: self.recent.in_scope(scope)?,
+            ..self.clone()
+        })
+    }
 
     /// Extracts the digest from a response to [`Replicas::ask`].
     pub fn digest_in(&self, answer: &str) -> Option<String> {

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::probe::Probe;
+use super::raft_groups::{self, Selector};
 use crate::scope::Scope;
 use workloads::Pattern;
 
@@ -44,7 +45,7 @@ pub enum Extract {
     /// A JSON pointer, such as `/status/value`. Selects that part of the response.
     Pointer(String),
     /// A regular expression. Selects its first capture group, or else the whole match.
-    Pattern(Pattern),
+    Pattern(#[serde(deserialize_with = "raft_groups::pattern")] Pattern),
 }
 
 /// A condition on a response: a value must be present and, optionally, equal to another.
@@ -57,6 +58,7 @@ pub struct Test {
     pub pointer: Option<String>,
     /// Selects the value by regular expression.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "raft_groups::optional_pattern")]
     pub pattern: Option<Pattern>,
     /// The expected value, as a template for the node. If unset, any value passes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -80,13 +82,16 @@ pub struct Status {
 }
 
 impl Roles {
-    /// Returns a copy with the placeholders of `leads.equals` filled in for one node.
+    /// Returns a copy with the placeholders of `leads.equals` and `{raft_group}` filled in for one node.
     ///
     /// # Errors
     /// Fails on an unknown placeholder.
     pub fn filled(&self, scope: &Scope) -> basics::Result<Self> {
         Ok(Roles {
             leads: self.leads.filled(scope)?,
+            term: self.term.in_scope(scope)?,
+            commit: self.commit.in_scope(scope)?,
+            follows: self.follows.in_scope(scope)?,
             ..self.clone()
         })
     }
@@ -154,7 +159,9 @@ impl Test {
                 .as_ref()
                 .map(|it| scope.expand(it))
                 .transpose()?,
-            ..self.clone()
+            pointer: self.pointer.in_scope(scope)?,
+            pattern: self.pattern.in_scope(scope)?,
+            same_as: self.same_as.in_scope(scope)?,
         })
     }
 

@@ -149,7 +149,7 @@ impl Definition {
             .transpose()
     }
 
-    fn number(
+    pub(super) fn number(
         &self,
         setting: &Setting,
         options: &BTreeMap<String, String>,

@@ -6,7 +6,7 @@ use crate::parse::invalid;
 use crate::scope::Scope;
 
 /// Returns a check that a field's template can be filled in.
-fn filler(scope: &Scope) -> impl Fn(&str, &str) -> Check {
+pub(super) fn filler(scope: &Scope) -> impl Fn(&str, &str) -> Check {
     |field, template| {
         let filled = scope.expand(template);
         filled.map(drop).map_err(|why| invalid(field, why))
@@ -17,7 +17,11 @@ impl Definition {
     /// `own` is the scope of a node, and `scope` that of a request about it to another node.
     pub(super) fn validate_administration(&self, own: &Scope, scope: &Scope) -> Check {
         for (name, command) in &self.commands {
-            self.validate_command(&format!("commands.{name}"), command, scope)?;
+            self.validate_command(
+                &format!("commands.{name}"),
+                command,
+                &self.with_sample_raft_group(scope),
+            )?;
         }
         if let Some(failpoints) = &self.failpoints {
             self.validate_failpoints(failpoints, own)?;

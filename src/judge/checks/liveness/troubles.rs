@@ -11,7 +11,7 @@ use super::windows::{Effect, Link, Trouble, Window, all_links, windows};
 use super::{NS_PER_MS, in_ms};
 use crate::judge::record::Record;
 use crate::notes::incidents::NodeExit;
-use crate::notes::roles::Role;
+use crate::notes::roles::{Role, Roles};
 use crate::notes::watch::{Checkpoint, Outage};
 
 /// Roles are polled, so a node that is gone may seem to answer for this long.
@@ -20,6 +20,7 @@ const ROLE_LAG_MS: u64 = 1_000;
 /// Returns the times in which some of these nodes had to serve.
 pub(super) fn windows_of(
     record: &Record<'_>,
+    roles: &Roles,
     nodes: &[String],
     covers_partial: bool,
 ) -> Vec<Window> {
@@ -27,6 +28,7 @@ pub(super) fn windows_of(
     let passed = passed.filter(|it| it.note.as_ref().is_ok_and(|it| it.problem.is_none()));
     let mut troubles = Troubles {
         record,
+        roles,
         nodes,
         checkpoints_ms: passed.map(|it| in_ms(it.time_ns)).collect(),
         found: Vec::new(),
@@ -57,6 +59,7 @@ struct Reach {
 
 struct Troubles<'a> {
     record: &'a Record<'a>,
+    roles: &'a Roles,
     nodes: &'a [String],
     checkpoints_ms: Vec<u64>,
     found: Vec<Trouble>,
@@ -158,7 +161,7 @@ impl Troubles<'_> {
     /// Adds the time in which a node may have been gone. It ends when the node answers again.
     fn add_restart(&mut self, node: &str, from_ms: u64, to_ms: u64) {
         let to_ms = to_ms.max(from_ms.saturating_add(ROLE_LAG_MS));
-        let said = self.record.roles.said.iter().filter(|it| it.node == node);
+        let said = self.roles.said.iter().filter(|it| it.node == node);
         let to_ns = to_ms.saturating_mul(NS_PER_MS);
         // A node that refuses to tell its role, but tells its term, is up too.
         let is_up = |role: &&Role| role.answers || role.term.is_some();
@@ -175,7 +178,7 @@ impl Troubles<'_> {
 
     fn is_unasked(&self, node: &str) -> bool {
         let mut others = self.record.groups.iter().filter(|it| !it.is_main);
-        self.record.roles.said.is_empty() || others.any(|it| it.has(node))
+        self.roles.said.is_empty() || others.any(|it| it.has(node))
     }
 
     fn place(&self, name: &str) -> Option<usize> {

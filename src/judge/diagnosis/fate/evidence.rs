@@ -223,7 +223,7 @@ impl Miss<'_> {
         let Some((old, new)) = scene.role(self.missed).zip(scene.role(self.culprit)) else {
             return scene
                 .faults_within(from_ns, to_ns)
-                .any(|fault| scene.roles.said.is_empty() || is(fault, Kind::ends_nodes));
+                .any(|fault| !scene.has_roles_of_answers() || is(fault, Kind::ends_nodes));
         };
         if new.leads
             && new.term.is_some()

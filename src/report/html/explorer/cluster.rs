@@ -49,7 +49,13 @@ pub(super) fn nodes(scene: &Scene<'_>, facts: &Facts) -> Json {
             ]))
         });
         let failures: Json = exits.chain(failed).collect();
-        let group = group.name.as_deref().map(|it| text(it, 80));
+        // The script puts the word "group" before it.
+        let group = group
+            .name
+            .as_ref()
+            .and(group.label())
+            .or(group.raft_group().map(String::from));
+        let group = group.map(|name| text(&name, 80));
         json!({ "name": text(name, 300), "group": group, "roles": roles, "events": events(scene, steps, name), "failures": failures })
     };
     let lanes = |group: &Group| {
@@ -66,7 +72,8 @@ pub(super) fn nodes(scene: &Scene<'_>, facts: &Facts) -> Json {
     });
     Group::all(&nemesis)
         .iter()
-        .flat_map(lanes)
+        .flat_map(Group::in_each_raft_group)
+        .flat_map(|group| lanes(&group))
         .chain(foreign)
         .collect()
 }

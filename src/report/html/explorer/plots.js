@@ -146,7 +146,9 @@ function faultTrack(kind) {
 function coreTrack(operation, nodes) {
   const colour = colourOf(operation);
   const label = [operation.text, operation.node].filter(Boolean).join(' on ');
-  const node = nodes.find((track) => track.label === operation.node);
+  // Nothing tells which of a node's Raft groups answered.
+  const lanes = nodes.filter((track) => track.label === operation.node);
+  const node = lanes.length === 1 && lanes[0];
   return {
     label: `process ${operation.process}`,
     height: 30,

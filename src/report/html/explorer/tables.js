@@ -55,7 +55,9 @@ function showOperations(first = selectedPosition() - ROWS + 10) {
 
 function showSelected() {
   const it = state.selected;
-  const role = data.nodes.find((node) => node.name === it.node)?.roles.findLast(([at]) => at <= it.to);
+  // A node has a lane for each Raft group, and nothing tells which of them has the key.
+  const lanes = data.nodes.filter((node) => node.name === it.node);
+  const role = lanes.length === 1 && lanes[0].roles.findLast(([at]) => at <= it.to);
   const faults = data.faults.filter((fault) => fault.from <= it.to && fault.to >= it.from);
   const facts = [
     `${it.text}${it.key && ` on key ${it.key}`}: ${it.outcome}`,

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use basics::{Error, Result};
 
 use super::{ClientsThread, RECOVERY_LIMIT_MIN_MS, Run};
+use crate::notes::groups::in_raft_group;
 use crate::run::monitors::replicas::{Probes, State};
 use crate::units::ms;
 
@@ -109,9 +110,10 @@ impl Run<'_> {
             return Ok(());
         }
         let why = format!(
-            "{} never replicated: without any fault, {limit_ms} ms of updates changed the digests \
+            "{} never replicated{}: without any fault, {limit_ms} ms of updates changed the digests \
              of the other nodes only",
-            idle.join(", ")
+            idle.join(", "),
+            in_raft_group(probes.raft_group)
         );
         Err(Error::failed(why).with_hint("the nodes' logs in the run directory may say why"))
     }

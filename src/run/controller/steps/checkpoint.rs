@@ -68,6 +68,11 @@ impl Run<'_> {
                 false => Ok(Some(Problem::Service)),
             };
         }
+        let (leaderless, _) =
+            self.watching(|watch| self.await_leaders(limit_ms, watch, &|| self.is_over()));
+        if !leaderless.is_empty() {
+            return Ok(Some(Problem::Leader));
+        }
         let (unready, _) = self.watching(|_| self.await_readiness(&[], &|| self.is_over()));
         if unready?.iter().any(Option::is_some) {
             return Ok(Some(Problem::Nodes));
@@ -93,6 +98,7 @@ impl Run<'_> {
             took_ms: served,
             stall: Some(stall),
             decides: true,
+            leaderless,
         });
         Ok(Some(Problem::Replicas))
     }

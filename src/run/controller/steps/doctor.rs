@@ -16,7 +16,9 @@ use session::Session;
 
 use super::{Group, OverOnDrop, spawn};
 use crate::interrupt::STOP_FILE;
+use crate::judge::checks::raft;
 use crate::plan::format::Plan;
+use crate::plan::lacks::checks::OffCheck;
 use crate::run::backends::Backend;
 use crate::run::clients::load::Load;
 use crate::run::clients::tally::Tally;
@@ -68,9 +70,9 @@ pub(super) fn examine(
     let (signal, tally, begun) = (Signal::default(), Tally::default(), Instant::now());
     let mut findings = thread::scope(|scope| {
         let _over = OverOnDrop(&signal);
-        for group in groups.iter().filter(|group| group.is_watched()) {
+        for (group, leaders) in groups.iter().flat_map(Group::monitors) {
             spawn(scope, "leaders", || {
-                group.watch(plan, backend, &signal, &tally, &|_| {})
+                group.watch(leaders, plan, backend, &signal, &tally, &|_| {})
             })?;
         }
         backend
@@ -87,6 +89,24 @@ pub(super) fn examine(
                 .find(|searched| searched.group.as_deref() == group.system.group())?,
         ))
     }) {
+        if group.system.raft_groups.is_some() {
+            let statement = group.named("`[events]` names each of `raft_groups`");
+            let missed = format!(
+                "`(?<group>…)` never captured {}; it must capture exactly these names",
+                searched.unnamed.join(", ")
+            );
+            let mut shown = group.system.definition.events.shown();
+            findings.push(
+                match (
+                    &searched.unnamed[..],
+                    shown.any(|event| event == Event::Leader),
+                ) {
+                    ([], _) => Finding::unless(statement, []),
+                    (_, true) => Finding::unless(statement, [missed]),
+                    (_, false) => Finding::open(statement, missed),
+                },
+            );
+        }
         findings.extend(group.system.definition.events.shown().map(|event| {
             let statement = group.named(&format!(
                 "`events.{}` matches a line of the logs",
@@ -111,6 +131,17 @@ pub(super) fn examine(
             }
         }));
     }
+    let has_traced = |check: &OffCheck| {
+        check.name == raft::NAME && logged.traces.iter().any(|trace| trace.group == check.group)
+    };
+    let off = OffCheck::of_plan(plan)
+        .into_iter()
+        .filter(|check| !has_traced(check));
+    findings.extend(
+        off.map(|check| {
+            Finding::open(format!("the check of {} is on", check.name), check.remedy())
+        }),
+    );
     match load.complaints.first() {
         Some(complaint) => Err(Error::usage(complaint)),
         None if doctor.is_stopped() => Err(Error::failed("the examination was interrupted")),

@@ -8,16 +8,17 @@ use basics::{Context, Error, Result};
 use faults::Name;
 use faults::injector::Injector;
 
-use super::{ClientsThread, POLL_MS, RECOVERY_LIMIT_MIN_MS, Run};
+use super::{ClientsThread, Group, POLL_MS, RECOVERY_LIMIT_MIN_MS, Run};
 use crate::notes::ending::{Nodes, Recovery, Replicas, Settled};
 use crate::notes::incidents::Disturbance;
 use crate::notes::stall::{Stall, Watch};
 use crate::run::clients::final_reads::FinalRead;
 use crate::run::monitors::logs;
 use crate::run::monitors::readiness;
-use crate::run::monitors::replicas::{Digests, Probes};
+use crate::run::monitors::replicas::{self, Digests, Probes};
 use crate::run::nemesis;
 use crate::run::phase::Phase;
+use crate::run::system::System;
 use crate::units::{amount, ms};
 
 /// The default recovery limit, as a multiple of the cluster's startup time.
@@ -28,6 +29,8 @@ const FINAL_READS_LIMIT_MS: u64 = 20_000;
 const REPLICA_READS_LIMIT_MS: u64 = 800;
 /// The limit for those reads if the digests differ, to find a key that shows the difference.
 const DIFFERENCE_LIMIT_MS: u64 = 5_000;
+/// Polls need this long to find a leader, even if the recovery has used up its limit.
+const LEADERS_WAIT_MIN_MS: u64 = 5_000;
 /// The polling interval while waiting for the clients.
 const CLIENTS_POLL_MS: u64 = 5;
 
@@ -114,7 +117,7 @@ impl Run<'_> {
             return Some(true);
         }
         let (usual_ms, mut healed) = (self.recovery_limit_ms(), Instant::now());
-        let mut limit_ms = usual_ms;
+        let (mut limit_ms, mut updated_ms, mut leaderless) = (usual_ms, None, Vec::new());
         let (has_recovered, stall) = self.watching(|watch| {
             loop {
                 if self.start_dead_nodes() {
@@ -127,7 +130,13 @@ impl Run<'_> {
                     _ if self.plan.has_only_tests() && self.has_leader() == Some(true) => {
                         return Some(true);
                     }
-                    Ok(()) => return Some(true),
+                    Ok(()) => {
+                        let left_ms =
+                            usual_ms.saturating_sub(*updated_ms.insert(ms(healed.elapsed())));
+                        leaderless = self.await_leaders(left_ms, watch, &|| self.is_broken());
+                        return (leaderless.is_empty() || !self.is_broken())
+                            .then_some(leaderless.is_empty());
+                    }
                     // Broken clients cannot observe a recovery.
                     Err(_) if self.is_broken() => return None,
                     Err(mpsc::RecvTimeoutError::Timeout) if poll_interval < left => {}
@@ -135,12 +144,13 @@ impl Run<'_> {
                 }
             }
         });
-        let (has_recovered, took_ms) = (has_recovered?, ms(healed.elapsed()));
+        let (has_recovered, took_ms) = (has_recovered?, updated_ms.unwrap_or(ms(healed.elapsed())));
         self.note(Recovery {
             limit_ms,
             took_ms: has_recovered.then_some(took_ms),
             stall: Some(stall),
             decides: self.backend.must_recover() || self.plan.faults.recovery_limit_ms != 0,
+            leaderless,
         });
         self.notifier.phase(if has_recovered {
             format!("serving again after {took_ms} ms")
@@ -148,6 +158,32 @@ impl Run<'_> {
             format!("not serving again within {limit_ms} ms")
         });
         Some(has_recovered)
+    }
+
+    /// Waits until a poll has found a leader in each of several Raft groups. Returns those without.
+    pub(super) fn await_leaders(
+        &self,
+        limit_ms: u64,
+        watch: &Watch,
+        is_over: &dyn Fn() -> bool,
+    ) -> Vec<String> {
+        let (begun, all) = (
+            Instant::now(),
+            self.groups.iter().flat_map(Group::must_be_led),
+        );
+        let mut awaited = Vec::from_iter(all.map(|leaders| (leaders, leaders.led_polls())));
+        let limit_ms = limit_ms.max(LEADERS_WAIT_MIN_MS);
+        while !awaited.is_empty()
+            && ms(begun.elapsed()) < limit_ms + watch.granted_ms()
+            && !is_over()
+        {
+            thread::sleep(self.pace.stretch(Duration::from_millis(CLIENTS_POLL_MS)));
+            awaited.retain(|(leaders, before)| leaders.led_polls() == *before);
+        }
+        let names = awaited
+            .iter()
+            .map(|(leaders, _)| leaders.raft_group.clone());
+        names.flatten().collect()
     }
 
     /// Waits until every node serves, since one update shows only that a majority does. Records the
@@ -291,7 +327,7 @@ impl Run<'_> {
         clients.doubts.sort(&mut reads);
         // The model judges reads of local state too, so they need nodes that must have caught up.
         let had_time = has_recovered && !stall.is_severe();
-        let kinds = match had_time && digests.as_ref().is_some_and(|it| !it.may_lag()) {
+        let kinds = match had_time && !digests.is_empty() && !digests.iter().any(Digests::may_lag) {
             true => &[true, false][..],
             false => &[false],
         };
@@ -302,7 +338,7 @@ impl Run<'_> {
             };
             final_reads.add(reads.iter().flat_map(through));
         }
-        let differ = digests.is_some_and(|digests| digests.differ());
+        let differ = digests.iter().any(Digests::differ);
         let limit_ms = match differ {
             true => DIFFERENCE_LIMIT_MS,
             false => REPLICA_READS_LIMIT_MS,
@@ -327,36 +363,53 @@ impl Run<'_> {
         &self,
         probes: &[Probes<'_>],
         keys: u64,
-    ) -> Result<(Option<Digests>, Stall)> {
+    ) -> Result<(Vec<Digests>, Stall)> {
         let mut groups = Vec::from_iter(self.groups.iter().map(|it| it.system));
         groups.sort_by_key(|it| it.definition.has_clients());
         if !probes.is_empty() {
             self.notifier.phase("comparing the states of the nodes");
         }
-        let mut last = (None, Stall::default());
+        let mut last = (Vec::new(), Stall::default());
         for system in groups {
-            let probes = probes.iter().find(|it| it.system.group() == system.group());
-            if probes.is_none() && (!system.definition.has_clients() || self.plan.has_only_tests())
-            {
-                continue;
+            let is_own = |probes: &&Probes<'_>| probes.system.group() == system.group();
+            let own = Vec::from_iter(probes.iter().filter(is_own));
+            let has_clients = system.definition.has_clients();
+            if !own.is_empty() || has_clients && !self.plan.has_only_tests() {
+                last = self.compare_nodes(system, &own, if has_clients { keys } else { 0 })?;
             }
-            let (digests, stall) =
-                self.watching(|watch| probes.map(|it| self.settle(it, watch, &|| false)));
-            let digests = digests.transpose()?;
-            self.note(Replicas {
-                group: system.group().map(String::from),
-                keys: if system.definition.has_clients() {
-                    keys
-                } else {
-                    0
-                },
-                nodes: system.names().iter().map(|it| it.to_string()).collect(),
-                states: digests.as_ref().map(Digests::to_note),
-                stall: Some(stall),
-            });
-            last = (digests, stall);
         }
         Ok(last)
+    }
+
+    /// Records a note on each Raft group, and then one on the whole nodes. Returns the worst stall.
+    fn compare_nodes(
+        &self,
+        system: &System,
+        probes: &[&Probes<'_>],
+        keys: u64,
+    ) -> Result<(Vec<Digests>, Stall)> {
+        let note = |raft_group: Option<&str>, states, stall| {
+            self.note(Replicas {
+                group: system.group().map(String::from),
+                raft_group: raft_group.map(String::from),
+                keys: raft_group.map_or(keys, |_| 0),
+                nodes: system.names().iter().map(|it| it.to_string()).collect(),
+                states,
+                stall: Some(stall),
+            });
+        };
+        let (mut all, mut worst) = (Vec::new(), Stall::default());
+        for probes in probes {
+            let (digests, stall) = self.watching(|watch| self.settle(probes, watch, &|| false));
+            let digests = digests?;
+            note(probes.raft_group, Some(digests.to_note()), stall);
+            all.push(digests);
+            worst = if worst.is_severe() { worst } else { stall };
+        }
+        if probes.iter().all(|probes| probes.raft_group.is_some()) {
+            note(None, replicas::combined(&all), Stall::default());
+        }
+        Ok((all, worst))
     }
 
     /// Returns the nodes' state digests once they agree or have stopped changing.

@@ -55,12 +55,8 @@ impl Run<'_> {
                 observed
             },
             all_follow: &|| {
-                let mut led = self
-                    .groups
-                    .iter()
-                    .filter(|group| group.is_watched())
-                    .peekable();
-                led.peek().is_some() && led.all(|it| it.leaders.all_follow())
+                let mut led = self.groups.iter().flat_map(Group::monitors).peekable();
+                led.peek().is_some() && led.all(|(_, leaders)| leaders.all_follow())
             },
             logged: &|sightings, is_urgent| {
                 if is_urgent {
@@ -143,7 +139,10 @@ impl Run<'_> {
     /// Returns what the faults of a group can wait for.
     fn observe(&self, group: Option<&Group<'_>>) -> Observed {
         let (mut observed, tally) = (Observed::default(), &self.clients.tally);
-        if let Some(Group { system, leaders }) = group {
+        if let Some(Group {
+            system, leaders, ..
+        }) = group
+        {
             observed.leaders = leaders.changes();
             observed.leader = leaders.leader().map(|leader| leader.node);
             observed.leading = leaders.leading();
@@ -203,7 +202,7 @@ impl Run<'_> {
                     .find(|it| it.first_fault == fault.id);
                 scene.map(|scene| format!("scenario {}", scene.scenario))
             }
-            _ => Some(nemesis::describe(fault)),
+            _ => Some(nemesis::describe(fault) + &self.aim_of(fault).unwrap_or_default()),
         };
         if let Some(text) = text {
             self.notifier.send(Notice::Fault {
@@ -211,6 +210,17 @@ impl Run<'_> {
                 text,
             });
         }
+    }
+
+    /// Says whose leader a fault went by, if there is a choice of Raft groups.
+    fn aim_of(&self, fault: &Fault) -> Option<String> {
+        let leader = fault.parameters.get("leader")?.as_text()?;
+        let (system, _) = self
+            .places()
+            .find(|(system, at)| system.place(*at).name == leader)?;
+        let raft_group = system.aimed_raft_group()?;
+        (fault.phase == FaultPhase::Inject)
+            .then(|| format!(" ({leader} leads Raft group {raft_group})"))
     }
 
     /// Returns how long a node may yet wait before it tries a peer again that a fault kept away.

@@ -11,16 +11,18 @@ use workloads::clients::Node;
 
 use super::{Group, Run};
 use crate::notes::Note;
-use crate::notes::groups::{self, Groups};
+use crate::notes::groups::{self, Declared, Groups, Within};
 use crate::notes::incidents::{CutShort, Disturbance, Emulation};
 use crate::notes::inside::FailpointNames;
 use crate::notes::roles::{LeaderChange, RoleChange, storable};
 use crate::notes::setup::{
-    AcceptedProblems, Availability, Capture, Disk, Documentation, Failover, Obligations, Sql,
+    AcceptedProblems, Availability, Capture, Disk, Documentation, Failover, Obligations, OffChecks,
+    Sql,
 };
 use crate::notes::watch::Liveness;
 use crate::plan::criteria::Criteria;
-use crate::run::monitors::leader::{Answer, Leader};
+use crate::plan::lacks::checks::OffCheck;
+use crate::run::monitors::leader::{Answer, Leader, LeaderMonitor};
 use crate::run::phase::Phase;
 use crate::run::system::probe::Silence;
 
@@ -32,6 +34,10 @@ impl Run<'_> {
     /// Records the notes that precede the first operation.
     pub(super) fn note_beginning(&self) -> Result<()> {
         self.note(Obligations(self.plan.obligations()));
+        let off = OffCheck::of_plan(self.plan);
+        if !off.is_empty() {
+            self.note(OffChecks(off));
+        }
         if !self.plan.check.accepted.is_empty() {
             self.note(AcceptedProblems(self.plan.check.accepted.clone()));
         }
@@ -47,12 +53,20 @@ impl Run<'_> {
                 nodes: system.names().iter().map(|it| it.to_string()).collect(),
                 is_main: system.is_main,
                 has_clients: system.definition.has_clients(),
+                within: Within::Any,
+                raft_groups: Vec::new(),
             };
             self.note(Groups(self.groups.iter().map(noted).collect()));
         }
-        for group in self.groups {
-            if let Some(leader) = group.leaders.leader() {
-                self.note_leader(group, Some(&leader));
+        for Group { system, .. } in self.groups {
+            if let Some(raft_groups) = system.raft_groups.clone() {
+                let group = system.group().map(String::from);
+                self.note(Declared { group, raft_groups });
+            }
+        }
+        for (group, leaders) in self.groups.iter().flat_map(Group::monitors) {
+            if let Some(leader) = leaders.leader() {
+                self.note_leader(group, leaders, Some(&leader));
             }
         }
         if let Ok(failpoints) = self.backend.target().failpoints() {
@@ -121,13 +135,19 @@ impl Run<'_> {
         Ok(())
     }
 
-    pub(super) fn note_leader(&self, group: &Group<'_>, leader: Option<&Leader>) {
-        self.note(leader_change(group.system.group(), leader));
+    pub(super) fn note_leader(
+        &self,
+        group: &Group<'_>,
+        leaders: &LeaderMonitor,
+        leader: Option<&Leader>,
+    ) {
+        self.note(leader_change(group.system.group(), leaders, leader));
     }
 
     /// Records the events of the logs from their beginning until the nodes have stopped.
     pub(super) fn note_events(&self, recorder: Arc<Recorder>) {
-        let monitor = |it: &Group<'_>| (it.system.group().map(String::from), it.leaders.clone());
+        let monitor =
+            |it: &Group<'_>| (it.system.group().map(String::from), it.raft_groups.clone());
         let (monitors, signal) = (
             Vec::from_iter(self.groups.iter().map(monitor)),
             self.signal.clone(),
@@ -138,30 +158,45 @@ impl Run<'_> {
         let inferring = inferring.map(|group| group.leaders.clone());
         self.logs.follower.tell(move |logged| {
             logged.record(&recorder);
-            if let (Event::Leader, Some(leaders)) = (logged.event, &inferring) {
+            if let (Event::Leader, Some(leaders)) = (logged.event, &inferring)
+                && (leaders.raft_group.is_none() || leaders.raft_group == logged.raft_group)
+            {
                 leaders.has_logged_win(&logged.node);
             }
             // A leader that hands over as the nodes stop is no change of the run.
             if let (Event::Leader, Some(term)) = (logged.event, logged.term)
                 && signal.phase() < Phase::Over
-                // The polled terms may be those of another Raft group.
-                && logged.raft_group.is_none()
             {
-                for (group, leaders) in &monitors {
-                    let on_change =
-                        |it: &Leader| leader_change(group.as_deref(), Some(it)).record(&recorder);
-                    leaders.has_won(&logged.node, term, &on_change);
+                for (group, raft_groups) in &monitors {
+                    // Without declared Raft groups, the polled terms may be those of another one.
+                    let mut all = raft_groups.iter();
+                    if let Some(leaders) =
+                        all.find(|leaders| leaders.raft_group == logged.raft_group)
+                    {
+                        leaders.has_won(&logged.node, term, &|winner| {
+                            leader_change(group.as_deref(), leaders, Some(winner))
+                                .record(&recorder);
+                        });
+                    }
                 }
             }
         });
     }
 
     /// Records the role that a node reports, or why it does not answer.
-    pub(super) fn note_role(&self, group: &Group<'_>, node: &Node, answer: &Answer, text: &str) {
-        let node = Some(node.name.to_string());
+    pub(super) fn note_role(
+        &self,
+        group: &Group<'_>,
+        leaders: &LeaderMonitor,
+        node: &Node,
+        answer: &Answer,
+        text: &str,
+    ) {
+        let (node, raft_group) = (Some(node.name.to_string()), leaders.raft_group.clone());
         self.note(match answer {
             Ok(role) => RoleChange {
                 node,
+                raft_group,
                 leads: Some(role.leads),
                 term: storable(role.term),
                 commit: storable(role.commit),
@@ -172,6 +207,7 @@ impl Run<'_> {
             },
             Err(Silence { why, term }) => RoleChange {
                 node,
+                raft_group,
                 silent: Some(why.to_string()),
                 term: storable(*term),
                 ..RoleChange::default()
@@ -180,9 +216,14 @@ impl Run<'_> {
     }
 }
 
-fn leader_change(group: Option<&str>, leader: Option<&Leader>) -> LeaderChange {
+fn leader_change(
+    group: Option<&str>,
+    leaders: &LeaderMonitor,
+    leader: Option<&Leader>,
+) -> LeaderChange {
     LeaderChange {
         group: group.map(String::from),
+        raft_group: leaders.raft_group.clone(),
         leader: leader.map(|leader| leader.node.to_string()),
         term: leader.and_then(|leader| storable(leader.term)),
     }

@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use super::{POLL_MS, Run};
+use crate::notes::groups::in_raft_group;
 use crate::notice::{Notice, Progress};
 use crate::run::phase::Phase;
 use crate::units::ms;
@@ -68,9 +69,9 @@ impl Run<'_> {
     fn leader(&self) -> Option<String> {
         let group = self.main().filter(|group| group.is_watched())?;
         let label = if group.system.infers_leader() {
-            " (inferred)"
+            " (inferred)".to_owned()
         } else {
-            ""
+            in_raft_group(group.system.aimed_raft_group())
         };
         Some(
             group

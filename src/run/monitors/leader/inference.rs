@@ -24,10 +24,6 @@ impl LeaderMonitor {
         }
     }
 
-    fn index_of(&self, node: &str) -> Option<usize> {
-        self.nodes.iter().position(|known| *known.name == *node)
-    }
-
     /// Infers the leader until the run is over, from the best clue that has named one so far.
     /// `traffic` returns the bytes that the nodes have sent each other, if those can be seen.
     pub fn infer(

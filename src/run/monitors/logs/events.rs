@@ -13,6 +13,7 @@ use super::assertions::Book;
 use super::traces::Traces;
 use crate::notes::events::{LogEvents, Logged};
 use crate::notes::roles::storable;
+use crate::plan::raft_groups::RaftGroups;
 use crate::units::ms;
 
 /// How many events a run records. A pattern that matches a flood must not fill the history.
@@ -37,6 +38,7 @@ pub struct Followed {
     pub group: Option<String>,
     pub nodes: Vec<Name>,
     pub events: Events,
+    pub raft_groups: Option<RaftGroups>,
 }
 
 #[derive(Default)]
@@ -47,6 +49,8 @@ struct Found {
     early: Vec<(Logged, Instant)>,
     listener: Option<Listener>,
     matched: BTreeSet<(Event, Name)>,
+    /// The declared Raft groups that a line has named, each after its group of nodes.
+    named: BTreeSet<(Option<String>, String)>,
     count: u64,
 }
 
@@ -117,8 +121,32 @@ impl Follower {
                 raft_group: told.raft_group.map(shorten),
                 age_ms: 0,
             };
-            self.found.lock().add(logged, since);
+            self.add(logged, since);
         }
+    }
+
+    fn add(&self, logged: Logged, since: Instant) {
+        let node = Name::from(&*logged.node);
+        let own = self.groups.iter().find(|group| group.nodes.contains(&node));
+        let mut found = self.found.lock();
+        let mut is_aimed_at = true;
+        if let Some(Followed {
+            group,
+            raft_groups: Some(declared),
+            ..
+        }) = own
+        {
+            let name = logged.raft_group.as_ref();
+            is_aimed_at = name == Some(&declared.aimed);
+            let listed = name.filter(|name| declared.names.contains(name));
+            found
+                .named
+                .extend(listed.map(|name| (group.clone(), name.clone())));
+        }
+        if is_aimed_at {
+            found.sight(Sign::Event(logged.event), &node);
+        }
+        found.add(logged, node, since);
     }
 
     /// Takes a line of a Raft trace, or the reason why some are lost.
@@ -132,7 +160,7 @@ impl Follower {
     /// Checks the lines of all traces together, so that a message is sent before it is received.
     pub(super) fn check_traces(&self) {
         for (logged, since) in self.traces.lock().iter_mut().flat_map(Traces::check) {
-            self.found.lock().add(logged, since);
+            self.add(logged, since);
         }
     }
 
@@ -160,8 +188,15 @@ impl Follower {
                     .iter()
                     .any(|it| it.0 == *event && of.nodes.contains(&it.1))
             };
+            let declared = of
+                .raft_groups
+                .iter()
+                .flat_map(|groups| groups.names.clone());
+            let is_unnamed =
+                |name: &String| !found.named.contains(&(of.group.clone(), name.clone()));
             LogEvents {
                 group: of.group.clone(),
+                unnamed: declared.filter(is_unnamed).collect(),
                 unmatched: of.events.shown().filter(|it| !has_matched(it)).collect(),
                 unread: std::mem::take(&mut unread),
                 has_raft_groups: traces
@@ -174,14 +209,12 @@ impl Follower {
 }
 
 impl Found {
-    fn add(&mut self, logged: Logged, since: Instant) {
-        let (event, node) = (logged.event, Name::from(&*logged.node));
-        self.matched.insert((event, node.clone()));
+    fn add(&mut self, logged: Logged, node: Name, since: Instant) {
+        self.matched.insert((logged.event, node));
         self.count += 1;
         if self.count <= EVENTS_MAX {
             self.pass_on(logged, since);
         }
-        self.sight(Sign::Event(event), &node);
     }
 
     fn sight(&mut self, sign: Sign, node: &Name) {

@@ -79,21 +79,36 @@ impl Keeper {
             .into_iter()
             .flatten()
             .filter(|_| has_definition);
-        let groups =
-            Vec::from_iter(groups.filter_map(|it| Some((it.definition().ok()?, it.nodes))));
-        let followed = groups.iter().map(|(definition, nodes)| Followed {
-            group: definition.group.clone().filter(|_| groups.len() > 1),
-            nodes: nodes.clone(),
-            events: definition.events.clone(),
-        });
+        let groups = Vec::from_iter(groups.filter_map(|group| {
+            let raft_groups = group.raft_groups(plan.seed).ok()?;
+            Some((group.definition().ok()?, group.nodes, raft_groups))
+        }));
+        let followed = groups
+            .iter()
+            .map(|(definition, nodes, raft_groups)| Followed {
+                raft_groups: raft_groups.clone(),
+                group: definition.group.clone().filter(|_| groups.len() > 1),
+                nodes: nodes.clone(),
+                events: definition.events.clone(),
+            });
         let follower = Arc::new(Follower::new(followed.collect(), &plan.schedule));
         let (begun, is_here) = (Instant::now(), plan.system.is_here());
         follower
             .traces
             .lock()
-            .extend(groups.iter().map(|(definition, nodes)| {
+            .extend(groups.iter().map(|(definition, nodes, raft_groups)| {
                 let group = definition.group.clone().filter(|_| groups.len() > 1);
-                Traces::new(group, nodes.clone(), definition.clone(), is_here, begun)
+                let declared = raft_groups
+                    .clone()
+                    .map_or_else(Vec::new, |groups| groups.names);
+                Traces::new(
+                    group,
+                    nodes.clone(),
+                    definition.clone(),
+                    declared,
+                    is_here,
+                    begun,
+                )
             }));
         let streams = plan.system.nodes.iter().flat_map(|node| {
             ["stderr.log", "stdout.log"].map(|name| (node, folder.node_path(node).join(name)))

@@ -172,6 +172,7 @@ mod tests {
             group,
             nodes,
             events,
+            raft_groups: None,
         }];
         let follower = Arc::new(Follower::new(followed, &Default::default()));
         let search = Search::new("log".to_owned(), None).feeding(&follower, "n1", Instant::now());

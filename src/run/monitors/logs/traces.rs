@@ -28,8 +28,10 @@ pub(super) struct Traces {
     settings: Settings,
     /// Most systems write no trace.
     checker: Option<Checker>,
-    /// The Raft groups, in the order of their first elections. The nodes' roles are those in the
-    /// first, since the terms and indexes of two groups cannot be compared.
+    /// The Raft groups of the definition.
+    declared: Vec<String>,
+    /// The Raft groups, in the order of their first elections. Unless some are declared, the nodes'
+    /// roles are those in the first, since the terms and indexes of two groups cannot be compared.
     raft_groups: IndexSet<Option<String>>,
     /// The lines since the last check, each with its node and the time after which it was written.
     /// An error stands for lines that are lost.
@@ -45,6 +47,7 @@ impl Traces {
         group: Option<String>,
         nodes: Vec<Name>,
         definition: Arc<Definition>,
+        declared: Vec<String>,
         is_here: bool,
         begun: Instant,
     ) -> Self {
@@ -61,6 +64,7 @@ impl Traces {
             definition,
             settings,
             checker: None,
+            declared,
             raft_groups: IndexSet::new(),
             lines: Vec::new(),
             begun,
@@ -116,10 +120,12 @@ impl Traces {
             return Vec::new();
         }
         self.publish_roles();
+        // The trace of a single group need not name it.
+        let only = self.declared.first().filter(|_| self.declared.len() == 1);
         let events = milestones
             .into_iter()
             .filter_map(|(source, raft_group, milestone)| {
-                logged(&self.nodes[source], raft_group, milestone)
+                logged(&self.nodes[source], raft_group.or(only.cloned()), milestone)
             });
         events
             .filter(|logged| !self.definition.events.shows(logged.event))
@@ -132,23 +138,36 @@ impl Traces {
     }
 
     pub fn publish_roles(&self) {
+        let first = self.raft_groups.first().and_then(Option::as_deref);
+        match &self.declared[..] {
+            [] => self.publish_roles_in(first, None),
+            [only] if first.is_none() => self.publish_roles_in(None, Some(only)),
+            all => all
+                .iter()
+                .for_each(|name| self.publish_roles_in(Some(name), Some(name))),
+        }
+    }
+
+    /// `traced` is the field `group` of the events, and `declared` what the probes call it.
+    fn publish_roles_in(&self, traced: Option<&str>, declared: Option<&String>) {
         let Some(checker) = &self.checker else { return };
-        let raft_group = self.raft_groups.first().and_then(Option::as_deref);
+        // One undeclared group of several may be idle, or move to other nodes, so a node need not catch up.
+        let must_catch_up = declared.is_some() || !self.has_raft_groups();
         for (source, node) in self.nodes.iter().enumerate() {
-            let answer = match checker.state_in(source, raft_group) {
+            let answer = match checker.state_in(source, traced) {
                 Some(state) => {
-                    // One group of several may be idle, or move to other nodes, so a node need not catch up.
                     let commit = Some(state.commit.max(state.applied))
-                        .filter(|index| *index > 0 && !self.has_raft_groups());
+                        .filter(|index| *index > 0 && must_catch_up);
                     json!({ "role": state.role, "term": state.term, "commit": commit })
                 }
                 // It has only other groups.
-                None if checker.state(source).is_some() => json!({ "role": Role::Follower }),
+                None if declared.is_none() && checker.state(source).is_some() => {
+                    json!({ "role": Role::Follower })
+                }
                 None => continue,
             };
-            self.roles
-                .lock()
-                .insert(node.to_string(), answer.to_string());
+            let member = (node.to_string(), declared.cloned());
+            self.roles.lock().insert(member, answer.to_string());
         }
     }
 

@@ -38,7 +38,9 @@ const POSITIONS_MAX: usize = 50_000;
 impl Probes<'_> {
     /// Returns whether the definition promises that a digest and its position belong together.
     pub fn can_sample(&self) -> bool {
-        self.replicas.is_some_and(|it| it.position.is_some())
+        self.replicas
+            .as_ref()
+            .is_some_and(|it| it.position.is_some())
     }
 
     /// Samples on the calling thread until the run is over, or two samples conflict.
@@ -62,14 +64,14 @@ impl Probes<'_> {
             let (answered, at_ms) = (Instant::now(), ms(clock.elapsed()));
             let answers = answers.iter().flatten();
             let read = |(name, answer, _): &(&String, String, _)| {
-                samples.read(self.replicas?, name, answer, at_ms)
+                samples.read(self.replicas.as_ref()?, name, answer, at_ms)
             };
             let before =
                 std::mem::replace(&mut positions, answers.clone().filter_map(read).collect());
             let took = answers.map(|it| it.2).min().unwrap_or(cost) + answered.elapsed();
             // A slow round is more often a busy machine than a state that has grown.
             cost = took.min(cost + cost / 16);
-            let has_recent = self.replicas.is_some_and(|it| it.recent.is_some());
+            let has_recent = self.replicas.as_ref().is_some_and(|it| it.recent.is_some());
             let pause = match !has_recent && samples.is_one_awaited(&before, &positions, at_ms) {
                 true => HURRIED_PAUSE.max(cost * HURRIED_PAUSE_PER_ANSWER),
                 false => PAUSE.max(cost * PAUSE_PER_ANSWER),
@@ -79,7 +81,7 @@ impl Probes<'_> {
         }
         // The nodes are idle now, so even slow answers meet.
         for (probe, name) in probes() {
-            if let (Some(replicas), 0) = (self.replicas, samples.found.compared)
+            if let (Some(replicas), 0) = (&self.replicas, samples.found.compared)
                 && let Ok(answer) = runtime.block_on(probe.ask())
             {
                 samples.read(replicas, name, &answer, ms(clock.elapsed()));
@@ -88,6 +90,7 @@ impl Probes<'_> {
         self.has_conflict
             .store(samples.found.conflict.is_some(), Ordering::Relaxed);
         samples.found.group = self.system.group().map(String::from);
+        samples.found.raft_group = self.raft_group.map(String::from);
         Ok(samples.found)
     }
 }

@@ -8,6 +8,7 @@ use faults::kinds::Kind;
 
 use super::session::Session;
 use super::{Doctor, SETTLE_LIMIT};
+use crate::notes::groups::in_raft_group;
 use crate::run::monitors::readiness;
 use crate::store::examination::Finding;
 use crate::units::ms;
@@ -119,8 +120,9 @@ impl Doctor<'_> {
         };
         match self.await_leader(session, Some(old)) {
             Some(new) => Finding::unless(FAILOVER, []).noting([format!(
-                "{} ms after {old} was stopped, the {label}leader is {new}",
-                ms(begun.elapsed())
+                "{} ms after {old} was stopped, the {label}leader is {new}{}",
+                ms(begun.elapsed()),
+                in_raft_group(self.main.system.aimed_raft_group())
             )]),
             None => Finding::unless(
                 FAILOVER,

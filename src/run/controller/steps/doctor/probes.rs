@@ -6,7 +6,8 @@ use basics::{Result, quoted};
 use systems::definition::{Members, Probe, Roles};
 
 use super::{Doctor, Group, SETTLE_LIMIT};
-use crate::run::system::probe::NodeProbe;
+use crate::notes::groups::in_raft_group;
+use crate::run::system::probe::{NodeProbe, RoleProbe};
 use crate::store::examination::Finding;
 use crate::units::ms;
 
@@ -18,10 +19,17 @@ impl Doctor<'_> {
         // `lacks` names a field that finds nothing in a node's answer.
         let mut on_each = |statement: &str,
                            probe: &Probe,
+                           raft_group: Option<&str>,
                            lacks: &dyn Fn(&str) -> Option<String>|
          -> Result<()> {
-            let probes = (0..system.nodes_count())
-                .map(|at| NodeProbe::about(probe, system, at, &system.scope_asking(at, at)?));
+            let probes = (0..system.nodes_count()).map(|at| {
+                NodeProbe::about(
+                    probe,
+                    system,
+                    at,
+                    &system.scope_asking(at, at)?.of_raft_group(raft_group),
+                )
+            });
             let probes = probes.collect::<Result<Vec<_>>>()?;
             let mut is_blank = false;
             let asked = self.within(SETTLE_LIMIT, || {
@@ -49,10 +57,24 @@ impl Doctor<'_> {
             });
             Ok(())
         };
-        if let Some(replicas) = &definition.replicas {
+        let digested = match definition.has_digest_per_raft_group() {
+            true => Vec::from_iter(
+                group
+                    .raft_groups
+                    .iter()
+                    .map(|leaders| leaders.raft_group.as_deref()),
+            ),
+            false => vec![None],
+        };
+        for (replicas, raft_group) in definition.replicas.iter().cycle().zip(digested) {
+            let replicas = replicas.filled(&system.scope(0)?.of_raft_group(raft_group))?;
             on_each(
-                "`[replicas]` finds each node's digest",
+                &format!(
+                    "`[replicas]` finds each node's digest{}",
+                    in_raft_group(raft_group)
+                ),
                 &replicas.ask,
+                raft_group,
                 &|answer| {
                     let lacks_position =
                         replicas.position.is_some() && replicas.position_in(answer).is_none();
@@ -67,12 +89,17 @@ impl Doctor<'_> {
             let patterns = (0..system.nodes_count())
                 .map(|at| system.scope_asking(at, at)?.regex(&requests.is_member));
             let patterns = patterns.collect::<Result<Vec<_>>>()?;
-            on_each("`[members]` lists every node", &requests.list, &|answer| {
-                patterns
-                    .iter()
-                    .find(|pattern| !pattern.regex().is_match(answer))
-                    .map(|pattern| format!("`{pattern}`"))
-            })?;
+            on_each(
+                "`[members]` lists every node",
+                &requests.list,
+                None,
+                &|answer| {
+                    patterns
+                        .iter()
+                        .find(|pattern| !pattern.regex().is_match(answer))
+                        .map(|pattern| format!("`{pattern}`"))
+                },
+            )?;
         }
         if definition.members.is_some() {
             findings.push(Finding::open(
@@ -80,10 +107,13 @@ impl Doctor<'_> {
                 "not tried: the faults member-change and replace do that",
             ));
         }
-        if let Some(roles) = &definition.roles {
-            let problem = self.within(patience, || roles_agree(group, roles)).err();
+        for (roles, leaders) in definition.roles.iter().cycle().zip(&group.raft_groups) {
+            let problem = self
+                .within(patience, || roles_agree(group, &leaders.probes, roles))
+                .err();
+            let place = in_raft_group(leaders.raft_group.as_deref());
             findings.push(Finding::unless(
-                group.named("`[roles]` finds one leader"),
+                group.named(&format!("`[roles]` finds one leader{place}")),
                 problem.into_iter().flatten(),
             ));
         }
@@ -117,10 +147,10 @@ impl Doctor<'_> {
 }
 
 /// Fails with the problem and each node's answer.
-fn roles_agree(group: &Group<'_>, roles: &Roles) -> Result<(), Vec<String>> {
+fn roles_agree(group: &Group<'_>, probes: &[RoleProbe], roles: &Roles) -> Result<(), Vec<String>> {
     let runtime = crate::run::system::probe::runtime().map_err(|why| vec![why.into()])?;
     let (mut statuses, mut answers) = (Vec::new(), Vec::new());
-    for (probe, node) in group.leaders.probes.iter().zip(group.system.names()) {
+    for (probe, node) in probes.iter().zip(group.system.names()) {
         let (status, answer) = runtime.block_on(probe.answer());
         statuses.push(status.map_err(|silence| vec![format!("{node}: {}", silence.why)])?);
         answers.push(format!("{node} answers {}", quoted(&answer)));
