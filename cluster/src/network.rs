@@ -38,6 +38,7 @@ mod names;
 pub(crate) mod namespace;
 mod naming;
 mod offload;
+mod retransmissions;
 
 /// The configuration of a network.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -225,7 +225,12 @@ impl Run<'_> {
 
     /// Returns how long a node may yet wait before it tries a peer again that a fault kept away.
     pub(super) fn back_off_ms(&self) -> u64 {
-        ms((self.reconnected.lock()).saturating_duration_since(Instant::now()))
+        let estimate = (self.reconnected.lock()).saturating_duration_since(Instant::now());
+        // TCP's wait also grows across several short faults, and the kernel can tell by how much.
+        let network = (self.backend.network()).filter(|_| self.plan.deterministic.is_none());
+        let nodes = self.plan.system.nodes.iter();
+        let timers = nodes.filter_map(|node| Some(network?.time_to_retransmit(node)));
+        ms(timers.fold(estimate, Duration::max)).min(BACK_OFF_MAX_MS)
     }
 
     /// Starts the nodes that died of a fault after its healing, which would have started them, and
