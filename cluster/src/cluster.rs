@@ -37,7 +37,7 @@ use basics::{Context, Error, Result};
 pub(crate) use disks::no_disks;
 use disks::{check_disks, open_disk, watch_crashes};
 use parking_lot::Mutex;
-use replacements::Joining;
+use replacements::{Joining, Renewal};
 use simulated::Simulated;
 use tracing::debug;
 
@@ -124,6 +124,8 @@ pub struct Cluster {
     #[doc(hidden)]
     pub interfaces: Interfaces,
     joining: BTreeMap<Name, Joining>,
+    /// Takes the place of `joining`.
+    renewal: Option<Renewal>,
     programs: ProgramNames,
     /// Each node's restart commands, until its first start.
     restarts: Mutex<BTreeMap<Name, Vec<NodeCommand>>>,
@@ -204,6 +206,7 @@ impl Cluster {
             disks,
             interfaces: Interfaces::default(),
             joining: options.joining,
+            renewal: None,
             programs: options.programs,
             restarts: Mutex::new(options.restarts),
             version_names: Vec::new(),

@@ -86,7 +86,8 @@ mod process;
 #[doc(hidden)]
 pub use {
     cluster::{
-        Cluster, ClusterOptions, ClusterSpec, ProgramNames, Teardown, replacements::Joining,
+        Cluster, ClusterOptions, ClusterSpec, ProgramNames, Teardown,
+        replacements::{Incarnation, Joining},
         versions::VersionSpec,
     },
     disk::DISK_GAPS_LOG,

@@ -6,7 +6,7 @@
 mod gaps;
 mod losses;
 
-use histories::{FaultSpan, Value, from_value};
+use histories::{Fault, FaultSpan, Value, from_value};
 use serde::{Deserialize, Serialize};
 
 #[doc(hidden)]
@@ -14,7 +14,8 @@ pub use gaps::DiskGap;
 pub use losses::{Losses, NameChange};
 
 use crate::aim::Shape;
-use crate::kinds::common::members::Reported;
+use crate::kinds::Kind;
+use crate::kinds::common::members::{REJOINS_EMPTY, Reported};
 use crate::target::{Arming, DiskOperation, FileAccess, Name, Part};
 
 /// The recorded parameters of a fault, with the choices that were made when it began.
@@ -75,6 +76,38 @@ pub fn has_promoted(fault: &FaultSpan) -> bool {
         report.is_some_and(|it| it.confirms(node, Part::Voter))
     };
     Parameters::of(&fault.parameters).learner && fault.targets.iter().all(is_voter)
+}
+
+/// Checks that the report of a change of members confirms the node's new part.
+///
+/// # Errors
+/// Returns the cluster's reason, or else the report.
+#[doc(hidden)]
+pub fn confirmation(report: &Value, node: &str, part: Part) -> Result<(), basics::Error> {
+    match Reported::of(report) {
+        Some(reported) if reported.confirms(node, part) => Ok(()),
+        Some(Reported {
+            error: Some(why), ..
+        }) => Err(basics::Error::failed(why)),
+        _ => Err(basics::Error::failed(format!(
+            "the list of members is {report}"
+        ))),
+    }
+}
+
+/// Returns why a step of a fault failed. Empty if it did not.
+#[doc(hidden)]
+pub fn errors(event: &Fault) -> Vec<String> {
+    let errors = event.evidence.get("errors").and_then(from_value);
+    errors.unwrap_or_default()
+}
+
+/// Returns whether a fault's healing starts its nodes anew, without their log, term and vote.
+#[doc(hidden)]
+pub fn empties_nodes(fault: &FaultSpan) -> bool {
+    let mut reports = entries(&fault.inject_evidence);
+    fault.kind.parse().is_ok_and(Kind::empties_nodes)
+        || reports.any(|(_, report)| report.get(REJOINS_EMPTY).is_some())
 }
 
 /// What a disk rule did to one node, reported when the rule is lifted.

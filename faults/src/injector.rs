@@ -237,6 +237,13 @@ impl Injector {
             .map(|active| (active.id, active.action.kind(), &*active.prepared.targets))
     }
 
+    /// Returns the nodes whose replacement is not finished, each after the ID of its fault.
+    #[doc(hidden)]
+    pub fn replacements(&self) -> impl Iterator<Item = (u64, &Name)> {
+        let replacements = self.holds.replacements.iter();
+        replacements.map(|(node, replacement)| (replacement.fault, node))
+    }
+
     /// Returns whether this open fault is a failpoint or a rule on disks that has fired on any of its
     /// targets. A disk that cannot be asked counts as quiet; healing reports its error.
     pub fn has_fired(&self, id: u64, target: &dyn Target) -> bool {

@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray};
 
 pub use administration::{
-    Commands, Job, Membership, Part, Purpose, Replacements, no_commands, no_replacements,
+    Commands, Job, JoinOrder, Membership, Part, Purpose, Replacements, no_commands, no_replacements,
 };
 pub use disks::{Crash, Damage, DiskOperation, DiskRule, Disks, Spot};
 pub use failpoints::{Arming, Failpoints, no_failpoints};

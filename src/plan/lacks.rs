@@ -138,6 +138,15 @@ const OF_ELECTING: &[Lack] = &[
         ..NOTHING
     },
     Lack {
+        field: "members.requests.learner",
+        cost: "no node gets its vote back while it is cut off",
+        is_lacking: |definition| {
+            definition.members.is_some() && !definition.readmits() && !definition.has_learners()
+        },
+        prevents: |scenario| scenario == Scenario::UnheardPromotion,
+        ..NOTHING
+    },
+    Lack {
         field: "a command with does = \"transfer\"",
         cost: "leadership is handed over only if an unmarked command does that",
         states: &[State::TransferAsked],

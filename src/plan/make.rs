@@ -309,6 +309,7 @@ pub(crate) fn draw(plan: &mut Plan) -> Result<(), PlanError> {
         let (nodes, rhythm) = (main.map_or(&[][..], |it| &it.nodes), plan.faults.rhythm());
         let mut draw = Draw::new(plan.seed, &kinds, nodes, plan.duration_ms, rhythm);
         draw.groups = &groups;
+        draw.rejoins_empty = undrawn.rejoins_empty();
         let mut drawn = match &mut plan.faults.scenarios {
             Some(scenarios) => scenarios.draw(&draw, &undrawn),
             None => Schedule::draw_with_failover(&draw, ways),

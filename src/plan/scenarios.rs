@@ -226,7 +226,22 @@ impl Plan {
 
     /// Returns whether the plan's fault kinds and commands allow a scenario on so many nodes.
     pub(crate) fn can_play(&self, scenario: Scenario, nodes: usize) -> bool {
-        scenario.fits(&self.faults.kinds, nodes) && scenario.finds_command(&self.drawn_commands())
+        scenario.fits(&self.faults.kinds, nodes)
+            && scenario.finds_command(&self.drawn_commands())
+            && !self.lacks_learners_for(scenario)
+    }
+
+    /// Returns whether a removed node of the system can return only without its data.
+    pub(crate) fn rejoins_empty(&self) -> bool {
+        let definition = self.system.definition();
+        definition.is_ok_and(|definition| definition.members.is_some() && !definition.readmits())
+    }
+
+    /// A removal can stand in for a demotion, but an empty node cannot join while it is cut off.
+    fn lacks_learners_for(&self, scenario: Scenario) -> bool {
+        scenario == Scenario::UnheardPromotion
+            && self.rejoins_empty()
+            && !(self.system.definition()).is_ok_and(|definition| definition.has_learners())
     }
 
     /// Returns why the plan cannot have scenarios at any of these sizes, regardless of timing.
@@ -322,6 +337,10 @@ pub(crate) fn refuse_unplayable(
     }
     match named.into_iter().flatten().find(|it| !fits(it)) {
         None => Ok(()),
+        Some(unfit) if plan.lacks_learners_for(*unfit) => Err(PlanError::new(format!(
+            "the scenario {unfit} needs learners, or nodes that can rejoin with their data"
+        ))
+        .with_hint("if the system has learners, add `learner` to [members.requests]")),
         Some(unfit) => {
             let error = PlanError::new(format!("the scenario {unfit} needs {}", unfit.needs()));
             Err(error.with_hint(
@@ -384,7 +403,7 @@ pub(super) fn narrow_explored(plan: &mut Plan) {
     let has_commands = !plan.drawn_commands().is_empty();
     let is_deterministic = plan.deterministic.is_some();
     plan.faults.kinds.retain(|kind, _| {
-        (definition.readmits() || *kind != Kind::MemberChange)
+        (definition.readmits() || can_replace || *kind != Kind::MemberChange)
             && (takes_kills || *kind != Kind::CrashPoint)
             && (takes_kills && definition.failpoints.is_some() || !kind.needs_failpoints())
             && (can_replace || !kind.empties_nodes())

@@ -5,6 +5,7 @@ pub mod commands;
 pub mod failpoints;
 pub mod groups;
 mod inventory;
+mod joining;
 mod load;
 pub mod members;
 mod nodes;
@@ -17,6 +18,7 @@ use std::ffi::OsString;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
 
 use basics::{Error, Result};
 use cluster::network::DNS_PORT;
@@ -64,6 +66,10 @@ pub struct System {
     /// What the steps of the run have captured. `None` while its programs are listed.
     captured: Option<Captured>,
     lives: steps::Lives,
+    /// How often each node has been replaced. Clones share the counts.
+    replacements: Arc<[AtomicUsize]>,
+    /// The nodes that lists leave out, since they are no members.
+    outsiders: Vec<usize>,
     certificates: access::Certificates,
     /// The copies of the client program that answer probes.
     probers: Arc<Probers>,
@@ -115,6 +121,8 @@ impl System {
             has_names,
             captured: None,
             lives: steps::Lives::default(),
+            replacements: places.iter().map(|_| AtomicUsize::default()).collect(),
+            outsiders: Vec::new(),
             traced_roles: Arc::default(),
             grpc_methods: Methods::default(),
             wrapped: None,
@@ -171,6 +179,8 @@ impl System {
             has_names: plan.docker.is_some(),
             captured: None,
             lives: steps::Lives::default(),
+            replacements: places.iter().map(|_| AtomicUsize::default()).collect(),
+            outsiders: Vec::new(),
             traced_roles: Arc::default(),
             grpc_methods: Methods::default(),
             wrapped: None,
@@ -438,6 +448,8 @@ impl System {
         layout.has_names = self.has_names;
         layout.certificates = &self.certificates.folder;
         layout.groups = &self.groups;
+        layout.replacements = &self.replacements;
+        layout.outsiders = &self.outsiders;
         layout
     }
 

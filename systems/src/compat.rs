@@ -142,7 +142,7 @@ released! {
     pub try struct MemberRequests => new::MemberRequests {
         add: Probe as _, remove: Probe as _, learner: Option<Probe> as _, list: Probe as _,
         is_member: String, is_learner: Option<String>,
-    } and { member_id: None, join_args: None }
+    } and { member_id: None, join_args: None, join_order: None, rejoin: None }
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -26,7 +26,7 @@ pub use events::{Events, Patterns, Told};
 pub use failpoints::{FailpointLibrary, FailpointRequests, Failpoints};
 use faults::kinds::Kind;
 pub use liveness::Liveness;
-pub use members::{MemberRequests, Members, RaftKvMembers};
+pub use members::{MemberRequests, Members, RaftKvMembers, Rejoin};
 pub use options::{Piece, SystemOption};
 pub use ports::NodePorts;
 use probe::client;

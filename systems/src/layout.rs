@@ -5,6 +5,7 @@ mod texts;
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use basics::Result;
 pub use calls::GrpcRequests;
@@ -13,6 +14,9 @@ use crate::captured::{self, Captured};
 use crate::definition::{Definition, List};
 use crate::scope::{Place, Scope};
 use crate::tls;
+
+/// What each replacement adds to `{node.incarnation}`. No cluster has so many nodes.
+const INCARNATION_STEP: usize = 1_000;
 
 /// A definition and the nodes it is filled in for.
 #[derive(Debug, Clone, Copy)]
@@ -34,6 +38,12 @@ pub struct Layout<'a> {
     pub certificates: &'a Path,
     /// The nodes of every group, if the system has groups.
     pub groups: &'a BTreeMap<String, Vec<Place>>,
+    /// How often each node has been replaced. It may be empty if none has.
+    #[doc(hidden)]
+    pub replacements: &'a [AtomicUsize],
+    /// The indexes of the nodes that lists leave out, since they are no members.
+    #[doc(hidden)]
+    pub outsiders: &'a [usize],
 }
 
 impl<'a> Layout<'a> {
@@ -47,6 +57,8 @@ impl<'a> Layout<'a> {
         static NO_GROUPS: BTreeMap<String, Vec<Place>> = BTreeMap::new();
         Layout {
             groups: &NO_GROUPS,
+            replacements: &[],
+            outsiders: &[],
             definition,
             nodes,
             here,
@@ -105,7 +117,8 @@ impl<'a> Layout<'a> {
         templates: &[&str],
     ) -> Result<Vec<String>> {
         let mut entries = Vec::new();
-        for other in (0..self.nodes.len()).filter(|other| !list.others || Some(*other) != reader) {
+        let members = (0..self.nodes.len()).filter(|other| !self.outsiders.contains(other));
+        for other in members.filter(|other| !list.others || Some(*other) != reader) {
             entries.extend(self.plain_scope(other).expand_all(templates)?);
         }
         Ok(entries)
@@ -134,9 +147,12 @@ impl<'a> Layout<'a> {
             let Ok(definition) = &self.definition.of_group(group) else {
                 continue;
             };
+            let is_own = self.definition.group.as_ref() == Some(group);
             let layout = Layout {
                 definition,
                 nodes,
+                replacements: if is_own { self.replacements } else { &[] },
+                outsiders: if is_own { self.outsiders } else { &[] },
                 ..*self
             };
             // A list of captured values serves only its own group.
@@ -216,6 +232,10 @@ impl<'a> Layout<'a> {
         if let Some(node) = self.nodes.get(at) {
             scope.set("node.name".to_owned(), node.name.clone());
             scope.set("node.id".to_owned(), (at + 1).to_string());
+            let replaced = self.replacements.get(at);
+            let replaced = replaced.map_or(0, |count| count.load(Ordering::SeqCst));
+            let incarnation = at + 1 + replaced * INCARNATION_STEP;
+            scope.set("node.incarnation".to_owned(), incarnation.to_string());
             scope.set("node.index".to_owned(), at.to_string());
             scope.set("nodes".to_owned(), self.nodes.len().to_string());
             self.add_ports(&mut scope, "", at);

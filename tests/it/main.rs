@@ -32,6 +32,7 @@ mod input;
 mod inside;
 mod interruptions;
 mod jepsen_checks;
+mod joining;
 mod kafka;
 mod kills;
 mod known;

@@ -4,10 +4,11 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use faults::TargetError;
 use faults::target::Replacements;
+use faults::{Name, TargetError};
 
 use super::Cluster;
+use crate::node::spec::NodeCommand;
 
 /// What a node needs to start again without its data.
 #[derive(Debug, Clone, Default)]
@@ -19,17 +20,53 @@ pub struct Joining {
     pub files: Vec<(PathBuf, String)>,
 }
 
+/// How a node is started after it was emptied, in place of what it was first given.
+#[doc(hidden)]
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct Incarnation {
+    pub joining: Joining,
+    pub commands: Vec<NodeCommand>,
+    /// The commands of each version, after its name.
+    pub versions: Vec<(String, Vec<NodeCommand>)>,
+    pub prepare: Vec<NodeCommand>,
+}
+
+/// Makes the next incarnation of a node, which will join the given members.
+pub(super) type Renewal = Box<dyn Fn(&str, &[Name]) -> basics::Result<Incarnation> + Send + Sync>;
+
+impl Cluster {
+    /// Lets nodes be replaced, with commands and files that may differ each time.
+    #[doc(hidden)]
+    pub fn set_renewal(&mut self, renewal: Renewal) {
+        self.renewal = Some(renewal);
+    }
+}
+
 impl Replacements for Cluster {
     fn dismiss(&self, node: &str) -> Result<(), TargetError> {
-        self.node(node)?.expect_end();
+        self.node(node)?.dismiss();
         Ok(())
     }
 
     fn empty(&self, name: &str) -> Result<(), TargetError> {
+        let others = self.all().iter().map(|node| node.spec.name.clone());
+        self.empty_among(name, &Vec::from_iter(others.filter(|node| **node != *name)))
+    }
+
+    fn empty_among(&self, name: &str, members: &[Name]) -> Result<(), TargetError> {
         let failed = |why: String| TargetError(format!("cannot empty {name}: {why}"));
-        let joining = self.joining.get(name);
-        let joining = joining.ok_or_else(|| failed("it has no way to join".to_owned()))?;
         let node = self.node(name)?;
+        let (joining, prepare) = match (&self.renewal, self.joining.get(name)) {
+            (Some(renewal), _) => {
+                let next = renewal(name, members).map_err(|why| failed(why.to_string()))?;
+                node.restart_with(next.commands);
+                node.versions.lock().renew(next.versions);
+                (next.joining, next.prepare)
+            }
+            (None, Some(joining)) => (joining.clone(), node.spec.prepare.clone()),
+            (None, None) => return Err(failed("it has no way to join".to_owned())),
+        };
         node.kill()?;
         let renew = || renew(&node.spec.data_dir, &joining.files);
         let renewed = match node.disk() {
@@ -37,8 +74,8 @@ impl Replacements for Cluster {
             None => renew(),
         };
         renewed.map_err(|error| failed(error.to_string()))?;
-        node.join_with(&joining.args);
-        Ok(node.prepare()?)
+        node.join_with(joining.args);
+        Ok(node.prepare_with(prepare)?)
     }
 
     fn becomes_ready(&self, node: &str, limit_ms: u64) -> bool {

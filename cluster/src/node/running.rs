@@ -12,9 +12,9 @@ use std::io;
 use std::os::fd::OwnedFd;
 use std::path::absolute;
 use std::process::{Command, ExitStatus, Stdio};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::channel;
-use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use faults::evidence::Losses;
@@ -64,9 +64,11 @@ pub(crate) struct Node {
     /// Lock order: after `current`.
     pub versions: Mutex<Versions>,
     /// The commands for restarts, if they differ from the first start.
-    restarted: OnceLock<Vec<NodeCommand>>,
+    restarted: Mutex<Option<Vec<NodeCommand>>>,
     /// Extra arguments of its program, once it was emptied.
-    join_args: OnceLock<Vec<OsString>>,
+    join_args: Mutex<Vec<OsString>>,
+    /// Whether it may be no member, so that its processes may exit after every start.
+    is_dismissed: AtomicBool,
     /// Extra variables of its program.
     variables: Mutex<BTreeMap<String, String>>,
     pub restart_policy: Option<RestartPolicy>,
@@ -109,24 +111,31 @@ impl Node {
             current: Mutex::new(None),
             clocks: Mutex::default(),
             versions: Mutex::default(),
-            restarted: OnceLock::new(),
-            join_args: OnceLock::new(),
+            restarted: Mutex::default(),
+            join_args: Mutex::default(),
+            is_dismissed: AtomicBool::new(false),
             variables: Mutex::default(),
             restart_policy: None,
             on_start: Box::new(|| ()),
         }
     }
 
-    /// Sets the commands for later starts, unless the node has versions. Only the first call
-    /// counts.
+    /// Sets the commands for later starts, unless the node has versions.
     pub fn restart_with(&self, mut commands: Vec<NodeCommand>) {
         commands.iter_mut().for_each(make_path_absolute);
-        let _ = self.restarted.set(commands);
+        *self.restarted.lock() = Some(commands);
     }
 
-    /// Adds arguments to the program of every later start. Only the first call counts.
-    pub fn join_with(&self, args: &[OsString]) {
-        let _ = self.join_args.set(args.to_vec());
+    /// Lets its processes end without a report, now and after every start, until it joins again.
+    pub fn dismiss(&self) {
+        self.is_dismissed.store(true, Ordering::SeqCst);
+        self.expect_end();
+    }
+
+    /// Adds arguments to the program of every later start, which must keep running again.
+    pub fn join_with(&self, args: Vec<OsString>) {
+        *self.join_args.lock() = args;
+        self.is_dismissed.store(false, Ordering::SeqCst);
     }
 
     /// Gives the program a variable at every later start. An empty value takes that back.
@@ -193,12 +202,11 @@ impl Node {
         };
         let failed = |error| self.failed("start", error);
         let version = self.versions.lock().chosen();
-        let commands = version.as_ref().map(|version| &version.commands);
-        let restarted = self.restarted.get().unwrap_or(&self.spec.commands);
-        let mut commands = commands.unwrap_or(restarted).clone();
+        let commands = version.map(|version| version.commands.clone());
+        let commands = commands.or_else(|| self.restarted.lock().clone());
+        let mut commands = commands.unwrap_or_else(|| self.spec.commands.clone());
         if let Some(main) = commands.first_mut() {
-            main.args
-                .extend(self.join_args.get().into_iter().flatten().cloned());
+            main.args.extend_from_slice(&self.join_args.lock());
             let variables = self.variables.lock().clone().into_iter();
             (main.env).extend(variables.map(|(name, value)| (name.into(), value.into())));
         }
@@ -409,7 +417,7 @@ impl Node {
         limits.attach(&mut command)?;
         command.stdin(Stdio::null()).stdout(stdout).stderr(stderr);
 
-        let is_end_expected = Arc::new(AtomicBool::new(false));
+        let is_end_expected = Arc::new(AtomicBool::new(self.is_dismissed.load(Ordering::SeqCst)));
         let (mode, host) = (self.mode, self.host.clone());
         let start = move || {
             // This thread is the node's own, so it may stay in the node's namespaces.

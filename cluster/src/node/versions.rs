@@ -52,6 +52,18 @@ impl Versions {
         self.on_start = Some(on_start);
     }
 
+    /// Gives the versions new commands. The same version stays selected.
+    pub fn renew(&mut self, versions: Vec<(String, Vec<NodeCommand>)>) {
+        let renewed = versions.into_iter().map(|(name, mut commands)| {
+            commands.iter_mut().for_each(make_path_absolute);
+            Arc::new(Version { name, commands })
+        });
+        self.all = renewed.collect();
+        if let Some(chosen) = self.chosen() {
+            self.choose(&chosen.name);
+        }
+    }
+
     /// Selects the version for later starts. Returns whether it exists.
     pub fn choose(&mut self, name: &str) -> bool {
         let found = self.all.iter().find(|version| version.name == name);

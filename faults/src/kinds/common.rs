@@ -16,6 +16,7 @@ pub mod members;
 pub mod packets;
 pub mod processes;
 mod programs;
+pub(crate) mod replacement;
 pub mod versions;
 
 pub(crate) use about::{About, Data, Needs};
@@ -23,6 +24,6 @@ pub use about::{Family, Processes};
 pub(crate) use draws::{Draws, cards};
 pub(crate) use effect::{Effect, leaf_values};
 pub(crate) use fault::{FaultKind, Site};
-pub(crate) use holds::{Holders, Holds, Replacement, Stage};
+pub(crate) use holds::{Holders, Holds};
 pub use profile::Profile;
 pub use undo::Undo;

@@ -1,10 +1,12 @@
 //! Member change: nodes are removed or demoted to learners through the system's own interface.
-//! Healing makes them voters again.
+//! Healing makes them voters again. Where a removed node cannot return with its data, it is replaced.
 
 use histories::Value;
 use serde::{Deserialize, Serialize};
 
-use super::common::members::{IN_FLUX, Reported, wait_problem, with_leader};
+use super::Replace;
+use super::common::members::{IN_FLUX, REJOINS_EMPTY, Reported, wait_problem, with_leader};
+use super::common::replacement::Steps;
 use super::common::{
     About, Data, Draws, Effect, Family, FaultKind, Holds, Needs, Processes, Profile, Site, Undo,
 };
@@ -54,6 +56,29 @@ impl MemberChange {
             false => Part::Outside,
         }
     }
+
+    /// Removes a node that can return only without its data.
+    fn expel(&self, site: &mut Site<'_>, node: &Name) -> Result<Value, TargetError> {
+        if site.holds.replacements.len() + 1 >= site.group().len() {
+            return Ok("left alone: it is the last member".into());
+        }
+        let wait_ms = self.wait_ms;
+        let mut steps = Steps {
+            site,
+            node,
+            wait_ms,
+        };
+        steps.begin()?;
+        steps.site.holds.without_vote.hold(node, steps.site.id);
+        // Healing asks again, so a refusal is no error yet.
+        let mut report = match steps.ask(Part::Outside) {
+            Ok(Value::Map(report)) => report,
+            Ok(_) => Vec::new(),
+            Err(why) => vec![("error".into(), why.0.into())],
+        };
+        report.push((REJOINS_EMPTY.into(), Value::Bool(true)));
+        Ok(Value::Map(report))
+    }
 }
 
 impl FaultKind for MemberChange {
@@ -92,12 +117,16 @@ impl FaultKind for MemberChange {
     fn inject(&self, site: &mut Site<'_>) -> Effect {
         let leader = site.prepared.choices.leader.clone().flatten();
         let mut effect = Effect::on_each(site.nodes(), |node| {
-            if site.holds.replacement.is_some() {
+            let members = site.target.membership()?;
+            let readmits = members.can_readmit().is_ok();
+            if site.holds.awaits_join() || !readmits && site.holds.without_vote.is_held(node) {
                 return Ok(IN_FLUX.into());
+            }
+            if !readmits && !self.learner {
+                return self.expel(site, node);
             }
             // Held even if the call fails: the change may still take effect.
             site.holds.without_vote.hold(node, site.id);
-            let members = site.target.membership()?;
             members.change(node, self.part(), leader.as_deref(), self.wait_ms)
         });
         let shown = entries(&effect.evidence).any(|(node, report)| {
@@ -109,10 +138,20 @@ impl FaultKind for MemberChange {
 
     fn heal(&self, site: &mut Site<'_>) -> Effect {
         Effect::on_each(site.nodes(), |node| {
+            let was_held = site.holds.without_vote.is_held(node);
             if !site.holds.without_vote.release(node, site.id) {
                 return Ok("kept without a vote by another change".into());
             }
-            if site.holds.replacement.is_some() {
+            if site.holds.is_replacing(node, site.id) {
+                let wait_ms = self.wait_ms.max(Replace::default().wait_ms);
+                return Steps {
+                    site,
+                    node,
+                    wait_ms,
+                }
+                .finish();
+            }
+            if !was_held && site.holds.awaits_join() {
                 return Ok(IN_FLUX.into());
             }
             readmit(node, site.target, site.holds)

@@ -1,21 +1,15 @@
 //! Replace: a node is removed from the cluster, emptied, and added again as a new member.
-//!
-//! Raft survives the loss of a node's log and vote only once its removal is committed. So each step
-//! waits until the cluster has confirmed the one before, and healing goes on where the last try
-//! stopped. The node keeps its name, and two empty nodes could outvote the others in an old
-//! configuration. So a replacement never overlaps with another change of members.
+//! It never overlaps with another change of members.
 
-use histories::Value;
 use serde::{Deserialize, Serialize};
 
-use super::common::members::{IN_FLUX, Reported, wait_problem, with_leader};
-use super::common::processes::KEPT_DOWN;
+use super::common::members::{IN_FLUX, wait_problem, with_leader};
+use super::common::replacement::Steps;
 use super::common::{
-    About, Data, Draws, Effect, Family, FaultKind, Holds, Needs, Processes, Profile, Replacement,
-    Site, Stage, Undo,
+    About, Data, Draws, Effect, Family, FaultKind, Holds, Needs, Processes, Profile, Site, Undo,
 };
 use crate::aim::{Aim, Prepared, Role};
-use crate::target::{Name, Part, Target, TargetError};
+use crate::target::{Name, Part};
 
 pub(super) const ABOUT: About = About {
     family: Family::Administration,
@@ -90,50 +84,38 @@ impl FaultKind for Replace {
     }
 
     fn inject(&self, site: &mut Site<'_>) -> Effect {
-        let is_free = site.holds.are_members_settled();
+        let (is_free, wait_ms) = (site.holds.are_members_settled(), self.wait_ms);
         let mut effect = Effect::on_each(site.nodes(), |node| {
             if !is_free {
                 return Ok(IN_FLUX.into());
             }
-            site.target.replacements()?.dismiss(node)?;
-            site.holds.down.hold(node, site.id);
-            let replacement = site.holds.replacement.insert(Replacement {
-                fault: site.id,
-                stage: Stage::Leaving,
-                leader: site.prepared.choices.leader.clone().flatten(),
-            });
+            let mut steps = Steps {
+                site,
+                node,
+                wait_ms,
+            };
+            steps.begin()?;
             // Healing asks again, so a refusal is no error yet.
-            let removal = self.change(replacement, site.target, node, Part::Outside);
-            site.target.kill(node)?;
-            site.holds.stopped.release_all(node);
+            let removal = steps.require(Part::Outside);
+            steps.stop()?;
             Ok(removal.unwrap_or_else(|why| why.0.into()))
         });
-        effect.effective = Some(self.is_under_way(site));
+        effect.effective = Some(is_under_way(site));
         effect
     }
 
     fn heal(&self, site: &mut Site<'_>) -> Effect {
-        if !self.is_under_way(site) {
+        if !is_under_way(site) {
             return Effect::default();
         }
+        let wait_ms = self.wait_ms;
         Effect::on_each(site.nodes(), |node| {
-            let mut members = Value::Nil;
-            while let Some(replacement) = &mut site.holds.replacement {
-                members = match replacement.stage {
-                    Stage::Leaving => self.change(replacement, site.target, node, Part::Outside)?,
-                    Stage::Removed => {
-                        site.target.replacements()?.empty(node)?;
-                        replacement.stage = Stage::Emptied;
-                        Value::Nil
-                    }
-                    Stage::Emptied => self.change(replacement, site.target, node, Part::Voter)?,
-                    Stage::Added => break,
-                };
+            Steps {
+                site,
+                node,
+                wait_ms,
             }
-            let ready = self.start(site, node)?;
-            site.holds.replacement = None;
-            let evidence = vec![("added".into(), members), ("ready".into(), ready)];
-            Ok(Value::Map(evidence))
+            .finish()
         })
     }
 }
@@ -141,40 +123,6 @@ impl FaultKind for Replace {
 /// One of two nodes could not be added again: that takes a majority of two while it is down.
 const NODES_MIN: usize = 3;
 
-impl Replace {
-    fn is_under_way(&self, site: &Site<'_>) -> bool {
-        (site.holds.replacement.as_ref()).is_some_and(|it| it.fault == site.id)
-    }
-
-    /// Asks for the removal or the addition, and advances if the cluster confirms it.
-    fn change(
-        &self,
-        replacement: &mut Replacement,
-        target: &dyn Target,
-        node: &str,
-        part: Part,
-    ) -> Result<Value, TargetError> {
-        let (step, stage) = match part {
-            Part::Outside => ("removal", Stage::Removed),
-            _ => ("addition", Stage::Added),
-        };
-        let leader = replacement.leader.as_deref();
-        let evidence = (target.membership()?).change(node, part, leader, self.wait_ms)?;
-        let reported = Reported::of(&evidence).filter(|it| it.confirms(node, part));
-        let reported = reported.ok_or_else(|| {
-            TargetError(format!("the {step} of {node} is not confirmed: {evidence}"))
-        })?;
-        (replacement.stage, replacement.leader) = (stage, reported.leader.map(Name::from));
-        Ok(evidence)
-    }
-
-    /// Starts the new node and waits for it, since it may have to ask the others while it starts.
-    fn start(&self, site: &mut Site<'_>, node: &Name) -> Result<Value, TargetError> {
-        if !site.holds.down.release(node, site.id) {
-            return Ok(KEPT_DOWN.into());
-        }
-        site.target.start(node)?;
-        let replacements = site.target.replacements()?;
-        Ok(Value::Bool(replacements.becomes_ready(node, self.wait_ms)))
-    }
+fn is_under_way(site: &Site<'_>) -> bool {
+    (site.nodes().iter()).any(|node| site.holds.is_replacing(node, site.id))
 }

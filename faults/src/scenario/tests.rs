@@ -36,6 +36,7 @@ fn drawn(
         nodes,
         duration_ms: 15 * timing.election_ms,
         rhythm: Rhythm::default(),
+        rejoins_empty: false,
     };
     let scenarios = &scenarios.iter().copied().collect();
     let mut staging = Staging::new(scenarios, timing, seed % 2 == 1 && kinds.len() < 5);

@@ -27,6 +27,9 @@ pub struct Draw<'a> {
     pub duration_ms: u64,
     /// The timing and overlap of faults.
     pub rhythm: Rhythm,
+    /// Whether a removed node returns without its data, so that `member-change` ends like `replace`.
+    #[doc(hidden)]
+    pub rejoins_empty: bool,
 }
 
 impl<'a> Draw<'a> {
@@ -45,6 +48,7 @@ impl<'a> Draw<'a> {
             groups: &[],
             duration_ms,
             rhythm,
+            rejoins_empty: false,
         }
     }
 }
@@ -185,13 +189,19 @@ impl Schedule {
                 kind,
                 nodes: draw.nodes.len(),
             })?;
-            let at_ms = match kind.empties_nodes() {
+            let ends_in_join =
+                kind.empties_nodes() || draw.rejoins_empty && kind.needs_membership();
+            let at_ms = match ends_in_join {
                 // A node that is cut off while it joins may have to give up.
                 true => dealer.after_all(at_ms),
                 false => at_ms,
             };
             let for_ms = dealer.length_ms(&action).min(dealer.end_ms - at_ms);
-            dealer.occupy(&action, at_ms, for_ms);
+            dealer.occupy(
+                at_ms,
+                for_ms,
+                ends_in_join || action.fault().takes_majority_down(),
+            );
             let mut order = dealer.draws.nodes.to_vec();
             dealer.draws.stream.shuffle(&mut order);
             // All groups share the deck of kinds.
@@ -308,10 +318,10 @@ impl<'a> Dealer<'a> {
         length_ms.min(mean.saturating_mul(LENGTH_MEANS_MAX))
     }
 
-    fn occupy(&mut self, action: &Action, at_ms: u64, for_ms: u64) {
+    fn occupy(&mut self, at_ms: u64, for_ms: u64, needs_recovery: bool) {
         self.last_ms = at_ms;
         self.ends_ms.push(at_ms + for_ms);
-        if action.fault().takes_majority_down() {
+        if needs_recovery {
             self.recovery_end_ms = at_ms + for_ms + RECOVERY_MS;
         }
     }

@@ -33,6 +33,7 @@ fn draw<'a>(
         nodes,
         duration_ms,
         rhythm: Rhythm::default(),
+        rejoins_empty: false,
     }
 }
 

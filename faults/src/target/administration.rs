@@ -7,7 +7,7 @@ use std::time::Duration;
 use histories::Value;
 use strum::{IntoStaticStr, VariantArray};
 
-use super::{TargetError, Unavailable};
+use super::{Name, TargetError, Unavailable};
 use crate::names::by_name;
 
 /// A node's status in the system's membership configuration.
@@ -20,6 +20,18 @@ pub enum Part {
     /// Not a member.
     Outside,
 }
+
+/// The order in which an empty node becomes a member and starts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, VariantArray, IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
+#[non_exhaustive]
+pub enum JoinOrder {
+    /// It is added while it is down, and then started.
+    AddFirst,
+    /// It is started, and then added.
+    StartFirst,
+}
+by_name!(JoinOrder, "order of joining");
 
 /// The members of the cluster, changed through the system's own interface.
 pub trait Membership {
@@ -41,6 +53,11 @@ pub trait Membership {
     fn can_readmit(&self) -> Result<(), Unavailable> {
         Ok(())
     }
+
+    /// Returns whether an empty node is added before or after it is started.
+    fn join_order(&self) -> JoinOrder {
+        JoinOrder::AddFirst
+    }
 }
 
 /// Returns the error for a cluster whose nodes cannot be replaced.
@@ -53,12 +70,17 @@ pub fn no_replacements() -> Unavailable {
 
 /// What the replacement of a node needs, besides [`Membership`].
 pub trait Replacements {
-    /// Lets the node's running processes exit, as those of a removed member may.
+    /// Lets the node's processes exit until it is emptied, as those of a removed member may.
     fn dismiss(&self, node: &str) -> Result<(), TargetError>;
 
     /// Kills the node, deletes its data and prepares it as for its first start. Every later start
     /// has its arguments for joining.
     fn empty(&self, node: &str) -> Result<(), TargetError>;
+
+    /// Like `empty`, for a node that will join these members. The first is the likeliest to answer.
+    fn empty_among(&self, node: &str, _members: &[Name]) -> Result<(), TargetError> {
+        self.empty(node)
+    }
 
     /// Waits up to `limit_ms` for a node that was started. Returns whether it became ready.
     fn becomes_ready(&self, node: &str, limit_ms: u64) -> bool;

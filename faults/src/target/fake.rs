@@ -110,6 +110,8 @@ pub(crate) struct Fake {
     names: Vec<Name>,
     state: Mutex<State>,
     has_network: bool,
+    /// If set, a removed node returns only empty, and in this order.
+    pub joins: Option<super::JoinOrder>,
     pub log: Log,
 }
 
@@ -144,6 +146,7 @@ impl Fake {
             names,
             state: Mutex::new(state),
             has_network: true,
+            joins: None,
             log: Log::default(),
         }
     }

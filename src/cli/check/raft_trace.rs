@@ -51,7 +51,10 @@ pub struct RaftTraceArgs {
 /// A run's folder brings the settings of its definition.
 fn settings(args: &CheckArgs) -> Result<Settings> {
     let plan = Plan::read(&args.file.join("plan.toml")).ok();
-    let destroys = |kind: Kind| kind.loses_synced_data() || kind.empties_nodes();
+    let rejoins_empty = plan.as_ref().is_some_and(Plan::rejoins_empty);
+    let destroys = |kind: Kind| {
+        kind.loses_synced_data() || kind.empties_nodes() || rejoins_empty && kind.needs_membership()
+    };
     let may_lose_data = plan.as_ref().is_some_and(|plan| {
         plan.schedule
             .faults

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use checkers::Verdict;
 use checkers::raft::{Cited, Rule, Violation};
 use checkers::results::{Check, Concern};
+use faults::evidence::empties_nodes;
 use faults::kinds::Kind;
 use histories::{Event, FaultSpan};
 use indexmap::IndexMap;
@@ -61,7 +62,7 @@ impl Rulings {
                 harmed_by = fault;
             }
             match fault {
-                Some(fault) if fault.kind.parse().is_ok_and(Kind::empties_nodes) => {}
+                Some(fault) if empties_nodes(fault) => {}
                 Some(fault) => rulings.tolerated.push((
                     violation,
                     format!(
@@ -164,7 +165,9 @@ fn explanation<'a>(violation: &Violation, faults: &'a [FaultSpan]) -> Option<&'a
         violation.time_ns()?,
     );
     faults.iter().rfind(|fault| {
-        fault.effective != Some(false) && terms::may_destroy_data(fault, node, since_ns, at_ns)
+        // Healing completes a removal that the cluster had not confirmed.
+        let has_acted = fault.effective != Some(false) || *fault.kind == *Kind::MemberChange.name();
+        has_acted && terms::may_destroy_data(fault, node, since_ns, at_ns)
     })
 }
 

@@ -215,7 +215,7 @@ pub(super) fn may_destroy_data(
     let began = fault.inject.map(|inject| fault.begin.unwrap_or(inject));
     let hits = |node: &String| fault.targets.iter().any(|it| **it == **node);
     // An emptied node is a new one, which must keep its own promises.
-    let is_replaced = kind.is_some_and(Kind::empties_nodes)
+    let is_replaced = faults::evidence::empties_nodes(fault)
         && node.is_some()
         && fault.heal.is_none_or(|it| it.time_ns >= since_ns);
     (kind.is_some_and(Kind::loses_synced_data) || is_replaced)

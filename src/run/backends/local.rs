@@ -90,7 +90,6 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
     options.supervision = groups::supervision(&groups, exits);
     options.names = groups::names(&groups, folder);
     options.localhost = groups.iter().flat_map(System::localhost).collect();
-    options.joining = system.joining()?;
     options.ordered_disks = plan.disk == DiskKind::Ordered;
     let mut cluster = Cluster::build(spec, options).or_failed("failed to start the cluster")?;
     groups::start(&groups, |group| {
@@ -105,6 +104,12 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
     if !versions.is_empty() {
         let on_start = exits.versions().begin(&versions);
         cluster.set_versions(&versions, &on_start)?;
+    }
+    if system.definition.join_args().is_some() {
+        let (system, entrance) = (system.clone(), cluster.control_entrance());
+        cluster.set_renewal(Box::new(move |node, members| {
+            system.next_incarnation(node, members, &entrance)
+        }));
     }
     cluster.interfaces = super::interfaces(system, cluster.control_entrance(), folder)?;
     let load = served.load(plan, folder)?;

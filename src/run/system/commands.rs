@@ -1,6 +1,5 @@
 //! Runs the named commands of a system's definition.
 
-use std::collections::BTreeMap;
 use std::sync::mpsc;
 use std::thread;
 
@@ -9,7 +8,6 @@ use cluster::Entrance;
 use faults::target::{Job, Purpose};
 use faults::{Commands, TargetError};
 use histories::Value;
-use systems::definition::FaultCommand;
 use tokio::sync::oneshot;
 use workloads::clients::Complaints;
 
@@ -19,64 +17,45 @@ use super::probe::{NodeProbe, runtime};
 /// How many characters of a command's output are kept.
 const OUTPUT_CHARS_MAX: usize = 200;
 
-/// The commands, filled in for every node.
+/// The commands of a system.
 pub struct SystemCommands {
-    commands: BTreeMap<String, Command>,
-    nodes: Vec<String>,
+    system: System,
     /// Enters a network that reaches every node.
     entrance: Entrance,
     complaints: Complaints,
 }
 
-struct Command {
-    does: Option<Purpose>,
-    /// The request for each target, and then for each node that may receive it.
-    probes: Vec<Vec<NodeProbe>>,
-}
-
-impl Command {
-    fn new(command: &FaultCommand, system: &System) -> Result<Self> {
-        let (probe, nodes) = (command.probe(), 0..system.nodes_count());
-        let for_target = |target| {
-            let scope = system.scope(target)?;
-            let probes = nodes.clone().map(|asked| {
-                let scope = system.layout().asking(scope.clone(), asked);
-                Ok(NodeProbe::about(&probe, system, asked, &scope)?.within(command.limit_ms))
-            });
-            probes.collect()
-        };
-        Ok(Command {
-            does: command.does,
-            probes: nodes.clone().map(for_target).collect::<Result<_>>()?,
-        })
-    }
-}
-
 impl SystemCommands {
     /// Returns the system's commands, or `None` if it has none.
     pub fn of(system: &System, entrance: Entrance) -> Result<Option<Self>> {
-        let mut commands = BTreeMap::new();
-        for (name, command) in &system.definition.commands {
-            commands.insert(name.clone(), Command::new(command, system)?);
-        }
-        Ok((!commands.is_empty()).then(|| SystemCommands {
-            commands,
-            nodes: system.places.iter().map(|it| it.name.clone()).collect(),
+        let commands = SystemCommands {
+            system: system.clone(),
             entrance,
             complaints: system.probers.complaints(),
-        }))
+        };
+        // A mistake in a request must end the run before it begins.
+        for name in commands.names() {
+            for node in system.names() {
+                commands.probe(node, &name, None)?;
+            }
+        }
+        Ok((!system.definition.commands.is_empty()).then_some(commands))
     }
 
-    /// Returns the request. A transfer goes to the leader, if one is known.
+    /// Returns the request, filled in for the node as it is now. A transfer goes to the leader, if
+    /// one is known.
     fn probe(&self, node: &str, command: &str, leader: Option<&str>) -> Result<NodeProbe> {
-        let command = self.commands.get(command).ok_or_else(|| {
+        let system = &self.system;
+        let command = system.definition.commands.get(command).ok_or_else(|| {
             let names = self.names().join(", ");
             Error::usage(format!("there is no such command, only {names}"))
         })?;
-        let number = |name| self.nodes.iter().position(|it| it == name);
+        let number = |name| system.places.iter().position(|place| place.name == name);
         let target = number(node).ok_or_else(|| Error::usage("there is no such node"))?;
         let leader = leader.filter(|_| command.does == Some(Purpose::Transfer));
-        Ok(command.probes[target][leader.and_then(number).unwrap_or(target)].clone())
+        let asked = leader.and_then(number).unwrap_or(target);
+        let scope = system.scope_asking(target, asked)?;
+        Ok(NodeProbe::about(&command.probe(), system, asked, &scope)?.within(command.limit_ms))
     }
 }
 
@@ -96,7 +75,7 @@ fn output(probe: &NodeProbe, entrance: &Entrance, stop: oneshot::Receiver<()>) -
 
 impl Commands for SystemCommands {
     fn names(&self) -> Vec<String> {
-        self.commands.keys().cloned().collect()
+        self.system.definition.commands.keys().cloned().collect()
     }
 
     fn run(&self, node: &str, command: &str) -> Result<Value, TargetError> {
@@ -104,7 +83,7 @@ impl Commands for SystemCommands {
     }
 
     fn purpose(&self, command: &str) -> Option<Purpose> {
-        self.commands.get(command)?.does
+        self.system.definition.commands.get(command)?.does
     }
 
     fn begin(&self, node: &str, command: &str, leader: Option<&str>) -> Result<Job, TargetError> {

@@ -5,10 +5,12 @@ mod ids;
 mod raft_kv;
 mod requests;
 
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use basics::{Error, Result};
 use cluster::Entrance;
+use faults::target::JoinOrder;
 use faults::{Membership, Part, TargetError, Unavailable};
 use histories::Value;
 use serde::Serialize;
@@ -62,9 +64,16 @@ trait Interface: Sync {
     /// Finds out what is known of a change that no node confirmed in time.
     async fn give_up(&self, change: &Change, failed: Failed) -> Result<Evidence>;
 
-    /// Returns whether each added member gets a new id.
-    fn has_ids(&self) -> bool {
-        false
+    /// Waits up to `wait_ms` for what must come before the first request about this node.
+    async fn prepare(&self, _node: usize, _part: Part, _wait_ms: u64) {}
+
+    /// Returns whether a removed node can return with its data.
+    fn readmits(&self) -> bool {
+        true
+    }
+
+    fn join_order(&self) -> JoinOrder {
+        JoinOrder::AddFirst
     }
 }
 
@@ -99,7 +108,7 @@ enum Attempt {
 /// What came of all attempts, if none succeeded.
 #[derive(Default)]
 struct Failed {
-    /// The error of the last attempt, with its node.
+    /// The last error of each node that was asked.
     why: Option<Error>,
     /// The last node whose answer left the outcome unknown.
     unknown: Option<usize>,
@@ -129,12 +138,14 @@ impl<I: Interface> Changer<I> {
     /// retry after an unknown outcome is safe because changes are idempotent.
     async fn ask(&self, change: &Change) -> Result<Evidence> {
         let (mut asked, mut failed) = (change.first, Failed::default());
+        let mut errors: BTreeMap<usize, Error> = BTreeMap::new();
         while change.left_ms() > 0 {
             let following = (asked + 1) % self.nodes.len();
             let (why, next) = match self.interface.send(asked, change).await? {
                 Attempt::Agreed(evidence) => return Ok(evidence),
                 Attempt::Redirected(leader) => {
-                    (asked, failed.why) = (leader.unwrap_or(following), None);
+                    errors.remove(&asked);
+                    asked = leader.unwrap_or(following);
                     tokio::time::sleep(REDIRECT_PAUSE).await;
                     continue;
                 }
@@ -147,9 +158,22 @@ impl<I: Interface> Changer<I> {
             };
             let why = Error::failed(format!("{why} (from {})", self.nodes[asked]));
             tracing::debug!(%why, "members not changed");
-            (asked, failed.why) = (next, Some(why));
+            // An attempt that the deadline cut short says less than the one before.
+            if change.left_ms() > 0 || !errors.contains_key(&asked) {
+                errors.insert(asked, why);
+            }
+            asked = next;
             tokio::time::sleep(I::RETRY_PAUSE).await;
         }
+        // The leader's reason matters most. The others may only point to it.
+        let of_first = errors.remove(&change.first);
+        let errors = Vec::from_iter(
+            of_first
+                .into_iter()
+                .chain(errors.into_values())
+                .map(String::from),
+        );
+        failed.why = (!errors.is_empty()).then(|| Error::failed(errors.join("; ")));
         self.interface.give_up(change, failed).await
     }
 }
@@ -164,14 +188,17 @@ impl<I: Interface> Membership for Changer<I> {
     ) -> Result<Value, TargetError> {
         let number = |name| self.nodes.iter().position(|it| it == name);
         let ask = || {
+            let node = number(node).ok_or_else(|| Error::usage("there is no such node"))?;
+            let runtime = runtime()?;
+            runtime.block_on(self.interface.prepare(node, part, wait_ms));
             let change = Change {
-                node: number(node).ok_or_else(|| Error::usage("there is no such node"))?,
+                node,
                 part,
                 first: leader.and_then(number).unwrap_or(0),
                 wait_ms,
                 deadline: Instant::now() + Duration::from_millis(wait_ms),
             };
-            runtime()?.block_on(self.ask(&change))
+            runtime.block_on(self.ask(&change))
         };
         match self.entrance.run(ask).map_err(Error::failed).flatten() {
             Ok(evidence) => Ok(histories::to_value(&evidence)),
@@ -182,13 +209,17 @@ impl<I: Interface> Membership for Changer<I> {
     }
 
     fn can_readmit(&self) -> Result<(), Unavailable> {
-        match self.interface.has_ids() {
-            false => Ok(()),
-            true => Err(Unavailable {
-                cause: "the system gives each added member a new id, so a removed node cannot return with its data".into(),
-                remedy: "the fault `replace` changes its members".into(),
+        match self.interface.readmits() {
+            true => Ok(()),
+            false => Err(Unavailable {
+                cause: "a removed node of this system can return only without its data, and nodes on hosts or in containers cannot be emptied".into(),
+                remedy: "run the nodes on this machine".into(),
             }),
         }
+    }
+
+    fn join_order(&self) -> JoinOrder {
+        self.interface.join_order()
     }
 }
 

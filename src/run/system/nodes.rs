@@ -5,9 +5,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use basics::{Context, Error, Result};
-use cluster::{
-    Joining, NodeCommand, NodeSpec, ProgramNames, Readiness, Teardown, User, VersionSpec,
-};
+use cluster::{NodeCommand, NodeSpec, ProgramNames, Readiness, Teardown, User, VersionSpec};
 use faults::Name;
 use systems::Place;
 use systems::definition::Step;
@@ -42,7 +40,7 @@ impl System {
                 .map_err(Error::usage)?;
             main.args.extend(args.into_iter().map(Into::into));
         }
-        let prepare = self.as_user(self.steps(&self.definition.prepare, at, &self.program)?)?;
+        let prepare = self.preparation(at)?;
         let port = self.ready_address(at).port();
         // Only a probe that needs captured values has its mistakes found later.
         let waiting = self.definition.fields_with("{captured.");
@@ -63,8 +61,13 @@ impl System {
         })
     }
 
+    /// Returns the commands that node `at` runs before it starts with an empty data directory.
+    pub(super) fn preparation(&self, at: usize) -> Result<Vec<NodeCommand>> {
+        self.as_user(self.steps(&self.definition.prepare, at, &self.program)?)
+    }
+
     /// Returns the commands of node `at` for this program and optional version.
-    fn commands(
+    pub(super) fn commands(
         &self,
         at: usize,
         program: &Found,
@@ -152,21 +155,6 @@ impl System {
             Ok((place.name.as_str().into(), commands))
         });
         commands.collect()
-    }
-
-    /// Returns how each node joins after it was emptied. Empty if the definition does not say.
-    pub fn joining(&self) -> Result<BTreeMap<Name, Joining>> {
-        let Some(args) = self.definition.join_args() else {
-            return Ok(BTreeMap::new());
-        };
-        let of_node = |(at, place): (usize, &Place)| {
-            let mut joining = Joining::default();
-            let args = self.scope(at)?.expand_all(&args)?;
-            joining.args = args.into_iter().map(Into::into).collect();
-            joining.files = self.files(at)?;
-            Ok((place.name.as_str().into(), joining))
-        };
-        self.places.iter().enumerate().map(of_node).collect()
     }
 
     /// The commands that each node runs after its last stop.

@@ -1,5 +1,6 @@
 //! How the members of a cluster are changed.
 
+use faults::target::JoinOrder;
 use serde::{Deserialize, Serialize};
 
 use super::Definition;
@@ -27,14 +28,16 @@ pub enum Members {
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct MemberRequests {
-    /// Adds the node as a voter. Returns once the cluster has agreed.
+    /// Adds the node as a voter. Returns once the cluster has agreed. Unset if a node joins by
+    /// itself when it is started with `join_args`.
+    #[serde(default = "Probe::absent", skip_serializing_if = "Probe::is_absent")]
     pub add: Probe,
     /// Removes the node. Returns once the cluster has agreed.
     pub remove: Probe,
     /// Makes the node a learner, whether or not it is a member. Unset if the system has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub learner: Option<Probe>,
-    /// Lists the members.
+    /// Lists the members. It is enough if the leader answers.
     pub list: Probe,
     /// A regular expression that matches the response to `list` if the node is a member. It is a
     /// template for that node, and substituted values match literally.
@@ -44,13 +47,50 @@ pub struct MemberRequests {
     pub is_learner: Option<String>,
     /// A regular expression like `is_member`, for a system that assigns member IDs itself. Its
     /// first capture group is the node's ID, which `remove` can use as `{member.id}`. A removed
-    /// node can then rejoin only by being replaced.
+    /// node can then rejoin only without its data.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub member_id: Option<String>,
     /// Extra arguments (templates) with which a node joins the running cluster after its data was
-    /// wiped. The node keeps them for every later start. If this is unset, no node is replaced.
+    /// wiped. `{asked.…}` refers to a member, the leader if one is known. The node keeps them for
+    /// every later start. If this is unset, no node is replaced.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub join_args: Option<Vec<String>>,
+    /// Whether an empty node is added before it is started (`add-first`) or afterwards
+    /// (`start-first`). The default is `add-first`, unless `add` is unset.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, schemars(with = "Option<String>"))]
+    pub join_order: Option<JoinOrder>,
+    /// Whether a removed node can rejoin `with-data` or only `empty`. The default is `with-data`,
+    /// unless `member_id` is set or `add` is unset.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rejoin: Option<Rejoin>,
+}
+
+/// How a node that was removed becomes a member again.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Rejoin {
+    /// It keeps running, and is added again.
+    WithData,
+    /// Its data is deleted, and it is started with `join_args`.
+    Empty,
+}
+
+impl MemberRequests {
+    /// Returns `add`, or `None` if a node joins by itself.
+    pub fn addition(&self) -> Option<&Probe> {
+        Some(&self.add).filter(|add| !add.is_absent())
+    }
+
+    /// Returns `join_order`, or its default.
+    pub fn order_of_joining(&self) -> JoinOrder {
+        self.join_order.unwrap_or(match self.addition() {
+            Some(_) => JoinOrder::AddFirst,
+            None => JoinOrder::StartFirst,
+        })
+    }
 }
 
 /// Membership changes for the embedded system. There are no options.
@@ -77,10 +117,14 @@ impl Definition {
     }
 
     /// Returns whether a removed node can return with its data. That holds its old id, so it cannot
-    /// if the system gives each added member a new one.
+    /// if the system gives each added member a new one. Nor can it if only a start makes it join.
     pub fn readmits(&self) -> bool {
         match &self.members {
-            Some(Members::Requests(requests)) => requests.member_id.is_none(),
+            Some(Members::Requests(requests)) => {
+                requests.member_id.is_none()
+                    && requests.addition().is_some()
+                    && requests.rejoin != Some(Rejoin::Empty)
+            }
             members => members.is_some(),
         }
     }

@@ -125,6 +125,41 @@ fn errors_give_the_line_the_field_and_a_suggestion() {
     );
     let no_group = format!("{by_id}\nmember_id = 'a'");
     check("", &no_group, "member_id`|a group around the id");
+    let joining = |fields: &str| requests(&format!("{seen}\n{fields}"));
+    let by_itself = |fields: &str| joining(fields).replacen("add = ", "# ", 1);
+    let join_args = "join_args = ['{asked.ip}', '{node.incarnation}']";
+    let definition = Definition::parse(&format!("{VALID}{}", by_itself(join_args))).unwrap();
+    assert!(!definition.readmits());
+    let stored = toml::to_string(&definition).unwrap();
+    assert_eq!(Definition::parse(&stored).unwrap(), definition);
+    check("", &by_itself(""), "requests.add`|set `join_args` instead");
+    check(
+        "",
+        &joining("rejoin = 'empty'"),
+        "rejoin`|needs `join_args`",
+    );
+    check(
+        "",
+        &joining("join_order = 'start-frist'"),
+        "did you mean start-first?",
+    );
+    for (field, why) in [
+        (
+            "join_order = 'add-first'",
+            "join_order`|only with the request `add`",
+        ),
+        (
+            "rejoin = 'with-data'",
+            "rejoin`|only with the request `add`",
+        ),
+    ] {
+        check("", &by_itself(&format!("{join_args}\n{field}")), why);
+    }
+    check(
+        "",
+        "[logs]\nfiles = ['{node.incarnation}']",
+        "logs.files.0`|filled in only once",
+    );
     check("", "[commands.a]", "`commands.a`|either `command`");
     check(
         "",

@@ -8,6 +8,7 @@ use super::Node;
 use crate::error::ClusterError;
 use crate::exit::tail_text;
 use crate::node::spec::NodeCommand;
+use crate::node::versions::make_path_absolute;
 use crate::process::init::Begin;
 
 /// How long one command that prepares a node may take.
@@ -16,7 +17,13 @@ pub(crate) const PREPARE_LIMIT: Duration = Duration::from_secs(60);
 impl Node {
     /// Runs the `prepare` commands in the node's environment.
     pub fn prepare(&self) -> Result<(), ClusterError> {
-        self.run_steps("prepare", &self.spec.prepare)?;
+        self.prepare_with(self.spec.prepare.clone())
+    }
+
+    /// Like `prepare`, with other commands.
+    pub fn prepare_with(&self, mut commands: Vec<NodeCommand>) -> Result<(), ClusterError> {
+        commands.iter_mut().for_each(make_path_absolute);
+        self.run_steps("prepare", &commands)?;
         // A real installation reaches the disk long before the first power loss.
         if let Some(disk) = &self.disk {
             disk.sync_all();

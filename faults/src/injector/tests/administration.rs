@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::kinds::{Command, MemberChange, Replace};
-use crate::target::Part;
+use crate::target::{JoinOrder, Part};
 
 fn command(name: &str, wait_ms: Option<u64>) -> Action {
     Action::Command(Command {
@@ -147,4 +147,87 @@ fn a_readmission_that_no_majority_confirmed_is_repeated_once_it_can_be() {
     injector.readmit(&cluster);
     injector.readmit(&cluster);
     assert_eq!(asked(), 2);
+}
+
+fn rejoining_empty(nodes: usize, order: JoinOrder) -> Fake {
+    let mut cluster = Fake::new(nodes);
+    cluster.joins = Some(order);
+    cluster
+}
+
+fn removal(target: Role) -> Action {
+    Action::MemberChange(MemberChange {
+        target,
+        ..MemberChange::default()
+    })
+}
+
+#[test]
+fn a_removed_node_rejoins_empty_in_the_order_of_its_system_wherever_that_is_interrupted() {
+    let orders = [
+        (JoinOrder::AddFirst, "make n1 Voter, start n1"),
+        (JoinOrder::StartFirst, "start n1, make n1 Voter"),
+    ];
+    for (order, joins) in orders {
+        for action in [replace(), removal(Role::One)] {
+            for (at_injection, at_healing) in (1..3).flat_map(|at| (0..7).map(move |to| (at, to))) {
+                let cluster = rejoining_empty(3, order);
+                let mut injector = injector(&cluster);
+                cluster.fail_after(Some(at_injection));
+                begin_and_inject(&mut injector, 1, action.clone(), &cluster);
+                cluster.fail_after(Some(at_healing));
+                heal(&mut injector, 1, &cluster);
+                cluster.fail_after(None);
+                injector.heal_all(&cluster);
+                assert!(cluster.is_healthy() && injector.replacements().next().is_none());
+                let mut calls = calls(&cluster);
+                calls.retain(|call| call != "kill n1");
+                // Starting a node that runs does nothing.
+                calls.dedup_by(|second, first| first == second && first == "start n1");
+                let expected = format!("dismiss n1, make n1 Outside, empty n1, {joins}");
+                assert_eq!(calls.join(", "), expected, "{action:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_node_that_will_rejoin_empty_keeps_running_and_the_history_says_so() {
+    let cluster = rejoining_empty(3, JoinOrder::StartFirst);
+    let mut injector = injector(&cluster);
+    let injected = begin_and_inject(&mut injector, 1, removal(Role::One), &cluster);
+    assert_eq!(injected.effective, Some(true));
+    assert_eq!(cluster.state_of("n1"), NodeState::Running);
+    let report = injected.evidence.get("n1").unwrap();
+    assert_eq!(report.get("rejoins_empty"), Some(&Value::Bool(true)));
+}
+
+#[test]
+fn no_node_is_emptied_while_another_that_was_removed_runs() {
+    for order in [JoinOrder::AddFirst, JoinOrder::StartFirst] {
+        let cluster = rejoining_empty(3, order);
+        let mut injector = injector(&cluster);
+        begin_and_inject(&mut injector, 1, removal(Role::All), &cluster);
+        assert_eq!(cluster.part_of("n3"), Part::Voter);
+        assert_eq!(heal(&mut injector, 1, &cluster).phase, Heal);
+        let calls = calls(&cluster);
+        let place = |call: &str| calls.iter().position(|made| made == call).expect(call);
+        assert!(place("kill n2") < place("empty n1"), "{calls:?}");
+        assert!(place("start n1") < place("empty n2"), "{calls:?}");
+        assert!(cluster.is_healthy() && injector.replacements().next().is_none());
+    }
+}
+
+#[test]
+fn a_refused_addition_of_a_node_that_is_down_suggests_the_other_order() {
+    let cluster = Fake::new(3);
+    let mut injector = injector(&cluster);
+    begin_and_inject(&mut injector, 1, replace(), &cluster);
+    cluster.kill("n2").unwrap();
+    let errors = crate::evidence::errors(&heal(&mut injector, 1, &cluster));
+    assert!(
+        errors[0].contains("join_order = \"start-first\""),
+        "{errors:?}"
+    );
+    assert_eq!(cluster.state_of("n1"), NodeState::Dead);
 }

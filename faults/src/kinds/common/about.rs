@@ -114,7 +114,8 @@ impl Kind {
             Needs::Boots => target.boots().map(drop),
             Needs::Limits => target.limits().map(drop),
             Needs::Disks => target.disks().map(drop),
-            Needs::Membership => target.membership()?.can_readmit(),
+            Needs::Membership => (target.membership()?.can_readmit())
+                .or_else(|why| target.replacements().map(drop).map_err(|_| why)),
             Needs::Replacements => target.membership().and(target.replacements()).map(drop),
             Needs::Commands => target.commands().map(drop),
             Needs::Failpoints => target.failpoints().map(drop),

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use histories::Value;
 
 use super::limits::Limited;
+use super::replacement::Replacement;
 use super::versions::VersionState;
 use crate::target::{Clock, Distortion, Job, Name, Resource, Rule};
 
@@ -26,8 +27,8 @@ pub(crate) struct Holds {
     pub without_vote: Holders<Name>,
     /// Nodes whose readmission the cluster has not confirmed.
     pub maybe_without_vote: BTreeSet<Name>,
-    /// The replacement of a node that is under way.
-    pub replacement: Option<Replacement>,
+    /// The nodes that are on their way out of the cluster and back into it, without their data.
+    pub replacements: BTreeMap<Name, Replacement>,
     /// The commands that still run, by fault ID and node.
     pub jobs: BTreeMap<u64, BTreeMap<Name, Job>>,
     /// For each crash loop, the evidence of every kill so far, by node.
@@ -42,30 +43,22 @@ pub(crate) struct Holds {
     pub versions: VersionState,
 }
 
-/// How far the replacement of a node has come.
-#[derive(Debug)]
-pub(crate) struct Replacement {
-    pub fault: u64,
-    pub stage: Stage,
-    /// The node to ask first. One that confirmed the last step cannot answer from older members.
-    pub leader: Option<Name>,
-}
-
-/// The last step of a replacement that is certain.
-#[derive(Debug, Clone, Copy)]
-pub(crate) enum Stage {
-    Leaving,
-    Removed,
-    Emptied,
-    Added,
-}
-
 impl Holds {
     /// Returns whether every node is known to be a voter.
     pub fn are_members_settled(&self) -> bool {
         self.without_vote.0.is_empty()
             && self.maybe_without_vote.is_empty()
-            && self.replacement.is_none()
+            && self.replacements.is_empty()
+    }
+
+    /// Returns whether this fault has begun to replace the node, and has not finished.
+    pub fn is_replacing(&self, node: &Name, fault: u64) -> bool {
+        (self.replacements.get(node)).is_some_and(|replacement| replacement.fault == fault)
+    }
+
+    /// Returns whether a node is being replaced, other than those that a `member-change` keeps out.
+    pub fn awaits_join(&self) -> bool {
+        (self.replacements.keys()).any(|node| !self.without_vote.is_held(node))
     }
 
     /// Returns `order` with killed and paused nodes moved to the end. Another process fault would

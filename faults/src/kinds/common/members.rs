@@ -32,6 +32,9 @@ pub(crate) struct Reported {
     agreed: bool,
     members: Vec<String>,
     learners: Vec<String>,
+    /// Why the cluster did not agree.
+    #[serde(default)]
+    pub error: Option<String>,
 }
 
 impl Reported {
@@ -54,6 +57,9 @@ impl Reported {
         self.agreed && self.shows(node, part)
     }
 }
+
+/// The field of a node's evidence which says that `member-change` will empty it.
+pub(crate) const REJOINS_EMPTY: &str = "rejoins_empty";
 
 /// The evidence for a node that is left alone, since the change would not be safe.
 pub(crate) const IN_FLUX: &str = "left alone: another change of members is not finished";

@@ -5,7 +5,10 @@ use std::sync::mpsc;
 use histories::Value;
 
 use super::{Fake, NodeState};
-use crate::target::{Commands, Job, Membership, Part, Purpose, Replacements, TargetError};
+use crate::target::{
+    Commands, Job, JoinOrder, Membership, Part, Purpose, Replacements, TargetError, Unavailable,
+    no_replacements,
+};
 
 impl Commands for Fake {
     fn names(&self) -> Vec<String> {
@@ -41,6 +44,10 @@ impl Membership for Fake {
         _wait_ms: u64,
     ) -> Result<Value, TargetError> {
         let mut state = self.call(format!("make {node} {part:?}"))?;
+        let is_down = state.nodes[node].0 == NodeState::Dead;
+        if self.joins == Some(JoinOrder::StartFirst) && part == Part::Voter && is_down {
+            return Err(TargetError(format!("{node} does not run")));
+        }
         state.parts.insert(node.into(), part);
         let with = |wanted: &'static [Part]| {
             let parts = state.parts.iter().filter(|(_, part)| wanted.contains(part));
@@ -54,6 +61,14 @@ impl Membership for Fake {
             ("members".into(), names(&[Part::Voter, Part::Learner])),
             ("learners".into(), names(&[Part::Learner])),
         ]))
+    }
+
+    fn can_readmit(&self) -> Result<(), Unavailable> {
+        self.joins.map_or(Ok(()), |_| Err(no_replacements()))
+    }
+
+    fn join_order(&self) -> JoinOrder {
+        self.joins.unwrap_or(JoinOrder::AddFirst)
     }
 }
 

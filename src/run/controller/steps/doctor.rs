@@ -2,6 +2,7 @@
 
 mod answers;
 mod failures;
+mod members;
 mod operations;
 mod probes;
 mod quorum;
@@ -191,8 +192,9 @@ impl Doctor<'_> {
                     .flatten(),
             );
             findings.extend(self.try_failures(&mut session)?);
-            // They come last, since a transfer would pass for a failover.
+            // They come later, since a transfer would pass for a failover.
             findings.extend(self.try_commands());
+            findings.extend(self.try_changes(&mut session)?);
         } else {
             findings.push(Finding::open(
                 "a failover is seen, and a node restarts",

@@ -40,13 +40,7 @@ fn not_healed() -> Error {
 
 /// Returns the nodes whose replacement is not finished.
 fn being_replaced(injector: &Injector) -> Vec<&str> {
-    let faults = injector
-        .active()
-        .filter(|(_, kind, _)| kind.empties_nodes());
-    faults
-        .flat_map(|(.., nodes)| nodes)
-        .map(Name::as_ref)
-        .collect()
+    injector.replacements().map(|(_, node)| &**node).collect()
 }
 
 impl Run<'_> {
@@ -59,7 +53,8 @@ impl Run<'_> {
             return Err(why);
         }
         self.start_exited_nodes(&being_replaced(injector))?;
-        if injector.active().any(|(_, kind, _)| !kind.empties_nodes()) {
+        let is_replacing = |id| injector.replacements().any(|(fault, _)| fault == id);
+        if !injector.active().all(|(id, ..)| is_replacing(id)) {
             return Err(not_healed());
         }
         self.backend.await_restarts()

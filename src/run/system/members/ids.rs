@@ -3,12 +3,10 @@
 use std::collections::BTreeSet;
 
 use parking_lot::Mutex;
-use workloads::Pattern;
 
 /// What the lists of members have told about one node's ids.
+#[derive(Default)]
 pub(super) struct Ids {
-    /// Its first group is the node's id.
-    pattern: Pattern,
     known: Mutex<Known>,
 }
 
@@ -19,16 +17,10 @@ struct Known {
 }
 
 impl Ids {
-    pub fn new(pattern: Pattern) -> Self {
-        let known = Mutex::default();
-        Ids { pattern, known }
-    }
-
-    /// Takes in a list. Returns whether it names the node. A node that lags may still list an id
-    /// that was removed, and that does not count.
-    pub fn read(&self, list: &str) -> bool {
+    /// Takes in the node's id in a list. Returns whether it is a member's. A node that lags may
+    /// still list an id that was removed, and that does not count.
+    pub fn read(&self, id: Option<&str>) -> bool {
         let mut known = self.known.lock();
-        let id = self.pattern.find(list);
         let id = id.filter(|id| !known.removed.contains(*id));
         known.current = id.map(str::to_owned).or(known.current.take());
         id.is_some()
@@ -52,13 +44,13 @@ mod tests {
 
     #[test]
     fn an_old_list_does_not_bring_a_removed_id_back() {
-        let ids = Ids::new(Pattern::try_from(r"n1=(\d+)".to_owned()).unwrap());
-        let read = |list| (ids.read(list), ids.current().unwrap_or_default());
-        assert_eq!(read("n1=7 n2=8"), (true, "7".to_owned()));
-        assert_eq!(read("n2=8"), (false, "7".to_owned()));
+        let ids = Ids::default();
+        let read = |id| (ids.read(id), ids.current().unwrap_or_default());
+        assert_eq!(read(Some("7")), (true, "7".to_owned()));
+        assert_eq!(read(None), (false, "7".to_owned()));
         ids.retire();
-        assert_eq!(read("n1=7 n2=8"), (false, String::new()));
-        assert_eq!(read("n1=9 n2=8"), (true, "9".to_owned()));
-        assert_eq!(read("n1=7 n2=8"), (false, "9".to_owned()));
+        assert_eq!(read(Some("7")), (false, String::new()));
+        assert_eq!(read(Some("9")), (true, "9".to_owned()));
+        assert_eq!(read(Some("7")), (false, "9".to_owned()));
     }
 }

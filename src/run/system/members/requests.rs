@@ -4,9 +4,10 @@ use std::time::{Duration, Instant};
 
 use basics::{Error, Result};
 use faults::Part;
+use faults::target::JoinOrder;
 use systems::Scope;
 use systems::definition::{MemberRequests, Probe};
-use workloads::Pattern;
+use tokio::net::TcpStream;
 
 use super::ids::Ids;
 use super::{Attempt, Change, Evidence, Failed, Interface};
@@ -16,64 +17,67 @@ use crate::run::system::probe::NodeProbe;
 /// Divides the time limit, so that an unresponsive node leaves time to ask the others.
 const ATTEMPTS_MIN: u64 = 3;
 
+/// Templates are filled in at each use, since a replacement changes `{node.incarnation}`.
 pub(super) struct Requests {
     requests: MemberRequests,
     system: System,
-    nodes: Vec<Member>,
-}
-
-/// A node, member or not.
-struct Member {
-    name: String,
-    is_member: Pattern,
-    is_learner: Option<Pattern>,
-    /// `None` unless the system chooses its members' ids.
-    ids: Option<Ids>,
-    /// Asks this node for the members.
-    list: NodeProbe,
-}
-
-impl Member {
-    fn new(requests: &MemberRequests, system: &System, at: usize) -> Result<Self> {
-        let own = system.scope_asking(at, at)?;
-        let pattern = |text: &Option<String>| text.as_ref().map(|it| own.regex(it)).transpose();
-        Ok(Member {
-            name: system.place(at).name.clone(),
-            is_member: own.regex(&requests.is_member)?,
-            is_learner: pattern(&requests.is_learner)?,
-            ids: pattern(&requests.member_id)?.map(Ids::new),
-            list: NodeProbe::about(&requests.list, system, at, &own)?,
-        })
-    }
-
-    /// Returns this node's role according to a `list` response.
-    fn part_in(&self, answer: &str) -> Part {
-        let found = |pattern: &Pattern| pattern.regex().is_match(answer);
-        match (found(&self.is_member), &self.is_learner) {
-            _ if self.ids.as_ref().is_some_and(|ids| !ids.read(answer)) => Part::Outside,
-            (_, Some(is_learner)) if found(is_learner) => Part::Learner,
-            (true, _) => Part::Voter,
-            (false, _) => Part::Outside,
-        }
-    }
+    /// Those of each node. Empty unless the system chooses its members' ids.
+    ids: Vec<Ids>,
 }
 
 impl Requests {
-    /// Fills in `requests` for every node of `system`.
+    /// Fails if `list` cannot be filled in for a node of `system`.
     pub fn new(requests: &MemberRequests, system: &System) -> Result<Self> {
-        let nodes = (0..system.nodes_count()).map(|at| Member::new(requests, system, at));
-        Ok(Requests {
-            nodes: nodes.collect::<Result<_>>()?,
+        let nodes = 0..system.nodes_count();
+        let with_id = nodes.clone().filter(|_| requests.member_id.is_some());
+        let requests = Requests {
+            ids: with_id.map(|_| Ids::default()).collect(),
             requests: requests.clone(),
             system: system.clone(),
+        };
+        for asked in nodes {
+            requests.list_probe(asked)?;
+        }
+        Ok(requests)
+    }
+
+    fn name(&self, node: usize) -> &str {
+        &self.system.place(node).name
+    }
+
+    fn list_probe(&self, asked: usize) -> Result<NodeProbe> {
+        let scope = self.system.scope_asking(asked, asked)?;
+        NodeProbe::about(&self.requests.list, &self.system, asked, &scope)
+    }
+
+    /// Asks one node for the members.
+    async fn list(&self, asked: usize) -> Result<String> {
+        self.list_probe(asked)?.ask().await
+    }
+
+    /// Returns a node's part according to an answer to `list`.
+    fn part_in(&self, list: &str, node: usize) -> Result<Part> {
+        let scope = self.system.scope_asking(node, node)?;
+        let matches =
+            |template: &str| Ok::<_, Error>(scope.regex(template)?.regex().is_match(list));
+        if let Some((template, ids)) = self.requests.member_id.as_ref().zip(self.ids.get(node))
+            && !ids.read(scope.regex(template)?.find(list))
+        {
+            return Ok(Part::Outside);
+        }
+        Ok(match &self.requests.is_learner {
+            Some(is_learner) if matches(is_learner)? => Part::Learner,
+            _ if matches(&self.requests.is_member)? => Part::Voter,
+            _ => Part::Outside,
         })
     }
 
-    fn request(&self, part: Part) -> Result<&Probe> {
+    /// Returns the request for a change, or `None` for a node that joins by itself.
+    fn request(&self, part: Part) -> Result<Option<&Probe>> {
         match part {
-            Part::Voter => Ok(&self.requests.add),
-            Part::Outside => Ok(&self.requests.remove),
-            Part::Learner => self.requests.learner.as_ref().ok_or_else(|| {
+            Part::Voter => Ok(self.requests.addition()),
+            Part::Outside => Ok(Some(&self.requests.remove)),
+            Part::Learner => self.requests.learner.as_ref().map(Some).ok_or_else(|| {
                 Error::usage("its definition has no request `learner`")
                     .with_hint("`learner = false` in the schedule")
             }),
@@ -82,7 +86,10 @@ impl Requests {
 
     /// Sends the request for a change to one node.
     async fn post(&self, asked: usize, change: &Change, scope: &Scope) -> Result<Attempt> {
-        let probe = NodeProbe::about(self.request(change.part)?, &self.system, asked, scope)?;
+        let Some(request) = self.request(change.part)? else {
+            return self.look_for_joined(asked, change).await;
+        };
+        let probe = NodeProbe::about(request, &self.system, asked, scope)?;
         let limit_ms = change.left_ms().min(change.wait_ms / ATTEMPTS_MIN).max(1);
         Ok(match probe.within(limit_ms).ask().await {
             Ok(_) => Attempt::Agreed(self.await_change(asked, change).await?),
@@ -90,40 +97,66 @@ impl Requests {
         })
     }
 
+    /// Asks one node whether another has joined. It stays with one that answers, since a node that
+    /// lags may still list the member that was removed.
+    async fn look_for_joined(&self, asked: usize, change: &Change) -> Result<Attempt> {
+        Ok(match self.list(asked).await {
+            Ok(list) if self.part_in(&list, change.node)? == change.part => {
+                Attempt::Agreed(self.evidence(asked, &list, None)?)
+            }
+            Ok(_) => {
+                let name = self.name(change.node);
+                Attempt::Busy(Error::failed(format!("{name} has not joined by itself")))
+            }
+            Err(why) => Attempt::Refused(why),
+        })
+    }
+
     /// Polls the node that accepted the change until its member list shows it or the deadline
     /// passes. Returns that list. The next node takes over from one that does not answer, since a
     /// node that removed itself may exit.
     async fn await_change(&self, mut asked: usize, change: &Change) -> Result<Evidence> {
-        let node = &self.nodes[change.node];
         loop {
-            let answer = self.nodes[asked].list.ask().await;
-            let is_shown = (answer.as_ref()).is_ok_and(|it| node.part_in(it) == change.part);
+            let answer = self.list(asked).await;
+            let is_shown = match &answer {
+                Ok(list) => self.part_in(list, change.node)? == change.part,
+                Err(_) => false,
+            };
             if is_shown || Instant::now() >= change.deadline {
-                let error = match &node.ids {
-                    Some(ids) if is_shown => self.settle(ids, change).await.err(),
+                let list = answer?;
+                let error = match self.ids.get(change.node) {
+                    Some(ids) if is_shown => self.settle(ids, change, &list).await.err(),
                     _ => None,
                 };
-                return Ok(self.evidence(asked, &answer?, error));
+                return self.evidence(asked, &list, error);
             }
             if answer.is_err() {
-                asked = (asked + 1) % self.nodes.len();
+                asked = (asked + 1) % self.system.nodes_count();
             }
             tokio::time::sleep(Self::RETRY_PAUSE).await;
         }
     }
 
-    /// Completes a change in a system that chooses ids. A new member learns its id from any other
-    /// node and may exit if that does not know it, so all of them must list it first.
-    async fn settle(&self, ids: &Ids, change: &Change) -> Result<()> {
+    /// Completes a change in a system that chooses ids. A new member that has yet to start learns
+    /// its id from any other, and may exit if that does not know it. So all must list it first.
+    async fn settle(&self, ids: &Ids, change: &Change, members: &str) -> Result<()> {
         if change.part == Part::Outside {
             ids.retire();
             return Ok(());
         }
-        let others = self.nodes.iter().enumerate();
-        for (_, other) in others.filter(|(at, _)| *at != change.node) {
-            while !other.list.ask().await.is_ok_and(|list| ids.read(&list)) {
+        if self.join_order() == JoinOrder::StartFirst {
+            return Ok(());
+        }
+        for other in (0..self.system.nodes_count()).filter(|other| *other != change.node) {
+            while self.part_in(members, other)? != Part::Outside {
+                let why = match self.list(other).await {
+                    Ok(list) if self.part_in(&list, change.node)? != Part::Outside => break,
+                    Ok(_) => String::new(),
+                    Err(why) => format!(": {why}"),
+                };
                 if Instant::now() >= change.deadline {
-                    return Err(Error::failed(format!("{} does not list it", other.name)));
+                    let name = self.name(other);
+                    return Err(Error::failed(format!("{name} does not list it{why}")));
                 }
                 tokio::time::sleep(Self::RETRY_PAUSE).await;
             }
@@ -131,58 +164,85 @@ impl Requests {
         Ok(())
     }
 
-    /// Reads a `list` response. `error` says why the change is not confirmed.
-    fn evidence(&self, asked: usize, answer: &str, error: Option<Error>) -> Evidence {
-        let named = |is: fn(Part) -> bool| {
-            let nodes = self.nodes.iter().filter(|node| is(node.part_in(answer)));
-            nodes.map(|node| node.name.clone()).collect()
-        };
-        Evidence {
-            leader: self.nodes[asked].name.clone(),
+    /// Reads an answer to `list`. `error` says why the change is not confirmed.
+    fn evidence(&self, asked: usize, list: &str, error: Option<Error>) -> Result<Evidence> {
+        let mut evidence = Evidence {
+            leader: self.name(asked).to_owned(),
             agreed: error.is_none(),
-            members: named(|part| part != Part::Outside),
-            learners: named(|part| part == Part::Learner),
+            members: Vec::new(),
+            learners: Vec::new(),
             error: error.map(String::from),
+        };
+        for node in 0..self.system.nodes_count() {
+            let (part, name) = (self.part_in(list, node)?, || self.name(node).to_owned());
+            evidence.members.extend((part != Part::Outside).then(name));
+            evidence.learners.extend((part == Part::Learner).then(name));
         }
+        Ok(evidence)
     }
 }
 
 impl Interface for Requests {
     const RETRY_PAUSE: Duration = Duration::from_millis(50);
 
+    /// A node that must run to be added gets time to start, which does not count against the cluster.
+    async fn prepare(&self, node: usize, part: Part, wait_ms: u64) {
+        let address = self.system.ready_address(node);
+        if part == Part::Voter && self.join_order() == JoinOrder::StartFirst && address.port() > 0 {
+            let listens = async {
+                while TcpStream::connect(address).await.is_err() {
+                    tokio::time::sleep(Self::RETRY_PAUSE).await;
+                }
+            };
+            // Some listen only once they are members.
+            let _ = tokio::time::timeout(Duration::from_millis(wait_ms), listens).await;
+        }
+    }
+
     async fn send(&self, asked: usize, change: &Change) -> Result<Attempt> {
-        let node = &self.nodes[change.node];
+        // An empty node knows nothing of the cluster, and may take itself for all of it.
+        let is_starting = change.part == Part::Voter && self.join_order() == JoinOrder::StartFirst;
+        if asked == change.node && is_starting {
+            return Ok(Attempt::Redirected(None));
+        }
         let scope = self.system.scope_asking(change.node, asked)?;
-        let Some(ids) = &node.ids else {
+        let Some(ids) = self.ids.get(change.node) else {
             return self.post(asked, change, &scope).await;
         };
-        let is_listed = match self.nodes[asked].list.ask().await {
-            Ok(list) => ids.read(&list),
+        let listed = match self.list(asked).await {
+            Ok(list) => self.part_in(&list, change.node)?,
             Err(why) => return Ok(Attempt::Refused(why)),
         };
         match (change.part, ids.current()) {
             (Part::Outside, Some(id)) => self.post(asked, change, &scope.of_member(&id)).await,
             (Part::Outside, None) => {
-                let why = format!("`member_id` finds no id of {} in the list", node.name);
+                let name = self.name(change.node);
+                let why = format!("`member_id` finds no id of {name} in the list");
                 Ok(Attempt::Refused(Error::failed(why)))
             }
             // An earlier request has added it, and another would give it a second id.
-            _ if is_listed => Ok(Attempt::Agreed(self.await_change(asked, change).await?)),
+            _ if listed == change.part => {
+                Ok(Attempt::Agreed(self.await_change(asked, change).await?))
+            }
             _ => self.post(asked, change, &scope).await,
         }
     }
 
     async fn give_up(&self, change: &Change, failed: Failed) -> Result<Evidence> {
         let why = (failed.why).unwrap_or_else(|| Error::failed("there was no time to ask"));
-        for asked in (change.first..self.nodes.len()).chain(0..change.first) {
-            if let Ok(answer) = self.nodes[asked].list.ask().await {
-                return Ok(self.evidence(asked, &answer, Some(why)));
+        for asked in (change.first..self.system.nodes_count()).chain(0..change.first) {
+            if let Ok(list) = self.list(asked).await {
+                return self.evidence(asked, &list, Some(why));
             }
         }
         Err(why)
     }
 
-    fn has_ids(&self) -> bool {
-        self.requests.member_id.is_some()
+    fn readmits(&self) -> bool {
+        self.system.definition.readmits()
+    }
+
+    fn join_order(&self) -> JoinOrder {
+        self.requests.order_of_joining()
     }
 }

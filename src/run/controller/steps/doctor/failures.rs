@@ -134,7 +134,7 @@ impl Doctor<'_> {
     }
 
     /// Starts the nodes that are down. Returns why some are not ready.
-    fn restart(&self) -> Result<Vec<String>> {
+    pub(super) fn restart(&self) -> Result<Vec<String>> {
         let system = self.main.system;
         for node in system.names() {
             self.backend.target().start(node).map_err(Error::failed)?;

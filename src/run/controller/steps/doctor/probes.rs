@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use basics::{Result, quoted};
-use systems::definition::{Members, Probe, Roles};
+use systems::definition::{Probe, Roles};
 
 use super::{Doctor, Group, SETTLE_LIMIT};
 use crate::notes::groups::in_raft_group;
@@ -85,28 +85,7 @@ impl Doctor<'_> {
                 },
             )?;
         }
-        if let Some(Members::Requests(requests)) = &definition.members {
-            let patterns = (0..system.nodes_count())
-                .map(|at| system.scope_asking(at, at)?.regex(&requests.is_member));
-            let patterns = patterns.collect::<Result<Vec<_>>>()?;
-            on_each(
-                "`[members]` lists every node",
-                &requests.list,
-                None,
-                &|answer| {
-                    patterns
-                        .iter()
-                        .find(|pattern| !pattern.regex().is_match(answer))
-                        .map(|pattern| format!("`{pattern}`"))
-                },
-            )?;
-        }
-        if definition.members.is_some() {
-            findings.push(Finding::open(
-                group.named("a member is removed and added"),
-                "not tried: the faults member-change and replace do that",
-            ));
-        }
+        findings.extend(self.try_list(group)?);
         for (roles, leaders) in definition.roles.iter().cycle().zip(&group.raft_groups) {
             let problem = self
                 .within(patience, || roles_agree(group, &leaders.probes, roles))

@@ -1,0 +1,175 @@
+//! The ways in which real servers join a cluster, in `doctor` and in the faults that change the members.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use nix::sys::signal::Signal;
+use serde_json::Value;
+
+use crate::support::{
+    Running, cluster_lock, command, eventually, only_run, read_json, store, text, there_is,
+    whitewater,
+};
+
+/// Starts raft-kv. Given `--via ADDRESS` last, it asks that node to add it, as a server that joins by itself does.
+const NODE: &str = r#"
+self=$1 ip=$2 members=$3 incarnation=$4 whitewater=$5
+shift 5
+echo "$incarnation $members $*" >> ../starts
+join=${1:+--join}
+if [ "$1" = --via ]; then
+  until curl -fs -d "{\"add\":\"$self=$ip\"}" "http://$2:8080/members"; do sleep 0.1; done &
+fi
+exec "$whitewater" --node "$self" --cluster "$members" --client-port 8080 --peer-port 8081 --data "$PWD" --trace on $join
+"#;
+
+/// Adds only a node that runs.
+const ADD: &str = r#"add.command = ["sh", "-c", "curl -fsS http://{node.ip}:8080/status && curl -fsS -d '{{\"add\":\"{node.name}={node.ip}\"}}' http://{asked.ip}:8080/members"]"#;
+
+/// Writes a definition in which only the leader lists the members.
+fn definition(folder: &Path, joining: &str) -> PathBuf {
+    let raft_kv = env!("CARGO_BIN_EXE_raft-kv");
+    let definition = format!(
+        r#"
+name = "joiner"
+nodes = 3
+workloads = ["register"]
+program.candidates = ["sh"]
+ports = {{ client = 8080, peer = 8081 }}
+lists.cluster.each = "{{node.name}}={{node.ip}}"
+node.args = ["{{here}}/node.sh", "{{node.name}}", "{{node.ip}}", "{{list.cluster}}", "{{node.incarnation}}", "{raft_kv}"]
+client.raft-kv = {{}}
+raft = {{}}
+timing.election_ms = 300
+
+[members.requests]
+remove.http = {{ method = "POST", path = "/members", body = '{{{{"remove":"{{node.name}}"}}}}' }}
+list.command = ["sh", "-c", "curl -fsS http://{{asked.ip}}:8080/status | grep -q '\"role\":\"leader\"' && curl -fsS http://{{asked.ip}}:8080/members"]
+is_member = '"{{node.name}}":"{{node.ip}}"'
+{joining}
+"#
+    );
+    fs::write(folder.join("node.sh"), NODE).unwrap();
+    fs::write(folder.join("system.toml"), definition).unwrap();
+    folder.join("system.toml")
+}
+
+const TWO_REMOVALS_AND_A_REPLACEMENT: &str = r#"
+[[schedule]]
+at = "500ms"
+fault = "member-change"
+target = "one"
+order = ["n4"]
+wait_ms = 30000
+until = "fault 2 injected"
+for = "9m"
+
+[[schedule]]
+after = "fault 1 injected"
+fault = "member-change"
+target = "one"
+order = ["n5"]
+wait_ms = 30000
+until = "fault 1 healed"
+for = "9m"
+
+[[schedule]]
+after = "fault 2 healed"
+fault = "replace"
+target = "one"
+order = ["n4"]
+wait_ms = 30000
+for = "1s"
+"#;
+
+/// Runs that schedule, which must be valid and take effect. Returns the run's folder.
+fn change_members(folder: &Path, system: &str) -> PathBuf {
+    let [schedule, runs] = ["schedule.toml", "runs"].map(|name| folder.join(name));
+    fs::write(&schedule, TWO_REMOVALS_AND_A_REPLACEMENT).unwrap();
+    // On a busy machine the changes take long, so the run ends when they are done.
+    let run = ["run", "--nodes", "5", "--time", "10m", "--rate", "50"];
+    let files = [
+        ["--system", system],
+        ["--schedule", text(&schedule)],
+        ["--store", text(&runs)],
+    ];
+    let running = Running::start(command(&[&run[..], &files.concat()].concat()));
+    eventually("the replacement is healed", || {
+        running.has_said("heal replace") || running.has_said("could not go on")
+    });
+    running.signal(Signal::SIGINT);
+    let output = running.finish();
+    let run = only_run(&runs);
+    // So short a run may show too little for a verdict.
+    let verdict = read_json(&run.join("verdict.json"));
+    assert_ne!(verdict["verdict"], "invalid", "{output}");
+    let history = fs::read_to_string(run.join("history.jsonl")).unwrap();
+    let events = history.lines().map(serde_json::from_str::<Value>);
+    let faults = events.map(|event| event.unwrap()["value"].take());
+    let healed = Vec::from_iter(faults.filter(|fault| fault["phase"] == "heal"));
+    assert_eq!(healed.len(), 3, "{output}");
+    for fault in healed {
+        let node = &fault["targets"][0];
+        let evidence = &fault["evidence"][node.as_str().unwrap()];
+        assert_eq!(fault["effective"], true, "{fault}");
+        assert_eq!(evidence["ready"], true, "{fault}");
+        let members = evidence["added"]["members"].as_array().unwrap();
+        assert!(members.contains(node), "{fault}");
+    }
+    run
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_node_joins_by_being_started_with_the_leaders_address() {
+    if !there_is("curl", "--version") {
+        return;
+    }
+    let (_lock, folder) = (cluster_lock(), store());
+    let system = definition(folder.path(), "join_args = ['--via', '{asked.ip}']");
+    let run = change_members(folder.path(), text(&system));
+    let starts = fs::read_to_string(run.join("nodes/n4/starts")).unwrap();
+    let starts = starts.lines().map(|start| {
+        let incarnation = start.split(' ').next().unwrap();
+        (incarnation, start.contains("n5="), start.contains("--via"))
+    });
+    // n5 is no member when n4 joins for the first time.
+    let expected = [
+        ("4", true, false),
+        ("1004", false, true),
+        ("2004", true, true),
+    ];
+    assert_eq!(Vec::from_iter(starts), expected);
+}
+
+#[test]
+#[ignore = "slow"]
+fn doctor_finds_out_that_a_node_must_run_to_be_added() {
+    if !there_is("curl", "--version") {
+        return;
+    }
+    let (_lock, folder) = (cluster_lock(), store());
+    let doctor = |more: &str| {
+        let system = definition(folder.path(), &format!("{ADD}\njoin_args = ['-j']\n{more}"));
+        whitewater(&["doctor", "--system", text(&system)])
+    };
+    let hint = "join_order = \"start-first\"";
+    doctor("")
+        .expect(2)
+        .says(&["no   a node is replaced", "start-first"]);
+    doctor(hint).expect(0).says(&[
+        "yes  `[members]` lists every node",
+        "yes  a member is removed and added",
+        "yes  a node is replaced",
+    ]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn members_of_etcd_exit_when_they_are_removed_and_rejoin_under_new_ids() {
+    if !there_is("etcd", "--version") {
+        return;
+    }
+    let (_lock, folder) = (cluster_lock(), store());
+    change_members(folder.path(), "etcd");
+}
