@@ -40,6 +40,8 @@ final class Group extends StateMachineAdapter {
 
     final String name;
     final Store store = new Store();
+    /** The library's id of the group, which must start with a letter. */
+    private final String id;
     private final Settings settings;
     /** Held from reading the members until the library has finished changing them. */
     private final Semaphore changing = new Semaphore(1);
@@ -51,12 +53,13 @@ final class Group extends StateMachineAdapter {
 
     Group(String name, Settings settings) {
         this.name = name;
+        id = "group-" + name;
         this.settings = settings;
     }
 
     void start(RpcServer rpc) throws IOException {
         // The library would make these directories, but it would not sync their names.
-        Path folder = settings.data.resolve("group-" + name);
+        Path folder = settings.data.resolve(id);
         for (String part : List.of("log", "meta", "snapshot")) {
             Files.createDirectories(folder.resolve(part));
         }
@@ -87,9 +90,9 @@ final class Group extends StateMachineAdapter {
             }
         });
         if (settings.traces) {
-            RaftTrace.install(options);
+            RaftTrace.install(options, ignored -> name);
         }
-        node = new RaftGroupService(name, peer(settings.ip), options, rpc, true).start(false);
+        node = new RaftGroupService(id, peer(settings.ip), options, rpc, true).start(false);
     }
 
     private PeerId peer(String ip) {
@@ -220,14 +223,14 @@ final class Group extends StateMachineAdapter {
         // The library itself takes snapshots only by the clock.
         if (sinceSnapshot >= settings.snapshotEntries && node != null) {
             sinceSnapshot = 0;
-            ThreadPoolsFactory.runInThread(name, () -> snapshot(status -> {}));
+            ThreadPoolsFactory.runInThread(id, () -> snapshot(status -> {}));
         }
     }
 
     @Override
     public void onSnapshotSave(SnapshotWriter writer, Closure done) {
         List<String> lines = store.save();
-        ThreadPoolsFactory.runInThread(name, () -> {
+        ThreadPoolsFactory.runInThread(id, () -> {
             try {
                 // The library syncs only its own files of a snapshot.
                 Utils.fsync(Files.write(Path.of(writer.getPath(), SNAPSHOT_FILE), lines).toFile());

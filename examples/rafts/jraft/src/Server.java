@@ -60,8 +60,8 @@ public final class Server {
             rpc = RaftTrace.wrap(rpc);
         }
         RaftRpcServerFactory.addRaftRequestProcessors(rpc);
-        for (String name : settings.groups) {
-            Group group = new Group(name, settings);
+        for (int number = 1; number <= settings.groups; number++) {
+            Group group = new Group(Integer.toString(number), settings);
             group.start(rpc);
             groups.add(group);
         }
@@ -82,7 +82,7 @@ public final class Server {
         CliClientServiceImpl client = new CliClientServiceImpl();
         client.init(new CliOptions());
         client.connect(new Endpoint(settings.ip, raftPort));
-        for (String path : List.of("write/key/1", "read/key", "snapshot", "members", "group/a/status", "group/a/digest")) {
+        for (String path : List.of("write/key/1", "read/key", "snapshot", "members", "group/1/status", "group/1/digest")) {
             ask(settings.ip, httpPort, path);
         }
         System.exit(0);
@@ -106,7 +106,7 @@ public final class Server {
         return switch (path.get(0) + "/" + (path.size() - 1)) {
             case "read/1" -> groupOf(path.get(1)).read(path.get(1));
             case "write/2", "cas/3" -> update(groupOf(path.get(1)), String.join(" ", path));
-            case "group/2", "group/3" -> inGroup(groups.get(settings.groups.indexOf(path.get(1))), path.subList(2, path.size()));
+            case "group/2", "group/3" -> inGroup(groups.get(Integer.parseInt(path.get(1)) - 1), path.subList(2, path.size()));
             case "snapshot/0", "members/0", "add/1", "learner/1", "remove/1", "transfer/1" -> inAllGroups(path);
             default -> new Answer(400, "unknown request");
         };

@@ -1,6 +1,5 @@
 import java.nio.file.Path;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 
 /** The command line, which is pairs of `--name value`. system.toml explains the options. */
@@ -12,7 +11,7 @@ final class Settings {
     final int raftPort;
     final String peers;
     final Path data;
-    final List<String> groups;
+    final int groups;
     final int electionMs;
     final int snapshotEntries;
     final int batch;
@@ -40,7 +39,7 @@ final class Settings {
         raftPort = Integer.parseInt(take("--raft", null));
         peers = take("--peers", null);
         data = Path.of(take("--data", null)).toAbsolutePath();
-        groups = List.of(take("--groups", "a").split(","));
+        groups = count("--groups", 1);
         electionMs = count("--election-ms", 1000);
         snapshotEntries = count("--snapshot-entries", 500);
         batch = count("--batch", 32);

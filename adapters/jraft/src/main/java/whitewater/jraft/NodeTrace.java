@@ -34,8 +34,8 @@ final class NodeTrace {
         }
     }
 
-    final String group;
-    final String name;
+    private final String group;
+    private final String name;
     private final OutputStream file;
     /** The writes of entries that the disk has yet to confirm, oldest first. */
     private final Deque<Unsynced> unsynced = new ArrayDeque<>();

@@ -2,6 +2,7 @@ package whitewater.jraft;
 
 import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.rpc.RpcServer;
+import java.util.function.UnaryOperator;
 
 /**
  * Writes Whitewater's Raft trace for SOFAJRaft.
@@ -13,7 +14,7 @@ import com.alipay.sofa.jraft.rpc.RpcServer;
  * Node node = new RaftGroupService(group, self, options, rpc).start();
  * }</pre>
  *
- * <p>Both methods do nothing unless the environment variable {@code WHITEWATER_RAFT_TRACE} names a file.
+ * <p>The methods do nothing unless the environment variable {@code WHITEWATER_RAFT_TRACE} names a file.
  */
 public final class RaftTrace {
     private static Tracer tracer;
@@ -36,9 +37,14 @@ public final class RaftTrace {
      * @throws IllegalStateException if the request processors are not on a server from {@link #wrap}
      */
     public static void install(NodeOptions options) {
+        install(options, UnaryOperator.identity());
+    }
+
+    /** Like {@link #install(NodeOptions)}, with a function from a group's id to its name in the trace. */
+    public static void install(NodeOptions options, UnaryOperator<String> groupName) {
         Tracer current = tracer();
         if (current != null) {
-            current.install(options);
+            current.install(options, groupName);
         }
     }
 

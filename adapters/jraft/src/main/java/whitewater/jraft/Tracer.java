@@ -16,11 +16,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.UnaryOperator;
 
 /** The nodes of a process, which share a trace file and may share an RPC server. */
 final class Tracer {
     private final OutputStream file;
-    /** By group and name. */
+    /** By the group's id and the node's name. */
     private final Map<List<String>, NodeTrace> nodes = new ConcurrentHashMap<>();
     private volatile boolean seesRequests;
 
@@ -53,7 +54,7 @@ final class Tracer {
         }
     }
 
-    void install(NodeOptions options) {
+    void install(NodeOptions options, UnaryOperator<String> groupName) {
         // A trace without the requests that a node receives would make its every write look like a bug.
         if (!seesRequests) {
             throw new IllegalStateException("the Raft trace would lack the requests that this node receives (hint: "
@@ -61,25 +62,26 @@ final class Tracer {
         }
         if (!Tap.isTapped(options.getServiceFactory())) {
             options.setServiceFactory(Tap.on(JRaftServiceFactory.class, options.getServiceFactory())
-                .around("createRaftMetaStorage", (args, call) -> awaitNode((RaftMetaStorage) call.proceed()))
+                .around("createRaftMetaStorage", (args, call) -> awaitNode((RaftMetaStorage) call.proceed(), groupName))
                 .build());
         }
     }
 
     /** The storage of the term is the only part that the library hands the node to while it is starting. */
-    private RaftMetaStorage awaitNode(RaftMetaStorage storage) {
+    private RaftMetaStorage awaitNode(RaftMetaStorage storage, UnaryOperator<String> groupName) {
         return Tap.on(RaftMetaStorage.class, storage).before("init", args -> {
             NodeImpl node = ((RaftMetaStorageOptions) args[0]).getNode();
             // NodeImpl.bootstrap only prepares the files of a node that has no name yet.
             if (node.getServerId() != null) {
-                NodeTrace trace = new NodeTrace(file, node.getGroupId(), Shapes.name(node.getServerId()));
-                new Hooks(node, storage, trace).attach(() -> register(trace));
+                String name = Shapes.name(node.getServerId());
+                NodeTrace trace = new NodeTrace(file, groupName.apply(node.getGroupId()), name);
+                new Hooks(node, storage, trace).attach(() -> register(node.getGroupId(), name, trace));
             }
         }).build();
     }
 
-    private void register(NodeTrace trace) {
-        NodeTrace previous = nodes.put(Arrays.asList(trace.group, trace.name), trace);
+    private void register(String groupId, String name, NodeTrace trace) {
+        NodeTrace previous = nodes.put(Arrays.asList(groupId, name), trace);
         if (previous != null) {
             previous.close();
         }

@@ -68,7 +68,7 @@ public class RaftTraceTest {
         RpcServer server = server();
         tracer.wrap(server);
         RaftRpcServerFactory.addRaftRequestProcessors(server);
-        assertThrows(IllegalStateException.class, () -> tracer.install(new NodeOptions()));
+        assertThrows(IllegalStateException.class, () -> tracer.install(new NodeOptions(), id -> id));
     }
 
     @Test(timeout = 120_000)
@@ -95,8 +95,8 @@ public class RaftTraceTest {
                 }
             }
         });
-        tracer.install(options);
-        tracer.install(options);
+        tracer.install(options, id -> "the " + id);
+        tracer.install(options, id -> "the " + id);
         RaftGroupService service = new RaftGroupService("test", SELF, options, server, true);
         Node node = service.start(false);
 
@@ -115,7 +115,9 @@ public class RaftTraceTest {
         service.shutdown();
         service.join();
 
-        List<String> events = Files.readAllLines(trace.toPath()).stream()
+        List<String> lines = Files.readAllLines(trace.toPath());
+        assertTrue(lines.get(0).startsWith("{\"node\":\"127.0.0.1:1\",\"group\":\"the test\",\"seq\":1,"));
+        List<String> events = lines.stream()
             .map(line -> line.replace("\"", "").replace(SELF.toString(), "me").replaceAll(".*event:|}$", ""))
             .collect(Collectors.toList());
         assertEquals(Arrays.asList(
