@@ -80,6 +80,23 @@ fn no_earlier_fault_outlasts_a_replacement() {
     }
 }
 
+#[test]
+fn no_other_fault_is_active_when_a_removed_node_rejoins_empty() {
+    let (kinds, nodes) = (weights(&[Kind::Partition, Kind::MemberChange]), nodes(3));
+    for seed in 0..200 {
+        let mut draw = Draw::new(seed, &kinds, &nodes, 60_000, Rhythm::default());
+        draw.rejoins_empty = true;
+        let faults = Schedule::draw(&draw).unwrap().faults;
+        let is_change = |fault: &&Planned| fault.action.kind() == Kind::MemberChange;
+        for change in faults.iter().filter(is_change) {
+            let joins_ms = change.at_ms + change.for_ms;
+            let is_active =
+                |other: &Planned| (other.at_ms..other.at_ms + other.for_ms).contains(&joins_ms);
+            assert!(!faults.iter().any(is_active), "{seed}");
+        }
+    }
+}
+
 const GOLDEN: &str = "\
 1: 3500+204 kill one 14325
 2: 6318+941 pause leader 34512
