@@ -37,7 +37,9 @@ fn a_plain_test_runs_a_cluster() {
 
     let mut verdict = crate::support::read_json(&outcome.folder.verdict_path());
     // The released type is exhaustive, so it lacks the later fields.
-    verdict.as_object_mut().unwrap().remove("obligations");
+    for field in ["obligations", "checks_off"] {
+        verdict.as_object_mut().unwrap().remove(field);
+    }
     let document = whitewater::reports::json::Document::of_run(&outcome);
     assert_eq!(serde_json::to_value(&document).unwrap(), verdict);
     assert_eq!(outcome.folder.plan().unwrap(), plan);
