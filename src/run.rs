@@ -1,7 +1,7 @@
 //! A run from its plan to its reports.
 //!
 //! This file is portable. The controller and all that it uses need Linux. Imports run one way:
-//! `clock`, `pace` and `phase` < `clients` and `nemesis` < `system` < `monitors` < `drivers` and
+//! `clock`, `leftovers`, `pace` and `phase` < `clients` and `nemesis` < `system` < `monitors` < `drivers` and
 //! `backends` < `controller` < `debugger`.
 
 #[cfg(target_os = "linux")]
@@ -17,6 +17,8 @@ pub(crate) mod debugger;
 #[cfg(target_os = "linux")]
 mod drivers;
 pub(crate) mod execution;
+#[cfg(target_os = "linux")]
+mod leftovers;
 #[cfg(target_os = "linux")]
 mod monitors;
 #[cfg(target_os = "linux")]

@@ -181,6 +181,12 @@ impl RunFolder {
         self.path.join("nodes").join(node)
     }
 
+    /// Returns the run's folder, given a [`node_path`](Self::node_path).
+    #[cfg(target_os = "linux")]
+    pub(crate) fn around_node(node_path: &Path) -> Option<&Path> {
+        node_path.ancestors().nth(2)
+    }
+
     /// Reads the plan.
     pub fn read_plan(&self) -> Result<Plan, StoreError> {
         Ok(Plan::read(&self.plan_path())?)

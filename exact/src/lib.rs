@@ -29,6 +29,9 @@ pub mod record;
 #[doc(hidden)]
 pub mod relayed;
 mod request;
+#[cfg(target_os = "linux")]
+#[doc(hidden)]
+pub mod temporary;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

@@ -18,8 +18,8 @@ use std::process::ExitCode;
 use basics::{Error, Result};
 use cluster::Mode;
 
-use super::backends;
 use super::execution::Execution;
+use super::{backends, leftovers};
 use crate::interrupt::Interrupt;
 use crate::notice::Notice;
 use crate::plan::SandboxMode;
@@ -113,12 +113,14 @@ fn execute_here(
             text: format!("no sandbox: {why}"),
         });
     }
-    if mode == Mode::Sandbox {
+    let ended = if mode == Mode::Sandbox {
         sandbox::execute(plan, folder, watch)
     } else {
         steps::execute(plan, folder, Mode::Plain, watch);
         None
-    }
+    };
+    leftovers::free(plan, folder);
+    ended
 }
 
 /// In the command: executes the run that a library has [`delegate`]d, and prints notices.

@@ -36,6 +36,7 @@ mod joining;
 mod kafka;
 mod kills;
 mod known;
+mod leftovers;
 mod library;
 mod life;
 mod limits;

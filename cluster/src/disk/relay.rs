@@ -3,7 +3,7 @@
 //! This runs in the node's init, whose working folder is the disk. The process that serves the disk
 //! must not send requests to it.
 
-mod listener;
+pub(crate) mod listener;
 
 use std::collections::BTreeSet;
 use std::ffi::{CStr, OsStr};
@@ -11,13 +11,12 @@ use std::fs::{self, File};
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::{Path, PathBuf};
-use std::{env, io, thread};
+use std::{env, io};
 
 use exact::relayed::{SYNC, TMPFILE};
 use faults::evidence::DiskGap;
 use libc::{c_long, seccomp_notif};
 use nix::errno::Errno;
-use nix::sys::signal::{SigSet, SigmaskHow};
 use nix::unistd::getpid;
 use procfs::process::{MMPermissions, MMapPath, Process};
 
@@ -30,7 +29,8 @@ const NO_RELAY: &CStr = c"system.whitewater.no-relay";
 
 const TMPFILE_BIT: i32 = libc::O_TMPFILE & !libc::O_DIRECTORY;
 const SHIFTING_MODES: i32 = libc::FALLOC_FL_COLLAPSE_RANGE | libc::FALLOC_FL_INSERT_RANGE;
-const CALLS: &[Selector] = &[
+/// The calls that are relayed.
+pub(crate) const CALLS: &[Selector] = &[
     (libc::SYS_sync, None),
     (libc::SYS_syncfs, None),
     (libc::SYS_fallocate, Some((1, SHIFTING_MODES))),
@@ -50,46 +50,13 @@ pub(super) fn gap_of(attribute: &OsStr) -> Option<DiskGap> {
         .find_map(|(name, gap)| (name.to_bytes() == attribute.as_bytes()).then_some(gap))
 }
 
-/// Relays the calls of the programs that this thread starts from now on.
-pub(crate) fn start() -> io::Result<()> {
-    if exact::is_inside() {
-        return Ok(());
-    }
-    let listener = match Listener::install(CALLS) {
-        Ok(listener) => listener,
-        // A process has one listener at most, and some container managers have taken it.
-        Err(error) => {
-            tracing::debug!(%error, "no calls are relayed to the disk");
-            return Ok(tell(NO_RELAY)?);
-        }
-    };
-    // The init waits for its signals, so the new thread must never take one.
-    let mask = SigSet::all().thread_swap_mask(SigmaskHow::SIG_BLOCK)?;
-    thread::Builder::new()
-        .name("relay".into())
-        .spawn(move || serve(&listener))?;
-    Ok(mask.thread_set_mask()?)
+/// Tells the disk that no calls will be relayed.
+pub(crate) fn give_up() -> io::Result<()> {
+    Ok(tell(NO_RELAY)?)
 }
 
-fn serve(listener: &Listener) {
-    thread::scope(|scope| {
-        loop {
-            let call = match listener.receive() {
-                Ok(call) => call,
-                // Its caller was killed or interrupted.
-                Err(Errno::ENOENT | Errno::EINTR) => continue,
-                Err(error) => return tracing::warn!(%error, "cannot relay calls to the disk"),
-            };
-            // A slow sync must not hold up the calls of other threads.
-            let answer = move || answer(listener, &call);
-            if thread::Builder::new().spawn_scoped(scope, answer).is_err() {
-                answer();
-            }
-        }
-    });
-}
-
-fn answer(listener: &Listener, call: &seccomp_notif) {
+/// Relays one of [`CALLS`], and ends it.
+pub(crate) fn answer(listener: &Listener, call: &seccomp_notif) {
     let (caller, [first, second, ..]) = (Caller(call.pid), call.data.args);
     let refuse = |path: Option<PathBuf>, name| {
         path.filter(|path| is_on_disk(path))
@@ -153,30 +120,44 @@ fn tell(name: &CStr) -> nix::Result<()> {
 }
 
 /// The thread that has made a call.
-struct Caller(u32);
+pub(crate) struct Caller(pub u32);
 
 impl Caller {
     fn descriptor(&self, number: u64) -> PathBuf {
         format!("/proc/{}/fd/{}", self.0, number as i32).into()
     }
 
+    /// Returns the folder that a relative path begins in, which is a descriptor or `AT_FDCWD`.
+    fn base(&self, folder: u64) -> PathBuf {
+        match folder as i32 {
+            libc::AT_FDCWD => format!("/proc/{}/cwd", self.0).into(),
+            _ => self.descriptor(folder),
+        }
+    }
+
+    fn read_path(&self, address: u64) -> Option<PathBuf> {
+        let mut bytes = [0; libc::PATH_MAX as usize];
+        let memory = File::open(format!("/proc/{}/mem", self.0)).ok()?;
+        memory.read_at(&mut bytes, address).ok()?;
+        Some(OsStr::from_bytes(CStr::from_bytes_until_nul(&bytes).ok()?.to_bytes()).into())
+    }
+
     /// Returns our way to the path at `address`, which may be relative to the descriptor `folder`.
     fn path(&self, folder: u64, address: u64) -> Option<PathBuf> {
-        let (own, mut bytes) = (
-            PathBuf::from(format!("/proc/{}", self.0)),
-            [0; libc::PATH_MAX as usize],
-        );
-        File::open(own.join("mem"))
-            .ok()?
-            .read_at(&mut bytes, address)
-            .ok()?;
-        let path = Path::new(OsStr::from_bytes(
-            CStr::from_bytes_until_nul(&bytes).ok()?.to_bytes(),
-        ));
+        let path = self.read_path(address)?;
         Some(match path.strip_prefix("/") {
-            Ok(below) => own.join("root").join(below),
-            Err(_) if folder as i32 == libc::AT_FDCWD => own.join("cwd").join(path),
-            Err(_) => self.descriptor(folder).join(path),
+            Ok(below) => Path::new(&format!("/proc/{}/root", self.0)).join(below),
+            Err(_) => self.base(folder).join(path),
         })
+    }
+
+    /// Returns the same path by its name. A caller with another root has no name for it here.
+    pub fn absolute_path(&self, folder: u64, address: u64) -> Option<PathBuf> {
+        let path = self.read_path(address)?;
+        let root = fs::read_link(format!("/proc/{}/root", self.0)).ok()?;
+        match path.is_absolute() {
+            true => (root == Path::new("/")).then_some(path),
+            false => Some(fs::read_link(self.base(folder)).ok()?.join(path)),
+        }
     }
 }

@@ -1,6 +1,7 @@
 //! One life of a node, from its start to its exit.
 
 use std::io;
+use std::os::unix::net::UnixStream;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::mpsc::Receiver;
@@ -76,6 +77,8 @@ pub(super) struct Life {
     /// Closed once any unexpected exit has been reported.
     pub reported: Receiver<()>,
     pub _lifeline: Lifeline,
+    /// Keeps the init's [listener](super::held_calls::serve) open until its programs are gone.
+    pub _deposit: UnixStream,
 }
 
 impl Life {

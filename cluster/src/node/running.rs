@@ -10,6 +10,7 @@ use std::ffi::OsString;
 use std::fs;
 use std::io;
 use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
 use std::path::absolute;
 use std::process::{Command, ExitStatus, Stdio};
 use std::sync::Arc;
@@ -413,7 +414,10 @@ impl Node {
         };
         let mut command = self.command(&lifeline, begin, mount.as_ref(), uptime, programs)?;
         let (orders, their_end) = Orders::pair()?;
+        let (deposit, their_deposit) = UnixStream::pair()?;
+        let their_deposit = OwnedFd::from(their_deposit);
         stage::take_orders(&mut command, &their_end);
+        stage::use_deposit(&mut command, &their_deposit);
         limits.attach(&mut command)?;
         command.stdin(Stdio::null()).stdout(stdout).stderr(stderr);
 
@@ -427,7 +431,7 @@ impl Node {
             }
             let mut child = command.spawn()?;
             // The child has inherited the mount, so this descriptor must not keep it alive.
-            drop((mount, their_end));
+            drop((mount, their_end, their_deposit));
             match Scope::below(pid_of(&child), mode) {
                 Ok(scope) => Ok((child, scope)),
                 Err(error) => {
@@ -457,6 +461,7 @@ impl Node {
             governor: None,
             reported,
             _lifeline: lifeline,
+            _deposit: deposit,
         })
     }
 

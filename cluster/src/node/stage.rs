@@ -16,9 +16,9 @@ use nix::unistd::{chdir, getcwd, geteuid, getpid, sethostname, setsid, write};
 use tracing::debug;
 
 use crate::disk::mount::attach;
-use crate::disk::relay;
 use crate::error::{CallContext, SystemCall};
 use crate::mode::Mode;
+use crate::node::held_calls;
 use crate::node::spec::{NodeCommand, User, WORKING_DIR};
 use crate::process::init::{self, Begin, Request};
 use crate::process::lifeline::{ChildEnd, Lifeline, inherit, inherited};
@@ -44,6 +44,8 @@ const NO_DISK: &str = "-";
 
 /// The variable with the descriptor on which the init takes orders.
 const ORDERS: &str = "WHITEWATER_INIT_ORDERS";
+/// The variable with the descriptor that keeps the init's [listener](held_calls::serve) open.
+const DEPOSIT: &str = "WHITEWATER_INIT_DEPOSIT";
 /// Carries a program's own variables to the init, before its index and their names. Arguments would
 /// show them to every user.
 const OWN_VARIABLE: &str = "WHITEWATER_INIT_ENV_";
@@ -108,8 +110,25 @@ pub(crate) fn command(
 
 /// Makes the init take orders on this descriptor, which must stay open until it is started.
 pub(crate) fn take_orders(command: &mut Command, orders: &OwnedFd) {
-    command.env(ORDERS, orders.as_raw_fd().to_string());
-    inherit(command, orders.as_raw_fd());
+    connect(command, ORDERS, orders);
+}
+
+/// The same for the socket in which it deposits its listener.
+pub(crate) fn use_deposit(command: &mut Command, deposit: &OwnedFd) {
+    connect(command, DEPOSIT, deposit);
+}
+
+fn connect(command: &mut Command, variable: &str, end: &OwnedFd) {
+    command.env(variable, end.as_raw_fd().to_string());
+    inherit(command, end.as_raw_fd());
+}
+
+/// Returns the descriptor that [`connect`] has put into this variable.
+fn connected(variable: &str) -> Result<Option<OwnedFd>, StageError> {
+    match std::env::var_os(variable) {
+        Some(fd) => Ok(Some(inherited(parse_fd(Some(&fd))?)?)),
+        None => Ok(None),
+    }
 }
 
 /// Gives each program its own variables and working folder.
@@ -118,7 +137,7 @@ fn hand_out_variables(programs: &mut [Command]) {
         let own = carrier
             .to_str()
             .and_then(|it| it.strip_prefix(OWN_VARIABLE));
-        if own.is_none() && carrier != ORDERS {
+        if own.is_none() && carrier != ORDERS && carrier != DEPOSIT {
             continue;
         }
         for (at, program) in programs.iter_mut().enumerate() {
@@ -153,10 +172,12 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
         true => None,
         false => Some(inherited(parse_fd(Some(disk))?)?),
     };
-    let orders = match std::env::var_os(ORDERS) {
-        Some(fd) => Some(Orders::inherited(inherited(parse_fd(Some(&fd))?)?)),
-        None => None,
-    };
+    let (orders, deposit) = (
+        connected(ORDERS)?.map(Orders::inherited),
+        connected(DEPOSIT)?,
+    );
+    let has_disk = disk.is_some();
+    let hold_calls = || held_calls::serve(has_disk, deposit).call("hold the node's calls");
     hand_out_variables(&mut programs);
     let _named = tracing::debug_span!("node", name = %name.display()).entered();
     close_at_exec_from(3);
@@ -170,6 +191,7 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
         if let Some(disk) = disk {
             enter_disk(disk)?;
         }
+        hold_calls()?;
         init::run(
             &mut programs,
             begin,
@@ -185,6 +207,7 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
             make_mounts_private()?;
             enter_disk(disk)?;
         }
+        hold_calls()?;
         run_plain(&mut programs, begin, orders.as_ref())
     };
     outcome.map_err(|error| StageError {
@@ -258,8 +281,7 @@ fn enter_disk(mount: OwnedFd) -> Result<(), SystemCall> {
     let folder = getcwd().call("find the data directory")?;
     debug!(folder = %folder.display(), "attaching the disk");
     attach(mount, &folder)?;
-    chdir(&folder).call("go to the node's disk")?;
-    relay::start().call("relay calls to the node's disk")
+    chdir(&folder).call("go to the node's disk")
 }
 
 /// Runs the programs without a PID namespace. This process must then kill its descendants itself:

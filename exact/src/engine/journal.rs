@@ -1,5 +1,6 @@
 //! Keeps the record of a run, and compares its steps with those of the original.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
@@ -19,6 +20,8 @@ pub(super) struct Journal {
     pub record: Record,
     /// When the clients began.
     pub zero_ns: Option<u64>,
+    /// The files outside its folder that the run has created. They are no inputs.
+    outputs: BTreeSet<PathBuf>,
     digest: u64,
     steps: BufWriter<File>,
     /// The first error in writing them.
@@ -51,6 +54,7 @@ impl Journal {
                 ..Record::default()
             },
             zero_ns: None,
+            outputs: BTreeSet::new(),
             digest: 0,
             steps: BufWriter::new(steps),
             unwritten: Ok(()),
@@ -115,11 +119,16 @@ impl Journal {
         }
     }
 
+    pub fn note_output(&mut self, path: &Path) {
+        self.outputs.insert(path.to_owned());
+    }
+
     fn note_file(&mut self, name: PathBuf, path: &Path) {
         let is_made = ["/dev", "/proc", "/sys"]
             .iter()
             .any(|it| name.starts_with(it));
         if !is_made
+            && !self.outputs.contains(&name)
             && !self.record.inputs.contains_key(&name)
             && path.is_file()
             && let Ok(sum) = checksum(path)

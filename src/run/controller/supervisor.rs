@@ -22,6 +22,7 @@ use super::watchdog::Watchdog;
 use super::{old_paths, sandbox};
 use crate::notice::{Failure, Notice};
 use crate::plan::format::Plan;
+use crate::run::leftovers;
 use crate::store::RunFolder;
 use crate::units::ms;
 
@@ -72,7 +73,9 @@ pub(crate) fn execute(
         .chain(debugger.map(Into::into));
     let sandbox = Sandbox::new(args).env([(SETTINGS.to_owned(), text)]);
     // A debugger may halt the run for any time.
-    sandbox::follow(sandbox, debugger.is_none().then_some(watchdog), watch)
+    let ended = sandbox::follow(sandbox, debugger.is_none().then_some(watchdog), watch);
+    leftovers::free(plan, folder);
+    ended
 }
 
 /// Returns the processor that the fewest deterministic runs use. The socket's name holds the claim.

@@ -13,6 +13,8 @@ use systems::definition::Step;
 use super::System;
 use super::probe::NodeProbe;
 use crate::plan::programs::Found;
+use crate::run::leftovers;
+use crate::store::RunFolder;
 
 impl System {
     /// Returns the specification of each node.
@@ -104,6 +106,13 @@ impl System {
             };
             let address = format!("{ip}:{}", self.definition.port_of(port, at));
             main.env.push(("GOFAIL_HTTP".into(), address.into()));
+        }
+        let place = &self.places[at];
+        if self.is_local
+            && let Some(run) = RunFolder::around_node(&place.folder)
+        {
+            main.env
+                .push(leftovers::watch(run, &place.name, &main.args));
         }
         for (name, value) in &self.definition.node.env {
             main.env.push((name.into(), scope.expand(value)?.into()));

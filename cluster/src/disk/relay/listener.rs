@@ -1,7 +1,7 @@
 //! Holds chosen system calls of a process and its descendants, by seccomp_unotify(2).
 
 use std::mem::offset_of;
-use std::os::fd::{AsRawFd, OwnedFd};
+use std::os::fd::{AsRawFd, OwnedFd, RawFd};
 
 use libc::{
     BPF_ABS, BPF_JEQ, BPF_JMP, BPF_JSET, BPF_LD, BPF_RET, BPF_W, c_long, seccomp_data,
@@ -21,9 +21,15 @@ const ARCHITECTURE: Option<u32> = if cfg!(target_arch = "x86_64") {
 };
 
 /// The number of a call to hold, and an argument that must have one of some bits.
-pub(super) type Selector = (c_long, Option<(usize, i32)>);
+pub(crate) type Selector = (c_long, Option<(usize, i32)>);
 
-pub(super) struct Listener(OwnedFd);
+pub(crate) struct Listener(OwnedFd);
+
+impl AsRawFd for Listener {
+    fn as_raw_fd(&self) -> RawFd {
+        self.0.as_raw_fd()
+    }
+}
 
 impl Listener {
     /// Holds these calls of the current thread and of all that it starts, until each is answered.

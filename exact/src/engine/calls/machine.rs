@@ -9,6 +9,7 @@ use super::{Call, DONE, Handled, Outcome};
 use crate::engine::kernel::Tracee;
 use crate::engine::kernel::page::SCRATCH;
 use crate::engine::{HOME, NS_PER_S, World};
+use crate::temporary::{Creating, JVM_COUNTERS};
 
 const RELEASE: &str = "5.15.0";
 const MEMORY_BYTES: u64 = 8 << 30;
@@ -96,6 +97,9 @@ impl World {
         if call.int(index + 1) & libc::O_TMPFILE == libc::O_TMPFILE {
             return self.open_tmpfile(call, &path);
         }
+        if call.int(index + 1) & libc::O_CREAT != 0 {
+            self.note_creation(call, &path, Creating::File(call.int(index + 1)));
+        }
         if call.int(index + 1) & libc::O_ACCMODE != libc::O_RDONLY {
             return Ok(Outcome::Run);
         }
@@ -130,7 +134,7 @@ impl World {
             ] => text("0-1\n"),
             ["", "sys", ..] => Found::Nothing,
             // Java would find the files of every other Java on the machine.
-            ["", "tmp", name, ..] if name.starts_with("hsperfdata_") => Found::Nothing,
+            ["", "tmp", name, ..] if name.starts_with(JVM_COUNTERS) => Found::Nothing,
             ["", "proc", "cpuinfo"] => text(PROCESSORS),
             ["", "proc", "meminfo"] => text(MEMORY),
             ["", "proc", "stat"] => text(LOAD),
