@@ -125,12 +125,24 @@ impl fmt::Display for Crash {
     }
 }
 
-/// Quotes log lines, each on a line of its own. The middle of a long report is left out.
+/// Quotes log lines, each on a line of its own. The middle of a long report is left out, but for its
+/// last errors: the report may be of something else than what ended the program.
 pub fn quoted(lines: &[String]) -> String {
     let (first, last) = QUOTED_LINES;
-    let mut shown = Vec::from_iter(lines.iter().map(|line| line.replace('\t', "    ")));
-    if shown.len() > first + last {
-        shown.splice(first..lines.len() - last, ["…".to_owned()]);
-    }
-    shown.iter().map(|line| format!("\n  | {line}")).collect()
+    let middle = first..lines.len().saturating_sub(last);
+    let errors = middle.clone().rev().filter(|at| {
+        let line = &lines[*at];
+        line.starts_with("Caused by: ")
+            || formats::is_error(line) && !formats::is_part_of_report(line)
+    });
+    let errors = Vec::from_iter(errors.take(LAST_WORDS_LINES));
+    let is_shown = |at: usize| !middle.contains(&at) || errors.contains(&at);
+    let shown = lines
+        .iter()
+        .enumerate()
+        .filter_map(|(at, line)| match is_shown(at) {
+            true => Some(line.replace('\t', "    ")),
+            false => is_shown(at - 1).then(|| "…".to_owned()),
+        });
+    shown.map(|line| format!("\n  | {line}")).collect()
 }

@@ -217,7 +217,7 @@ def fault(claim, id, words, loser, loss):
     if healed := re.search(r"(?:until|restarted by|up to) (\S+) s", words):
         require("heal" in phases and is_time(healed[1], phases["heal"]["time"]), "it was not healed then")
     recorded = json.dumps([event["value"] for event in claim.cited], ensure_ascii=False)
-    details = re.findall(r"`([^`]*)`", words) + re.findall(r"\(([\w-]+?)(?:bound)?\)", words)
+    details = re.findall(r"`([^`]*)`", words) + re.findall(r"\((?:[^()]*, (?=\w+bound\)))?([\w-]+?)(?:bound)?\)", words)
     require(all(detail in recorded for detail in details), "a detail is not in the evidence")
     require("no success" not in words or not own[-1]["value"].get("effective"), "a success was reported")
     if loser:

@@ -135,3 +135,16 @@ fn an_error_line_before_an_exit_is_known_without_its_time_and_numbers() {
         assert_eq!(identity.as_deref(), expected);
     }
 }
+
+#[test]
+fn a_quote_keeps_the_error_behind_a_long_exception() {
+    let frames = "\tat kv.Errors.send(Errors.java:7)\n".repeat(30);
+    let closing = "INFO closing\n".repeat(8);
+    let log = format!("java.io.IOException: reset\n{frames}ERROR the log has a gap\n{closing}");
+    let quote = quoted(&Vec::from_iter(log.lines().map(String::from)));
+    assert!(
+        quote.contains("| …\n  | ERROR the log has a gap\n  | …\n"),
+        "{quote}"
+    );
+    assert_eq!(quote.lines().count(), 1 + 20 + 3);
+}

@@ -527,6 +527,14 @@ fn the_story_says_what_each_event_did() {
             Some("fault 4: removal of n3 from the members, until 4.30 s"),
         ),
         (
+            "n2 clock-jump :effective true :parameters {:offset_ms -1500}",
+            Some("fault 4: clock-jump of n2 (1.5 s back), until 4.30 s"),
+        ),
+        (
+            "n2 loss :effective true :parameters {:permille 300 :direction :in}",
+            Some("fault 4: network loss on n2 (30 % of packets, inbound), until 4.30 s"),
+        ),
+        (
             "n2 logs snapshot_installed; n2 logs snapshot_installed",
             Some("n2 installs a snapshot, the last of 2 since 4.10 s"),
         ),

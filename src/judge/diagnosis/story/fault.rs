@@ -20,7 +20,9 @@ pub(super) fn of_fault(scene: &Scene<'_>, fault: &FaultSpan, finding: &Finding) 
     nodes.sort_by_key(|node| !finding.concerns(node));
     let mut text = format!("fault {}: {}", fault.id, action(fault, &targets));
     let direction = parameter(fault, "direction").filter(|direction| *direction != "both");
-    text.extend(direction.map(|direction| format!(" ({direction}bound)")));
+    let direction = direction.map(|direction| format!("{direction}bound"));
+    let manner = Vec::from_iter(size(fault).into_iter().chain(direction)).join(", ");
+    text.extend((!manner.is_empty()).then(|| format!(" ({manner})")));
     let firing = nodes.iter().find_map(|node| firing(fault, node));
     text.extend(firing.as_deref());
     let mut hits = nodes
@@ -57,6 +59,32 @@ pub(super) fn of_fault(scene: &Scene<'_>, fault: &FaultSpan, finding: &Finding) 
 
 fn parameter<'a>(fault: &'a FaultSpan, name: &str) -> Option<&'a str> {
     fault.parameters.get(name).and_then(Value::as_text)
+}
+
+/// Says how strong a fault is, if its kind has a measure.
+fn size(fault: &FaultSpan) -> Option<String> {
+    let number = |name| fault.parameters.get(name).and_then(Value::as_int);
+    let way = |number: i64, [up, down]: [&'static str; 2]| if number < 0 { down } else { up };
+    Some(match fault.kind.parse().ok()? {
+        Kind::ClockJump | Kind::ClockStrobe => {
+            let offset_ms = number("offset_ms")?;
+            let offset_s = offset_ms.unsigned_abs() as f64 / 1e3;
+            format!("{offset_s} s {}", way(offset_ms, ["ahead", "back"]))
+        }
+        Kind::ClockDrift => {
+            let ppm = number("rate_ppm")?;
+            let percent = ppm.unsigned_abs() as f64 / 1e4;
+            format!("{percent} % {}", way(ppm, ["fast", "slow"]))
+        }
+        Kind::Delay => format!("{} ms", number("mean_ms")?),
+        Kind::SlowFsync => format!("{} ms", number("added_ms").filter(|added| *added > 0)?),
+        Kind::Loss | Kind::Duplicate | Kind::Reorder | Kind::Corrupt => {
+            format!("{} % of packets", number("permille")? as f64 / 10.0)
+        }
+        Kind::RateLimit => format!("{} kbit/s", number("kbit_per_s")?),
+        Kind::CpuQuota | Kind::SlowStart => format!("{} % of a CPU", number("percent")?),
+        _ => return None,
+    })
 }
 
 fn action(fault: &FaultSpan, targets: &str) -> String {

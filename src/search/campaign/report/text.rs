@@ -9,11 +9,13 @@ use crate::report::screen::{Extent, Rank};
 use crate::report::{diagnosis, replay_command};
 use crate::search::campaign::{PLANS_FOLDER, Problem, Summary};
 use crate::search::run_summary::RunSummary;
-use crate::terminal::{hanging, one_line, width};
+use crate::terminal::{COLUMNS, hanging, one_line, width};
 
 const INDENT: &str = "       ";
 /// The problems beyond these get only their row on the screen.
 const DESCRIBED_MAX: usize = 3;
+/// A note that would fill more rows is wrapped.
+const NOTE_ROWS_MAX: usize = 3;
 
 /// Renders the whole summary.
 pub(crate) fn render(summary: &Summary) -> String {
@@ -24,7 +26,16 @@ pub(crate) fn render(summary: &Summary) -> String {
         text += &problem_row(problem, summary);
         text.extend(problem_details(problem));
     }
-    text + &joined(notes(summary))
+    text.extend(notes(summary).into_iter().map(note_lines));
+    text
+}
+
+/// A note stays on one line, for `grep`, unless it lists so much that nobody could read it.
+fn note_lines(note: String) -> String {
+    match width(&note) > NOTE_ROWS_MAX * COLUMNS {
+        true => hanging("  ", &note).split_off(2),
+        false => joined([note]),
+    }
 }
 
 /// Renders the problems of the campaign in `folder` on one screen, which ends with `paths`.
@@ -215,6 +226,14 @@ mod tests {
     fn the_manual_shows_what_a_campaign_prints() {
         let (page, text) = (include_str!("../../../../docs/output.md"), campaign_with(1));
         assert!(page.contains(&text), "docs/output.md should show:\n{text}");
+    }
+
+    #[test]
+    fn a_long_note_is_wrapped() {
+        let note = format!("not run: {}", ["stale-leader"; 100].join(", "));
+        let text = note_lines(note.clone());
+        assert!(text.lines().all(|line| width(line) <= COLUMNS), "{text}");
+        assert_eq!(text.replace("\n  ", " "), note + "\n");
     }
 
     #[test]
