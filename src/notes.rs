@@ -14,6 +14,7 @@ pub(crate) mod messages;
 mod ordered;
 pub(crate) mod raft;
 pub(crate) mod roles;
+pub(crate) mod schedule;
 pub(crate) mod setup;
 pub(crate) mod stall;
 #[cfg(test)]

@@ -56,6 +56,9 @@ pub(crate) struct Choices {
     /// the first node in the plan's order was used instead.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub leader: Option<Option<Name>>,
+    /// The nodes that it would have hit, if other faults had not held them down or paused.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub instead_of: Vec<Name>,
     /// The links of a packet fault.
     #[serde(skip_serializing_if = "Option::is_none")]
     on: Option<Vec<(Name, Name)>>,

@@ -43,6 +43,8 @@ pub struct Parameters {
     pub with: Vec<Name>,
     /// Whether a partition isolated a whole group.
     pub whole_group: bool,
+    /// The nodes that it would have hit, if other faults had not held them down or paused.
+    pub instead_of: Vec<Name>,
 }
 
 impl Parameters {

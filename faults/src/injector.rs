@@ -2,6 +2,9 @@
 
 mod ledger;
 
+use std::mem;
+use std::time::Duration;
+
 use histories::{Fault, FaultPhase, Value, to_value};
 
 pub use ledger::{Ledger, LedgerError, open_undos};
@@ -11,6 +14,11 @@ use crate::kinds::common::{Effect, FaultKind, Holds, Site};
 use crate::kinds::{Action, Kind, member_change};
 use crate::schedule::Planned;
 use crate::target::{Name, Target, TargetError};
+
+/// Is called while a step of a fault waits for the system, and may heal the other faults. Returns
+/// how soon to call it again.
+#[doc(hidden)]
+pub type Meanwhile<'a> = &'a mut dyn FnMut(&mut Injector) -> Duration;
 
 /// Tracks the active faults. The controller's walker calls [`begin`](Injector::begin),
 /// [`inject`](Injector::inject) and later [`heal`](Injector::heal), and records the event that each
@@ -45,22 +53,6 @@ impl Active {
         all.sort();
         all.extend(fields(to_value(&self.prepared.choices)));
         Value::Map(all)
-    }
-
-    /// Runs one step of the fault. A step can block for long, so both its ends are traced.
-    fn run(
-        &self,
-        step: &str,
-        target: &dyn Target,
-        holds: &mut Holds,
-        act: impl FnOnce(&dyn FaultKind, &mut Site<'_>) -> Effect,
-    ) -> Effect {
-        let (id, kind) = (self.id, self.action.kind());
-        tracing::debug!(id, %kind, targets = ?self.prepared.targets, "{step} begins");
-        let mut site = Site::new(id, &self.prepared, target, holds);
-        let effect = act(self.action.fault(), &mut site);
-        tracing::debug!(id, %kind, effect.effective, ?effect.errors, "{step} ended");
-        effect
     }
 
     fn event(&self, phase: FaultPhase, effect: &Effect) -> Fault {
@@ -103,6 +95,9 @@ impl Injector {
     /// Returns a `Begin` event, or an `Error` event if the undo could not be written or the ID is
     /// already active. After an error, [`inject`](Self::inject) will not inject this fault.
     pub fn begin(&mut self, planned: &Planned, leader: Option<&str>) -> Fault {
+        let intended = planned
+            .prepare(&planned.order, leader, &self.groups)
+            .targets;
         // Ignore a leader that was killed or is not in the order.
         let leader = leader.filter(|leader| {
             planned
@@ -112,7 +107,11 @@ impl Injector {
         });
         let fault = planned.action.fault();
         let order = fault.preferred(&planned.order, &self.holds);
-        let prepared = planned.prepare(&order, leader, &self.groups);
+        let mut prepared = planned.prepare(&order, leader, &self.groups);
+        let is_away =
+            |node: &Name| self.holds.down.is_held(node) || self.holds.stopped.is_held(node);
+        let passed_over = |node: &Name| is_away(node) && !prepared.targets.contains(node);
+        prepared.choices.instead_of = intended.into_iter().filter(passed_over).collect();
         let undo = fault.undo(&prepared);
         let active = Active {
             id: planned.id,
@@ -153,13 +152,21 @@ impl Injector {
     ///
     /// Returns `None` if the fault has not begun or was already injected.
     pub fn inject(&mut self, id: u64, target: &dyn Target) -> Option<Fault> {
-        let active = self
-            .active
-            .iter_mut()
-            .find(|active| active.id == id && active.injected.is_none())?;
-        let effect = active.run("inject", target, &mut self.holds, |fault, site| {
+        self.inject_while(id, target, &mut |_| Duration::MAX)
+    }
+
+    #[doc(hidden)]
+    pub fn inject_while(
+        &mut self,
+        id: u64,
+        target: &dyn Target,
+        meanwhile: Meanwhile<'_>,
+    ) -> Option<Fault> {
+        self.find(id).filter(|active| active.injected.is_none())?;
+        let effect = self.run(id, "inject", target, meanwhile, |fault, site| {
             fault.inject(site)
-        });
+        })?;
+        let active = self.find(id)?;
         let event = active.event(FaultPhase::Inject, &effect);
         active.injected = Some(effect);
         Some(event)
@@ -169,13 +176,24 @@ impl Injector {
     ///
     /// Returns an `Error` event on failure, and `None` on success or if the fault is not active.
     pub fn beat(&mut self, id: u64, target: &dyn Target) -> Option<Fault> {
-        let active = self
-            .active
-            .iter_mut()
-            .find(|active| active.id == id && active.injected.is_some())?;
-        let effect = active.run("beat", target, &mut self.holds, |fault, site| {
-            fault.beat(active.beats, site)
-        });
+        self.beat_while(id, target, &mut |_| Duration::MAX)
+    }
+
+    #[doc(hidden)]
+    pub fn beat_while(
+        &mut self,
+        id: u64,
+        target: &dyn Target,
+        meanwhile: Meanwhile<'_>,
+    ) -> Option<Fault> {
+        let beats = self
+            .find(id)
+            .filter(|active| active.injected.is_some())?
+            .beats;
+        let effect = self.run(id, "beat", target, meanwhile, |fault, site| {
+            fault.beat(beats, site)
+        })?;
+        let active = self.find(id)?;
         active.beats += 1;
         if let (Some(true), Some(injected)) = (effect.effective, &mut active.injected) {
             injected.effective = Some(true);
@@ -189,11 +207,21 @@ impl Injector {
     ///
     /// Returns `None` if the fault is not open, so healing twice is harmless.
     pub fn heal(&mut self, id: u64, target: &dyn Target) -> Option<Fault> {
+        self.heal_while(id, target, &mut |_| Duration::MAX)
+    }
+
+    #[doc(hidden)]
+    pub fn heal_while(
+        &mut self,
+        id: u64,
+        target: &dyn Target,
+        meanwhile: Meanwhile<'_>,
+    ) -> Option<Fault> {
+        let mut effect = self.run(id, "heal", target, meanwhile, |fault, site| {
+            fault.heal(site)
+        })?;
         let place = self.active.iter().position(|active| active.id == id)?;
         let active = &self.active[place];
-        let mut effect = active.run("heal", target, &mut self.holds, |fault, site| {
-            fault.heal(site)
-        });
         effect.effective = match &active.injected {
             Some(injected) => effect.effective.or(injected.effective),
             None => Some(false),
@@ -209,13 +237,55 @@ impl Injector {
         Some(event)
     }
 
-    /// Heals all open faults, newest first, and continues after errors. Each `Error` event marks a
-    /// fault that is still open. Another call retries those faults.
+    fn find(&mut self, id: u64) -> Option<&mut Active> {
+        self.active.iter_mut().find(|active| active.id == id)
+    }
+
+    /// Runs one step of an open fault. A step can block for long, so both its ends are traced.
+    fn run(
+        &mut self,
+        id: u64,
+        step: &str,
+        target: &dyn Target,
+        meanwhile: Meanwhile<'_>,
+        act: impl FnOnce(&dyn FaultKind, &mut Site<'_>) -> Effect,
+    ) -> Option<Effect> {
+        let active = self.find(id)?;
+        let (action, prepared) = (active.action.clone(), active.prepared.clone());
+        let (kind, has_others) = (action.kind(), self.active.len() > 1);
+        tracing::debug!(id, %kind, targets = ?prepared.targets, "{step} begins");
+        // The step has the holds, and lends them back while it waits.
+        let mut holds = mem::take(&mut self.holds);
+        let mut lend = |holds: &mut Holds| {
+            mem::swap(&mut self.holds, holds);
+            let pause = meanwhile(self);
+            mem::swap(&mut self.holds, holds);
+            pause
+        };
+        let mut site = Site::new(id, &prepared, target, &mut holds);
+        site.meanwhile = has_others.then_some(&mut lend);
+        let effect = act(action.fault(), &mut site);
+        self.holds = holds;
+        tracing::debug!(id, %kind, effect.effective, ?effect.errors, "{step} ended");
+        Some(effect)
+    }
+
+    /// Heals all open faults, newest first, and continues after errors. Those that need the cluster
+    /// for it come last. Each `Error` event marks a fault that is still open. Another call retries
+    /// those faults.
     pub fn heal_all(&mut self, target: &dyn Target) -> Vec<Fault> {
-        let ids: Vec<u64> = self.active.iter().rev().map(|active| active.id).collect();
+        let ids = self.healing_order();
         ids.into_iter()
             .filter_map(|id| self.heal(id, target))
             .collect()
+    }
+
+    /// Returns the IDs of the open faults, in the order of [`heal_all`](Self::heal_all).
+    #[doc(hidden)]
+    pub fn healing_order(&self) -> Vec<u64> {
+        let mut open = Vec::from_iter(self.active.iter().rev());
+        open.sort_by_key(|active| active.action.kind().heals_by_change());
+        open.iter().map(|active| active.id).collect()
     }
 
     /// Asks again for the votes of nodes whose return no healing saw confirmed. A cluster that was

@@ -37,6 +37,7 @@ pub(crate) mod raft;
 mod read_back;
 pub(crate) mod recovery;
 pub(crate) mod replicas;
+mod schedule;
 pub(crate) mod terms;
 
 /// All checks, in the order of the report.
@@ -48,6 +49,7 @@ pub(super) const ALL: &[Checker] = &[
     assertions::CHECK,
     drivers::CHECK,
     environment::CHECK,
+    schedule::CHECK,
     nodes::CHECK,
     membership::CHECK,
     raft::CHECK,

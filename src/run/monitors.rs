@@ -1,5 +1,6 @@
 //! What the controller observes of the nodes, apart from the clients' operations.
 
+pub mod boots;
 pub mod disks;
 pub mod exits;
 pub mod leader;

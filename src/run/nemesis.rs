@@ -1,5 +1,7 @@
 //! The nemesis injects and heals the schedule's faults when they are due.
 
+mod pacing;
+
 use std::time::{Duration, Instant};
 
 use faults::Target;
@@ -14,7 +16,9 @@ use super::drivers::quiet::Quiet;
 use super::monitors::disks::DiskWatch;
 use super::pace::Pace;
 use super::phase::{Phase, Signal};
+use crate::notes::schedule::{Cited, Departure, Late, Paced};
 use crate::units::ms;
+use pacing::Pacing;
 
 /// The maximum number of attempts to heal a fault at the end of a run.
 const HEAL_ATTEMPTS_MAX: u32 = 3;
@@ -22,6 +26,8 @@ const HEAL_ATTEMPTS_MAX: u32 = 3;
 const POLL_MS: u64 = 5;
 /// The same while a fault waits for a line in a log.
 const LOG_POLL_MS: u64 = 1;
+/// A step is noted as late if another has delayed it by this much.
+const LATE_MS: u64 = 500;
 
 /// Its inputs and callbacks.
 pub struct Nemesis<'a> {
@@ -31,6 +37,10 @@ pub struct Nemesis<'a> {
     pub scenes: &'a [Scene],
     /// The kinds that can be injected here. Other faults are skipped.
     pub available: &'a [Kind],
+    /// Whether the user wrote the schedule, and so chose its times and targets.
+    pub is_written: bool,
+    /// Whether nodes are starting, so that no fault should begin. `None` if faults are not paced.
+    pub holds_faults: Option<&'a dyn Fn() -> bool>,
     /// The cluster.
     pub target: &'a dyn Target,
     /// When the run started.
@@ -53,11 +63,14 @@ pub struct Nemesis<'a> {
     pub checkpoint: &'a dyn Fn(bool),
     /// Records a fault event.
     pub record: &'a dyn Fn(Fault),
+    /// Records that a fault did not go as planned.
+    pub note: &'a dyn Fn(Departure),
 }
 
 /// Follows the schedule until it ends or the run leaves its first phase. Active faults are left for
-/// [`heal`]. Returns an error event for each fault whose conditions were never met.
-pub fn follow(nemesis: &Nemesis<'_>, injector: &mut Injector) -> Vec<Fault> {
+/// [`heal`]. Returns an error event for each fault whose conditions were never met, and how
+/// the faults were paced.
+pub fn follow(nemesis: &Nemesis<'_>, injector: &mut Injector) -> (Vec<Fault>, Option<Paced>) {
     let mut agenda = Agenda::new(nemesis.schedule, nemesis.available);
     let faults = &nemesis.schedule.faults;
     // After damage to its files, a correct node may stay down.
@@ -66,108 +79,199 @@ pub fn follow(nemesis: &Nemesis<'_>, injector: &mut Injector) -> Vec<Fault> {
     for scene in (nemesis.scenes.iter().skip(1)).filter(|it| it.first_fault <= damage) {
         agenda.check_before(scene.first_fault);
     }
-    let mut faults_seen = Observed::default();
     // The election at the start meets no condition.
     (nemesis.logged)(&mut Sightings::default(), true);
-    let mut disks = DiskWatch::new(nemesis.schedule, nemesis.target);
-    let mut start = nemesis.start;
-    loop {
-        if nemesis.quiet.is_some_and(Quiet::is_asked_for) && !agenda.end_all(ms(start.elapsed())) {
+    let mut walk = Walk {
+        nemesis,
+        agenda,
+        disks: DiskWatch::new(nemesis.schedule, nemesis.target),
+        faults_seen: Observed::default(),
+        start: nemesis.start,
+        unfinished: Vec::new(),
+        last_long: None,
+        pacing: Pacing::default(),
+    };
+    while walk.advance(injector) {}
+    let never = walk.agenda.never_begun();
+    let never = never.map(|(at, met)| never_begun(&faults[at], &faults[at].after[met].to_string()));
+    (never.collect(), walk.pacing.finish())
+}
+
+/// The way through a schedule.
+struct Walk<'a> {
+    nemesis: &'a Nemesis<'a>,
+    agenda: Agenda,
+    disks: DiskWatch<'a>,
+    /// The faults that were injected and healed.
+    faults_seen: Observed,
+    /// When the schedule's time began.
+    start: Instant,
+    /// The steps that wait for the system. Each began while the one before it waited.
+    unfinished: Vec<Next>,
+    /// The latest step that took long enough to make others late, and when it ended.
+    last_long: Option<(Cited, u64)>,
+    pacing: Pacing,
+}
+
+impl Walk<'_> {
+    fn now_ms(&self) -> u64 {
+        ms(self.start.elapsed())
+    }
+
+    /// Takes the next step, or waits a while for it. Returns `false` at the end.
+    fn advance(&mut self, injector: &mut Injector) -> bool {
+        let nemesis = self.nemesis;
+        if nemesis.quiet.is_some_and(Quiet::is_asked_for) && !self.agenda.end_all(self.now_ms()) {
             // The schedule's time stands still, so that its faults do not pile up.
             let now = Instant::now();
             let next_poll = now + Duration::from_millis(POLL_MS);
-            if now > nemesis.end || !nemesis.signal.wait_until(next_poll, Phase::Main) {
-                break;
-            }
-            start += now.elapsed();
-            continue;
+            let goes_on = now <= nemesis.end && nemesis.signal.wait_until(next_poll, Phase::Main);
+            self.start += now.elapsed();
+            return goes_on;
         }
-        let awaits_log = agenda.awaits_log();
-        (nemesis.logged)(agenda.sightings(), awaits_log);
-        let mut observed = (nemesis.observed)();
-        disks.poll(injector, agenda.sightings());
-        let add_faults = |observed: &mut Observed| {
-            observed.injected.clone_from(&faults_seen.injected);
-            observed.healed.clone_from(&faults_seen.healed);
-            observed.fired.clone_from(&disks.fired);
-        };
-        add_faults(&mut observed);
-        observed.groups.values_mut().for_each(add_faults);
-        agenda.set_all_follow((nemesis.all_follow)());
-        match agenda.next(ms(start.elapsed()), &observed) {
-            Next::Inject(at) => {
-                if inject(nemesis, injector, &agenda.resolve_aliases(&faults[at])) {
-                    faults_seen.injected.insert(faults[at].id);
-                }
-            }
-            Next::Heal(at) => {
-                if let Some(fault) = injector.heal(faults[at].id, nemesis.target) {
-                    disks.note_healing(&fault);
-                    if fault.phase == FaultPhase::Heal {
-                        faults_seen.healed.insert(faults[at].id);
-                    }
-                    (nemesis.record)(fault);
-                }
-            }
-            Next::Beat(at) => {
-                if let Some(fault) = injector.beat(faults[at].id, nemesis.target) {
-                    (nemesis.record)(fault);
-                }
-            }
+        let (observed, now_ms) = (self.observe(injector), self.now_ms());
+        if let Some(holds_faults) = nemesis.holds_faults {
+            let end_ms = ms(nemesis.end.saturating_duration_since(self.start));
+            (self.pacing).apply(&mut self.agenda, holds_faults(), now_ms, end_ms);
+        }
+        let until = match self.agenda.next(now_ms, &observed) {
+            Next::Over => return false,
             Next::Checkpoint => {
                 // No fault is meant to be in force now.
                 (nemesis.checkpoint)(finish_healing(injector, nemesis.target, nemesis.record));
-                if nemesis.signal.phase() != Phase::Main {
-                    break;
-                }
+                return nemesis.signal.phase() == Phase::Main;
             }
-            Next::Over => break,
-            next => {
-                let poll_ms = if agenda.awaits_log() {
-                    LOG_POLL_MS
+            step @ (Next::Inject(at) | Next::Heal(at) | Next::Beat(at)) => {
+                self.take(step, &nemesis.schedule.faults[at], injector);
+                return true;
+            }
+            Next::At(at_ms) => {
+                let at = self.start + Duration::from_millis(at_ms);
+                if self.agenda.is_waiting() || nemesis.quiet.is_some() {
+                    at.min(Instant::now() + self.poll())
+                } else if nemesis.holds_faults.is_some() {
+                    let poll = nemesis.pace.stretch(Duration::from_millis(pacing::POLL_MS));
+                    at.min(Instant::now() + poll)
                 } else {
-                    POLL_MS
-                };
-                let next_poll =
-                    Instant::now() + nemesis.pace.stretch(Duration::from_millis(poll_ms));
-                let until = match next {
-                    Next::At(at_ms) => {
-                        let at = start + Duration::from_millis(at_ms);
-                        if agenda.is_waiting() || nemesis.quiet.is_some() {
-                            at.min(next_poll)
-                        } else {
-                            at
-                        }
-                    }
-                    _ => next_poll,
-                };
-                if !nemesis.signal.wait_until(until, Phase::Main) {
-                    break;
+                    at
                 }
             }
+            _ => Instant::now() + self.poll(),
+        };
+        nemesis.signal.wait_until(until, Phase::Main)
+    }
+
+    fn poll(&self) -> Duration {
+        let poll_ms = match self.agenda.awaits_log() {
+            true => LOG_POLL_MS,
+            false => POLL_MS,
+        };
+        self.nemesis.pace.stretch(Duration::from_millis(poll_ms))
+    }
+
+    /// Brings the agenda up to date, and returns what else its conditions ask about.
+    fn observe(&mut self, injector: &Injector) -> Observed {
+        let awaits_log = self.agenda.awaits_log();
+        (self.nemesis.logged)(self.agenda.sightings(), awaits_log);
+        let mut observed = (self.nemesis.observed)();
+        self.disks.poll(injector, self.agenda.sightings());
+        let add_faults = |observed: &mut Observed| {
+            observed.injected.clone_from(&self.faults_seen.injected);
+            observed.healed.clone_from(&self.faults_seen.healed);
+            observed.fired.clone_from(&self.disks.fired);
+        };
+        add_faults(&mut observed);
+        observed.groups.values_mut().for_each(add_faults);
+        self.agenda.set_all_follow((self.nemesis.all_follow)());
+        observed
+    }
+
+    /// Injects, beats or heals a fault, and records it.
+    fn take(&mut self, step: Next, planned: &Planned, injector: &mut Injector) {
+        let (id, target, begun_ms) = (planned.id, self.nemesis.target, self.now_ms());
+        self.note_lateness(step, planned);
+        if matches!(step, Next::Inject(_)) && !self.begin(planned, injector) {
+            return;
+        }
+        self.unfinished.push(step);
+        let meanwhile = &mut |injector: &mut Injector| self.heal_meanwhile(injector);
+        let event = match step {
+            Next::Inject(_) => injector.inject_while(id, target, meanwhile),
+            Next::Beat(_) => injector.beat_while(id, target, meanwhile),
+            _ => injector.heal_while(id, target, meanwhile),
+        };
+        self.unfinished.pop();
+        if self.now_ms() - begun_ms >= LATE_MS {
+            self.last_long = Some((planned.into(), self.now_ms()));
+        }
+        let Some(fault) = event else {
+            return;
+        };
+        if matches!(step, Next::Heal(_)) {
+            self.disks.note_healing(&fault);
+        }
+        let seen = &mut self.faults_seen;
+        (seen.injected).extend((fault.phase == FaultPhase::Inject).then_some(id));
+        (seen.healed).extend((fault.phase == FaultPhase::Heal).then_some(id));
+        self.pacing.note_effect(planned.action.kind(), &fault);
+        (self.nemesis.record)(fault);
+    }
+
+    /// Chooses a fault's targets. Returns whether it may be injected.
+    fn begin(&mut self, planned: &Planned, injector: &mut Injector) -> bool {
+        let (nemesis, planned) = (self.nemesis, &self.agenda.resolve_aliases(planned));
+        let leader = (nemesis.observed)().for_fault(planned).leader.clone();
+        let begun = injector.begin(planned, leader.as_deref());
+        let instead_of = Parameters::of(&begun.parameters).instead_of;
+        if nemesis.is_written && !instead_of.is_empty() {
+            (nemesis.note)(Departure::Retargeted {
+                fault: planned.into(),
+                hit: begun.targets.clone(),
+                instead_of,
+            });
+        }
+        self.pacing.note_beginning();
+        let is_refused = begun.phase == FaultPhase::Error;
+        (nemesis.record)(begun);
+        !is_refused
+    }
+
+    /// Heals the faults that are due while a step waits. Returns how soon to look again.
+    fn heal_meanwhile(&mut self, injector: &mut Injector) -> Duration {
+        let nemesis = self.nemesis;
+        if nemesis.signal.phase() > Phase::Main || nemesis.quiet.is_some_and(Quiet::is_asked_for) {
+            self.agenda.end_all(self.now_ms());
+        }
+        let (observed, now_ms) = (self.observe(injector), self.now_ms());
+        match (self.agenda).next_healing(&self.unfinished, now_ms, &observed) {
+            Some(at) => self.take(Next::Heal(at), &nemesis.schedule.faults[at], injector),
+            None => return self.poll(),
+        }
+        Duration::ZERO
+    }
+
+    /// Notes a step that has had to wait for that of another fault. When a drawn fault begins is
+    /// left to chance anyway.
+    fn note_lateness(&self, step: Next, planned: &Planned) {
+        let due_ms = self.agenda.due_ms();
+        let Some((behind, _)) = (self.last_long)
+            .filter(|(other, ended_ms)| other.id != planned.id && *ended_ms >= due_ms + LATE_MS)
+        else {
+            return;
+        };
+        let late = Late {
+            fault: planned.into(),
+            by_ms: self.now_ms().saturating_sub(due_ms),
+            behind,
+        };
+        match step {
+            Next::Heal(_) => (self.nemesis.note)(Departure::HealedLate(late)),
+            Next::Inject(_) if self.nemesis.is_written => {
+                (self.nemesis.note)(Departure::BeganLate(late));
+            }
+            _ => {}
         }
     }
-    let never = agenda.never_begun();
-    never
-        .map(|(at, met)| never_begun(&faults[at], &faults[at].after[met].to_string()))
-        .collect()
-}
-
-/// Begins and injects a fault. Returns whether it was injected.
-fn inject(nemesis: &Nemesis<'_>, injector: &mut Injector, planned: &Planned) -> bool {
-    let leader = (nemesis.observed)().for_fault(planned).leader.clone();
-    let begun = injector.begin(planned, leader.as_deref());
-    let refused = begun.phase == FaultPhase::Error;
-    (nemesis.record)(begun);
-    if refused {
-        return false;
-    }
-    let Some(fault) = injector.inject(planned.id, nemesis.target) else {
-        return false;
-    };
-    let injected = fault.phase == FaultPhase::Inject;
-    (nemesis.record)(fault);
-    injected
 }
 
 fn never_begun(planned: &Planned, condition: &str) -> Fault {
@@ -186,7 +290,10 @@ fn never_begun(planned: &Planned, condition: &str) -> Fault {
 /// Heals all active faults. Returns whether that succeeded.
 pub fn heal(injector: &mut Injector, target: &dyn Target, record: &dyn Fn(Fault)) -> bool {
     for _ in 0..HEAL_ATTEMPTS_MAX {
-        injector.heal_all(target).into_iter().for_each(record);
+        // Each is recorded at once, since the next may take long.
+        for id in injector.healing_order() {
+            injector.heal(id, target).into_iter().for_each(record);
+        }
         if injector.active().next().is_none() {
             return true;
         }
@@ -213,7 +320,11 @@ pub fn describe(fault: &Fault) -> String {
         FaultPhase::Heal => "heal",
         FaultPhase::Error => "could not go on with",
     };
-    let aim = Parameters::of(&fault.parameters).describe("on ", &fault.targets);
+    let parameters = Parameters::of(&fault.parameters);
+    let mut aim = parameters.describe("on ", &fault.targets);
+    if fault.phase == FaultPhase::Inject && !parameters.instead_of.is_empty() {
+        aim += &format!(" instead of {}", parameters.instead_of.join(" "));
+    }
     let doubt = match (fault.phase, fault.effective) {
         (FaultPhase::Heal, Some(false)) => " (no effect was confirmed)".to_owned(),
         (FaultPhase::Error, _) => {

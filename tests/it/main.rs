@@ -63,6 +63,7 @@ mod replicas;
 mod report;
 mod runs;
 mod scenarios;
+mod schedules;
 mod schema;
 mod screen;
 mod serve;

@@ -141,9 +141,10 @@ impl FaultKind for Command {
             let name = self.name_for(site.id, commands);
             let job = commands.begin(node, &name, leader.as_deref())?;
             let Some(wait_ms) = self.wait_ms else {
-                return self.evidence(site.id, commands, Some(job.finish()));
+                let outcome = site.wait(|_| job.finish());
+                return self.evidence(site.id, commands, Some(outcome));
             };
-            let outcome = job.within(wait_ms);
+            let (outcome, job) = site.wait(move |_| (job.within(wait_ms), job));
             if outcome.is_none() {
                 let jobs = site.holds.jobs.entry(site.id).or_default();
                 jobs.insert(node.clone(), job);

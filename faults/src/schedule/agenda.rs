@@ -1,5 +1,7 @@
 //! The agenda picks a schedule's next step from the time and the observations so far.
 
+mod detours;
+
 use std::collections::BTreeSet;
 
 use super::{Condition, Observed, Planned, Progress, Schedule, Sightings, Waiting};
@@ -20,6 +22,8 @@ pub struct Agenda {
     checkpoints: Vec<usize>,
     kinds: Vec<Kind>,
     progress: Progress,
+    /// When the latest step was due.
+    due_ms: u64,
 }
 
 /// An active fault.
@@ -72,6 +76,17 @@ pub enum Next {
     Over,
 }
 
+impl Next {
+    /// Returns the index of the fault that the step acts on.
+    #[doc(hidden)]
+    pub fn fault(self) -> Option<usize> {
+        match self {
+            Next::Inject(index) | Next::Heal(index) | Next::Beat(index) => Some(index),
+            _ => None,
+        }
+    }
+}
+
 impl Agenda {
     /// Creates an agenda for the faults of these kinds. Other faults are skipped.
     pub fn new(schedule: &Schedule, kinds: &[Kind]) -> Self {
@@ -83,6 +98,7 @@ impl Agenda {
             checkpoints: Vec::new(),
             kinds: kinds.to_vec(),
             progress: Progress::default(),
+            due_ms: 0,
         };
         // A skipped fault keeps its time slot if another fault waits for it to begin or end.
         let conditions = schedule.faults.iter().flat_map(Planned::conditions);
@@ -189,6 +205,7 @@ impl Agenda {
                 if at_ms > now_ms {
                     return Next::At(at_ms);
                 }
+                self.due_ms = at_ms;
                 self.end_or_beat(place, now_ms)
             }
             (_, Some((at_ms, place))) => {
@@ -196,6 +213,7 @@ impl Agenda {
                     return Next::At(at_ms);
                 }
                 let (_, index, logger) = self.due.remove(place);
+                self.due_ms = at_ms;
                 self.checkpoints.retain(|it| *it != index);
                 let planned = &self.faults[index];
                 let observed = observed.for_fault(planned);

@@ -150,7 +150,7 @@ impl From<DrawError> for basics::Error {
 /// The maximum number of faults in a schedule.
 pub(crate) const FAULTS_MAX: usize = 100_000;
 /// Ordinary faults last at least this long: an election timeout.
-const LENGTH_MS_MIN: u64 = 500;
+pub(super) const LENGTH_MS_MIN: u64 = 500;
 /// After a fault that took a majority down nothing begins for this long, so that the cluster
 /// recovers and its recovery is seen.
 const RECOVERY_MS: u64 = 1_000;

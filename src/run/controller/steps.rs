@@ -1,6 +1,7 @@
 //! The steps of one run, from starting the nodes to stopping them.
 
 mod beginning;
+mod booting;
 mod catch_up;
 mod checkpoint;
 mod doctor;
@@ -361,6 +362,7 @@ impl Run<'_> {
         let replicated = &Vec::from_iter(probes.iter().filter(|it| it.system.nodes_count() > 1));
         let before = replicated.iter().map(|it| Ok((*it, it.ask()?)));
         let before = before.collect::<Result<_>>()?;
+        let boots = &self.boots();
         thread::scope(|scope| {
             // Stop the other threads on every path out of this scope.
             let _over = OverOnDrop(&self.signal);
@@ -388,6 +390,9 @@ impl Run<'_> {
                 self.note(liveness);
                 spawn(scope, "outages", || self.watch_outages())?;
             }
+            if let Some(boots) = boots {
+                spawn(scope, "boots", || self.watch_boots(boots))?;
+            }
             let zero = self.schedule_zero();
             let drive = |mut drivers| {
                 spawn(scope, "tests", move || {
@@ -397,7 +402,7 @@ impl Run<'_> {
             let tests = drivers.map(drive).transpose()?;
             let nemesis = spawn(scope, "nemesis", move || {
                 if !self.is_over() {
-                    self.inject_faults(zero, &mut injector, replicated);
+                    self.inject_faults(zero, &mut injector, replicated, boots.as_ref());
                 }
                 injector
             })?;

@@ -42,7 +42,7 @@ fn free(path: &Path, facts: &Metadata) -> io::Result<()> {
 fn punch_zeros(file: &File, length: u64) -> io::Result<()> {
     let mut buffer = vec![0; ZEROS.len()];
     // All between these two is zero.
-    let (mut zeros_from, mut at) = (0, 0);
+    let (mut zeros_from, mut at): (u64, u64) = (0, 0);
     while at < length {
         // Blocks that were allocated but never written count as holes, and need not be read.
         at = match lseek(file, at.cast_signed(), Whence::SeekData) {
@@ -61,13 +61,18 @@ fn punch_zeros(file: &File, length: u64) -> io::Result<()> {
     punch(file, zeros_from..length)
 }
 
-fn punch(file: &File, range: Range<u64>) -> nix::Result<()> {
+fn punch(file: &File, range: Range<u64>) -> io::Result<()> {
     if range.is_empty() {
         return Ok(());
     }
     let flags = FallocateFlags::FALLOC_FL_PUNCH_HOLE | FallocateFlags::FALLOC_FL_KEEP_SIZE;
     let length = range.end - range.start;
-    fallocate(file, flags, range.start.cast_signed(), length.cast_signed())
+    Ok(fallocate(
+        file,
+        flags,
+        range.start.cast_signed(),
+        length.cast_signed(),
+    )?)
 }
 
 #[cfg(test)]

@@ -106,8 +106,8 @@ impl Mentions {
 /// Returns the name that follows each mention of a folder, up to any placeholder in it.
 fn names_in<'a>(text: &'a str, folder: &'a str) -> impl Iterator<Item = &'a str> {
     let spellings = [folder, "$TMPDIR", "{TMPDIR}", "{TMPDIR:-/tmp}"].into_iter();
-    let mentions = spellings.flat_map(|spelling| text.match_indices(spelling));
-    mentions.filter_map(|(at, spelling)| {
+    let mentions = spellings.flat_map(move |spelling| text.match_indices(spelling));
+    mentions.filter_map(move |(at, spelling)| {
         let (before, after) = (&text[..at], &text[at + spelling.len()..]);
         // Either side may make it another folder, such as /var/tmp or /tmp2. An option may precede it.
         let mut words = before.rsplit(|letter| letter != '/' && !is_in_name(letter));

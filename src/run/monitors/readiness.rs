@@ -1,5 +1,6 @@
 //! Checks that every node serves again after healing, using the definition's readiness check.
 
+use std::io;
 use std::net::TcpStream;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -41,14 +42,18 @@ fn ask(system: &System, at: usize, is_last: bool) -> Option<Unready> {
 
 /// Returns the error if node `at` does not serve.
 fn problem(system: &System, at: usize, patience_ms: u64) -> Option<String> {
+    match listens(system, at, patience_ms) {
+        Ok(()) => system.check_ready(at, patience_ms).err().map(String::from),
+        Err(error) => Some(format!("{}: {error}", system.ready_address(at))),
+    }
+}
+
+/// Checks that node `at` accepts a connection. A worker has no port, and always passes.
+pub fn listens(system: &System, at: usize, patience_ms: u64) -> io::Result<()> {
     let address = system.ready_address(at);
     let limit = Duration::from_millis(CONNECT_LIMIT_MS.max(patience_ms));
     let connect = || TcpStream::connect_timeout(&address, limit);
-    // A worker has no port.
-    match (address.port() > 0).then(connect).transpose() {
-        Ok(_) => system.check_ready(at, patience_ms).err().map(String::from),
-        Err(error) => Some(format!("{address}: {error}")),
-    }
+    (address.port() > 0).then(connect).transpose().map(drop)
 }
 
 /// Polls the nodes until each serves or `is_gone`, `limit_ms` passes or `is_over` is true. Returns

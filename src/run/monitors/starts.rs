@@ -54,6 +54,14 @@ impl Starts {
         Some(attempts.failed).filter(|failed| *failed >= FAILED_STARTS_MAX)
     }
 
+    /// Returns the restarted nodes that nothing is known to have ended, with the time of their start.
+    pub fn running(&self) -> Vec<(Name, Instant)> {
+        let nodes = self.0.lock();
+        let started =
+            |(node, attempts): (&Name, &Attempts)| Some((node.clone(), attempts.started?));
+        nodes.iter().filter_map(started).collect()
+    }
+
     pub fn has_retries(&self) -> bool {
         self.0.lock().values().any(|attempts| attempts.awaits_retry)
     }

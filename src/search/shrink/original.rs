@@ -12,6 +12,8 @@ use histories::History;
 use crate::judge::diagnosis::{Diagnosis, Scene};
 use crate::judge::judgement::judge_file;
 use crate::judge::parts::Early;
+use crate::notes::Note;
+use crate::notes::schedule::Departure;
 use crate::plan::format::Plan;
 use crate::report::operations::by_type;
 use crate::search::goal::Goal;
@@ -32,6 +34,8 @@ pub(crate) struct Original {
     pub violated_ms: u64,
     /// The median latency of its slowest type of operation.
     pub latency_ms: u64,
+    /// Whether its faults were held back while nodes started, and so came later than planned.
+    pub(super) was_paced: bool,
 }
 
 /// A fault as it happened.
@@ -108,7 +112,9 @@ impl Original {
         let medians_ns = by_type(history)
             .into_iter()
             .filter_map(|operations| Some(operations.latency?.p50_ns));
+        let mut departures = Departure::all(history.events.nemesis());
         Original {
+            was_paced: departures.any(|noted| matches!(noted.note, Ok(Departure::Paced(_)))),
             latency_ms: medians_ns.max().unwrap_or(0).div_ceil(1_000_000),
             signature: Signature::new(&plan, history, report),
             diagnosis: Diagnosis::of(history, report),

@@ -30,6 +30,15 @@ pub(crate) fn keep(plan: &Plan, original: &Original, is_kept: impl Fn(u64) -> bo
     let (election_ms, duration_ms) = (plan.election_ms(), plan.duration_ms);
     let mut plan = plan.clone();
     let faults = &mut plan.schedule.faults;
+    // An explicit schedule is not paced, so it gets the times at which the faults came.
+    if original.was_paced && !plan.faults.explicit {
+        faults.retain_mut(|fault| {
+            let played = original.played.get(&fault.id);
+            fault.at_ms = played.map_or(duration_ms, |played| played.begin_ms);
+            fault.for_ms = fault.for_ms.min(duration_ms.saturating_sub(fault.at_ms));
+            fault.for_ms > 0
+        });
+    }
     while let Some(at) = faults.iter().position(|it| !is_kept(it.id)) {
         let gone = faults.remove(at);
         faults

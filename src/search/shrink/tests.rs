@@ -20,6 +20,7 @@ pub fn original(options: &[&str], seed: u64) -> Original {
         )
     });
     Original {
+        was_paced: false,
         played: played.collect(),
         shown_ms: plan.duration_ms,
         violated_ms: 0,

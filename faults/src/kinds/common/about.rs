@@ -151,6 +151,22 @@ impl Kind {
         matches!(self.processes(), Killed | ShutDown | Interrupted)
     }
 
+    /// Returns whether the fault is meant to hit nodes while they start.
+    pub(crate) fn aims_at_start(self) -> bool {
+        matches!(self, Kind::CrashLoop | Kind::KillAtStart | Kind::SlowStart)
+    }
+
+    /// Returns whether its healing changes the members or restarts running nodes, which takes long.
+    pub(crate) fn heals_by_change(self) -> bool {
+        self.needs_membership() || self.needs_versions() || self == Kind::RestoreData
+    }
+
+    /// Returns whether it can be healed while a step of the other kind waits. Two changes at once
+    /// could take a majority away, or empty a node that still counts.
+    pub(crate) fn heals_beside(self, other: Kind) -> bool {
+        !self.heals_by_change() || other.needs_commands()
+    }
+
     /// Returns whether a correct node may exit under this fault. A node should exit if it cannot
     /// write or its data is corrupt. It may have to if it runs out of memory or descriptors.
     pub fn may_end_nodes(self) -> bool {

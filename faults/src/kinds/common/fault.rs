@@ -1,10 +1,16 @@
 //! The interface that every kind of fault implements.
 
+use std::panic::resume_unwind;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::thread;
+use std::time::Duration;
+
 use super::{Draws, Effect, Holds, Undo};
 use crate::aim::{Aim, Prepared};
 use crate::target::{Name, Target};
 
-/// A kind of fault: how to prepare, inject and heal it. Every call blocks until it is done.
+/// A kind of fault: how to prepare, inject and heal it. Every call blocks until it is done, so
+/// whatever waits for the system goes through [`Site::wait`].
 ///
 /// Faults may overlap. Each records the nodes and links it holds in [`Holds`], and restores only
 /// those that no other fault still holds.
@@ -76,6 +82,8 @@ pub(crate) struct Site<'a> {
     pub prepared: &'a Prepared,
     pub target: &'a dyn Target,
     pub holds: &'a mut Holds,
+    /// Heals the other faults that are due, and returns how soon to call it again.
+    pub meanwhile: Option<&'a mut dyn FnMut(&mut Holds) -> Duration>,
 }
 
 impl<'a> Site<'a> {
@@ -90,7 +98,26 @@ impl<'a> Site<'a> {
             prepared,
             target,
             holds,
+            meanwhile: None,
         }
+    }
+
+    /// Makes a call that waits for the system. Other faults are healed meanwhile, so `holds` may
+    /// have changed afterwards. No fault begins.
+    pub fn wait<T: Send>(&mut self, call: impl FnOnce(&dyn Target) -> T + Send) -> T {
+        let target = self.target;
+        let Some(meanwhile) = &mut self.meanwhile else {
+            return call(target);
+        };
+        thread::scope(|scope| {
+            let (running, ended) = mpsc::channel::<()>();
+            let waiter = scope.spawn(move || {
+                let _running = running;
+                call(target)
+            });
+            while ended.recv_timeout(meanwhile(self.holds)) == Err(RecvTimeoutError::Timeout) {}
+            waiter.join().unwrap_or_else(|panic| resume_unwind(panic))
+        })
     }
 
     /// Returns the nodes that the fault acts on.

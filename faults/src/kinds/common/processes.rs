@@ -9,7 +9,7 @@ use crate::target::{Name, TargetError};
 /// The evidence for a node that could not be started yet.
 pub(crate) const KEPT_DOWN: &str = "kept down by another fault";
 
-/// The grace period is limited because no other fault can begin or end during it.
+/// The grace period is limited because no other fault can begin during it.
 const GRACE_MS_MAX: u64 = 60_000;
 
 /// Rejects a grace period that is too long.
@@ -58,7 +58,7 @@ impl Site<'_> {
     pub fn terminate(&mut self, node: &Name, grace_ms: u64) -> Result<Value, TargetError> {
         let is_stopped = self.holds.stopped.is_held(node);
         let grace_ms = if is_stopped { 0 } else { grace_ms };
-        let ended = self.target.terminate(node, grace_ms)?;
+        let ended = self.wait(|target| target.terminate(node, grace_ms))?;
         self.holds.stopped.release_all(node);
         Ok(ended)
     }

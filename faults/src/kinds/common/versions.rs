@@ -86,7 +86,8 @@ pub(crate) fn switch_version(
     };
     site.target.start(node)?;
     evidence.push(("before".into(), before));
-    evidence.push(("now".into(), versions.running(node, change.wait_ms)?));
+    let now = site.wait(|target| target.versions()?.running(node, change.wait_ms))?;
+    evidence.push(("now".into(), now));
     Ok(Value::Map(evidence))
 }
 

@@ -3,16 +3,20 @@
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
+use faults::Name;
 use faults::injector::Injector;
 use faults::kinds::Kind;
 use faults::liveness::BACK_OFF_MAX_MS;
 use faults::schedule::Observed;
 use histories::{Fault, FaultPhase};
+use parking_lot::Mutex;
 
 use super::{Group, Run};
 use crate::notes::files::FileOperations;
+use crate::notes::schedule::{Departure, Paced};
 use crate::notice::Notice;
 use crate::run::clients::sides::Sides;
+use crate::run::monitors::boots::Boots;
 use crate::run::monitors::disks;
 use crate::run::monitors::replicas::Probes;
 use crate::run::nemesis::{self, Nemesis};
@@ -23,6 +27,7 @@ use crate::units::ms;
 pub(super) struct Active {
     id: u64,
     pub kind: String,
+    pub targets: Vec<Name>,
     since: Instant,
 }
 
@@ -32,11 +37,19 @@ impl Run<'_> {
         start: Instant,
         injector: &mut Injector,
         probes: &[&Probes<'_>],
+        boots: Option<&Mutex<Boots>>,
     ) {
+        let holds_faults = boots.map(|boots| {
+            move || (boots.lock()).hold_faults(&self.starts.running(), Instant::now())
+        });
         let nemesis = Nemesis {
             schedule: &self.plan.schedule,
             scenes: self.plan.scenes(),
             available: &self.available,
+            is_written: self.plan.faults.explicit,
+            holds_faults: holds_faults
+                .as_ref()
+                .map(|holds| holds as &dyn Fn() -> bool),
             target: self.backend.target(),
             start,
             end: start + Duration::from_millis(self.plan.duration_ms),
@@ -69,10 +82,15 @@ impl Run<'_> {
                 self.record(&fault);
                 self.steer_clients(&fault);
             },
+            note: &|departure| self.note(departure),
         };
         // No fault can hit what the nodes did to set up their cluster.
         disks::take_census(nemesis.target);
-        let never_begun = nemesis::follow(&nemesis, injector);
+        let (never_begun, paced) = nemesis::follow(&nemesis, injector);
+        if let Some((paced, boots)) = paced.zip(boots) {
+            let start_ms = ms(boots.lock().longest());
+            self.note(Departure::Paced(Paced { start_ms, ..paced }));
+        }
         *self.clients.sides.lock() = None;
         if let Some(census) = disks::take_census(nemesis.target) {
             self.note(FileOperations(census));
@@ -182,7 +200,13 @@ impl Run<'_> {
             *reconnected = retried.max(*reconnected);
         } else {
             let (id, kind) = (fault.id, fault.kind.to_string());
-            active.push(Active { id, kind, since });
+            let targets = fault.targets.clone();
+            active.push(Active {
+                id,
+                kind,
+                targets,
+                since,
+            });
         }
         self.clients
             .disturbed

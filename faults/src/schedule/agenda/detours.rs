@@ -1,0 +1,186 @@
+//! Where a run leaves the plain order of its agenda: it heals faults while a step still waits, and
+//! holds drawn faults back while nodes start.
+
+use std::collections::BTreeSet;
+
+use super::{Agenda, Next, soonest};
+use crate::kinds::Kind;
+use crate::schedule::draw::LENGTH_MS_MIN;
+use crate::schedule::{Observed, Planned};
+
+/// What became of the faults that were to be held back.
+#[doc(hidden)]
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct HeldBack {
+    /// How much later they begin.
+    pub by_ms: u64,
+    /// The IDs of those that no longer fit into the run.
+    pub dropped: Vec<u64>,
+}
+
+#[doc(hidden)]
+impl Agenda {
+    /// Returns when the step that was last returned was due.
+    pub fn due_ms(&self) -> u64 {
+        self.due_ms
+    }
+
+    /// Returns the index of a fault to heal now, although these steps have not ended.
+    pub fn next_healing(
+        &mut self,
+        unfinished: &[Next],
+        now_ms: u64,
+        observed: &Observed,
+    ) -> Option<usize> {
+        self.progress.now_ms = now_ms;
+        // What waits for a step waits for its end.
+        self.set_taken(unfinished, false);
+        let busy = Vec::from_iter(unfinished.iter().filter_map(|step| step.fault()));
+        for open in (self.open.iter_mut()).filter(|open| !busy.contains(&open.index)) {
+            let planned = &self.faults[open.index];
+            open.update(&planned.until, observed.for_fault(planned), &self.progress);
+        }
+        self.set_taken(unfinished, true);
+        let kind = |index: usize| self.faults[index].action.kind();
+        let can_heal = |index: usize| {
+            self.kinds.contains(&kind(index))
+                && (busy.iter()).all(|busy| *busy != index && kind(index).heals_beside(kind(*busy)))
+        };
+        let ends = (self.open.iter()).map(|open| match can_heal(open.index) {
+            true => open.ends_ms,
+            false => u64::MAX,
+        });
+        let (ends_ms, place) = soonest(ends).filter(|(ends_ms, _)| *ends_ms <= now_ms)?;
+        self.due_ms = ends_ms;
+        self.end_or_beat(place, now_ms).fault()
+    }
+
+    fn set_taken(&mut self, steps: &[Next], are_taken: bool) {
+        for step in steps {
+            let (ids, index) = match *step {
+                Next::Inject(index) => (&mut self.progress.began, index),
+                Next::Heal(index) => (&mut self.progress.ended, index),
+                _ => continue,
+            };
+            match are_taken {
+                true => ids.insert(self.faults[index].id),
+                false => ids.remove(&self.faults[index].id),
+            };
+        }
+    }
+
+    /// Puts off every fault that has not begun by `by_ms`, and so far that none begins before
+    /// `until_ms`. Drops those that then come too near to the run's end.
+    ///
+    /// It puts off less if that would drop an upgrade, or the next fault of a kind that is not among
+    /// the `effective`. It puts off nothing while the next fault aims at a node's start.
+    pub fn hold_back(
+        &mut self,
+        by_ms: u64,
+        until_ms: u64,
+        end_ms: u64,
+        effective: &BTreeSet<Kind>,
+    ) -> HeldBack {
+        self.due.sort_by_key(|(at_ms, ..)| *at_ms);
+        let faults = &self.faults;
+        let Some((next_ms, ..)) = (self.due.first())
+            .filter(|(_, index, _)| !faults[*index].action.kind().aims_at_start())
+        else {
+            return HeldBack::default();
+        };
+        let latest_ms =
+            |planned: &Planned| end_ms.saturating_sub(planned.for_ms.min(LENGTH_MS_MIN));
+        let mut covered = effective.clone();
+        let rooms_ms = self.due.iter().filter_map(|(at_ms, index, _)| {
+            let kind = faults[*index].action.kind();
+            let is_needed = covered.insert(kind) || kind == Kind::Upgrade;
+            is_needed.then(|| latest_ms(&faults[*index]).saturating_sub(*at_ms))
+        });
+        let by_ms = rooms_ms.fold(by_ms.max(until_ms.saturating_sub(*next_ms)), u64::min);
+        let mut dropped = Vec::new();
+        self.due.retain_mut(|(at_ms, index, _)| {
+            *at_ms += by_ms;
+            let fits = by_ms == 0 || *at_ms <= latest_ms(&faults[*index]);
+            dropped.extend((!fits).then_some(faults[*index].id));
+            fits
+        });
+        HeldBack { by_ms, dropped }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::kinds::{Action, Command, CrashLoop, Kill, MemberChange, Pause, Replace};
+    use crate::schedule::{Condition, Schedule};
+
+    /// Numbers the faults from 1. Each has its start and its length.
+    fn schedule<const N: usize>(faults: [(u64, u64, Action); N]) -> Schedule {
+        let faults = (1..).zip(faults).map(|(id, (at_ms, for_ms, action))| {
+            Planned::new(id, at_ms, for_ms, action, Vec::new())
+        });
+        Schedule::new(faults.collect())
+    }
+
+    /// Returns when the first fault is healed, while the injection of the second waits.
+    fn healed_at(schedule: &Schedule) -> Option<u64> {
+        let (mut agenda, none) = (Agenda::new(schedule, Kind::ALL), Observed::default());
+        let steps = [agenda.next(0, &none), agenda.next(10, &none)];
+        assert_eq!(steps, [Next::Inject(0), Next::Inject(1)]);
+        (10..1_000).find(|now_ms| agenda.next_healing(&steps[1..], *now_ms, &none) == Some(0))
+    }
+
+    #[test]
+    fn a_step_that_waits_delays_only_a_healing_that_would_disturb_it() {
+        let (pause, command) = (
+            Action::Pause(Pause::default()),
+            Action::Command(Command::default()),
+        );
+        let change = Action::MemberChange(MemberChange::default());
+        let replace = Action::Replace(Replace::default());
+        for (first, second, expected) in [
+            (&pause, &command, Some(90)),
+            (&pause, &replace, Some(90)),
+            (&change, &command, Some(90)),
+            (&change, &replace, None),
+        ] {
+            let schedule = schedule([(0, 90, first.clone()), (10, 5, second.clone())]);
+            assert_eq!(healed_at(&schedule), expected, "{first:?} {second:?}");
+        }
+        let mut scripted = schedule([(0, 500, pause), (10, 5, command)]);
+        scripted.faults[0].until = vec![Condition::Began(2)];
+        assert_eq!(healed_at(&scripted), Some(500));
+    }
+
+    #[test]
+    fn holding_back_drops_no_kind_that_has_had_no_effect() {
+        let (kill, pause) = (
+            Action::Kill(Kill::default()),
+            Action::Pause(Pause::default()),
+        );
+        let schedule = schedule([
+            (1_000, 900, kill.clone()),
+            (4_000, 900, pause),
+            (8_000, 900, kill),
+        ]);
+        for (effective, by_ms, dropped) in [
+            (vec![], 5_500, vec![3]),
+            (vec![Kind::Pause], 7_000, vec![2, 3]),
+        ] {
+            let mut agenda = Agenda::new(&schedule, Kind::ALL);
+            let held = agenda.hold_back(7_000, 0, 10_000, &BTreeSet::from_iter(effective));
+            assert_eq!(held, HeldBack { by_ms, dropped });
+            assert_eq!(
+                agenda.next(0, &Observed::default()),
+                Next::At(1_000 + by_ms)
+            );
+        }
+    }
+
+    #[test]
+    fn a_fault_that_aims_at_the_start_is_not_held_back() {
+        let schedule = schedule([(1_000, 900, Action::CrashLoop(CrashLoop::default()))]);
+        let held = Agenda::new(&schedule, Kind::ALL).hold_back(50, 0, 10_000, &BTreeSet::new());
+        assert_eq!(held, HeldBack::default());
+    }
+}
