@@ -39,8 +39,6 @@ pub(crate) struct Tracer {
     installing: Option<u64>,
     /// The last index of the newest snapshot.
     snapshot: u64,
-    /// Whether the log has nothing but the entry that `initialize` wrote.
-    is_only_initialized: bool,
 }
 
 impl Tracer {
@@ -54,13 +52,11 @@ impl Tracer {
             appending: None,
             installing: None,
             snapshot: 0,
-            is_only_initialized: false,
         }
     }
 
     pub fn boot(&mut self, ballot: Ballot, snapshot: Option<&Entry>, log: &[Entry], commit: u64) {
         self.snapshot = snapshot.map_or(0, |last| last.position.index);
-        self.note_end(log);
         self.emit(Event::Boot {
             term: ballot.term,
             vote: ballot.vote(),
@@ -101,7 +97,6 @@ impl Tracer {
 
     /// Returns the ID for `appended`.
     pub fn append(&mut self, entries: &[Entry]) -> u64 {
-        self.note_end(entries);
         let id = self.write(Change::Entries { entries });
         *self.appending.insert(id)
     }
@@ -111,16 +106,11 @@ impl Tracer {
         self.emit(Event::Synced { id });
     }
 
-    fn note_end(&mut self, entries: &[Entry]) {
-        self.is_only_initialized = entries.last().is_some_and(|last| last.position.term == 0);
-    }
-
     /// It counts as synced with the next entries.
     pub fn truncate(&mut self, first: u64) {
-        // The library swaps a node's own entry of term 0 for its leader's. In a trace, they are one.
-        if !self.is_only_initialized {
-            self.write(Change::Truncate { truncate: first });
-        }
+        // The library swaps a node's own first entry for its leader's. In a trace, they are one.
+        let truncate = first.max(2);
+        self.write(Change::Truncate { truncate });
     }
 
     pub fn purge(&mut self, last: u64) {
