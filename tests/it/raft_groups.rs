@@ -160,13 +160,11 @@ fn only_the_events_of_the_chosen_group_start_a_fault() {
 
 #[test]
 fn doctor_probes_every_group_and_names_the_checks_that_are_off() {
-    let blind = DIGESTS.replace(
-        ".pointer = \"/hash\"",
-        ".pattern = '(?:{raft_group}\"|x)hash'",
-    );
+    // Only group 1 is at the beginning of the answer.
+    let blind = r#"replicas = { ask.http.path = "/status", digest.pattern = '^\{"{raft_group}"' }"#;
     let events = EVENTS.replace(r"(?<group>\d+)", r"(?<group>1)");
     // The store has no failover to wait for.
-    let parts = [ROLES, &blind, &events, "timing.election_ms = 0"];
+    let parts = [ROLES, blind, &events, "timing.election_ms = 0"];
     let Some(store) = sharded(&parts, "") else {
         return;
     };
@@ -176,6 +174,7 @@ fn doctor_probes_every_group_and_names_the_checks_that_are_off() {
         .says(&[
             "yes  `[roles]` finds one leader in Raft group 1",
             "yes  `[roles]` finds one leader in Raft group 2",
+            "yes  `[replicas]` finds each node's digest in Raft group 1",
             "no   `[replicas]` finds each node's digest in Raft group 2",
             "never captured 2;",
             "-    the check of liveness is on",
