@@ -22,7 +22,7 @@ pub struct Agenda {
     checkpoints: Vec<usize>,
     kinds: Vec<Kind>,
     progress: Progress,
-    /// When the latest step was due.
+    /// When the latest injection or healing was due.
     due_ms: u64,
 }
 
@@ -205,7 +205,6 @@ impl Agenda {
                 if at_ms > now_ms {
                     return Next::At(at_ms);
                 }
-                self.due_ms = at_ms;
                 self.end_or_beat(place, now_ms)
             }
             (_, Some((at_ms, place))) => {
@@ -240,6 +239,7 @@ impl Agenda {
     fn end_or_beat(&mut self, place: usize, now_ms: u64) -> Next {
         let open = &mut self.open[place];
         if open.ends_ms <= now_ms {
+            self.due_ms = open.ends_ms;
             self.progress.ended.insert(self.faults[open.index].id);
             return Next::Heal(self.open.remove(place).index);
         }

@@ -42,7 +42,8 @@ struct Boot {
     looked: Instant,
     /// The time in which no fault hindered it.
     own: Duration,
-    was_hindered: bool,
+    /// The time in which one may have.
+    hindered: Duration,
     holds_faults: bool,
     is_over: bool,
 }
@@ -77,7 +78,7 @@ impl Boots {
                 started,
                 looked: started,
                 own: Duration::ZERO,
-                was_hindered: false,
+                hindered: Duration::ZERO,
                 holds_faults: false,
                 is_over: false,
             }));
@@ -87,12 +88,12 @@ impl Boots {
         let passed = now - std::mem::replace(&mut boot.looked, now);
         match seen {
             Seen::Starting => boot.own += passed,
-            Seen::Slowed | Seen::Hindered => boot.was_hindered = true,
+            Seen::Slowed | Seen::Hindered => boot.hindered += passed,
             Seen::Ready if boot.holds_faults || self.expected >= SLOW => {
-                // A hindered start shows only how long a start takes at least.
-                self.expected = match boot.was_hindered {
+                // A start that was much hindered shows only how long a start takes at least.
+                self.expected = match boot.hindered > boot.own {
                     true => self.expected.max(boot.own),
-                    false => now - started,
+                    false => (now - started).saturating_sub(boot.hindered),
                 };
                 self.longest = self.longest.max(Some(self.expected));
                 if self.expected >= SLOW && now - started >= SLOW {
@@ -174,6 +175,8 @@ mod tests {
             (4, "RrRrr", "....."),
             (0, "Hhhhrrr", "......."),
             (0, "Llllrrr", "......."),
+            // The fault that restarted it was still being healed.
+            (20, "Lsssrrrrr", "#######.."),
             (4, "Llhh", "##.."),
             (4, "Sxxx", "#..."),
             (4, "Ssssssss", "######.."),

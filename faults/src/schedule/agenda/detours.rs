@@ -20,7 +20,7 @@ pub struct HeldBack {
 
 #[doc(hidden)]
 impl Agenda {
-    /// Returns when the step that was last returned was due.
+    /// Returns when the injection or healing that was last returned was due.
     pub fn due_ms(&self) -> u64 {
         self.due_ms
     }
@@ -50,8 +50,7 @@ impl Agenda {
             true => open.ends_ms,
             false => u64::MAX,
         });
-        let (ends_ms, place) = soonest(ends).filter(|(ends_ms, _)| *ends_ms <= now_ms)?;
-        self.due_ms = ends_ms;
+        let (_, place) = soonest(ends).filter(|(ends_ms, _)| *ends_ms <= now_ms)?;
         self.end_or_beat(place, now_ms).fault()
     }
 
