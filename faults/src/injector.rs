@@ -291,9 +291,11 @@ impl Injector {
     /// Asks again for the votes of nodes whose return no healing saw confirmed. A cluster that was
     /// just healed may have had no leader to ask.
     pub fn readmit(&mut self, target: &dyn Target) {
-        for node in self.holds.maybe_without_vote.clone() {
+        let nowhere = Prepared::default();
+        let mut site = Site::new(0, &nowhere, target, &mut self.holds);
+        for node in site.holds.maybe_without_vote.clone() {
             if self.active.is_empty()
-                && let Err(error) = member_change::readmit(&node, target, &mut self.holds)
+                && let Err(error) = member_change::readmit(&node, &mut site)
             {
                 tracing::warn!(%node, %error, "failed to make it a voter again");
             }

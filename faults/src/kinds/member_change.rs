@@ -12,7 +12,7 @@ use super::common::{
 };
 use crate::aim::{Aim, Prepared, Role};
 use crate::evidence::entries;
-use crate::target::{Name, Part, Target, TargetError};
+use crate::target::{Name, Part, TargetError};
 
 pub(super) const ABOUT: About = About {
     family: Family::Administration,
@@ -117,8 +117,7 @@ impl FaultKind for MemberChange {
     fn inject(&self, site: &mut Site<'_>) -> Effect {
         let leader = site.prepared.choices.leader.clone().flatten();
         let mut effect = Effect::on_each(site.nodes(), |node| {
-            let members = site.target.membership()?;
-            let readmits = members.can_readmit().is_ok();
+            let readmits = site.target.membership()?.can_readmit().is_ok();
             if site.holds.awaits_join() || !readmits && site.holds.without_vote.is_held(node) {
                 return Ok(IN_FLUX.into());
             }
@@ -127,7 +126,7 @@ impl FaultKind for MemberChange {
             }
             // Held even if the call fails: the change may still take effect.
             site.holds.without_vote.hold(node, site.id);
-            members.change(node, self.part(), leader.as_deref(), self.wait_ms)
+            site.change(node, self.part(), leader.as_deref(), self.wait_ms)
         });
         let shown = entries(&effect.evidence).any(|(node, report)| {
             Reported::of(report).is_some_and(|report| report.shows(node, self.part()))
@@ -154,21 +153,17 @@ impl FaultKind for MemberChange {
             if !was_held && site.holds.awaits_join() {
                 return Ok(IN_FLUX.into());
             }
-            readmit(node, site.target, site.holds)
+            readmit(node, site)
         })
     }
 }
 
 /// Makes a node a voter again. `holds` keeps it in doubt until the cluster has confirmed that.
-pub(crate) fn readmit(
-    node: &Name,
-    target: &dyn Target,
-    holds: &mut Holds,
-) -> Result<Value, TargetError> {
-    holds.maybe_without_vote.insert(node.clone());
-    let report = (target.membership()?).change(node, Part::Voter, None, HEAL_WAIT_MS)?;
+pub(crate) fn readmit(node: &Name, site: &mut Site<'_>) -> Result<Value, TargetError> {
+    site.holds.maybe_without_vote.insert(node.clone());
+    let report = site.change(node, Part::Voter, None, HEAL_WAIT_MS)?;
     if Reported::of(&report).is_some_and(|it| it.confirms(node, Part::Voter)) {
-        holds.maybe_without_vote.remove(node);
+        site.holds.maybe_without_vote.remove(node);
     }
     Ok(report)
 }

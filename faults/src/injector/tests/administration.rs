@@ -136,7 +136,8 @@ fn a_readmission_that_no_majority_confirmed_is_repeated_once_it_can_be() {
     begin_and_inject(&mut injector, 1, kill_all, &cluster);
     let leave = Action::MemberChange(MemberChange::default());
     begin_and_inject(&mut injector, 2, leave, &cluster);
-    injector.heal_all(&cluster);
+    heal(&mut injector, 2, &cluster);
+    heal(&mut injector, 1, &cluster);
     let asked = || {
         calls(&cluster)
             .iter()
@@ -147,6 +148,53 @@ fn a_readmission_that_no_majority_confirmed_is_repeated_once_it_can_be() {
     injector.readmit(&cluster);
     injector.readmit(&cluster);
     assert_eq!(asked(), 2);
+}
+
+#[test]
+fn another_fault_can_be_healed_while_a_step_waits_for_the_system() {
+    let leave = Action::MemberChange(MemberChange::default());
+    for (action, waits_in_healing) in [
+        (command("compact", None), false),
+        (leave, true),
+        (replace(), true),
+    ] {
+        for in_healing in [false, true]
+            .into_iter()
+            .filter(|in_healing| !in_healing || waits_in_healing)
+        {
+            let cluster = Fake::new(5);
+            let mut injector = injector(&cluster);
+            let mut pause = planned(1, PAUSE_ONE, &cluster);
+            pause.order.reverse();
+            injector.begin(&pause, None);
+            injector.inject(1, &cluster);
+            injector.begin(&planned(2, action.clone(), &cluster), None);
+            let meanwhile = &mut |injector: &mut Injector| {
+                injector.heal(1, &cluster);
+                Duration::MAX
+            };
+            let event = if in_healing {
+                injector.inject(2, &cluster);
+                injector.heal_while(2, &cluster, meanwhile)
+            } else {
+                injector.inject_while(2, &cluster, meanwhile)
+            };
+            assert_eq!(event.unwrap().effective, Some(true), "{action:?}");
+            assert_eq!(cluster.state_of("n5"), NodeState::Running, "{action:?}");
+            assert!(!injector.holds.stopped.is_held(&"n5".into()));
+        }
+    }
+}
+
+#[test]
+fn at_the_end_a_change_of_members_is_healed_after_the_faults_that_it_would_delay() {
+    let cluster = Fake::new(5);
+    let mut injector = injector(&cluster);
+    begin_and_inject(&mut injector, 1, PAUSE_ONE, &cluster);
+    begin_and_inject(&mut injector, 2, replace(), &cluster);
+    begin_and_inject(&mut injector, 3, KILL_ONE, &cluster);
+    let healed = Vec::from_iter(injector.heal_all(&cluster).iter().map(|event| event.id));
+    assert_eq!(healed, [3, 1, 2]);
 }
 
 fn rejoining_empty(nodes: usize, order: JoinOrder) -> Fake {

@@ -3,10 +3,11 @@
 use histories::{Value, from_value};
 use serde::Deserialize;
 
+use super::Site;
 use crate::aim::{Aim, Prepared};
-use crate::target::{Name, Part};
+use crate::target::{Name, Part, TargetError};
 
-/// The longest wait for the system's answer. No other fault can begin or end during it.
+/// The longest wait for the system's answer. No other fault can begin during it.
 pub(crate) const WAIT_MS_MAX: u64 = 60_000;
 
 /// Rejects a `wait_ms` that is zero or too long.
@@ -20,6 +21,19 @@ pub(crate) fn with_leader(aim: Aim<'_>, order: &[Name], leader: Option<&str>) ->
     let mut prepared = aim.resolve(order, leader);
     prepared.choices.leader = Some(leader.map(Name::from));
     prepared
+}
+
+impl Site<'_> {
+    /// Asks for a [change](crate::target::Membership::change) of members, and waits for it.
+    pub fn change(
+        &mut self,
+        node: &str,
+        part: Part,
+        leader: Option<&str>,
+        wait_ms: u64,
+    ) -> Result<Value, TargetError> {
+        self.wait(|target| target.membership()?.change(node, part, leader, wait_ms))
+    }
 }
 
 /// One node's evidence: the membership that the asked node reports after a change.

@@ -55,9 +55,9 @@ impl<'site> Steps<'_, 'site> {
     /// Asks for the removal or the addition, and advances if the cluster confirms it. Returns the
     /// cluster's report either way.
     pub fn ask(&mut self, part: Part) -> Result<Value, TargetError> {
-        let (members, node, wait_ms) = (self.site.target.membership()?, self.node, self.wait_ms);
+        let (node, leader) = (self.node, self.replacement()?.leader.clone());
+        let report = (self.site).change(node, part, leader.as_deref(), self.wait_ms)?;
         let replacement = self.replacement()?;
-        let report = members.change(node, part, replacement.leader.as_deref(), wait_ms)?;
         if let Some(reported) = Reported::of(&report).filter(|list| list.confirms(node, part)) {
             replacement.leader = reported.leader.map(Name::from);
             replacement.stage = match part {
@@ -119,7 +119,7 @@ impl<'site> Steps<'_, 'site> {
     fn join(&mut self) -> Result<Value, TargetError> {
         let (target, node, members) = (self.site.target, self.node, self.members()?);
         if self.replacement()?.stage == Stage::Removed {
-            target.replacements()?.empty_among(node, &members)?;
+            (self.site).wait(|target| target.replacements()?.empty_among(node, &members))?;
             self.replacement()?.stage = Stage::Emptied;
         }
         let mut added = Value::Nil;
@@ -143,8 +143,11 @@ impl<'site> Steps<'_, 'site> {
             added = self.require(Part::Voter)?;
         }
         // It may have to ask the others while it starts, so no fault begins until then.
+        let wait_ms = self.wait_ms;
         let ready = match may_run {
-            true => Value::Bool(target.replacements()?.becomes_ready(node, self.wait_ms)),
+            true => Value::Bool(self.site.wait(|target| {
+                (target.replacements()).map(|nodes| nodes.becomes_ready(node, wait_ms))
+            })?),
             false => KEPT_DOWN.into(),
         };
         self.site.holds.replacements.remove(node);
