@@ -65,7 +65,7 @@ pub(super) fn serve(has_disk: bool, deposit: Option<OwnedFd>) -> io::Result<()> 
         // Some container managers have taken the one listener.
         Err(error) => {
             tracing::debug!(%error, "no calls are held");
-            has_disk.then(relay::give_up).unwrap_or(Ok(()))
+            if has_disk { relay::give_up() } else { Ok(()) }
         }
     }
 }
