@@ -30,6 +30,11 @@ jobs:
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # Debian's Go is too old for the current Raft libraries.
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: examples/rafts/etcd-raft/go.mod
+          cache: false
       - run: rustup component add clippy rustfmt
       - run: rustup target add aarch64-unknown-linux-gnu
       - run: .ci/run
