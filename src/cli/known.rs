@@ -139,7 +139,12 @@ fn fetch(behaviours: &[&Behaviour]) -> Exit {
                 "{name}: the program that is installed will do ({})",
                 known.install()
             )),
-            Some(Ok(program)) => print(&format!("{name}: {}\n", program.display())),
+            Some(Ok(program)) => {
+                print(&format!("{name}: {}\n", program.display()));
+                if let Some(origin) = known.origin() {
+                    say(format_args!("{name}: this program is {origin}"));
+                }
+            }
             Some(Err(why)) => exit = complain(why.within(name)),
         }
     }

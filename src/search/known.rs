@@ -120,6 +120,12 @@ fn take_option(words: &mut Vec<String>, option: &str) -> Option<String> {
 
 fn recipe_for<'a>(search: &Search<'a>, known: &'a Behaviour, binary: Option<&Path>) -> Recipe<'a> {
     let mut options = Vec::from_iter(known.run_options().split_whitespace().map(expand_home));
+    // It may be a third party's copy, which the table does not name.
+    if let Some(fetched) = known.fetched()
+        && let Some(at) = options.iter().position(|word| word == "--binary")
+    {
+        options[at + 1] = fetched.display().to_string();
+    }
     if let Some(binary) = binary {
         take_option(&mut options, "--binary");
         take_option(&mut options, "--versions");
@@ -149,8 +155,8 @@ impl Behaviour {
             .map_err(undefined)?;
         let definition = system.definition().map_err(undefined)?;
         let binary = Package::of(&self.options).map(|package| {
-            let program = package.program(&self.options);
-            program.ok_or_else(|| absent(format!("{} is not here", package.name)))
+            self.fetched()
+                .ok_or_else(|| absent(format!("{} is not here", package.name)))
         });
         let found = programs::find(&definition, binary.transpose()?.as_deref(), system.here())
             .map_err(Error::failed)?;

@@ -126,8 +126,12 @@ impl Behaviour {
     /// Returns installation instructions, from the system definition or for the affected version's
     /// package.
     pub fn install(&self) -> String {
-        let fetch =
-            Package::of(&self.options).map(|_| format!("whitewater known --fetch {}", self.name));
+        let origin = self
+            .origin()
+            .map(|origin| format!(" ({origin})"))
+            .unwrap_or_default();
+        let fetch = Package::of(&self.options)
+            .map(|_| format!("whitewater known --fetch {}{origin}", self.name));
         let build = (!self.here.is_empty())
             .then(|| format!("in a clone of Whitewater: {}/build", self.here));
         let steps: Vec<String> = fetch.into_iter().chain(build).collect();
@@ -145,13 +149,28 @@ impl Behaviour {
     /// # Errors
     /// Fails if the download fails or lacks the program.
     pub(crate) fn download(&self) -> Option<Result<PathBuf>> {
-        let package = Package::of(&self.options)?;
+        let package = Package::of(&self.options)?.to_fetch(&self.options);
         let program = || package.program(&self.options);
         let missing = || Error::failed(format!("{} has no such program", package.name));
         Some(match program() {
             Some(program) => Ok(program),
             None => package.fetch().and_then(|()| program().ok_or_else(missing)),
         })
+    }
+
+    /// Says who made the fetched program, or the one that would be fetched, unless conda-forge did.
+    pub(crate) fn origin(&self) -> Option<String> {
+        let package = Package::of(&self.options)?;
+        match self.fetched() {
+            Some(_) => package.in_use(&self.options).origin(),
+            None => package.to_fetch(&self.options).origin(),
+        }
+    }
+
+    /// Returns the fetched program that runs use, if there is one.
+    pub(super) fn fetched(&self) -> Option<PathBuf> {
+        let package = Package::of(&self.options)?;
+        package.in_use(&self.options).program(&self.options)
     }
 
     /// Returns the value for `--system`: a name or a definition file.
