@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use checkers::raft::Rule;
 use faults::kinds::Kind;
 use serde::{Deserialize, Serialize};
 use strum::VariantNames;
-use systems::definition::Documented;
+use systems::definition::{Documented, ProgramVersion};
 use systems::parse;
 
 use super::PlanError;
@@ -28,6 +29,9 @@ pub(crate) struct Accepted {
     /// A kind of fault that must have come before it in the run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<Kind>,
+    /// The versions that have the problem. Empty for any.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub versions: Vec<String>,
     /// Why it is accepted, or a link.
     pub reason: String,
 }
@@ -95,6 +99,14 @@ impl Accepted {
                 .is_none_or(|part| symptom.site.iter().any(|site| site.contains(part)))
     }
 
+    /// Returns the rule of Raft whose every violation it accepts.
+    pub fn rule(&self) -> Option<Rule> {
+        match (&self.invariant, self.after) {
+            (Some(Invariant::Raft(rule)), None) => Some(*rule),
+            _ => None,
+        }
+    }
+
     /// Returns why the entry would match nothing, or more than its author can have meant.
     fn flaw(&self) -> Option<&'static str> {
         let has_site = self
@@ -153,6 +165,38 @@ fn validate(entries: &[Accepted]) -> Result<(), PlanError> {
 }
 
 impl Plan {
+    /// Returns the accepted problems that apply to the versions of this run.
+    pub(crate) fn accepted(&self) -> Vec<Accepted> {
+        let running = self.version_names();
+        let applies = |entry: &&Accepted| {
+            entry.versions.is_empty() || entry.versions.iter().any(|name| running.contains(name))
+        };
+        self.check
+            .accepted
+            .iter()
+            .filter(applies)
+            .cloned()
+            .collect()
+    }
+
+    /// Returns the names of this run's versions. A program from `--binary FILE` has none.
+    fn version_names(&self) -> Vec<String> {
+        let system = &self.system;
+        match system.definition() {
+            Ok(definition) if system.versions.is_empty() && system.binary.is_none() => {
+                let is_usual = |version: &ProgramVersion| {
+                    version.candidates.is_empty() && version.args.is_empty()
+                };
+                let usual = definition
+                    .versions
+                    .iter()
+                    .filter(|(_, version)| is_usual(version));
+                usual.map(|(name, _)| name.clone()).collect()
+            }
+            _ => Vec::from_iter(system.versions.iter().map(|version| version.name.clone())),
+        }
+    }
+
     /// Returns the documented violations that this run's options leave in force.
     pub(crate) fn documented(&self) -> Vec<Documented> {
         let definition = self
@@ -189,6 +233,36 @@ impl Plan {
             ))
             .with_hint(format!("known: {}", SymptomKind::VARIANTS.join(", ")))),
             None => validate(&self.check.accepted),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_rule_is_accepted_only_in_the_versions_that_break_it() {
+        let system = concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/examples/rafts/canonical-raft/system.toml"
+        );
+        for (options, is_accepted) in [
+            ("", true),
+            ("--versions 0.15.0", true),
+            ("--versions 0.15.0,0.22.1", true),
+            ("--binary 0.15.0=/old --binary next=/new", true),
+            ("--versions 0.22.1", false),
+            ("--binary /mine", false),
+        ] {
+            let words = ["--system", system]
+                .into_iter()
+                .chain(options.split_whitespace());
+            let plan = crate::plan::of_options(&Vec::from_iter(words), "", None, 1).unwrap();
+            let rules = Vec::from_iter(plan.accepted().iter().filter_map(Accepted::rule));
+            let expected = Vec::from_iter(is_accepted.then_some(Rule::CommitOwnTerm));
+            assert_eq!(rules, expected, "{options}");
+            assert!(plan.stops_at_violation(), "{options}");
         }
     }
 }

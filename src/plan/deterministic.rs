@@ -87,9 +87,10 @@ impl Plan {
         let may_stop = |it: &DeterministicPlan| {
             it.is_searched && (it.replay.original.is_none() || it.replay.fork.is_some())
         };
-        // Only the whole history shows whether a violation is an accepted one.
+        // Only the whole history shows whether a violation is an accepted one, except for a rule
+        // of Raft, which the live check passes over.
         !self.check.keep_going
-            && self.check.accepted.is_empty()
+            && self.accepted().iter().all(|entry| entry.rule().is_some())
             && self.deterministic.as_ref().is_none_or(may_stop)
     }
 

@@ -194,6 +194,29 @@ fn the_page_steps_through_the_logs_and_keeps_names_as_text() {
 }
 
 #[test]
+fn the_live_check_passes_over_only_the_accepted_rule() {
+    let (_lock, folder) = (cluster_lock(), store());
+    let run_accepting = |rule: &str, time: &str| {
+        let file = folder.path().join(format!("{rule}.toml"));
+        let entry = format!("symptom = 'broken-invariant', invariant = '{rule}', reason = 'known'");
+        fs::write(&file, format!("accepted = [{{ {entry} }}]")).unwrap();
+        let options = format!(
+            "--system-option trace=on --bug ack-before-commit --faults none \
+             --time {time} --accepted {}",
+            text(&file)
+        );
+        run(&folder.path().join(rule), &options)
+    };
+    const FOUND: &str = "before it was committed";
+    let (output, _) = run_accepting("commit-own-term", "10m");
+    assert!(output.stderr.contains(FOUND), "{output}");
+    // The bug has other effects, which may still end the run.
+    let (output, verdict) = run_accepting("answer-committed", "2s");
+    assert_eq!(verdict["accepted"][0]["invariant"], "answer-committed");
+    assert!(!output.stderr.contains(FOUND), "{output}");
+}
+
+#[test]
 fn a_broken_rule_ends_the_run_and_heads_its_diagnosis() {
     let (_lock, folder) = (cluster_lock(), store());
     let (output, verdict) = run(

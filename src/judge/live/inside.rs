@@ -1,5 +1,6 @@
 //! Follows the failures that the system and its tests report themselves.
 
+use checkers::raft::Rule;
 use faults::kinds::Kind;
 use histories::{Event, History, Process};
 
@@ -10,7 +11,9 @@ use crate::notes::drivers::TestEnded;
 use crate::notes::incidents::NodeExit;
 use crate::notes::inside::FailedAssertion;
 use crate::notes::raft::BrokenRule;
+use crate::notes::setup::AcceptedProblems;
 use crate::notes::{Note, Noted};
+use crate::plan::accepted::Accepted;
 
 /// How often doubtful assertions are judged again while only time passes.
 const REVIEW_GAP_NS: u64 = 1_000_000_000;
@@ -24,6 +27,7 @@ pub(super) struct Inside {
     doubtful: Vec<Noted<FailedAssertion>>,
     next_review_ns: u64,
     broken: Vec<BrokenRule>,
+    accepted: Vec<Rule>,
     /// The check that it violates, and why.
     pub violation: Option<(&'static str, String)>,
 }
@@ -42,12 +46,17 @@ impl Inside {
             } else if let Some(failed) = FailedAssertion::of(event) {
                 self.doubtful.push(failed);
                 self.next_review_ns = 0;
+            } else if let Some(AcceptedProblems(all)) =
+                AcceptedProblems::of(event).and_then(Noted::ok)
+            {
+                self.accepted = all.iter().filter_map(Accepted::rule).collect();
             } else if let Some(broken) = BrokenRule::of(event).and_then(Noted::ok) {
                 self.broken.push(broken);
                 let rulings = Rulings::new(self.broken.clone(), &self.incidents.faults());
                 self.violation = rulings
                     .blamed
-                    .first()
+                    .iter()
+                    .find(|violation| !self.accepted.contains(&violation.rule))
                     .map(|first| (raft::NAME, first.text.clone()));
             }
         }

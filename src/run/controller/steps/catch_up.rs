@@ -34,7 +34,7 @@ impl Run<'_> {
         probes: &[Probes<'_>],
         wait: Wait<'_>,
     ) -> bool {
-        let (load, mut accepted) = (&self.clients.load, self.plan.check.accepted.iter());
+        let (load, mut accepted) = (&self.clients.load, self.plan.accepted().into_iter());
         let is_pure = |read: &Invocation| load.workload.has_pure_reads() || read.is_read_only_txn();
         if !accepted.any(|entry| entry.symptom == SymptomKind::StaleRead)
             || !reads.first().is_some_and(is_pure)

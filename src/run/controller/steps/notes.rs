@@ -38,8 +38,9 @@ impl Run<'_> {
         if !off.is_empty() {
             self.note(OffChecks(off));
         }
-        if !self.plan.check.accepted.is_empty() {
-            self.note(AcceptedProblems(self.plan.check.accepted.clone()));
+        let accepted = self.plan.accepted();
+        if !accepted.is_empty() {
+            self.note(AcceptedProblems(accepted));
         }
         if !self.plan.documented().is_empty() {
             self.note(Documentation(self.plan.documented()));
