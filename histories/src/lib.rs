@@ -16,6 +16,8 @@ mod chance;
 mod drains;
 #[doc(hidden)]
 pub mod edn;
+#[doc(hidden)]
+pub mod envelope;
 mod event;
 mod events;
 mod fault;

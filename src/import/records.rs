@@ -20,7 +20,11 @@ pub const UNTIMED_HINT: &str =
     "--check rw-register with a --consistency-model such as serializable";
 
 /// The endings of the files in a folder that are logs. EDN beside the others was converted from them.
-const ENDINGS: [&[&str]; 2] = [&["json", "jsonl", "ndjson", "csv", "tsv"], &["edn"]];
+const ENDINGS: [&[&str]; 3] = [
+    &["json", "jsonl", "ndjson", "csv", "tsv"],
+    &["edn"],
+    &["log"],
+];
 
 /// A folder with one of these is a run that lacks its history. Its other files are no records.
 const RUN_FILES: [&str; 5] = [

@@ -1,8 +1,7 @@
 //! Cleans up text pasted from web pages, chats, terminals and editors.
 
-use std::borrow::Cow;
-
 use super::error::ReadErrorKind;
+use crate::envelope::without_colours;
 use crate::scanner::lookalike;
 
 /// What opens and closes a block of code in Markdown.
@@ -54,18 +53,4 @@ fn is_ignored(line: &str) -> bool {
         && !line.starts_with("#_")
         && !line.contains(['{', '}', '[', ']', '"']);
     is_comment || IGNORED_PREFIXES.iter().any(|start| line.starts_with(start))
-}
-
-/// Strips a terminal's escape sequences.
-pub(super) fn without_colours(line: &str) -> Cow<'_, str> {
-    let Some((plain, rest)) = line.split_once('\u{1b}') else {
-        return Cow::Borrowed(line);
-    };
-    let mut plain = plain.to_owned();
-    for piece in rest.split('\u{1b}') {
-        // A sequence such as `[32m` ends at its first letter.
-        let end = piece.find(|c: char| c.is_ascii_alphabetic());
-        plain.push_str(end.map_or("", |end| &piece[end + 1..]));
-    }
-    Cow::Owned(plain)
 }

@@ -4,7 +4,7 @@
 //! {"ClientId":0,"Input":{"Op":"put","Key":"a","Value":"1"},"Call":10,"Output":{},"Return":20}
 //! ```
 //!
-//! `json`, `edn` and `csv` yield rows as maps, and `shape` tells records, events and metadata apart.
+//! `logged` removes a logger's envelope. `json`, `edn` and `csv` yield rows as maps, and `shape` tells records, events and metadata apart.
 //! `roles` finds what each field stands for. `pairs` matches events, which then count as one record.
 //! `table` makes an operation of each record, and `timeline` sorts their calls and returns.
 
@@ -14,6 +14,7 @@ mod edn;
 mod guesses;
 mod json;
 mod literals;
+mod logged;
 mod mapping;
 mod metadata;
 mod names;
@@ -44,6 +45,7 @@ use crate::value::Value;
 pub use guesses::Guess;
 pub use mapping::Mapping;
 use table::{Row, Table};
+pub(crate) use times::since_1970;
 
 /// A format whose fields are mapped, or that lists the steps of transactions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
@@ -170,7 +172,7 @@ pub fn open(
     layout: Option<Layout>,
     mapping: &Mapping,
 ) -> Result<(History, Option<Format>), ReadError> {
-    let mut texts = Vec::new();
+    let (mut texts, mut notes) = (Vec::new(), Vec::new());
     for path in paths.iter().map(AsRef::as_ref) {
         let name = path.display().to_string();
         let blame = |error| ReadError {
@@ -182,8 +184,19 @@ pub fn open(
             return Err(blame(malformed("is a workbook (hint: save it as CSV)")));
         }
         let file = Opened::new(path).and_then(Opened::unwrapped);
-        let file = file.map_err(blame)?;
+        let mut file = file.map_err(blame)?;
         let is_table = ending == "csv" || ending == "tsv";
+        if !is_table && logged::is_logged(file.beginning(), mapping) {
+            let (lines, note) =
+                logged::unwrap(&file.all().map_err(blame)?, mapping, paths.len() == 1)
+                    .map_err(blame)?;
+            let (bytes, rest) = (lines.into_bytes(), None);
+            file = Opened { path, bytes, rest };
+            notes.push(match paths.len() {
+                1 => note,
+                _ => format!("{name}: {note}"),
+            });
+        }
         let is_alone = paths.len() == 1 && !mapping.is_given();
         let has_fields = !is_alone && standard::mappable(file.beginning()).is_some();
         let layout = layout.or_else(|| detect(file.beginning(), mapping, is_table));
@@ -197,7 +210,8 @@ pub fn open(
                 texts.push(Text { name, text, layout });
             }
             None if is_alone => {
-                let (history, format) = file.read(None, mapping).map_err(blame)?;
+                let (mut history, format) = file.read(None, mapping).map_err(blame)?;
+                history.events.notes.extend(notes);
                 return Ok((history, Some(format)));
             }
             None => {
@@ -209,7 +223,9 @@ pub fn open(
             }
         }
     }
-    Ok((read_texts(&texts, mapping)?, None))
+    let mut history = read_texts(&texts, mapping)?;
+    history.events.notes.extend(notes);
+    Ok((history, None))
 }
 
 /// Reads one file in this format. If it has other fields than the standard ones, they are mapped.

@@ -8,6 +8,7 @@ mod foreign;
 mod formats;
 mod jepsen_log;
 mod jsonl;
+mod logged;
 mod parts;
 mod pasted;
 mod polysi;

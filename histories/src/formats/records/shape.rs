@@ -224,7 +224,7 @@ pub(super) fn type_of<'a>(row: &'a Value, mapping: &'a Mapping) -> Option<&'a st
     (is_jepsens || name_beside(row, name, &OF_OPERATIONS, mapping).is_some()).then_some(name)
 }
 
-fn phase(word: &Value, mapping: &Mapping) -> Phase {
+pub(super) fn phase(word: &Value, mapping: &Mapping) -> Phase {
     let word = word_of(word).to_lowercase();
     let letters = String::from_iter(plain(&word));
     let is_invocation = match &mapping.invocations[..] {

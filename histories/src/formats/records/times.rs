@@ -1,6 +1,6 @@
 //! Reads times exactly. Rounding could make two different times equal, and so hide a violation.
 
-use std::time::UNIX_EPOCH;
+use std::time::{Duration, UNIX_EPOCH};
 
 use basics::{Error, Result};
 
@@ -238,6 +238,12 @@ impl Clock {
             )
         })
     }
+}
+
+/// Reads a date. One without a zone is taken to be in UTC.
+pub(crate) fn since_1970(text: &str) -> Option<Duration> {
+    let ns = date(text)?.0 / (UNIT / 1_000_000_000);
+    Some(Duration::from_nanos(ns.try_into().ok()?))
 }
 
 /// Reads a date in seconds, as RFC 3339, Python or Go write it.

@@ -35,7 +35,7 @@ impl Errors {
     }
 
     pub fn read(&mut self, line: &str, number: u64, now: Instant) {
-        let line = severity::without_colours(line);
+        let line = histories::envelope::without_colours(line);
         let Some(severity) = Severity::of(&line) else {
             return;
         };

@@ -1,6 +1,5 @@
 //! Tells how grave a line of any logger is: by its level if it has one, or else by its words.
 
-use std::borrow::Cow;
 use std::sync::LazyLock;
 
 use regex::Regex;
@@ -96,11 +95,6 @@ impl Severity {
             false => severity,
         })
     }
-}
-
-pub(super) fn without_colours(line: &str) -> Cow<'_, str> {
-    static COLOURS: LazyLock<Regex> = LazyLock::new(|| compiled(r"\x1b\[[\d;]*m"));
-    COLOURS.replace_all(line, "")
 }
 
 #[cfg(test)]
