@@ -8,6 +8,7 @@ mod tests;
 
 use std::fmt;
 
+use histories::envelope;
 use serde::{Deserialize, Serialize};
 
 pub use reader::{Reader, Report};
@@ -88,7 +89,8 @@ impl Crash {
             .or_else(|| {
                 let mut last_words = lines.iter().rev().take(LAST_WORDS_LINES);
                 let line = last_words.find(|line| formats::is_error(line))?;
-                let message = formats::without_timestamp(&formats::without_colours(line));
+                // The name of a month would make an old failure look new.
+                let message = envelope::message(line);
                 Some(Crash::new(&message, None, formats::class_of(&message)))
             })
     }

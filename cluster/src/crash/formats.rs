@@ -1,6 +1,5 @@
 //! How each runtime prints its reports.
 
-use std::borrow::Cow;
 use std::sync::{LazyLock, OnceLock};
 
 use regex::bytes::{Captures, Regex, RegexBuilder, RegexSet, RegexSetBuilder};
@@ -330,28 +329,12 @@ pub(super) fn is_error(line: &str) -> bool {
     ERRORS.is_in(line) || is_alarm(line)
 }
 
-/// Drops a log line's beginning up to its time of day. The name of a month would otherwise make an
-/// old failure look new.
-pub(super) fn without_timestamp(line: &str) -> String {
-    static TIMESTAMP: Pattern =
-        pattern(r#"\A.{0,40}?\d\d:\d\d:\d\d[\d.,:+Z-]*["\]]?,?\s*(\S.{9})"#);
-    TIMESTAMP.replaced(line, "$1")
-}
-
 /// Returns whether a Rust panic only follows from that of another thread.
 pub(super) fn is_sequel(message: &str) -> bool {
     static SEQUELS: Pattern = pattern(
         r"PoisonError|poisoned|JoinError::Panic|Any \{|RecvError|SendError|thread panicked|cannot unwind|during cleanup",
     );
     SEQUELS.is_in(message)
-}
-
-pub(super) fn without_colours(line: &str) -> Cow<'_, str> {
-    static COLOURS: Pattern = pattern(r"\x1b\[[\d;]*m");
-    match line.contains('\x1b') {
-        true => COLOURS.replaced(line, "").into(),
-        false => line.into(),
-    }
 }
 
 pub(super) fn without_variables(message: &str) -> String {

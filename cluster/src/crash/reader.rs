@@ -5,6 +5,8 @@
 
 use std::collections::BTreeMap;
 
+use histories::envelope;
+
 use super::Crash;
 use super::formats::{self, FORMATS, Reach};
 
@@ -68,9 +70,16 @@ impl Reader {
     /// Takes a line with its time, in any unit. Returns the reports that are now complete, apart from
     /// exceptions that the program caught.
     pub fn push(&mut self, line: &str, time: u64) -> Vec<Report> {
-        let line = formats::without_colours(line.trim_end());
+        let printed = envelope::printed(line.trim_end());
+        let lines = printed.split('\n');
+        lines
+            .flat_map(|line| self.push_printed(line.trim_end(), time))
+            .collect()
+    }
+
+    fn push_printed(&mut self, line: &str, time: u64) -> Vec<Report> {
         let mut complete = Vec::new();
-        for format in formats::beginning_with(&line) {
+        for format in formats::beginning_with(line) {
             let draft = Draft {
                 time,
                 ..Draft::default()
@@ -78,7 +87,7 @@ impl Reader {
             complete.extend(self.open.insert(format, draft).map(|old| (format, old)));
         }
         complete.extend(self.open.extract_if(.., |_, draft| {
-            draft.push(&line);
+            draft.push(line);
             draft.ordinary_lines > ORDINARY_LINES_MAX
         }));
         parsed(complete).filter(Report::is_uncaught).collect()

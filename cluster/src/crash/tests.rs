@@ -122,7 +122,7 @@ fn an_error_line_before_an_exit_is_known_without_its_time_and_numbers() {
         ),
         (
             r#"{"level":"fatal","ts":"2026-01-02T10:00:01.5Z","msg":"no log"}"#,
-            Some(r#""msg":"no log"}"#),
+            Some("no log"),
         ),
         (
             "Error: the lease ended at 10:00:01",
@@ -147,4 +147,37 @@ fn a_quote_keeps_the_error_behind_a_long_exception() {
         "{quote}"
     );
     assert_eq!(quote.lines().count(), 1 + 20 + 3);
+}
+
+#[test]
+fn a_report_is_the_same_in_an_envelope() {
+    let quoted = |text: &str| serde_json::Value::from(text).to_string();
+    let carriers: [&dyn Fn(&str) -> String; 2] = [
+        &|line| {
+            format!(
+                r#"{{"log":{},"stream":"stderr"}}"#,
+                quoted(&format!("{line}\n"))
+            )
+        },
+        &|line| format!("2026-05-04T10:00:00.5Z stderr F {line}"),
+    ];
+    for (status, expected, output) in samples().filter(|(.., output)| output.lines().count() > 5) {
+        for carrier in carriers {
+            let carried = Vec::from_iter(output.lines().map(carrier)).join("\n");
+            assert_eq!(found(status, &carried), expected);
+        }
+    }
+    let traceback = "Traceback (most recent call last):\n  File \"kv.py\", line 3, in load\n    x()\nKeyError: 7";
+    for (field, report) in [
+        ("message", "thread 'main' panicked at log.rs:3:1:\na gap"),
+        ("exc_info", traceback),
+        (
+            "stack_trace",
+            "kv.LoadException: no log\n\tat kv.Log.load(Log.java:3)",
+        ),
+    ] {
+        let logged = format!(r#"{{"level":"ERROR","{field}":{}}}"#, quoted(report));
+        assert_ne!(found("1", report), "nothing");
+        assert_eq!(found("1", &logged), found("1", report));
+    }
 }
