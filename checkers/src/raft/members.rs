@@ -21,6 +21,13 @@ fn majority(voters: &BTreeSet<Id>) -> usize {
     voters.len() / 2 + 1
 }
 
+/// Returns the highest number that `count` of the voters have reached.
+fn reached_by(count: usize, voters: &BTreeSet<Id>, reached: impl Fn(&Id) -> u64) -> u64 {
+    let mut numbers = Vec::from_iter(voters.iter().map(reached));
+    numbers.sort_unstable();
+    numbers[voters.len() - count]
+}
+
 impl Members {
     /// Returns the voters, and in joint consensus the old voters. A quorum is a majority of both.
     pub fn voter_sets(&self) -> impl Iterator<Item = &BTreeSet<Id>> {
@@ -31,12 +38,18 @@ impl Members {
 
     /// Returns the highest number that a quorum has reached.
     pub fn reached_by_quorum(&self, reached: impl Fn(&Id) -> u64) -> u64 {
-        let by_majority = |voters: &BTreeSet<Id>| {
-            let mut numbers = Vec::from_iter(voters.iter().map(&reached));
-            numbers.sort_unstable();
-            numbers[voters.len() - majority(voters)]
-        };
-        self.voter_sets().map(by_majority).min().unwrap_or(0)
+        let sets = self.voter_sets();
+        sets.map(|voters| reached_by(majority(voters), voters, &reached))
+            .min()
+            .unwrap_or(0)
+    }
+
+    /// Returns the highest number that some node of every quorum has reached.
+    pub fn reached_in_every_quorum(&self, reached: impl Fn(&Id) -> u64) -> u64 {
+        let sets = self.voter_sets();
+        sets.map(|voters| reached_by(voters.len().div_ceil(2), voters, &reached))
+            .max()
+            .unwrap_or(0)
     }
 
     pub fn is_quorum(&self, agrees: impl Fn(&Id) -> bool) -> bool {

@@ -41,6 +41,13 @@ impl Step<'_> {
             .then_some((old.members.as_deref()?, new.index))
     }
 
+    /// Whether no node can be elected under other members. If a change takes effect when it is
+    /// applied, a node that has its entry may still use the old ones.
+    pub(super) fn has_settled_members(&self) -> bool {
+        let last = self.node.disk.written.changes.last();
+        self.follows_log() && last.is_some_and(|change| change.index <= self.node.committable)
+    }
+
     /// Adds what a missing quorum rests on. A node that no configuration names is a mistake of the trace.
     pub(super) fn resting_on_members<'a>(
         &'a self,

@@ -2,6 +2,7 @@
 
 use super::{Step, Suspicion};
 use crate::raft::event::{ContentHash, EntryId, Evidence, Id, Message};
+use crate::raft::members::Members;
 use crate::raft::node::{Leadership, Mark, WaitingRead};
 use crate::raft::rule::Rule;
 use crate::raft::staircase::Staircase;
@@ -187,11 +188,25 @@ impl Step<'_> {
                 .map_or(0, |follower| follower.confirmed),
         };
         let confirmed = self.members().map_or(process.moment, |(members, _)| {
-            members.reached_by_quorum(by_voter)
+            self.unrivalled_until(members, &by_voter)
         });
         self.require_members(&[Rule::ReadIndex]);
         if let Some(leadership) = self.node.process.leaderships.values_mut().next_back() {
             leadership.confirmed = leadership.confirmed.max(confirmed);
+        }
+    }
+
+    /// Returns the last moment at which no later leader can have been elected. That needs no quorum,
+    /// only a node of every quorum, in each configuration that a rival may have.
+    fn unrivalled_until(&self, members: &Members, confirmed: &impl Fn(&Id) -> u64) -> u64 {
+        let by_quorum = members.reached_by_quorum(confirmed);
+        let in_every_quorum = members.reached_in_every_quorum(confirmed);
+        match self.previous_members() {
+            Some((old, _)) => by_quorum
+                .max(in_every_quorum.min(old.reached_in_every_quorum(confirmed)))
+                .max(old.reached_by_quorum(confirmed) * u64::from(old.overlaps(members))),
+            None if self.has_settled_members() => in_every_quorum,
+            None => by_quorum,
         }
     }
 

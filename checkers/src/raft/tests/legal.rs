@@ -58,6 +58,11 @@ pub(super) const VARIATIONS: &[(&str, &str)] = &[
         c receive append a 1 previous=1:1 entries=2:1"),
     ("a read after a no-op that is not applied", "a write entries=2:1; a synced; a receive append_reply b 1 matched=2; a commit 2
         a read id=7 read_index=true; a send append b 1; a receive append_reply b 1; a serve 1 id=7"),
+    ("a read that the old members confirm", "a read id=7 read_index=true; a send append b 1; a write entries=2:1@abcd
+        a receive append_reply b 1; a serve 1 id=7"),
+    ("a read that half of the new members confirm", "a write entries=2:1@bc/abc; a synced; a receive append_reply b 1 matched=2
+        a receive append_reply c 1 matched=2; a commit 2; a write entries=3:1@bc
+        a read id=7 read_index=true; a send append b 1; a receive append_reply b 1; a serve 2 id=7"),
     ("a read that a deposed leader passes on", "a read id=7 read_index=true; a receive append c 2 previous=1:1 entries=2:2
         a role follower 2; a serve 1 id=7"),
     ("an append and a vote in one batch", "b receive append a 1 previous=1:1 entries=2:1; b receive vote c 2 last=2:1; b role follower 2
