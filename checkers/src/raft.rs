@@ -10,13 +10,14 @@
 //! assert_eq!(checker.take_violations()[0].rule, Rule::OneLeaderPerTerm);
 //! ```
 //!
-//! A line passes `parse`, `merge`, `cluster` and `rules`. `rule` lists the rules. A trace may leave
+//! A line passes `reader`, `merge`, `cluster` and `rules`. `rule` lists the rules. A trace may leave
 //! out any kind of event, so a violation counts only once its node has shown all kinds that it rests on.
 
 mod cluster;
 mod continuity;
 mod coverage;
 mod disk;
+mod etcd;
 mod event;
 mod findings;
 mod ledger;
@@ -27,14 +28,18 @@ mod merge;
 mod node;
 mod observer;
 mod parse;
+mod reader;
 mod rule;
 mod rules;
+mod sampling;
+mod spelling;
 mod staircase;
 mod suspicion;
 #[cfg(test)]
 mod tests;
 mod traced;
 mod words;
+mod zeros;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -55,8 +60,10 @@ use merge::Merge;
 pub use observer::{Observation, Observer};
 pub use parse::LINE_BYTES_MAX;
 use parse::{BadLine, Unreadable};
+use reader::Reader;
 pub use rule::Rule;
 use traced::TracedSet;
+use zeros::Slot;
 
 const CLUSTERS_MAX: usize = 10_000;
 const DEFECTS_MAX: usize = 5;
@@ -175,6 +182,7 @@ impl Output {
 #[derive(Debug)]
 pub struct Checker {
     sources: Vec<Source>,
+    reader: Reader,
     merge: Merge,
     /// By the field `group`.
     clusters: BTreeMap<Option<Id>, Cluster>,
@@ -185,6 +193,7 @@ impl Checker {
     /// Creates a checker. The other methods name a source by its place in this list.
     pub fn new(sources: Vec<Source>) -> Self {
         Checker {
+            reader: Reader::new(sources.len()),
             merge: Merge::new(sources.len()),
             sources,
             clusters: BTreeMap::new(),
@@ -217,8 +226,8 @@ impl Checker {
         if line.is_empty() {
             return;
         }
-        let event = parse::parse(line, place, written_ns);
-        self.merge.queues[source].lines.push_back(event);
+        let queue = &mut self.merge.queues[source].lines;
+        self.reader.read(line, place, written_ns, queue);
     }
 
     /// Says that lines of a source are missing here.
@@ -226,11 +235,10 @@ impl Checker {
         let line = self.sources[source].lines + 1;
         self.merge.queues[source]
             .lines
-            .push_back(Err(Box::new(BadLine {
-                number: line,
-                node: None,
-                why: Unreadable::Malformed(why.to_owned()),
-            })));
+            .push_back(Err(BadLine::of_no_node(
+                line,
+                Unreadable::Malformed(why.to_owned()),
+            )));
     }
 
     /// Says that a source has no more lines.
@@ -303,7 +311,54 @@ impl Checker {
 
     /// Returns the violations since the last call, waived ones too. A node breaks a rule only once.
     pub fn take_violations(&mut self) -> Vec<Violation> {
-        std::mem::take(&mut self.output.violations)
+        if self.output.violations.is_empty() {
+            return Vec::new();
+        }
+        // The others wait for the lines that settle their doubt.
+        let violations = std::mem::take(&mut self.output.violations).into_iter();
+        let (certain, doubtful) =
+            violations.partition(|violation| self.doubt(violation.rule).is_none());
+        self.output.violations = doubtful;
+        certain
+    }
+
+    /// Returns what the trace must show before a rule can be trusted, given how it was written.
+    fn doubt(&self, rule: Rule) -> Option<String> {
+        let of_zeros = self
+            .reader
+            .zeros
+            .doubt(rule, &|slot, node| self.is_node(slot, node));
+        of_zeros.or_else(|| self.reader.sampling.doubt(rule))
+    }
+
+    /// Whether the trace names a node, apart from the field in question.
+    fn is_node(&self, slot: Slot, node: &Id) -> bool {
+        self.clusters.values().any(|cluster| {
+            cluster.agreement.members.contains(node)
+                || slot != Slot::Node && cluster.names.knows(node)
+        })
+    }
+
+    /// Adds how the lines were read, and the violations that rest on a guess.
+    fn describe_reading(&self, waived: &BTreeSet<Rule>, summary: &mut Summary) {
+        let at = |place: Place, text: &str| self.sources[place.source].at(place.line, text);
+        let zeros = &self.reader.zeros;
+        zeros.describe(summary, &|slot, node| self.is_node(slot, node), at);
+        self.reader.describe(summary, at);
+        self.reader.etcd.describe(summary, at);
+        let mut violations = self
+            .output
+            .violations
+            .iter()
+            .filter(|violation| !waived.contains(&violation.rule));
+        summary.defects.extend(violations.find_map(|violation| {
+            let (need, Cited { file, line, .. }) =
+                self.doubt(violation.rule).zip(violation.evidence.last())?;
+            Some(format!(
+                "{file}:{line}: without {need}, it is not certain that {}",
+                violation.text
+            ))
+        }));
     }
 
     /// Returns the milestones since the last call, each with its source.
@@ -371,11 +426,14 @@ impl Checker {
             remarks: self.output.remarks.clone(),
             ..Summary::default()
         };
-        let broken = self.output.counts.keys().copied().collect();
+        self.describe_reading(&waived, &mut summary);
+        let broken = self.output.counts.keys().copied();
+        let broken = broken.filter(|rule| self.doubt(*rule).is_none()).collect();
         coverage::describe(
             &Vec::from_iter(self.clusters.values()),
             &waived,
             &broken,
+            |rule| self.doubt(rule).or_else(|| self.reader.etcd.lack(rule)),
             &mut summary,
         );
         if self.output.unlisted_defects > 0 {

@@ -20,7 +20,11 @@ const VIOLATIONS_MAX: u64 = 20;
 /// How many lines of a file are read in a row.
 const BATCH_LINES: usize = 16;
 
-/// Replaces each folder by the traces in it: those of a run's nodes, or else its `.jsonl` files.
+/// The endings of the traces in a folder. The first list that fits any file counts.
+const ENDINGS: [&[&str]; 2] = [&[".jsonl", ".ndjson"], &[".json", ".log", ".txt", ".out"]];
+const OF_RUNS: [&[&str]; 1] = [&["raft-trace.jsonl"]];
+
+/// Replaces each folder by the traces in it, or by those of a run's nodes.
 pub(crate) fn files<'a>(paths: impl Iterator<Item = &'a PathBuf>) -> Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for path in paths {
@@ -28,34 +32,38 @@ pub(crate) fn files<'a>(paths: impl Iterator<Item = &'a PathBuf>) -> Result<Vec<
             files.push(path.clone());
             continue;
         }
-        let (folder, depth, ending) = match path.join("nodes") {
-            nodes if nodes.is_dir() => (nodes, 2, "raft-trace.jsonl"),
-            _ => (path.clone(), 1, ".jsonl"),
+        let (folder, depth, endings) = match path.join("nodes") {
+            nodes if nodes.is_dir() => (nodes, 2, &OF_RUNS[..]),
+            _ => (path.clone(), 1, &ENDINGS[..]),
         };
-        let before = files.len();
-        for entry in WalkDir::new(folder)
+        let entries = WalkDir::new(folder)
             .min_depth(depth)
             .max_depth(depth)
             // So that `n1.10.jsonl` follows `n1.9.jsonl`.
-            .sort_by_key(|entry| (entry.file_name().len(), entry.file_name().to_owned()))
-        {
-            let entry = entry.or_usage(format!("failed to read {}", path.display()))?;
-            files.extend(
-                entry
-                    .file_name()
-                    .to_string_lossy()
-                    .trim_end_matches(".gz")
-                    .ends_with(ending)
-                    .then(|| entry.into_path()),
-            );
-        }
-        if files.len() == before {
-            return Err(Error::usage(format!(
-                "{} has no file whose name ends in {ending}",
-                path.display()
+            .sort_by_key(|entry| (entry.file_name().len(), entry.file_name().to_owned()));
+        let entries = entries.into_iter().collect::<Result<Vec<_>, _>>();
+        let entries = entries.or_usage(format!("failed to read {}", path.display()))?;
+        let with_endings = |endings: &&[&str]| {
+            let traces = entries.iter().filter(|entry| {
+                let name = entry.file_name().to_string_lossy();
+                endings
+                    .iter()
+                    .any(|ending| name.trim_end_matches(".gz").ends_with(ending))
+            });
+            Vec::from_iter(traces.map(|entry| entry.path().to_owned()))
+        };
+        let traces = endings
+            .iter()
+            .map(with_endings)
+            .find(|traces| !traces.is_empty());
+        files.extend(traces.ok_or_else(|| {
+            Error::usage(format!(
+                "{} has no file whose name ends in {}",
+                path.display(),
+                endings.concat().join(", ")
             ))
-            .with_hint("`whitewater docs raft-trace` says what a node must write"));
-        }
+            .with_hint("`whitewater docs raft-trace` says what a node must write")
+        })?);
     }
     Ok(files)
 }

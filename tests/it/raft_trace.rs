@@ -112,8 +112,8 @@ fn files_get_their_exit_codes() {
         (leads(1, 6) + "\n" + &leads(2, 6), 1, "both led term 6"),
         (
             leads(2, 6) + "\nPASS\n",
-            3,
-            "n2.jsonl:2: it is not a JSON object",
+            0,
+            "n2.jsonl:2: the first of 1 line skipped",
         ),
         (leads(2, 5), 1, "both led term 5"),
     ] {

@@ -75,6 +75,7 @@ impl Cluster {
         sources[event.place.source].follow(member, &event, output);
         let (source, seen) = (&sources[event.place.source], member.seen);
         member.seen.note(&event.action);
+        member.seen.add_if(event.omits_zeros, Traced::OmitsZeros);
         member.seen.add_if(
             source.settings.shared_clock && event.earliest_ns.is_some(),
             Traced::SharedClock,

@@ -12,19 +12,22 @@ use crate::words::listed;
 
 const OUT_OF_REACH: &str = "were no longer compared, because the nodes' lines are too far apart (hint: give each node a file of its own)";
 
+/// `doubt` returns what a rule lacks because of how the lines were written.
 pub(super) fn describe(
     clusters: &[&Cluster],
     waived: &BTreeSet<Rule>,
     broken: &BTreeSet<Rule>,
+    doubt: impl Fn(Rule) -> Option<String>,
     summary: &mut Summary,
 ) {
     let mut forgotten = Vec::new();
     for &rule in Rule::VARIANTS {
-        let needs = Vec::from_iter(
+        let mut needs = Vec::from_iter(
             missing(clusters, rule)
                 .iter()
                 .map(|kind| <&str>::from(kind).to_owned()),
         );
+        needs.extend(doubt(rule));
         if waived.contains(&rule) {
             summary.waived.push(rule);
         } else if needs.is_empty() || broken.contains(&rule) {
@@ -74,6 +77,13 @@ fn missing(clusters: &[&Cluster], rule: Rule) -> Vec<Traced> {
             .iter()
             .map(|cluster| lacked(cluster.seen()))
             .min_by_key(Vec::len),
+        Rule::CommitQuorum if members().any(|member| member.seen.has(Traced::Count)) => {
+            Some(Vec::from_iter(
+                members()
+                    .any(|member| member.was_unfollowed)
+                    .then_some(Traced::Boot),
+            ))
+        }
         _ => members()
             .map(|member| lacked(member.seen))
             .min_by_key(Vec::len),

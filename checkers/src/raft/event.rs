@@ -153,6 +153,12 @@ pub(super) enum Action {
     Send(Message),
     Receive(Message),
     Commit(u64),
+    /// A leader commits by counting replicas, in a trace that has no entries.
+    Count {
+        index: u64,
+        /// Of the entry, if the leader has made it.
+        term: Option<u64>,
+    },
     Apply {
         index: u64,
         term: Option<u64>,
@@ -196,6 +202,8 @@ pub(super) struct Event {
     pub location: Option<Id>,
     pub note: Option<Box<str>>,
     pub place: Place,
+    /// Whether its line shows that the program does not tell a zero from an absent field.
+    pub omits_zeros: bool,
 }
 
 /// An event that a rule may have to cite later.

@@ -71,6 +71,7 @@ impl Observer {
             latest_ns: None,
             location: None,
             note: None,
+            omits_zeros: false,
             place: Place {
                 source: 0,
                 line: number as u64,

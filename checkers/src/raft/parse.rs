@@ -1,4 +1,4 @@
-//! Turns a line into an event, or says what is wrong with it.
+//! Turns a plain line into an event, or says what is wrong with it.
 
 use std::fmt;
 use std::hash::{DefaultHasher, Hasher};
@@ -19,7 +19,7 @@ const VERSION: u64 = 1;
 /// The longest line.
 pub const LINE_BYTES_MAX: usize = 16 << 20;
 /// Leaves room for arithmetic, and fits the numbers of a history.
-const NUMBER_MAX: u64 = 1 << 62;
+pub(super) const NUMBER_MAX: u64 = 1 << 62;
 const FROM_ONE: &str =
     "indexes begin at 1 (hint: leave out a dummy entry, or add 1 to every index)";
 const QUOTED_BYTES: usize = 36;
@@ -32,6 +32,13 @@ pub(super) struct BadLine {
     /// Its node, if that much can be read.
     pub node: Option<Id>,
     pub why: Unreadable,
+}
+
+impl BadLine {
+    pub fn of_no_node(number: u64, why: Unreadable) -> Box<Self> {
+        let node = None;
+        Box::new(BadLine { number, node, why })
+    }
 }
 
 #[derive(Debug)]
@@ -63,6 +70,8 @@ enum Name {
 /// each line for a tagged enum, and copy a derived struct several times.
 macro_rules! fields {
     ($($name:ident: $type:ty,)*) => {
+        pub(super) const FIELDS: &[&str] = &[$(stringify!($name)),*];
+
         #[derive(Default)]
         struct Fields {
             $($name: Option<$type>,)*
@@ -244,6 +253,7 @@ impl Fields {
             location: self.at.take(),
             note: self.note.take(),
             place,
+            omits_zeros: false,
         });
         self.leftover().map_or(Ok(event), |field| {
             Err(format!("the field `{field}` does not belong to this event"))

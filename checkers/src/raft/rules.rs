@@ -80,6 +80,7 @@ impl Step<'_> {
                 }
             }
             Action::Commit(index) => self.commit(*index),
+            Action::Count { index, term } => self.commit_by_count(*index, *term),
             Action::Apply {
                 index,
                 term,

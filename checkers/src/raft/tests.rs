@@ -3,7 +3,9 @@
 //! three outgoing ones, and a learner.
 
 mod defects;
+mod etcd;
 mod legal;
+mod logged;
 mod reach;
 
 use serde_json::{Value, json};
@@ -189,6 +191,7 @@ const VIOLATIONS: &[(Rule, &str)] = &[
     (ReadIndex, "HEALTHY; a serve 1; a boot term=1 vote=a entries=1:1; a role leader 1; a read id=7 read_index=true; a serve 0 id=7"),
     (ReadIndex, "HEALTHY; a send append b 1; a read id=7 read_index=true; a receive append_reply b 1; a serve 1 id=7"),
     (ReadIndex, "HEALTHY; a send append b 1 id=1; a read id=7 read_index=true; a send append b 1 id=2; a receive append_reply b 1 id=1; a serve 1 id=7"),
+    (ReadIndex, "HEALTHY; a write entries=2:1@abcd; a read id=7 read_index=true; a send append d 1; a receive append_reply d 1; a serve 1 id=7"),
     (ReadIndex, "HEALTHY; a read id=7 read_index=true; a role follower 2; a serve 1 id=7"),
     (RecoverSynced, "b boot; b write entries=1:1; b send append_reply a 1 matched=1; b boot"),
     (RecoverSynced, "HEALTHY; b boot term=1 vote=a entries=1:1,2:1"),

@@ -9,6 +9,8 @@ use super::event::{Action, MessageType, Write};
 pub(super) enum Traced {
     #[strum(to_string = "`boot`")]
     Boot,
+    #[strum(to_string = "`term` in every `boot`")]
+    BootTerm,
     #[strum(to_string = "a second `boot`")]
     Restart,
     #[strum(to_string = "`role`")]
@@ -89,6 +91,11 @@ pub(super) enum Traced {
     ApplyWithoutHash,
     #[strum(to_string = "the same fields in every `apply`")]
     ApplyWithoutTerm,
+    #[strum(to_string = "`commit`")]
+    Count,
+    /// Then a `boot` without a term has recovered term 0.
+    #[strum(to_string = "`term` in every `boot`")]
+    OmitsZeros,
     /// The last two are no kinds of events, but a rule can go unchecked for lack of them.
     #[strum(to_string = "a faultless trace")]
     AllLines,
@@ -174,6 +181,7 @@ impl TracedSet {
             } => {
                 self.add_if(*is_complete, Traced::Complete);
                 self.note_state(recovered);
+                self.add_if(recovered.term.is_some(), Traced::BootTerm);
                 self.add_if(self.has(Traced::Boot), Traced::Restart);
                 self.add_if(members.is_some(), Traced::Members);
                 Traced::Boot
@@ -252,6 +260,7 @@ impl TracedSet {
                 self.add_if(state.is_some(), Traced::State);
                 Traced::Apply
             }
+            Action::Count { .. } => Traced::Count,
             Action::Restore(_) => Traced::Restore,
             Action::Serve { read: Some(_), .. } => Traced::ServeRead,
             Action::Serve { term, .. } => {

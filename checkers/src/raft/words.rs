@@ -63,7 +63,7 @@ impl Names {
                 self.of(&message.peer),
                 self.message(message)
             ),
-            Action::Commit(index) => format!("commits index {index}"),
+            Action::Commit(index) | Action::Count { index, .. } => format!("commits index {index}"),
             Action::Apply {
                 index,
                 term: Some(term),

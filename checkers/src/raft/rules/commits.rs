@@ -7,7 +7,9 @@ use super::{Step, Suspicion};
 use crate::raft::event::{Action, EntryId, Id, Message, MessageType};
 use crate::raft::node::{Heard, Leadership};
 use crate::raft::rule::Rule;
-use crate::raft::traced::Traced::{Boot, Complete, Entries, ReceiveAck, Synced};
+use crate::raft::traced::Traced::{Boot, Complete, Count, Entries, ReceiveAck, Synced};
+
+const UNACKNOWLEDGED: &str = "committed an entry that no quorum had acknowledged";
 
 impl Step<'_> {
     pub(super) fn hear_follower(&mut self, reply: &Message) {
@@ -197,6 +199,36 @@ impl Step<'_> {
         self.node.committable = self.node.committable.max(index);
     }
 
+    /// Without the leader's log, only the acknowledgements can be counted.
+    pub(super) fn commit_by_count(&mut self, index: u64, term: Option<u64>) {
+        self.require_members(&[Rule::CommitQuorum]);
+        self.suspect(self.unacknowledged_count(index));
+        if let Some(term) = term {
+            self.compare_committed(EntryId { term, index });
+        }
+    }
+
+    fn unacknowledged_count(&self, index: u64) -> Option<Suspicion> {
+        let (leadership, (members, _)) = self.node.process.leading().zip(self.members())?;
+        let acknowledged = members.reached_by_quorum(|voter| match self.is_self(voter) {
+            true => index,
+            false => self.stored_by(leadership, voter),
+        });
+        (acknowledged < index).then(|| {
+            let acks = leadership
+                .followers
+                .values()
+                .flat_map(|follower| &follower.matched.event);
+            Suspicion::of(Rule::CommitQuorum, UNACKNOWLEDGED)
+                .needing(&[Boot, Count])
+                .citing(acks.chain(&leadership.elected.event))
+                .but(format!(
+                    "a majority of {} has acknowledged only index {acknowledged}",
+                    self.names.voters(members)
+                ))
+        })
+    }
+
     /// §5.3: an entry is committed once it is on a majority. §5.4.2: only entries of the leader's
     /// own term are committed by counting.
     fn commit_without_quorum(
@@ -238,16 +270,13 @@ impl Step<'_> {
             .citing(self.node.disk.waiting(|write| write.changes_log()))
             .but("its own write is not synced")
         } else {
-            Suspicion::of(
-                Rule::CommitQuorum,
-                "committed an entry that no quorum had acknowledged",
-            )
-            .citing(acks().flat_map(|ack| &ack.event))
-            .but(format!(
-                "a majority of {} has acknowledged only index {}",
-                self.names.voters(members),
-                leadership.replicated
-            ))
+            Suspicion::of(Rule::CommitQuorum, UNACKNOWLEDGED)
+                .citing(acks().flat_map(|ack| &ack.event))
+                .but(format!(
+                    "a majority of {} has acknowledged only index {}",
+                    self.names.voters(members),
+                    leadership.replicated
+                ))
         };
         Some(self.resting_on_members(
             suspicion.citing(&leadership.elected.event),

@@ -10,7 +10,7 @@ use crate::raft::log::TERMS_MAX;
 use crate::raft::members::Members;
 use crate::raft::node::{Mark, Node, Process, of_term};
 use crate::raft::rule::Rule;
-use crate::raft::traced::Traced::{Boot, Complete, Entries};
+use crate::raft::traced::Traced::{Boot, BootTerm, Complete, Entries, OmitsZeros};
 
 impl Step<'_> {
     pub(super) fn boot(
@@ -50,6 +50,9 @@ impl Step<'_> {
                 .filter(|_| was_followed);
             self.suspect(loss.or_else(|| self.forgotten_vote(recovered)));
         }
+        let lost_with_term = self
+            .lost_with_absent_term(recovered)
+            .filter(|_| was_followed && !is_fresh);
         // A node that has lost its data is a new one. Its next mistakes would only repeat the finding.
         if is_fresh || !self.suspicions.is_empty() {
             *self.node = Node {
@@ -59,6 +62,7 @@ impl Step<'_> {
                 ..Node::default()
             };
         }
+        self.suspect(lost_with_term);
         if !was_followed {
             self.node.acknowledged = Mark::default();
         }
@@ -165,6 +169,19 @@ impl Step<'_> {
             _ => return None,
         };
         Some(Suspicion::of(Rule::RecoverSynced, deed).citing(evidence))
+    }
+
+    /// `omitempty` leaves out the term of a node that has lost everything.
+    fn lost_with_absent_term(&self, recovered: &Write) -> Option<Suspicion> {
+        let nothing = Write {
+            term: Some(0),
+            ..Write::default()
+        };
+        let loss = self
+            .lost_ballot(&nothing)
+            .or_else(|| self.forgotten_vote(&nothing));
+        let loss = loss.filter(|_| recovered.term.is_none())?;
+        Some(loss.also_needing(BootTerm).also_needing(OmitsZeros))
     }
 
     /// A vote that was sent had to be on disk, even if syncs are not traced.

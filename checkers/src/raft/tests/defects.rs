@@ -33,7 +33,10 @@ fn a_defect_names_its_line_and_blames_no_rule() {
         ("b write entries=0:0", "indexes begin at 1"),
         ("b write entries=3:1,2:1", "do not rise"),
         ("a send append b 1 previous=1:1 entries=3:1", "just before"),
-        ("[1]", "not a JSON object"),
+        (
+            r#"{"node":"b"{"node":"a","event":"synced"}"#,
+            "expected `,`",
+        ),
         (
             "a write entries=5:1; a commit 5",
             "its traced log ends at index 1",
@@ -126,9 +129,12 @@ fn groups_may_share_a_counter_or_not_but_a_gap_shows_either_way() {
 #[test]
 fn checking_goes_on_after_a_gap() {
     let rules = |steps| Vec::from_iter(check(&lines(steps)).0.iter().map(|found| found.rule));
-    assert_eq!(rules("HEALTHY; [; c apply 1 hash=y"), [StateMachineSafety]);
     assert_eq!(
-        rules("HEALTHY; [; b boot term=1 vote=a; b write term=0"),
+        rules("HEALTHY; {; a synced; c apply 1 hash=y"),
+        [StateMachineSafety]
+    );
+    assert_eq!(
+        rules("HEALTHY; {; a synced; b boot term=1 vote=a; b write term=0"),
         [MonotonicTerms]
     );
 }

@@ -13,7 +13,12 @@ fn a_rule_that_could_not_judge_a_step_is_not_listed_as_checked() {
             "a boot term=1 vote=a entries=1:1; a role leader 2",
             "`members`",
         ),
-        (DurableAck, "HEALTHY", "[1]; b synced", "a faultless trace"),
+        (
+            DurableAck,
+            "HEALTHY",
+            r#"{"evnt":"synced"}; b synced"#,
+            "a faultless trace",
+        ),
         (
             ApplyInOrder,
             "a boot; a apply 1 term=1; a apply 2 term=1",
