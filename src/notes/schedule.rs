@@ -11,7 +11,7 @@ use super::Note;
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(tag = "how", rename_all = "kebab-case")]
 pub(crate) enum Departure {
-    /// Drawn faults were held back while nodes started. Recorded once, after the last fault.
+    /// Drawn faults were held back while nodes started or a step took long. Recorded once, after the last fault.
     Paced(Paced),
     /// A fault began late, since a step of another took long.
     BeganLate(Late),
@@ -35,6 +35,8 @@ pub(crate) struct Paced {
     pub start_ms: u64,
     /// The sum of all delays.
     pub held_ms: u64,
+    /// The part of it in which another fault waited for the system.
+    pub behind_steps_ms: u64,
     /// How many faults began after one.
     pub delayed: u64,
     /// How many no longer fitted into the run.

@@ -130,8 +130,8 @@ impl Walk<'_> {
             return goes_on;
         }
         let (observed, now_ms) = (self.observe(injector), self.now_ms());
+        let end_ms = ms(nemesis.end.saturating_duration_since(self.start));
         if let Some(holds_faults) = nemesis.holds_faults {
-            let end_ms = ms(nemesis.end.saturating_duration_since(self.start));
             (self.pacing).apply(&mut self.agenda, holds_faults(), now_ms, end_ms);
         }
         let until = match self.agenda.next(now_ms, &observed) {
@@ -143,6 +143,11 @@ impl Walk<'_> {
             }
             step @ (Next::Inject(at) | Next::Heal(at) | Next::Beat(at)) => {
                 self.take(step, &nemesis.schedule.faults[at], injector);
+                if nemesis.holds_faults.is_some() {
+                    let ended_ms = self.now_ms();
+                    let took_ms = ended_ms - now_ms;
+                    (self.pacing).follow_step(&mut self.agenda, took_ms, ended_ms, end_ms);
+                }
                 return true;
             }
             Next::At(at_ms) => {

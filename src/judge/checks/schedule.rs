@@ -56,9 +56,14 @@ fn describe(departure: &Departure) -> String {
 }
 
 fn describe_pace(paced: &Paced) -> String {
+    let of_starts = format!("nodes took up to {} to start", seconds(paced.start_ms));
+    let causes = [
+        (paced.held_ms > paced.behind_steps_ms).then_some(&*of_starts),
+        (paced.behind_steps_ms > 0).then_some("faults had to wait for the system"),
+    ];
     let text = format!(
-        "nodes took up to {} to start, so the schedule stood still for {}: {} began later",
-        seconds(paced.start_ms),
+        "{}, so the schedule stood still for {}: {} began later",
+        Vec::from_iter(causes.into_iter().flatten()).join(" and "),
         seconds(paced.held_ms),
         amount(paced.delayed, "fault")
     );
