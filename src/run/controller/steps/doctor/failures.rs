@@ -71,7 +71,8 @@ impl Doctor<'_> {
 
     /// Waits for a leader other than `old`. It writes meanwhile, since that may be the only clue.
     fn await_leader(&self, session: &mut Option<Session<'_>>, old: Option<&Name>) -> Option<Name> {
-        let limit = if session.is_some() {
+        // A write that was served shows that there is a leader, unless another Raft group served it.
+        let limit = if session.is_some() && self.main.system.aimed_raft_group().is_none() {
             SETTLE_LIMIT
         } else {
             self.election_limit()
