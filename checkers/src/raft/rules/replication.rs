@@ -14,6 +14,10 @@ impl Step<'_> {
             if let Some(id) = &request.id {
                 process.stale_requests.note(id, request.term);
             }
+            // What a leader has committed stays so, and every later leader has it.
+            for (_, heard) in process.leaders.range_mut(request.term..) {
+                heard.commit.raise(request.commit, self.event);
+            }
             return;
         }
         if let Some((&term, previous)) = process
