@@ -1,21 +1,25 @@
 package main
 
 import (
+	"errors"
 	"net/http"
 	"slices"
 
 	"github.com/lni/dragonboat/v3"
 )
 
-// inEachGroup stops at the first error. Every action may be repeated, so the next request finishes the work.
+// inEachGroup acts in all groups at once. Every action may be repeated, so after an error the next request finishes the work.
 func (s *server) inEachGroup(action func(r *http.Request, group uint64) error) handler {
 	return func(r *http.Request) (any, error) {
-		for group := uint64(1); group <= *groups; group++ {
-			if err := action(r, group); err != nil {
-				return nil, err
-			}
+		results := make(chan error)
+		for group := range *groups {
+			go func() { results <- action(r, group+1) }()
 		}
-		return "done", nil
+		var failures error
+		for range *groups {
+			failures = errors.Join(failures, <-results)
+		}
+		return "done", failures
 	}
 }
 
