@@ -10,6 +10,7 @@ use checkers::Verdict;
 use checkers::results::{Check, Concern, Report};
 use histories::{Event, FaultSpan, History};
 
+use super::checks::raft::{self, Rulings};
 use super::checks::{checkpoints, linearizability};
 use super::crashes::{Incident, Standing};
 use super::diagnosis::{Finding, Scene};
@@ -17,7 +18,7 @@ use super::record::Record;
 use crate::notes::Note;
 use crate::notes::setup::AcceptedProblems;
 use crate::plan::accepted::Accepted;
-use crate::symptom::{Symptom, SymptomKind};
+use crate::symptom::{Invariant, Symptom, SymptomKind};
 
 /// The result that names the accepted problems of a run.
 pub(crate) const NAME: &str = "accepted";
@@ -134,9 +135,7 @@ fn excuse_checks(history: &History, report: &mut Report, entries: &[Accepted]) -
             })
         {
             // The check's own reason may be about the accepted one.
-            let reason = check
-                .reason
-                .replace(format!("{}: {}", first.symptom, first.describe()));
+            let reason = check.reason.replace(reason_of(history, first));
             check.details.splice(0..0, reason);
         }
     }
@@ -151,6 +150,19 @@ fn excuse_checks(history: &History, report: &mut Report, entries: &[Accepted]) -
         ended.for_each(waive);
     }
     shown
+}
+
+/// Words a finding as the reason of its check.
+fn reason_of(history: &History, finding: &Finding) -> String {
+    let nemesis: Vec<Event> = history.events.nemesis().collect();
+    let blamed = Rulings::of_run(&nemesis, &history.faults()).blamed;
+    let violation = blamed.iter().find(|violation| {
+        finding.check == raft::NAME && finding.invariant == Some(Invariant::Raft(violation.rule))
+    });
+    match violation {
+        Some(violation) => violation.text.clone(),
+        None => format!("{}: {}", finding.symptom, finding.describe()),
+    }
 }
 
 fn waive(check: &mut Check) {

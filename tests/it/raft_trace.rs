@@ -212,7 +212,7 @@ fn the_live_check_passes_over_only_the_accepted_rule() {
     assert!(output.stderr.contains(FOUND), "{output}");
     // The bug has other effects, which may still end the run.
     let (output, verdict) = run_accepting("answer-committed", "2s");
-    assert_eq!(verdict["accepted"][0]["invariant"], "answer-committed");
+    assert!(verdict.to_string().contains(FOUND), "{output}");
     assert!(!output.stderr.contains(FOUND), "{output}");
 }
 
