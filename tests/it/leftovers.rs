@@ -3,6 +3,7 @@
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
+use std::thread;
 
 use crate::deterministic;
 use crate::support::flawed_store::DEFINITION;
@@ -96,7 +97,12 @@ fn a_sandboxed_run_leaves_only_what_its_definition_names() {
 fn a_plain_run_leaves_only_what_its_definition_names() {
     if there_is("/usr/bin/python3", "--version") {
         let _lock = cluster_lock();
-        assert_libraries_do_not_pile_up(&Litterer::new().run("--plain"));
+        // As `setpriv --no-new-privs` does. It lasts for the thread, so that is one of its own.
+        let run = thread::spawn(|| {
+            nix::sys::prctl::set_no_new_privs().unwrap();
+            assert_libraries_do_not_pile_up(&Litterer::new().run("--plain"));
+        });
+        run.join().unwrap();
     }
 }
 

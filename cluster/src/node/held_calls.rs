@@ -8,7 +8,6 @@ use std::thread;
 
 use exact::temporary::Watch;
 use nix::errno::Errno;
-use nix::sys::prctl;
 use nix::sys::signal::{SigSet, SigmaskHow};
 use nix::sys::socket::{ControlMessage, MsgFlags, sendmsg};
 
@@ -46,12 +45,7 @@ pub(super) fn serve(has_disk: bool, deposit: Option<OwnedFd>) -> io::Result<()> 
         }
     })?;
     mask.thread_set_mask()?;
-    let installed = match Listener::install(&calls) {
-        // An ordinary user outside the sandbox.
-        Err(Errno::EACCES) => prctl::set_no_new_privs().and_then(|()| Listener::install(&calls)),
-        installed => installed,
-    };
-    match installed {
+    match Listener::install(&calls) {
         Ok(listener) => {
             if let Some(deposit) = deposit {
                 let (byte, fds) = ([IoSlice::new(&[0])], [listener.as_raw_fd()]);
@@ -62,7 +56,8 @@ pub(super) fn serve(has_disk: bool, deposit: Option<OwnedFd>) -> io::Result<()> 
             }
             hand_over.send(listener).map_err(io::Error::other)
         }
-        // Some container managers have taken the one listener.
+        // Some container managers have taken the one listener. An ordinary user outside the sandbox
+        // would need `no_new_privs`, which takes `sudo` and file capabilities from the node.
         Err(error) => {
             tracing::debug!(%error, "no calls are held");
             if has_disk { relay::give_up() } else { Ok(()) }
