@@ -136,7 +136,8 @@ impl FaultKind for MemberChange {
     }
 
     fn heal(&self, site: &mut Site<'_>) -> Effect {
-        Effect::on_each(site.nodes(), |node| {
+        let replaces = (site.nodes().iter()).any(|node| site.holds.is_replacing(node, site.id));
+        let mut effect = Effect::on_each(site.nodes(), |node| {
             let was_held = site.holds.without_vote.is_held(node);
             if !site.holds.without_vote.release(node, site.id) {
                 return Ok("kept without a vote by another change".into());
@@ -154,7 +155,10 @@ impl FaultKind for MemberChange {
                 return Ok(IN_FLUX.into());
             }
             readmit(node, site)
-        })
+        });
+        // The members have changed, even if the cluster confirmed the removal only now.
+        effect.effective = (replaces && effect.errors.is_empty()).then_some(true);
+        effect
     }
 }
 

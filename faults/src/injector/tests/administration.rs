@@ -251,6 +251,17 @@ fn a_node_that_will_rejoin_empty_keeps_running_and_the_history_says_so() {
 }
 
 #[test]
+fn a_removal_that_only_its_healing_completes_has_taken_effect() {
+    let cluster = rejoining_empty(3, JoinOrder::AddFirst);
+    let mut injector = injector(&cluster);
+    cluster.fail_after(Some(1));
+    let injected = begin_and_inject(&mut injector, 1, removal(Role::One), &cluster);
+    assert_eq!(injected.effective, Some(false));
+    cluster.fail_after(None);
+    assert_eq!(heal(&mut injector, 1, &cluster).effective, Some(true));
+}
+
+#[test]
 fn no_node_is_emptied_while_another_that_was_removed_runs() {
     for order in [JoinOrder::AddFirst, JoinOrder::StartFirst] {
         let cluster = rejoining_empty(3, order);
