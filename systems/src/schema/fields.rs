@@ -22,7 +22,7 @@ Some fields share a table format, which is described only once, under the name o
 | A test of a response | [`roles.leads`](#rolesleads) | a start step's `until` |
 | A command on a node | [`beside`](#beside) | `prepare`, `teardown` |
 | A start step | [`start.before`](#startbefore) | `start.each`, `start.bootstrap` |
-| A number that an option sets | [`snapshots.trailing_writes`](#snapshotstrailing_writes) | the fields of `timing` |
+| A number that an option sets | [`raft_groups`](#raft_groups) | `snapshots.trailing_writes`, and the fields of `timing` |
 | A client described by its requests | [`client.command`](#clientcommand) | `client.http`, `client.grpc`, `client.lines`, `client.resp` |
 | SQL settings | [`client.mysql.dialect`](#clientmysqldialect), [`client.mysql.shape`](#clientmysqlshape) | `client.postgres.dialect`, `client.postgres.shape` |
 ";
