@@ -87,10 +87,11 @@ fn a_failed_run_and_a_failed_campaign_end_within_a_screen() {
 fn a_failed_raft_trace_fits_a_screen_and_keeps_its_hint() {
     let here = store();
     for node in 0..8 {
-        // Long names make the lines about the events and the stray output wrap.
+        // Long names make the lines about the events and the faulty lines wrap.
         let file = here.path().join(format!("{}{node}.jsonl", "n".repeat(150)));
         let leads = format!(r#"{{"node":{node},"event":"role","role":"leader","term":5}}"#);
-        fs::write(file, leads + "\nPASS\n").unwrap();
+        let misspelt = format!(r#"{{"node":{node},"event":"role","role":"follower","trem":6}}"#);
+        fs::write(file, format!("{leads}\n{misspelt}\n")).unwrap();
     }
     let brief = by_default("check --raft-trace", here.path());
     assert!(brief.stdout.lines().count() <= 35, "{brief}");

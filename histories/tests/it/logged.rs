@@ -11,8 +11,8 @@ const EVENTS: [&str; 4] = [
 ];
 
 fn read(text: &str) -> Result<History, ReadError> {
-    let file = tempfile::NamedTempFile::new().unwrap();
-    std::fs::write(&file, text).unwrap();
+    let file = tempfile::NamedTempFile::new().expect("a temporary file");
+    std::fs::write(&file, text).expect("it is written");
     histories::read_file(file.path(), None)
 }
 
