@@ -142,12 +142,12 @@ impl Walk<'_> {
                 return nemesis.signal.phase() == Phase::Main;
             }
             step @ (Next::Inject(at) | Next::Heal(at) | Next::Beat(at)) => {
-                self.take(step, &nemesis.schedule.faults[at], injector);
-                if nemesis.holds_faults.is_some() {
-                    let ended_ms = self.now_ms();
-                    let took_ms = ended_ms - now_ms;
-                    (self.pacing).follow_step(&mut self.agenda, took_ms, ended_ms, end_ms);
+                let planned = &nemesis.schedule.faults[at];
+                if nemesis.holds_faults.is_some() && matches!(step, Next::Inject(_)) {
+                    let kind = planned.action.kind();
+                    (self.pacing).follow_late(&mut self.agenda, kind, now_ms, end_ms);
                 }
+                self.take(step, planned, injector);
                 return true;
             }
             Next::At(at_ms) => {

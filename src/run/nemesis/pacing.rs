@@ -11,8 +11,10 @@ use crate::notes::schedule::Paced;
 
 /// How often the nemesis asks whether to hold faults back.
 pub const POLL_MS: u64 = 50;
-/// After a step as long as this, the faults that became due would begin and end all at once.
-const LONG_STEP_MS: u64 = 2_000;
+/// If a fault is this late, those after it would begin and end all at once.
+const PILE_UP_MS: u64 = 2_000;
+/// If a change of members is this late, the next fault could cut off a node that is joining.
+const OVERLAP_MS: u64 = 500;
 
 /// How far the faults of a run were put off.
 #[derive(Default)]
@@ -36,15 +38,14 @@ impl Pacing {
         }
     }
 
-    /// Puts the faults that became due during a long step off until now, with their gaps.
-    pub fn follow_step(&mut self, agenda: &mut Agenda, took_ms: u64, now_ms: u64, end_ms: u64) {
-        if took_ms >= LONG_STEP_MS {
-            let held = agenda.hold_back(0, now_ms, end_ms, &self.effective);
+    /// Keeps the gaps after a fault of this kind that begins now, if an earlier step made it late.
+    pub fn follow_late(&mut self, agenda: &mut Agenda, kind: Kind, now_ms: u64, end_ms: u64) {
+        let late_ms = now_ms.saturating_sub(agenda.due_ms());
+        if late_ms >= PILE_UP_MS || kind.needs_membership() && late_ms >= OVERLAP_MS {
+            let held = agenda.hold_back(late_ms, 0, end_ms, &self.effective);
             self.paced.held_ms += held.by_ms;
             self.paced.behind_steps_ms += held.by_ms;
             self.paced.dropped += held.dropped.len() as u64;
-            // The step's time must not count a second time, as that of a start.
-            self.held_at_ms = None;
         }
     }
 
@@ -72,15 +73,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn faults_keep_their_gaps_behind_a_long_step() {
+    fn faults_keep_their_gaps_behind_a_late_one() {
         let pause =
             |id, at_ms| Planned::new(id, at_ms, 9_000, Action::Pause(Pause::default()), vec![]);
         let schedule = Schedule::new(vec![pause(1, 1_000), pause(2, 3_000)]);
-        for (took_ms, second) in [(8_000, Next::At(10_000)), (100, Next::Inject(1))] {
+        for (kind, now_ms, second_ms) in [
+            (Kind::Pause, 8_000, 10_000),
+            (Kind::Pause, 1_700, 3_000),
+            (Kind::Replace, 1_700, 3_700),
+            (Kind::Replace, 1_100, 3_000),
+        ] {
             let (mut agenda, none) = (Agenda::new(&schedule, Kind::ALL), Observed::default());
-            Pacing::default().follow_step(&mut agenda, took_ms, 8_000, 60_000);
-            assert_eq!(agenda.next(8_000, &none), Next::Inject(0));
-            assert_eq!(agenda.next(8_000, &none), second);
+            assert_eq!(agenda.next(now_ms, &none), Next::Inject(0));
+            Pacing::default().follow_late(&mut agenda, kind, now_ms, 60_000);
+            assert_eq!(agenda.next(now_ms, &none), Next::At(second_ms));
         }
     }
 }
