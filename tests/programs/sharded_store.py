@@ -1,4 +1,4 @@
-"""A key-value store with two Raft groups, which have different leaders and terms. The nodes share each group's log, a file.
+"""A key-value store with two Raft groups, each with its own leader and term. The nodes share each group's log file.
 
 Arguments: a bug of group 2 or `none`, the node's number and address, and the directory of the logs.
 """
@@ -45,7 +45,9 @@ def announce(group: str, event: str) -> None:
 
 def answer(name: str, key: str = "", value: str = "") -> tuple[int, object]:
     if name == "status":
-        return 200, {group: {"leads": leads(group), "term": TERMS[group], "commit": len(applied(group))} for group in LEADERS}
+        return 200, {
+            group: {"leads": leads(group), "term": TERMS[group], "commit": len(applied(group))} for group in LEADERS
+        }
     if name == "digest":
         entries = applied(key)
         return 200, {"applied": len(entries), "hash": zlib.crc32(repr(entries).encode())}
@@ -68,7 +70,9 @@ class Handler(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         code, body = answer(*self.path.split("/")[1:])
         text = json.dumps(body)
-        self.wfile.write(f"HTTP/1.1 {code} -\r\nconnection: close\r\ncontent-length: {len(text)}\r\n\r\n{text}".encode())
+        self.wfile.write(
+            f"HTTP/1.1 {code} -\r\nconnection: close\r\ncontent-length: {len(text)}\r\n\r\n{text}".encode()
+        )
 
 
 for group in LEADERS:
@@ -76,6 +80,9 @@ for group in LEADERS:
     if "TRACED" in os.environ:
         with open(os.environ["WHITEWATER_RAFT_TRACE"], "a") as trace:
             role = "leader" if leads(group) else "follower"
-            print(json.dumps({"node": node, "group": int(group), "event": "role", "role": role, "term": TERMS[group]}), file=trace)
+            print(
+                json.dumps({"node": node, "group": int(group), "event": "role", "role": role, "term": TERMS[group]}),
+                file=trace,
+            )
 ThreadingHTTPServer.request_queue_size = 64
 ThreadingHTTPServer((address, 8080), Handler).serve_forever()
