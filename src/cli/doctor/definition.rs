@@ -120,6 +120,10 @@ fn show(finding: &Finding, client: &str) {
             print(&format!("       {}\n", harmless(&line)));
         }
     }
+    // What is to be pasted must stand apart from the findings after it.
+    if !finding.unmatched.is_empty() {
+        print("\n");
+    }
 }
 
 /// Returns lines of TOML.
