@@ -5,7 +5,7 @@ use std::fs::{self, File};
 use std::io::Read;
 
 use exact::temporary::{Creating, Creation, VARIABLE, Watch};
-use libc::{AT_FDCWD, O_CREAT, c_long, seccomp_notif};
+use libc::{O_CREAT, c_long, seccomp_notif};
 use procfs::KernelVersion;
 
 use crate::disk::relay::Caller;
@@ -35,16 +35,20 @@ pub(super) fn watch() -> Option<Watch> {
 
 /// Lists what a held call is about to create. Returns `false` if it is not one of [`CALLS`].
 pub(super) fn note(watch: &Watch, call: &seccomp_notif) -> bool {
-    let ([first, second, third, ..], here) = (call.data.args, AT_FDCWD as u64);
+    let [first, second, third, ..] = call.data.args;
     let (folder, address, creating) = match c_long::from(call.data.nr) {
         libc::SYS_openat => (first, second, Creating::File(third as i32)),
         libc::SYS_mkdirat => (first, second, Creating::Folder(third as u32)),
         #[cfg(target_arch = "x86_64")]
-        libc::SYS_open => (here, first, Creating::File(second as i32)),
+        libc::SYS_open => (libc::AT_FDCWD as u64, first, Creating::File(second as i32)),
         #[cfg(target_arch = "x86_64")]
-        libc::SYS_creat => (here, first, Creating::File(O_CREAT)),
+        libc::SYS_creat => (libc::AT_FDCWD as u64, first, Creating::File(O_CREAT)),
         #[cfg(target_arch = "x86_64")]
-        libc::SYS_mkdir => (here, first, Creating::Folder(second as u32)),
+        libc::SYS_mkdir => (
+            libc::AT_FDCWD as u64,
+            first,
+            Creating::Folder(second as u32),
+        ),
         _ => return false,
     };
     if matches!(creating, Creating::File(flags) if flags & O_CREAT == 0) {
