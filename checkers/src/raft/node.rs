@@ -121,6 +121,8 @@ pub(super) struct Process {
     /// Whether its `boot` and all events since are known.
     pub is_followed: bool,
     pub boot: Option<Evidence>,
+    /// The highest index of its own log that a refused request has shown to be committed.
+    pub stale_commit: u64,
     /// Counts its events, and so serves as its clock.
     pub moment: u64,
     /// When the last read with `read_index` arrived, and the last message of the kind `other`.

@@ -119,7 +119,7 @@ impl Step<'_> {
             heard.commit.value >= index && self.matches_leader(*term, heard, index)
         };
         let bootstrapped = self.node.bootstrapped;
-        index <= self.node.committable
+        index <= self.node.committable.max(self.node.process.stale_commit)
             || self.node.process.leaders.iter().rev().any(is_told)
             || index <= bootstrapped.index && self.node.disk.written.log.holds(bootstrapped)
     }

@@ -18,6 +18,11 @@ impl Step<'_> {
             for (_, heard) in process.leaders.range_mut(request.term..) {
                 heard.commit.raise(request.commit, self.event);
             }
+            // After a restart no leader has been heard, but the request shows how far the logs match.
+            let log = &self.node.disk.written.log;
+            for shared in request.named_entries().filter(|entry| log.holds(*entry)) {
+                process.stale_commit = process.stale_commit.max(shared.index.min(request.commit));
+            }
             return;
         }
         if let Some((&term, previous)) = process

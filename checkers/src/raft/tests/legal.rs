@@ -60,6 +60,8 @@ pub(super) const VARIATIONS: &[(&str, &str)] = &[
         a read id=7 read_index=true; a send append b 1; a receive append_reply b 1; a serve 1 id=7"),
     ("a commit index from a deposed leader", "a write entries=2:1; a synced; REPLICATED; b send append_reply a 1 matched=2
         a receive append_reply b 1 matched=2; a commit 2; DEPOSED; b receive append a 1 previous=2:1 commit=2; b commit 2"),
+    ("the same after a restart", "a write entries=2:1; a synced; REPLICATED; b send append_reply a 1 matched=2; a receive append_reply b 1 matched=2
+        a commit 2; b boot term=2 entries=1:1,2:1 members=abc; b receive append a 1 previous=2:1 commit=2; b commit 2"),
     ("a read that the old members confirm", "a read id=7 read_index=true; a send append b 1; a write entries=2:1@abcd
         a receive append_reply b 1; a serve 1 id=7"),
     ("a read that half of the new members confirm", "a write entries=2:1@bc/abc; a synced; a receive append_reply b 1 matched=2
