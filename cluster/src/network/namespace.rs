@@ -17,6 +17,7 @@ pub(crate) fn create() -> Result<OwnedFd, SystemCall> {
         .name("namespace".into())
         .spawn(|| {
             unshare(CloneFlags::CLONE_NEWNET).call("create a network namespace")?;
+            own_connection_table();
             switch_ipv6_off();
             let namespace =
                 File::open("/proc/thread-self/ns/net").call("open the new network namespace")?;
@@ -26,6 +27,15 @@ pub(crate) fn create() -> Result<OwnedFd, SystemCall> {
     maker
         .join()
         .unwrap_or_else(|_| Err(SystemCall::new("create a network namespace", Errno::ECHILD)))
+}
+
+/// Moves on to a namespace with a small table of TCP connections of its own, which Linux 6.1 allows.
+/// Otherwise each listing of a node's connections walks the whole machine's table, and is merely slower.
+fn own_connection_table() {
+    // The setting applies to the namespaces that are made from this one.
+    if !exact::is_inside() && set_ipv4("tcp_child_ehash_entries", "8192").is_ok() {
+        unshare(CloneFlags::CLONE_NEWNET).or_warn("give a host its own table of connections");
+    }
 }
 
 /// Disables IPv6 on future interfaces, to stop the kernel's background traffic. If this fails, the
