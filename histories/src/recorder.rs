@@ -37,9 +37,6 @@ pub const CHUNK_LINGER_MS_MAX: u64 = 50;
 /// The writer's polling interval.
 const LINGER: Duration = Duration::from_millis(1);
 
-/// The number of empty polls before the writer blocks on the queue.
-const POLLS_MAX: usize = 20;
-
 /// A callback that receives each event after it is written, in order, on the writer thread.
 pub type Observer = Box<dyn FnMut(&Event) + Send>;
 
@@ -522,21 +519,19 @@ impl Pending {
 /// Waits for the next event, or until `due` if it is set.
 ///
 /// Waking a writer that is blocked in `recv` costs the caller several times as much as the rest of
-/// recording. The writer therefore polls, and blocks only after an idle period.
+/// recording. The writer therefore sleeps first, and blocks only if no event came meanwhile.
 fn wait(
     queue: &Receiver<Placed>,
     linger: Duration,
     due: Option<Instant>,
 ) -> Result<Placed, RecvTimeoutError> {
-    for _ in 0..POLLS_MAX {
-        match queue.try_recv() {
-            Ok(event) => return Ok(event),
-            Err(TryRecvError::Disconnected) => return Err(RecvTimeoutError::Disconnected),
-            Err(TryRecvError::Empty) if due.is_some_and(|due| Instant::now() >= due) => {
-                return Err(RecvTimeoutError::Timeout);
-            }
-            Err(TryRecvError::Empty) => thread::sleep(linger),
+    match queue.try_recv() {
+        Ok(event) => return Ok(event),
+        Err(TryRecvError::Disconnected) => return Err(RecvTimeoutError::Disconnected),
+        Err(TryRecvError::Empty) if due.is_some_and(|due| Instant::now() >= due) => {
+            return Err(RecvTimeoutError::Timeout);
         }
+        Err(TryRecvError::Empty) => thread::sleep(linger),
     }
     match due {
         Some(due) => queue.recv_timeout(due.saturating_duration_since(Instant::now())),
