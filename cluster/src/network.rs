@@ -10,6 +10,7 @@ use std::os::fd::OwnedFd;
 use std::sync::Arc;
 
 use exact::{Plug, Request};
+use faults::target::CountedCuts;
 use faults::{Link, Name, NetworkAbility, Rule, RuleCounts, TargetError, Treatment, Unavailable};
 use histories::Value;
 use nix::errno::Errno;
@@ -240,7 +241,22 @@ impl Network {
     }
 }
 
+impl CountedCuts for Network {
+    fn spare(&self, fault: u64, packets: u64) -> Result<(), TargetError> {
+        match &self.fabric {
+            Fabric::Switch(switch) => self.segment().map(|()| switch.spare(fault, packets)),
+            Fabric::Simulated => Ok(Order::Spare(fault, packets).give()?),
+            Fabric::Bridge(_) => Ok(faults::Network::can(self, NetworkAbility::TreatPackets)?),
+        }
+    }
+}
+
 impl faults::Network for Network {
+    fn counted_cuts(&self) -> Result<&dyn CountedCuts, Unavailable> {
+        self.can(NetworkAbility::TreatPackets)?;
+        Ok(self)
+    }
+
     fn can(&self, ability: NetworkAbility) -> Result<(), Unavailable> {
         match (ability, &self.fabric) {
             (NetworkAbility::Cut, _)

@@ -99,6 +99,11 @@ impl Switch {
         (self.shared).with_cables(|state, now_ns, cables| state.set_rules(rules, now_ns, cables));
     }
 
+    /// See [`faults::target::CountedCuts::spare`].
+    pub(crate) fn spare(&self, fault: u64, packets: u64) {
+        self.shared.state.lock().spared.insert(fault, packets);
+    }
+
     /// Leads what outsiders send to the `first` address of a port to its `current` one.
     /// `is_outsider` has an entry for each port.
     pub(crate) fn translate(

@@ -12,6 +12,7 @@ mod corrupt;
 mod cpu_quota;
 mod crash_loop;
 mod crash_point;
+mod cut_after;
 mod delay;
 mod delete_file;
 mod disk_full;
@@ -152,4 +153,5 @@ kinds! {
     new_address::NewAddress,
     failpoint::Failpoint,
     pause_thread::PauseThread,
+    cut_after::CutAfter,
 }

@@ -144,6 +144,11 @@ impl Packet {
         (is_whole && start < self.segment.end).then_some(start..self.segment.end)
     }
 
+    /// Returns whether it carries bytes of an application, as every fragment does.
+    pub fn has_payload(&self, frame: &[u8]) -> bool {
+        self.is_fragment || self.payload(frame).is_some()
+    }
+
     /// Returns the offset of the TCP or UDP checksum.
     fn checksum_at(&self) -> Option<usize> {
         let offset = match self.protocol {

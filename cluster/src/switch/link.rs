@@ -219,6 +219,13 @@ impl LinkState {
         Ok(copies)
     }
 
+    /// Lets the counted cuts see a frame that is being delivered.
+    pub fn count_delivery(&mut self, frame: &[u8]) {
+        for rule in &mut self.rules {
+            rule.count_delivery(frame);
+        }
+    }
+
     /// Counts a packet as sent or overflowed. Returns whether a later packet overtook it.
     pub fn sent(&mut self, number: u64, copy: u32, found_room: bool) -> bool {
         if !found_room {

@@ -19,6 +19,8 @@ pub struct LinkRule {
     since_ns: u64,
     /// When the rate limit's current backlog will have drained.
     free_at_ns: u64,
+    /// How many more packets with payload a counted cut delivers.
+    spared: Option<u64>,
     /// Its counters so far.
     pub counts: RuleCounts,
 }
@@ -71,8 +73,29 @@ impl LinkRule {
             rule,
             since_ns: now_ns,
             free_at_ns: now_ns,
+            spared: None,
             counts: RuleCounts::default(),
         }
+    }
+
+    pub(super) fn sparing(self, spared: Option<u64>) -> Self {
+        Self { spared, ..self }
+    }
+
+    /// Counts a frame that is being delivered, if this is a counted cut.
+    pub(super) fn count_delivery(&mut self, frame: &[u8]) {
+        if let Some(left @ 1..) = self.spared
+            && self.matches(Packet::parse(frame).as_ref(), frame)
+        {
+            self.spared = Some(left - 1);
+            self.counts.packets += 1;
+        }
+    }
+
+    fn matches(&self, packet: Option<&Packet>, frame: &[u8]) -> bool {
+        let ports = &self.rule.ports;
+        (ports.is_empty() || packet.is_some_and(|packet| packet.matches_ports(ports)))
+            && (self.spared.is_none() || packet.is_some_and(|packet| packet.has_payload(frame)))
     }
 
     /// Returns whether both rules treat this link alike. Their link lists are not compared, which
@@ -118,8 +141,7 @@ impl LinkRule {
 
     /// Returns whether it applies to this packet now.
     pub(super) fn applies_to(&self, packet: Option<&Packet>, frame: &[u8], now_ns: u64) -> bool {
-        let ports = &self.rule.ports;
-        if !ports.is_empty() && !packet.is_some_and(|packet| packet.matches_ports(ports)) {
+        if self.spared > Some(0) || !self.matches(packet, frame) {
             return false;
         }
         match self.rule.treatment {

@@ -18,6 +18,7 @@ pub(crate) enum Order {
     /// Each port has a name, a number and an address. The number is the seed.
     Start(Vec<(String, u8, Ipv4Addr)>, u64, Option<CaptureSpec>),
     SetRules(Vec<Placed<usize>>),
+    Spare(u64, u64),
     Translate(usize, Ipv4Addr, Ipv4Addr, Vec<bool>),
     ShareLoopback(Loopback),
     Traffic,
@@ -93,6 +94,9 @@ impl exact::Switch for Simulated {
             (_, None) => return Err(Error::failed("the switch has not started")),
             (Order::SetRules(rules), Some(state)) => {
                 state.set_rules(&rules, now_ns, &mut into(&mut self.arrived));
+            }
+            (Order::Spare(fault, packets), Some(state)) => {
+                state.spared.insert(fault, packets);
             }
             (Order::Translate(port, first, current, is_outsider), Some(state)) => {
                 self.ports.insert(current, port);

@@ -1,5 +1,6 @@
 //! All of a switch but its cables and its clock: the table, the capture and the translation.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::Placed;
@@ -22,6 +23,8 @@ pub(super) struct State {
     pub loopback: Loopback,
     /// The bytes of TCP and UDP payload that were delivered, by sending and receiving port.
     pub traffic: Vec<Vec<u64>>,
+    /// How many packets the cuts of the next rules spare, by fault.
+    pub spared: BTreeMap<u64, u64>,
     capture: Option<Capture>,
     /// The name and the number of each port.
     ports: Vec<(String, u8)>,
@@ -37,6 +40,7 @@ impl State {
     ) -> Result<Self, SystemCall> {
         Ok(State {
             table: Table::new(ports.len()),
+            spared: BTreeMap::new(),
             translation: Translation::default(),
             loopback: Loopback::default(),
             traffic: vec![vec![0; ports.len()]; ports.len()],
@@ -65,10 +69,12 @@ impl State {
         let count = self.ports.len();
         let mut by_link: Vec<Vec<LinkRule>> = vec![Vec::new(); count * count];
         for (rule, links) in rules {
+            // A rule that is installed already keeps its own count.
+            let spared = self.spared.remove(&rule.fault);
             for (from, to) in links {
                 let (rule, ends) = (Arc::clone(rule), [from, to].map(|it| self.ports[*it].1));
                 let fresh = LinkRule::new(rule, self.seed, ends[0], ends[1], now_ns);
-                by_link[from * count + to].push(fresh);
+                by_link[from * count + to].push(fresh.sparing(spared));
             }
         }
         let (table, mut out) = self.open(now_ns, cables);

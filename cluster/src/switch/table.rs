@@ -98,6 +98,7 @@ impl Table {
         ) in (0..).zip(copies)
         {
             if release_ns <= now_ns {
+                link.count_delivery(&frame);
                 link.sent(number, copy, out.send(from, to, &frame));
                 continue;
             }
@@ -138,6 +139,7 @@ impl Table {
             out.dropped(from, to, &held.frame, Dropped::Cut);
             return;
         }
+        link.count_delivery(&held.frame);
         let was_overtaken = link.sent(held.number, held.copy, out.send(from, to, &held.frame));
         if let Some(fault) = held.overtakable.filter(|_| was_overtaken) {
             let counts = link.counts_of(fault);

@@ -507,7 +507,17 @@ impl Limits for Fake {
     }
 }
 
+impl super::CountedCuts for Fake {
+    fn spare(&self, _: u64, packets: u64) -> Result<(), TargetError> {
+        self.call(format!("spare {packets}")).map(drop)
+    }
+}
+
 impl Network for Fake {
+    fn counted_cuts(&self) -> Result<&dyn super::CountedCuts, Unavailable> {
+        Ok(self)
+    }
+
     fn can(&self, _: NetworkAbility) -> Result<(), Unavailable> {
         Ok(())
     }

@@ -150,6 +150,17 @@ pub enum NetworkAbility {
     ResetConnections,
 }
 
+/// Cuts that count packets.
+#[doc(hidden)]
+pub trait CountedCuts {
+    /// Limits the cut that this fault is about to install to packets with payload, and lets each link
+    /// deliver so many of them first. A delayed packet counts when it is delivered.
+    ///
+    /// # Errors
+    /// Fails if the network cannot be reached.
+    fn spare(&self, fault: u64, packets: u64) -> Result<(), TargetError>;
+}
+
 /// The network between the nodes and the clients.
 pub trait Network {
     /// Checks that the network has this capability.
@@ -164,6 +175,14 @@ pub trait Network {
     /// What is missing, and how to get it.
     fn can_treat(&self, _treatment: Treatment) -> Result<(), Unavailable> {
         self.can(NetworkAbility::TreatPackets)
+    }
+
+    #[doc(hidden)]
+    fn counted_cuts(&self) -> Result<&dyn CountedCuts, Unavailable> {
+        Err(Unavailable {
+            cause: "only the sandbox's switch counts packets".into(),
+            remedy: "run the nodes on this machine, with `--network switch`".into(),
+        })
     }
 
     /// Atomically replaces all rules, including for established connections. An empty list heals

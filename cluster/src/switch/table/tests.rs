@@ -36,6 +36,8 @@ struct Fixture {
     table: Table,
     out: Sent,
     now_ns: u64,
+    /// How many packets the next new rule spares.
+    spared: Option<u64>,
 }
 
 impl Fixture {
@@ -44,6 +46,7 @@ impl Fixture {
             table: Table::new(PORTS),
             out: Sent::default(),
             now_ns: 5 * MS,
+            spared: None,
         }
     }
 
@@ -63,7 +66,7 @@ impl Fixture {
                 ports,
                 treatment,
             };
-            LinkRule::new(Arc::new(rule), 42, 1, 2, self.now_ns)
+            LinkRule::new(Arc::new(rule), 42, 1, 2, self.now_ns).sparing(self.spared)
         };
         let rules = |from, to| match (from, to) {
             (0, 1) => treatments.iter().map(rule).collect(),
@@ -449,5 +452,31 @@ fn a_rule_about_a_port_leaves_others_alone() {
         fixture.offer(&[0; 30]);
         assert_eq!(fixture.out.frames.len(), 1, "no port, no cut");
         fixture.arrived();
+    }
+}
+
+#[test]
+fn a_counted_cut_delivers_that_many_payloads_even_if_they_were_under_way() {
+    for (spared, delay_ms) in [(0, 0), (2, 0), (0, 20), (2, 20), (5, 20)] {
+        let slow = delay(delay_ms, 0, true);
+        let mut fixture = Fixture::with(&[slow]);
+        fixture.send(0..3);
+        let first = fixture.arrived().len() as u8;
+        fixture.spared = Some(u64::from(spared));
+        fixture.set(&numbered(&[slow, CUT]));
+        fixture.offer(&udp(&[]));
+        fixture.send(3..9);
+        // Another fault's change of the rules does not renew the count.
+        fixture.set(&numbered(&[slow, CUT]));
+        fixture.send(9..12);
+        fixture.offer(&udp(&[]));
+        fixture.wait(50);
+        let empty = fixture
+            .out
+            .frames
+            .extract_if(.., |(_, frame)| *frame == udp(&[]));
+        assert_eq!(empty.count(), 2);
+        assert_eq!(fixture.arrived(), Vec::from_iter(first..first + spared));
+        assert_eq!(fixture.rule(2).affected, u64::from(12 - first - spared));
     }
 }

@@ -41,6 +41,8 @@ pub(crate) enum Needs {
     /// Only what every target can do to processes.
     Nothing,
     Cuts,
+    /// Cuts that begin after a number of packets.
+    CountedCuts,
     /// A treatment like this one, which also makes sense for whole messages.
     Messages(fn() -> Treatment),
     /// A treatment like this one, which only makes sense for real packets.
@@ -109,6 +111,7 @@ impl Kind {
             Needs::Nothing => Ok(()),
             Needs::Cuts => target.network()?.can(NetworkAbility::Cut),
             Needs::Messages(like) | Needs::Packets(like) => target.network()?.can_treat(like()),
+            Needs::CountedCuts => target.network()?.counted_cuts().map(drop),
             Needs::Resets => target.network()?.can(NetworkAbility::ResetConnections),
             Needs::Clocks => target.clocks().map(drop),
             Needs::Boots => target.boots().map(drop),

@@ -153,6 +153,11 @@ pub(crate) trait PacketFault: Scoped {
     /// Returns the action for those packets.
     fn treatment(&self) -> Treatment;
 
+    /// Returns how many packets with payload each link delivers before a cut applies.
+    fn spared_packets(&self) -> Option<u64> {
+        None
+    }
+
     /// Runs any extra action after the rule is installed, and returns its evidence.
     fn after_install(&self, _: &Prepared, _: &dyn Target) -> Vec<(Value, Value)> {
         Vec::new()
@@ -186,6 +191,15 @@ impl<T: PacketFault> FaultKind for T {
     }
 
     fn inject(&self, site: &mut Site<'_>) -> Effect {
+        let spare = |packets| {
+            site.target
+                .network()?
+                .counted_cuts()?
+                .spare(site.id, packets)
+        };
+        if let Some(Err(error)) = self.spared_packets().map(spare) {
+            return not_installed(error);
+        }
         let mut effect = site.impose_on_links(self.scope().ports, self.treatment());
         if let (Value::Map(evidence), true) = (&mut effect.evidence, effect.errors.is_empty()) {
             evidence.extend(self.after_install(site.prepared, site.target));
@@ -216,11 +230,7 @@ impl<'a> Site<'a> {
             Err(error) => {
                 // The rule was not installed, and another fault's update must not install it.
                 self.holds.rules.remove(&self.id);
-                Effect {
-                    effective: Some(false),
-                    errors: vec![error],
-                    ..Effect::default()
-                }
+                not_installed(error)
             }
         }
     }
@@ -252,6 +262,14 @@ impl<'a> Site<'a> {
         let rules: Vec<Rule> = self.holds.rules.values().cloned().collect();
         network.set_rules(&rules)?;
         Ok(network)
+    }
+}
+
+fn not_installed(error: TargetError) -> Effect {
+    Effect {
+        effective: Some(false),
+        errors: vec![error],
+        ..Effect::default()
     }
 }
 
