@@ -13,6 +13,7 @@ mod logs;
 mod members;
 mod moves;
 mod reads;
+mod rounds;
 mod script;
 mod snapshots;
 mod state;
@@ -355,6 +356,10 @@ scenarios! {
     EarlyAnswers = "early-answers", files::early_answers,
         with [CrashPoint] and [], nodes 1..=ANY, weight 1,
         load Writes, aim CrashedAtOperation;
+    /// In a nearly idle cluster, leader after leader is cut off after a few packets.
+    Rounds = "rounds", rounds::rounds,
+        with [Partition] and [Delay, CutAfter], nodes 3..=ANY, weight 5,
+        load Idle, aim LeaderChanged;
 }
 
 impl Scenario {

@@ -72,6 +72,10 @@ pub struct Planned {
     pub reach: Reach,
     /// The only operations that the nodes behind a partition are asked for while it lasts.
     pub targets_get: Option<Operations>,
+    /// If set, the clients send this many operations to its first target, and make none of their own
+    /// while it lasts.
+    #[doc(hidden)]
+    pub operations: Option<u64>,
 }
 
 /// One half of a workload.
@@ -290,6 +294,7 @@ impl Planned {
             order,
             reach: Reach::default(),
             targets_get: None,
+            operations: None,
         }
     }
 

@@ -176,7 +176,7 @@ impl Plan {
     }
 
     /// Returns whether the run can choose the node of each operation, as `targets_get` needs.
-    pub(super) fn steers_clients(&self) -> bool {
+    pub(crate) fn steers_clients(&self) -> bool {
         self.has_independent_operations()
             && self
                 .system

@@ -4,6 +4,7 @@ mod arrivals;
 mod back_off;
 pub mod final_reads;
 pub mod load;
+mod rations;
 pub mod sides;
 pub mod tally;
 #[cfg(test)]
@@ -28,6 +29,7 @@ use arrivals::{Arrivals, Polls};
 use back_off::BackOff;
 use final_reads::{ATTEMPTS_MAX, Doubt, Doubts, FinalReads};
 use load::Load;
+use rations::Rations;
 use sides::{Sides, Turns};
 use tally::Tally;
 
@@ -60,6 +62,7 @@ pub struct Clients<'a> {
     pub in_flight: AtomicU64,
     /// The partition that says where operations go, if one is in force.
     pub sides: Mutex<Option<Sides>>,
+    pub rations: Rations,
     /// Reads of retired keys, to be made beside the generated operations.
     pub rereads: Mutex<Vec<workloads::Invocation>>,
     /// The keys whose state may differ between nodes.
@@ -103,6 +106,7 @@ impl<'a> Clients<'a> {
             is_held: AtomicBool::default(),
             in_flight: AtomicU64::default(),
             sides: Mutex::default(),
+            rations: Rations::default(),
             rereads: Mutex::default(),
             doubts: Doubts::default(),
             first_key: OnceLock::new(),
@@ -119,6 +123,11 @@ impl<'a> Clients<'a> {
 
     pub fn is_held(&self) -> bool {
         self.is_held.load(Ordering::Relaxed)
+    }
+
+    /// Returns whether the faults say when operations are made.
+    pub fn are_rationed(&self) -> bool {
+        self.signal.phase() == Phase::Main && self.rations.are_in_force()
     }
 
     /// Stops the use of a key that was written, unless the user has said when keys are retired. At a
@@ -177,7 +186,7 @@ impl<'a> Clients<'a> {
         tokio::select! {
             biased;
             recorded = join_all(running) => recorded.into_iter().collect(),
-            never = self.polls.run(self.plan) => never,
+            never = self.polls.run(self) => never,
         }
     }
 }
@@ -235,6 +244,10 @@ impl ClientLoop {
         let mut is_stuck = false;
         loop {
             match all.signal.phase() {
+                _ if all.are_rationed() => {
+                    self.take_ration(all).await?;
+                    arrivals.iter_mut().for_each(Arrivals::skip_overdue);
+                }
                 Phase::Main | Phase::Heal | Phase::Recover => {
                     let reread = all.rereads.lock().pop();
                     if let Some(read) = reread {
@@ -242,13 +255,11 @@ impl ClientLoop {
                         continue;
                     }
                     if let Some(arrivals) = &mut arrivals
-                        && !arrivals
-                            .wait(&all.signal, &all.polls, &mut *self.client)
-                            .await
+                        && !arrivals.wait(all, &mut *self.client).await
                     {
                         continue;
                     }
-                    if !self.sit_out(all, || all.is_held()).await {
+                    if !self.sit_out(all, || all.is_held()).await || all.are_rationed() {
                         continue;
                     }
                     let drawn = match std::mem::take(&mut is_stuck) {
@@ -278,8 +289,10 @@ impl ClientLoop {
                         && all.plan.maelstrom.is_none()
                     {
                         is_stuck = true;
-                        self.sit_out(all, || Instant::now() < until && served() == count)
-                            .await;
+                        self.sit_out(all, || {
+                            Instant::now() < until && served() == count && !all.are_rationed()
+                        })
+                        .await;
                     }
                 }
                 Phase::Rest if all.final_reads.has_samples() => self.read_shared(all).await?,
@@ -292,6 +305,22 @@ impl ClientLoop {
                 Phase::Over => return Ok(()),
             }
         }
+    }
+
+    /// Makes an operation that a fault asks for, or waits a while for one.
+    async fn take_ration(&mut self, all: &Clients<'_>) -> Result<(), RecordError> {
+        let Some(node) = all.rations.take() else {
+            all.polls.next(&mut *self.client).await;
+            return Ok(());
+        };
+        if let Some(invocation) = self.draw(all) {
+            let is_kept = node.is_some_and(|node| self.client.keep_to(Some(&node), false));
+            self.operate(all, &invocation).await?;
+            if is_kept {
+                self.client.keep_to(None, false);
+            }
+        }
+        Ok(())
     }
 
     /// Waits while `is_out`. Returns `false` if generated operations end first.

@@ -2,6 +2,7 @@
 
 mod pacing;
 
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use faults::Target;
@@ -9,11 +10,12 @@ use faults::evidence::Parameters;
 use faults::injector::Injector;
 use faults::kinds::Kind;
 use faults::scenario::Scene;
-use faults::schedule::{Agenda, Next, Observed, Planned, Schedule, Sightings};
+use faults::schedule::{Agenda, Condition, Next, Observed, Planned, Schedule, Sightings, Sign};
 use histories::{Fault, FaultPhase, Value};
 
 use super::drivers::quiet::Quiet;
 use super::monitors::disks::DiskWatch;
+use super::monitors::logs::Keeper;
 use super::pace::Pace;
 use super::phase::{Phase, Signal};
 use crate::notes::schedule::{Cited, Departure, Late, Paced};
@@ -22,10 +24,12 @@ use pacing::Pacing;
 
 /// The maximum number of attempts to heal a fault at the end of a run.
 const HEAL_ATTEMPTS_MAX: u32 = 3;
-/// The polling interval for the conditions that faults wait for.
+/// The polling interval for conditions that no monitor announces, such as a count of operations.
 const POLL_MS: u64 = 5;
-/// The same while a fault waits for a line in a log.
+/// The same while a fault waits for a file operation, or for a line in a log that must be polled.
 const LOG_POLL_MS: u64 = 1;
+/// The longest wait for an announcement.
+const WAIT_MS_MAX: u64 = 250;
 /// A step is noted as late if another has delayed it by this much.
 const LATE_MS: u64 = 500;
 
@@ -57,8 +61,8 @@ pub struct Nemesis<'a> {
     pub observed: &'a dyn Fn() -> Observed,
     /// Whether every node answers and all agree on one leader.
     pub all_follow: &'a dyn Fn() -> bool,
-    /// Adds what the nodes have logged since the last call. With `true`, it reads the logs first.
-    pub logged: &'a dyn Fn(&mut Sightings, bool),
+    /// What the nodes log.
+    pub logs: &'a Keeper,
     /// Examines the cluster between two scenarios. It is told whether all faults are healed.
     pub checkpoint: &'a dyn Fn(bool),
     /// Records a fault event.
@@ -80,18 +84,32 @@ pub fn follow(nemesis: &Nemesis<'_>, injector: &mut Injector) -> (Vec<Fault>, Op
         agenda.check_before(scene.first_fault);
     }
     // The election at the start meets no condition.
-    (nemesis.logged)(&mut Sightings::default(), true);
+    nemesis.logs.poll();
+    nemesis.logs.follower.update(&mut Sightings::default());
+    let conditions = faults.iter().flat_map(Planned::conditions);
+    let asks_for_success = |condition: &&Condition| {
+        matches!(
+            condition.unlimited(),
+            Condition::Injected(_) | Condition::Healed(_)
+        )
+    };
     let mut walk = Walk {
         nemesis,
         agenda,
         disks: DiskWatch::new(nemesis.schedule, nemesis.target),
         faults_seen: Observed::default(),
+        asked_about: conditions
+            .filter(asks_for_success)
+            .filter_map(Condition::fault)
+            .collect(),
+        stopped_at: None,
         start: nemesis.start,
         unfinished: Vec::new(),
         last_long: None,
         pacing: Pacing::default(),
     };
     while walk.advance(injector) {}
+    nemesis.logs.set_urgent(false);
     let never = walk.agenda.never_begun();
     let never = never.map(|(at, met)| never_begun(&faults[at], &faults[at].after[met].to_string()));
     (never.collect(), walk.pacing.finish())
@@ -102,10 +120,14 @@ struct Walk<'a> {
     nemesis: &'a Nemesis<'a>,
     agenda: Agenda,
     disks: DiskWatch<'a>,
-    /// The faults that were injected and healed.
+    /// The faults whose injection or healing a condition waits for.
+    asked_about: BTreeSet<u64>,
+    /// Those of them that were injected and healed.
     faults_seen: Observed,
     /// When the schedule's time began.
     start: Instant,
+    /// Since when it stands still for a slow start.
+    stopped_at: Option<Instant>,
     /// The steps that wait for the system. Each began while the one before it waited.
     unfinished: Vec<Next>,
     /// The latest step that took long enough to make others late, and when it ended.
@@ -115,7 +137,18 @@ struct Walk<'a> {
 
 impl Walk<'_> {
     fn now_ms(&self) -> u64 {
-        ms(self.start.elapsed())
+        ms(self.stopped_at.unwrap_or_else(Instant::now) - self.start)
+    }
+
+    /// Stops the time of scenarios while nodes start slowly, so that their waits count from the moment
+    /// at which the nodes can act.
+    fn pace_scenes(&mut self, are_starting: bool) {
+        if self.agenda.spare_nodes(are_starting) {
+            self.stopped_at.get_or_insert_with(Instant::now);
+        } else if let Some(stopped_at) = self.stopped_at.take() {
+            self.pacing.note_standstill(ms(stopped_at.elapsed()));
+            self.start += stopped_at.elapsed();
+        }
     }
 
     /// Takes the next step, or waits a while for it. Returns `false` at the end.
@@ -123,18 +156,22 @@ impl Walk<'_> {
         let nemesis = self.nemesis;
         if nemesis.quiet.is_some_and(Quiet::is_asked_for) && !self.agenda.end_all(self.now_ms()) {
             // The schedule's time stands still, so that its faults do not pile up.
+            self.pace_scenes(false);
             let now = Instant::now();
             let next_poll = now + Duration::from_millis(POLL_MS);
             let goes_on = now <= nemesis.end && nemesis.signal.wait_until(next_poll, Phase::Main);
             self.start += now.elapsed();
             return goes_on;
         }
+        let is_held = nemesis.holds_faults.map(|holds| holds());
+        self.pace_scenes(is_held == Some(true) && !nemesis.scenes.is_empty());
+        let is_timed_held = is_held.filter(|_| nemesis.scenes.is_empty());
         let (observed, now_ms) = (self.observe(injector), self.now_ms());
         let end_ms = ms(nemesis.end.saturating_duration_since(self.start));
-        if let Some(holds_faults) = nemesis.holds_faults {
-            (self.pacing).apply(&mut self.agenda, holds_faults(), now_ms, end_ms);
+        if let Some(is_held) = is_timed_held {
+            (self.pacing).apply(&mut self.agenda, is_held, now_ms, end_ms);
         }
-        let until = match self.agenda.next(now_ms, &observed) {
+        let step_ms = match self.agenda.next(now_ms, &observed) {
             Next::Over => return false,
             Next::Checkpoint => {
                 // No fault is meant to be in force now.
@@ -143,41 +180,70 @@ impl Walk<'_> {
             }
             step @ (Next::Inject(at) | Next::Heal(at) | Next::Beat(at)) => {
                 let planned = &nemesis.schedule.faults[at];
-                if nemesis.holds_faults.is_some() && matches!(step, Next::Inject(_)) {
+                if is_timed_held.is_some() && matches!(step, Next::Inject(_)) {
                     let kind = planned.action.kind();
                     (self.pacing).follow_late(&mut self.agenda, kind, now_ms, end_ms);
                 }
                 self.take(step, planned, injector);
                 return true;
             }
-            Next::At(at_ms) => {
-                let at = self.start + Duration::from_millis(at_ms);
-                if self.agenda.is_waiting() || nemesis.quiet.is_some() {
-                    at.min(Instant::now() + self.poll())
-                } else if nemesis.holds_faults.is_some() {
-                    let poll = nemesis.pace.stretch(Duration::from_millis(pacing::POLL_MS));
-                    at.min(Instant::now() + poll)
-                } else {
-                    at
-                }
-            }
-            _ => Instant::now() + self.poll(),
+            Next::At(at_ms) => Some(at_ms),
+            _ => None,
         };
-        nemesis.signal.wait_until(until, Phase::Main)
+        let poll_ms = match (
+            nemesis.quiet,
+            is_timed_held.is_some() || self.stopped_at.is_some(),
+        ) {
+            (Some(_), _) => POLL_MS,
+            (_, true) => pacing::POLL_MS,
+            _ => WAIT_MS_MAX,
+        };
+        let ends_ms = self.agenda.awaited().filter_map(|(_, end_ms)| end_ms);
+        let first_ms = ends_ms
+            .chain(step_ms)
+            .min()
+            .filter(|_| self.stopped_at.is_none());
+        let left = Duration::from_millis(first_ms.unwrap_or(u64::MAX))
+            .saturating_sub(self.start.elapsed());
+        nemesis
+            .signal
+            .wait_for_news(Instant::now() + left.min(self.prepare_wait(poll_ms)))
     }
 
-    fn poll(&self) -> Duration {
-        let poll_ms = match self.agenda.awaits_log() {
-            true => LOG_POLL_MS,
-            false => POLL_MS,
+    /// Has what the faults wait for announced at once. Returns how soon to look for the rest, and at most
+    /// this interval.
+    fn prepare_wait(&self, poll_ms: u64) -> Duration {
+        use Condition::{Fired, Leaders, Leads, Operations, Progress, Reads, Writes};
+        let awaits = |test: fn(&Condition) -> bool| {
+            self.agenda.awaited().any(|(condition, _)| test(condition))
+        };
+        let awaits_leader =
+            awaits(|condition| matches!(condition, Leaders(_) | Leads(_) | Progress));
+        (self.nemesis.logs).set_urgent(awaits_leader || self.agenda.awaits_log());
+        let poll_ms = if self.polls_logs()
+            || awaits(|condition| matches!(condition.sign(), Some(Sign::File(_))))
+        {
+            LOG_POLL_MS
+        } else if awaits(|condition| {
+            matches!(condition, Writes(_) | Reads(_) | Operations(_) | Fired(_))
+        }) {
+            POLL_MS
+        } else {
+            poll_ms
         };
         self.nemesis.pace.stretch(Duration::from_millis(poll_ms))
     }
 
+    fn polls_logs(&self) -> bool {
+        self.agenda.awaits_log() && self.nemesis.logs.needs_polls()
+    }
+
     /// Brings the agenda up to date, and returns what else its conditions ask about.
     fn observe(&mut self, injector: &Injector) -> Observed {
-        let awaits_log = self.agenda.awaits_log();
-        (self.nemesis.logged)(self.agenda.sightings(), awaits_log);
+        if self.polls_logs() {
+            self.nemesis.logs.poll();
+        }
+        self.nemesis.logs.follower.update(self.agenda.sightings());
         let mut observed = (self.nemesis.observed)();
         self.disks.poll(injector, self.agenda.sightings());
         let add_faults = |observed: &mut Observed| {
@@ -215,9 +281,9 @@ impl Walk<'_> {
         if matches!(step, Next::Heal(_)) {
             self.disks.note_healing(&fault);
         }
-        let seen = &mut self.faults_seen;
-        (seen.injected).extend((fault.phase == FaultPhase::Inject).then_some(id));
-        (seen.healed).extend((fault.phase == FaultPhase::Heal).then_some(id));
+        let (seen, asked_about) = (&mut self.faults_seen, self.asked_about.get(&id));
+        (seen.injected).extend(asked_about.filter(|_| fault.phase == FaultPhase::Inject));
+        (seen.healed).extend(asked_about.filter(|_| fault.phase == FaultPhase::Heal));
         self.pacing.note_effect(planned.action.kind(), &fault);
         (self.nemesis.record)(fault);
     }
@@ -244,13 +310,15 @@ impl Walk<'_> {
     /// Heals the faults that are due while a step waits. Returns how soon to look again.
     fn heal_meanwhile(&mut self, injector: &mut Injector) -> Duration {
         let nemesis = self.nemesis;
+        // The step may wait for the very fault that is due to end.
+        self.pace_scenes(false);
         if nemesis.signal.phase() > Phase::Main || nemesis.quiet.is_some_and(Quiet::is_asked_for) {
             self.agenda.end_all(self.now_ms());
         }
         let (observed, now_ms) = (self.observe(injector), self.now_ms());
         match (self.agenda).next_healing(&self.unfinished, now_ms, &observed) {
             Some(at) => self.take(Next::Heal(at), &nemesis.schedule.faults[at], injector),
-            None => return self.poll(),
+            None => return self.prepare_wait(POLL_MS),
         }
         Duration::ZERO
     }
@@ -333,14 +401,7 @@ pub fn describe(fault: &Fault) -> String {
     let doubt = match (fault.phase, fault.effective) {
         (FaultPhase::Heal, Some(false)) => " (no effect was confirmed)".to_owned(),
         (FaultPhase::Error, _) => {
-            let errors = fault
-                .evidence
-                .get("errors")
-                .and_then(|errors| errors.as_list());
-            let errors = errors
-                .into_iter()
-                .flatten()
-                .filter_map(|error| error.as_text());
+            let errors = faults::evidence::errors(fault).into_iter();
             errors.map(|error| format!(" ({error})")).collect()
         }
         _ => String::new(),

@@ -12,6 +12,9 @@ use crate::plan::format::Plan;
 /// look costs as much as a heartbeat of the cluster.
 pub const VIRTUAL_PERIOD: Duration = Duration::from_millis(50);
 
+/// While faults ration the operations, little changes, and polls are this many times rarer.
+pub const IDLE_FACTOR: u32 = 5;
+
 /// The monitors give a node a second or more before they take it for silent.
 const STRETCHED_MAX: Duration = Duration::from_millis(500);
 

@@ -1,7 +1,7 @@
-//! The run's current phase, shared by all threads and clients.
+//! The run's current phase, shared by all threads and clients, and the news that wake the nemesis.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU8, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 use std::time::Instant;
 
 use parking_lot::{Condvar, Mutex};
@@ -34,25 +34,16 @@ const PHASES: [Phase; 6] = [
 ];
 
 /// The current phase, shared.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct Signal(Arc<Shared>);
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Shared {
     phase: AtomicU8,
-    lock: Mutex<()>,
+    is_idle: AtomicBool,
+    has_news: Mutex<bool>,
     changed: Condvar,
-}
-
-impl Default for Signal {
-    fn default() -> Self {
-        let phase = AtomicU8::new(Phase::Main as u8);
-        Signal(Arc::new(Shared {
-            phase,
-            lock: Mutex::new(()),
-            changed: Condvar::new(),
-        }))
-    }
+    announced: Condvar,
 }
 
 impl Signal {
@@ -64,16 +55,46 @@ impl Signal {
     /// Advances to `phase`. An earlier phase is ignored.
     pub fn advance(&self, phase: Phase) {
         // Hold the lock so that no waiter misses a change between its check and its wait.
-        let _guard = self.0.lock.lock();
+        let _guard = self.0.has_news.lock();
         if self.0.phase.fetch_max(phase as u8, Ordering::AcqRel) < phase as u8 {
             tracing::info!(?phase, "next phase");
         }
         self.0.changed.notify_all();
+        self.0.announced.notify_all();
+    }
+
+    pub fn set_idle(&self, is_idle: bool) {
+        self.0.is_idle.store(is_idle, Ordering::Relaxed);
+    }
+
+    /// Whether faults keep the cluster nearly idle.
+    pub fn is_idle(&self) -> bool {
+        self.phase() == Phase::Main && self.0.is_idle.load(Ordering::Relaxed)
+    }
+
+    /// Says that something has happened that a fault may wait for.
+    pub fn announce(&self) {
+        *self.0.has_news.lock() = true;
+        self.0.announced.notify_all();
+    }
+
+    /// Waits until `deadline`, unless something was announced since the last call. Returns whether the
+    /// run is still in its first phase.
+    pub fn wait_for_news(&self, deadline: Instant) -> bool {
+        let mut has_news = self.0.has_news.lock();
+        let is_main = || self.phase() == Phase::Main;
+        (self.0.announced).wait_while_until(
+            &mut has_news,
+            |has_news| !*has_news && is_main(),
+            deadline,
+        );
+        *has_news = false;
+        is_main()
     }
 
     /// Waits until `deadline` or until the run leaves `phase`. Returns whether it is still in it.
     pub fn wait_until(&self, deadline: Instant, phase: Phase) -> bool {
-        let mut guard = self.0.lock.lock();
+        let mut guard = self.0.has_news.lock();
         while self.phase() == phase {
             if Instant::now() >= deadline {
                 return true;

@@ -44,6 +44,7 @@ fn planned(id: u64, action: Action, cluster: &Fake) -> Planned {
         order: cluster.nodes(),
         reach: Default::default(),
         targets_get: None,
+        operations: None,
     }
 }
 

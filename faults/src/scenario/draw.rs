@@ -92,7 +92,7 @@ impl Schedule {
         staging: &Staging<'_>,
     ) -> Result<(Schedule, Vec<Scene>), DrawError> {
         let draws = Draws::new(Stream::new(draw.seed, Purpose::Schedule, 0), draw.nodes);
-        let mut script = Script::new(draws, draw.kinds, staging);
+        let mut script = Script::new(draws, draw, staging);
         let fits = |scenario: &Scenario| {
             scenario.fits(draw.kinds, draw.nodes.len()) && scenario.finds_command(staging.commands)
         };
@@ -106,7 +106,7 @@ impl Schedule {
             .filter(|scenario| deck.contains(scenario));
         let mut scenes = Vec::new();
         script.serve();
-        while (scenes.is_empty() || script.expected_ms < draw.duration_ms)
+        while (scenes.is_empty() || script.has_time_left())
             && let Some(scenario) = ordered
                 .next()
                 .or_else(|| script.draws.deal("scenarios", &deck))
@@ -144,7 +144,9 @@ impl Schedule {
 
 fn play(script: &mut Script<'_>, scenario: Scenario, kind: Kind) -> Scene {
     let first_fault = script.next_id();
-    if script.one_in(BACKGROUND_ONE_IN)
+    // Under it, liveness could not judge a round without a leader.
+    if scenario != Scenario::Rounds
+        && script.one_in(BACKGROUND_ONE_IN)
         && let Some(background) = script.kind(|kind| kind.about().is_background)
     {
         script.any(background);

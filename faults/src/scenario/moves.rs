@@ -5,7 +5,9 @@ use std::slice;
 
 use super::script::{Begun, Script};
 use crate::aim::{Direction, Peers, Role, Shape};
-use crate::kinds::{Action, Delay, Duplicate, Kill, Kind, Partition, Pause, PowerLoss};
+use crate::kinds::{
+    Action, Delay, Duplicate, Kill, Kind, Partition, Pause, PowerLoss, ResetConnections,
+};
 use crate::target::Name;
 
 /// How long a power loss waits for unsynced data. The steps after it wait too.
@@ -60,6 +62,17 @@ impl Script<'_> {
     pub fn slow_links(&mut self, timeouts: RangeInclusive<f64>) -> Option<Begun> {
         let late_ms = self.time_ms(timeouts);
         (self.has(Kind::Delay)).then(|| self.delay(Role::All, Direction::Both, late_ms, &[]))
+    }
+
+    /// Aborts the connections between these nodes and the others.
+    pub fn reset(&mut self, target: Role, first: &[Name]) {
+        let reset = ResetConnections {
+            target,
+            peers: Peers::Nodes,
+            ..ResetConnections::default()
+        };
+        let reset = self.begin(Action::ResetConnections(reset), first);
+        self.end(reset);
     }
 
     /// Ends these faults.

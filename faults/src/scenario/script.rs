@@ -11,7 +11,7 @@ use crate::aim::{Direction, Peers, Role, Shape};
 use crate::kinds::common::{Draws, cards};
 use crate::kinds::{Action, Kind, Point};
 use crate::liveness;
-use crate::schedule::{Alias, Condition, Event, Operations, Planned};
+use crate::schedule::{Alias, Condition, Draw, Event, Operations, Planned};
 use crate::target::Name;
 
 /// Time for a step itself, such as a change of members. It only keeps `for` from ending a fault early.
@@ -41,7 +41,9 @@ pub(super) struct Script<'a> {
     pub points: Points<'a, Point>,
     pub failpoints: Points<'a, String>,
     /// How long the script takes on a cluster that reacts promptly.
-    pub expected_ms: u64,
+    expected_ms: u64,
+    /// How long it should take.
+    duration_ms: u64,
     timing: Timing,
     pub staging: Staging<'a>,
     /// The scenario whose own steps are being written.
@@ -57,10 +59,11 @@ pub(super) struct Script<'a> {
 }
 
 impl<'a> Script<'a> {
-    pub fn new(draws: Draws<'a>, kinds: &'a BTreeMap<Kind, u32>, staging: &Staging<'a>) -> Self {
+    pub fn new(draws: Draws<'a>, draw: &Draw<'a>, staging: &Staging<'a>) -> Self {
         Script {
             draws,
-            kinds,
+            kinds: draw.kinds,
+            duration_ms: draw.duration_ms,
             faults: Vec::new(),
             points: Points::new(staging.points),
             failpoints: Points::new(staging.failpoints),
@@ -73,6 +76,10 @@ impl<'a> Script<'a> {
             pending: Vec::new(),
             open: BTreeMap::new(),
         }
+    }
+
+    pub fn has_time_left(&self) -> bool {
+        self.expected_ms < self.duration_ms
     }
 
     pub fn next_id(&self) -> u64 {
@@ -102,7 +109,7 @@ impl<'a> Script<'a> {
         self.draws.stream.shuffle(&mut nodes);
         self.open.insert(place, self.limit_ms);
         let after = self.step(Condition::Began(id));
-        let planned = Planned::new(id, 0, 0, action, [first, &nodes].concat());
+        let planned = Planned::new(id, 0, u64::MAX, action, [first, &nodes].concat());
         self.faults.push(Planned { after, ..planned });
         Begun(place)
     }
@@ -112,18 +119,32 @@ impl<'a> Script<'a> {
         self.faults[place].targets_get = operations.filter(|_| self.staging.steers_clients);
     }
 
+    /// Makes these the only operations during a fault, at its first target.
+    pub fn ration(&mut self, Begun(place): Begun, operations: u64) {
+        self.faults[place].operations = Some(operations);
+    }
+
+    /// Lets a fault end after this many election timeouts, if the script has not ended it by then.
+    pub fn end_within(&mut self, Begun(place): Begun, timeouts: f64) {
+        self.faults[place].for_ms = self.ms(timeouts);
+    }
+
     pub fn end(&mut self, Begun(place): Begun) {
         let Some(began_ms) = self.open.remove(&place) else {
             return;
         };
         let id = self.faults[place].id;
         let mut until = self.step(Condition::Ended(id));
+        if self.faults[place].for_ms < u64::MAX {
+            // It may have ended long ago, which must not cut the waits before this step short.
+            self.pending.splice(0..0, until.clone());
+        }
         until.retain(|condition| *condition != Condition::Began(id));
         if until.is_empty() {
             until.push(Condition::Time(1));
         }
         let planned = &mut self.faults[place];
-        (planned.until, planned.for_ms) = (until, self.limit_ms - began_ms);
+        (planned.until, planned.for_ms) = (until, planned.for_ms.min(self.limit_ms - began_ms));
     }
 
     /// Lets a rule on disks or a failpoint end beside the script's steps: as soon as it has fired, or after this
@@ -197,6 +218,10 @@ impl<'a> Script<'a> {
 
     pub fn one_in(&mut self, count: u64) -> bool {
         self.draws.stream.chance(1, count)
+    }
+
+    pub fn percent(&mut self, percent: u64) -> bool {
+        self.draws.stream.chance(percent, 100)
     }
 
     pub fn number(&mut self, range: RangeInclusive<u64>) -> u64 {
@@ -276,22 +301,33 @@ impl<'a> Script<'a> {
 
     /// Waits for a write of a majority that need not serve. Perhaps only the next step helps it.
     pub fn may_serve(&mut self) {
-        let limit_ms = self.ms(ELECTION_TIMEOUTS_MAX) + self.timing.start_ms + CLIENTS_LIMIT_MS;
-        self.wait(Condition::Writes(1), self.ms(0.5), limit_ms);
+        self.wait(Condition::Writes(1), self.ms(0.5), self.service_limit_ms());
     }
 
     /// Waits for a write, for so long that a majority that makes none fails the liveness check.
     pub fn must_serve(&mut self) {
+        self.wait(Condition::Writes(1), self.ms(0.5), self.liveness_limit_ms());
+    }
+
+    /// Like `must_serve`, but a new leader will do. The majority is disturbed for the first `timeouts`.
+    pub fn must_progress(&mut self, timeouts: f64) {
+        let limit_ms = 2 * self.ms(timeouts) + self.liveness_limit_ms();
+        self.wait(Condition::Progress, self.ms(1.5), limit_ms);
+    }
+
+    fn service_limit_ms(&self) -> u64 {
+        self.ms(ELECTION_TIMEOUTS_MAX) + self.timing.start_ms + CLIENTS_LIMIT_MS
+    }
+
+    fn liveness_limit_ms(&self) -> u64 {
         let (timing, nodes) = (self.timing, self.draws.nodes.len());
         if !self.staging.judges_liveness {
-            return self.may_serve();
+            return self.service_limit_ms();
         }
         // Peers that could not connect back off for about as long as that lasted.
         let back_off_ms = 2 * (self.expected_ms - self.settled_ms);
         // On a machine that stalls, the check allows more time.
-        let limit_ms = 2 * liveness::limit_ms(timing.election_ms, nodes);
-        let limit_ms = limit_ms + timing.start_ms + back_off_ms;
-        self.wait(Condition::Writes(1), self.ms(0.5), limit_ms);
+        2 * liveness::limit_ms(timing.election_ms, nodes) + timing.start_ms + back_off_ms
     }
 
     /// Waits until this node, or any, logs an event. Returns `false` at once if none can.

@@ -3,8 +3,8 @@
 use std::slice;
 
 use super::script::{Begun, Script};
-use crate::aim::{Direction, Peers, Role};
-use crate::kinds::{Action, Kind, ResetConnections};
+use crate::aim::{Direction, Role};
+use crate::kinds::Kind;
 use crate::schedule::Event;
 use crate::target::Name;
 
@@ -63,12 +63,7 @@ pub(super) fn cut_snapshot(script: &mut Script<'_>, by: Kind) {
         if hits_sender {
             script.change_leader(blow);
         } else if blow == Kind::ResetConnections {
-            let reset = ResetConnections {
-                peers: Peers::Nodes,
-                ..ResetConnections::default()
-            };
-            let reset = script.begin(Action::ResetConnections(reset), receiver);
-            script.end(reset);
+            script.reset(Role::One, receiver);
         } else {
             let out = script.take_out(blow, &receiver[0]);
             script.sleep(0.1..=0.6);

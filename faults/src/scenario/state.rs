@@ -75,5 +75,7 @@ pub enum Load {
     Dense,
     /// So many writes that a node that is away needs a snapshot.
     Snapshots,
+    /// A trickle of writes on many keys, and enough clients that one is always free.
+    Idle,
 }
 by_name!(Load, "load");

@@ -2,7 +2,7 @@
 
 mod detours;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Condition, Observed, Planned, Progress, Schedule, Sightings, Waiting};
 use crate::kinds::Kind;
@@ -15,6 +15,11 @@ pub struct Agenda {
     /// The schedule's faults. The other fields name them by index.
     faults: Vec<Planned>,
     waiting: Vec<(usize, Waiting)>,
+    /// The faults that first wait for a step of the fault with this ID, which has not begun. Most faults
+    /// of a scenario do, and need no look until then.
+    dormant: BTreeMap<u64, Vec<usize>>,
+    /// Whether faults that stop nodes are put off.
+    spares_nodes: bool,
     /// Faults whose conditions are met, with their start times and the nodes whose logs met them.
     due: Vec<(u64, usize, Option<Name>)>,
     open: Vec<Open>,
@@ -93,6 +98,8 @@ impl Agenda {
         let mut agenda = Agenda {
             faults: schedule.faults.clone(),
             waiting: Vec::new(),
+            dormant: BTreeMap::new(),
+            spares_nodes: false,
             due: Vec::new(),
             open: Vec::new(),
             checkpoints: Vec::new(),
@@ -102,15 +109,17 @@ impl Agenda {
         };
         // A skipped fault keeps its time slot if another fault waits for it to begin or end.
         let conditions = schedule.faults.iter().flat_map(Planned::conditions);
-        let turns = conditions.map(|it| match it {
-            Condition::Within(condition, _) => condition,
-            _ => it,
-        });
+        let turns = conditions.map(Condition::unlimited);
         let turns = turns.filter(|it| matches!(it, Condition::Began(_) | Condition::Ended(_)));
         let awaited: BTreeSet<u64> = turns.filter_map(Condition::fault).collect();
         for (index, planned) in schedule.faults.iter().enumerate() {
             if kinds.contains(&planned.action.kind()) || awaited.contains(&planned.id) {
-                agenda.waiting.push((index, Waiting::default()));
+                match planned.after.first() {
+                    Some(Condition::Began(id) | Condition::Ended(id)) => {
+                        agenda.dormant.entry(*id).or_default().push(index)
+                    }
+                    _ => agenda.waiting.push((index, Waiting::default())),
+                }
             }
         }
         agenda.update(0, &Observed::default());
@@ -138,10 +147,7 @@ impl Agenda {
     }
 
     fn has_checkpoint(&self, index: usize, now_ms: u64) -> bool {
-        let is_all_follow = |condition: &Condition| match condition {
-            Condition::Within(first, _) => **first == Condition::AllFollow,
-            _ => *condition == Condition::AllFollow,
-        };
+        let is_all_follow = |condition: &Condition| *condition.unlimited() == Condition::AllFollow;
         let waiting = self.waiting.iter().find(|it| it.0 == index);
         let met = waiting.map_or(&[][..], |(_, it)| &self.faults[index].after[..it.met]);
         met.iter().any(is_all_follow) || self.due.iter().any(|it| it.1 == index && it.0 <= now_ms)
@@ -168,12 +174,17 @@ impl Agenda {
     /// Returns whether a fault now waits for a line in a log. The moment that it is after may last
     /// only milliseconds.
     pub fn awaits_log(&self) -> bool {
-        let to_begin = (self.waiting.iter()).map(|(at, it)| self.faults[*at].after.get(it.met));
-        let to_end = (self.open.iter()).map(|it| self.faults[it.index].until.get(it.until.met));
-        to_begin
-            .chain(to_end)
-            .flatten()
-            .any(|it| it.sign().is_some())
+        self.awaited()
+            .any(|(condition, _)| condition.sign().is_some())
+    }
+
+    /// Returns the conditions that faults now wait for, each with the time at which its wait ends.
+    #[doc(hidden)]
+    pub fn awaited(&self) -> impl Iterator<Item = (&Condition, Option<u64>)> {
+        let to_begin =
+            (self.waiting.iter()).map(|(index, waiting)| waiting.next(&self.faults[*index].after));
+        let to_end = (self.open.iter()).map(|open| open.until.next(&self.faults[open.index].until));
+        to_begin.chain(to_end).flatten()
     }
 
     /// Returns the fault to inject, with aliases such as `leader@old` resolved to nodes.
@@ -211,12 +222,24 @@ impl Agenda {
                 if at_ms > now_ms {
                     return Next::At(at_ms);
                 }
+                if self.spares_nodes
+                    && self.faults[self.due[place].1]
+                        .action
+                        .kind()
+                        .silences_nodes()
+                {
+                    return Next::Look;
+                }
                 let (_, index, logger) = self.due.remove(place);
                 self.due_ms = at_ms;
                 self.checkpoints.retain(|it| *it != index);
                 let planned = &self.faults[index];
                 let observed = observed.for_fault(planned);
                 self.progress.began.insert(planned.id);
+                let line = self.progress.sightings.count();
+                let woken = self.dormant.remove(&planned.id).into_iter().flatten();
+                (self.waiting).extend(woken.map(|index| (index, Waiting::after_line(line))));
+                self.waiting.sort_by_key(|(index, _)| *index);
                 let aliases = &mut self.progress.aliases;
                 aliases.bind(&planned.order, observed.leader.as_ref());
                 aliases.bind_loggers(&planned.order, logger.as_ref());
@@ -231,7 +254,7 @@ impl Agenda {
                 });
                 Next::Inject(index)
             }
-            _ if self.waiting.is_empty() => Next::Over,
+            _ if !self.is_waiting() => Next::Over,
             _ => Next::Look,
         }
     }
@@ -265,13 +288,15 @@ impl Agenda {
     /// scheduled time.
     pub fn is_waiting(&self) -> bool {
         let may_end_early = |open: &Open| open.until.met < self.faults[open.index].until.len();
-        !self.waiting.is_empty() || self.open.iter().any(may_end_early)
+        !self.waiting.is_empty() || !self.dormant.is_empty() || self.open.iter().any(may_end_early)
     }
 
     /// Returns the index of each fault that is still waiting to begin, and of its first unmet
     /// condition in `after`.
     pub fn never_begun(&self) -> impl Iterator<Item = (usize, usize)> {
-        self.waiting.iter().map(|(index, it)| (*index, it.met))
+        let dormant = self.dormant.values().flatten().map(|index| (*index, 0));
+        let waiting = (self.waiting.iter()).map(|(index, waiting)| (*index, waiting.met));
+        BTreeSet::from_iter(waiting.chain(dormant)).into_iter()
     }
 
     fn update(&mut self, now_ms: u64, observed: &Observed) {
@@ -320,6 +345,7 @@ mod tests {
             order: Vec::new(),
             reach: Default::default(),
             targets_get: None,
+            operations: None,
         }
     }
 

@@ -59,9 +59,20 @@ pub enum Condition {
     /// This node, or any node or test, sent an event or passed an assertion that matches this
     /// regular expression.
     Reaches(String, Option<Name>),
+    /// A leader was elected, or an update took effect.
+    Progress,
 }
 
 impl Condition {
+    /// Returns the condition without its time limit.
+    #[doc(hidden)]
+    pub fn unlimited(&self) -> &Condition {
+        match self {
+            Condition::Within(condition, _) => condition,
+            _ => self,
+        }
+    }
+
     /// Returns the ID of the fault that the condition refers to, if any.
     pub fn fault(&self) -> Option<u64> {
         match self {
@@ -127,7 +138,7 @@ impl Condition {
      \"fault 2 injected\", \"fault 2 healed\", \"fault 2 began\", \"fault 2 ended\", \"all nodes \
      follow\", \"300ms\", \"n1 logs EVENT\", \"any node logs /PATTERN/\", \
      \"any program reaches /PATTERN/\", \"n1 does rename PATH\", \
-     \"fault 2 fired\", \"leader elected or 2s\"; \
+     \"fault 2 fired\", \"any progress\", \"leader elected or 2s\"; \
      the events are {events})",
     events = Vec::from_iter(Event::ALL.iter().map(|it| it.name())).join(", ")
 )]
@@ -169,6 +180,7 @@ impl FromStr for Condition {
                 let both = first.join(" ").parse().ok().zip(time_ms(time));
                 both.map(|(first, limit_ms)| Condition::Within(Box::new(first), limit_ms))
             }
+            ["any", "progress"] => Some(Condition::Progress),
             ["all", "nodes", "follow"] => Some(Condition::AllFollow),
             ["any", "node", "logs", what] => logs(what, None),
             [node, "logs", what] => logs(what, Some(node.into())),
@@ -215,6 +227,7 @@ impl fmt::Display for Condition {
             Condition::Healed(id) => write!(f, "fault {id} healed"),
             Condition::Began(id) => write!(f, "fault {id} began"),
             Condition::Ended(id) => write!(f, "fault {id} ended"),
+            Condition::Progress => f.write_str("any progress"),
             Condition::AllFollow => f.write_str("all nodes follow"),
             Condition::Time(time_ms) => write!(f, "{time_ms}ms"),
             Condition::Within(condition, limit_ms) => write!(f, "{condition} or {limit_ms}ms"),
@@ -343,6 +356,7 @@ impl Baseline {
             Condition::Healed(id) => now.healed.contains(id),
             Condition::Began(id) => progress.began.contains(id),
             Condition::Ended(id) => progress.ended.contains(id),
+            Condition::Progress => now.leaders > self.leaders || writes > 0,
             Condition::AllFollow => progress.all_follow,
             Condition::Fired(id) => now.fired.contains(id),
             Condition::Logs(..)
@@ -379,6 +393,26 @@ impl Waiting {
             line,
             ..Waiting::default()
         }
+    }
+
+    /// For conditions that were not looked at while the lines up to this one were found.
+    pub fn after_line(line: u64) -> Self {
+        Waiting {
+            line,
+            ..Waiting::default()
+        }
+    }
+
+    /// Returns the condition that is to be met next, and when time alone will meet it.
+    pub fn next<'a>(&self, all: &'a [Condition]) -> Option<(&'a Condition, Option<u64>)> {
+        let next = all.get(self.met)?;
+        let end_ms = match next {
+            Condition::Time(time_ms) | Condition::Within(_, time_ms) => {
+                Some(self.since.at_ms.saturating_add(*time_ms))
+            }
+            _ => None,
+        };
+        Some((next.unlimited(), end_ms))
     }
 
     /// Advances with the latest observations, and returns whether all conditions are met.
@@ -423,6 +457,7 @@ mod tests {
             "fault 3 healed",
             "fault 3 began",
             "fault 3 ended",
+            "any progress",
             "all nodes follow",
             "300ms",
             "fault 3 fired",

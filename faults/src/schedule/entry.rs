@@ -32,6 +32,8 @@ pub(super) struct Entry {
     program: Option<Name>,
     #[serde(skip_serializing_if = "Option::is_none")]
     targets_get: Option<Operations>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    operations: Option<u64>,
     #[serde(flatten)]
     action: Action,
     #[serde(default)]
@@ -107,6 +109,7 @@ impl TryFrom<Entry> for Planned {
             action: entry.action,
             order: entry.order,
             targets_get: entry.targets_get,
+            operations: entry.operations,
             reach: Reach {
                 group: entry.group,
                 with: entry
@@ -166,6 +169,7 @@ impl From<Planned> for Entry {
             action: planned.action,
             order: planned.order,
             targets_get: planned.targets_get,
+            operations: planned.operations,
         }
     }
 }

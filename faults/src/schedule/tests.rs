@@ -189,6 +189,7 @@ fn a_schedule_is_written_as_tables_and_read_back() {
         order: vec!["n2".into(), "n1".into()],
         reach: Default::default(),
         targets_get: None,
+        operations: None,
     };
     assert_eq!(
         read,
@@ -307,6 +308,7 @@ fn check_edit(edit: impl Fn(&mut Planned), expected: &str) {
         order: nodes(3),
         reach: Default::default(),
         targets_get: None,
+        operations: None,
     };
     let mut schedule = Schedule {
         faults: vec![entry(1), entry(2)],
@@ -400,6 +402,7 @@ fn validation_refuses_what_would_do_nothing() {
             order: nodes(count),
             reach: Default::default(),
             targets_get: None,
+            operations: None,
         };
         let error = Schedule {
             faults: vec![planned],

@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use seeds::{Purpose, Stream};
 use tokio::sync::Notify;
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, timeout, timeout_at};
 use workloads::Client;
 
+use super::Clients;
 use crate::plan::format::Plan;
-use crate::run::pace::Pace;
-use crate::run::phase::{Phase, Signal};
+use crate::run::pace::{IDLE_FACTOR, Pace};
+use crate::run::phase::Phase;
 
 /// How often a waiting client checks the phase.
 const POLL_MS: u64 = 50;
@@ -24,12 +25,20 @@ pub(super) struct Polls(Notify);
 
 impl Polls {
     /// Never returns.
-    pub async fn run<T>(&self, plan: &Plan) -> T {
-        let pause = Pace::of(plan).stretch(Duration::from_millis(POLL_MS));
+    pub async fn run<T>(&self, all: &Clients<'_>) -> T {
+        let pause = Pace::of(all.plan).stretch(Duration::from_millis(POLL_MS));
         loop {
-            sleep(pause).await;
+            let factor = if all.are_rationed() { IDLE_FACTOR } else { 1 };
+            let _ = timeout(pause * factor, all.rations.changed.notified()).await;
             self.0.notify_waiters();
         }
+    }
+
+    /// Lets a client idle until it should look at the run again.
+    pub async fn next(&self, client: &mut dyn Client) {
+        let woken = self.0.notified();
+        client.idle().await;
+        woken.await;
     }
 }
 
@@ -56,17 +65,26 @@ impl Arrivals {
         })
     }
 
+    /// Drops the arrivals that have passed. They would otherwise come all at once.
+    pub fn skip_overdue(&mut self) {
+        let now = Instant::now();
+        if self.next < now {
+            self.next = now + Duration::from_nanos(self.stream.exponential(self.mean_ns));
+        }
+    }
+
     /// Waits for the next arrival, unless it is overdue. Returns `false` if the run reaches a phase
-    /// without generated operations first.
-    pub async fn wait(&mut self, signal: &Signal, polls: &Polls, client: &mut dyn Client) -> bool {
+    /// without generated operations first, or a fault rations them.
+    pub async fn wait(&mut self, all: &Clients<'_>, client: &mut dyn Client) -> bool {
         while Instant::now() < self.next {
-            match signal.phase() {
+            match all.signal.phase() {
+                _ if all.are_rationed() => return false,
                 Phase::Main | Phase::Heal => {}
                 Phase::Recover => self.next = self.next.min(Instant::now() + RECOVERY_GAP_MAX),
                 _ => return false,
             }
             client.idle().await;
-            let _ = timeout_at(self.next, polls.0.notified()).await;
+            let _ = timeout_at(self.next, all.polls.0.notified()).await;
         }
         self.next += Duration::from_nanos(self.stream.exponential(self.mean_ns));
         true

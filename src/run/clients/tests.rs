@@ -136,3 +136,25 @@ async fn final_reads_wait_for_operations_in_flight() {
     })
     .await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_fault_gets_exactly_its_operations_and_leaves_no_backlog() {
+    for rate in [0, 20_000] {
+        play(rate, 100, async |clients, _| {
+            clients.rations.begin(1, 0, None);
+            sleep(Duration::from_secs(1)).await;
+            let before = completed(clients);
+            clients.rations.begin(2, 7, None);
+            sleep(Duration::from_millis(210)).await;
+            assert_eq!(completed(clients) - before, 7);
+            clients.rations.end(2);
+            sleep(Duration::from_secs(100)).await;
+            assert_eq!(completed(clients) - before, 7);
+            clients.rations.end(1);
+            sleep(Duration::from_secs(10)).await;
+            let expected = if rate == 0 { 390..410 } else { 150..260 };
+            assert!(expected.contains(&(completed(clients) - before)));
+        })
+        .await;
+    }
+}

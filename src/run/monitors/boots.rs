@@ -30,7 +30,8 @@ pub struct Boots {
     /// How long the next start should take.
     expected: Duration,
     longest: Option<Duration>,
-    election: Duration,
+    /// The least time in which the cluster is left to serve after a slow start, if it is.
+    rest: Option<Duration>,
     /// A node that takes longer is not waited for. The end of the run judges it.
     limit: Duration,
     /// Until then, the cluster is left to serve.
@@ -50,12 +51,12 @@ struct Boot {
 
 impl Boots {
     /// `expected` is what the cluster's first start suggests.
-    pub fn new(expected: Duration, election: Duration, limit: Duration) -> Self {
+    pub fn new(expected: Duration, rest: Option<Duration>, limit: Duration) -> Self {
         Boots {
             nodes: BTreeMap::new(),
             expected,
             longest: None,
-            election,
+            rest,
             limit,
             rest_ends: None,
         }
@@ -96,8 +97,11 @@ impl Boots {
                     false => (now - started).saturating_sub(boot.hindered),
                 };
                 self.longest = self.longest.max(Some(self.expected));
-                if self.expected >= SLOW && now - started >= SLOW {
-                    let rest_ends = now + self.election + self.expected / 2;
+                if let Some(rest) = self.rest
+                    && self.expected >= SLOW
+                    && now - started >= SLOW
+                {
+                    let rest_ends = now + rest + self.expected / 2;
                     self.rest_ends = self.rest_ends.max(Some(rest_ends));
                 }
             }
@@ -105,7 +109,10 @@ impl Boots {
         }
         boot.is_over = matches!(seen, Seen::Ready | Seen::Exited) || boot.own > self.limit;
         let is_slow = was_asked && self.expected.max(boot.own) >= SLOW;
-        boot.holds_faults = is_slow && seen != Seen::Hindered && !boot.is_over;
+        // A fault of a scenario does not end while the time stands still, and may be what keeps the node.
+        let is_kept =
+            seen == Seen::Hindered || seen == Seen::Slowed && boot.hindered > 2 * self.expected;
+        boot.holds_faults = is_slow && !is_kept && !boot.is_over;
         if boot.holds_faults && boot.own >= SLOW {
             self.longest = self.longest.max(Some(boot.own));
         }
@@ -140,7 +147,7 @@ mod tests {
     /// e`x`ited. A capital follows a new start.
     /// Returns `#` for each second in which faults are held.
     fn held(expected_s: u32, life: &str) -> String {
-        let mut boots = Boots::new(expected_s * SECOND, SECOND, 6 * SECOND);
+        let mut boots = Boots::new(expected_s * SECOND, Some(SECOND), 6 * SECOND);
         let (node, mut now) = (Name::from("n1"), Instant::now());
         let mut started = now;
         let mut second = |letter: char| {
@@ -178,6 +185,7 @@ mod tests {
             // The fault that restarted it was still being healed.
             (20, "Lsssrrrrr", "#######.."),
             (4, "Llhh", "##.."),
+            (2, "Llllll", "####.."),
             (4, "Sxxx", "#..."),
             (4, "Ssssssss", "######.."),
         ] {

@@ -13,7 +13,7 @@ use workloads::clients::Node;
 
 use crate::notes::groups::in_raft_group;
 use crate::notes::roles::InferredLeader;
-use crate::run::pace::{Pace, VIRTUAL_PERIOD};
+use crate::run::pace::{IDLE_FACTOR, Pace, VIRTUAL_PERIOD};
 use crate::run::phase::{Phase, Signal};
 use crate::run::system::probe::{RoleProbe, Silence, runtime};
 
@@ -69,6 +69,8 @@ struct Seen {
     claims: Vec<u64>,
     /// The index of a node whose logged election the inference has not taken in yet.
     logged_winner: Option<usize>,
+    /// Whether the logs have told of an election before a poll did.
+    has_logged_wins: bool,
 }
 
 /// A leader, with its term where the system has terms.
@@ -156,6 +158,16 @@ impl LeaderMonitor {
 }
 
 impl Seen {
+    /// Returns what faults can wait for.
+    fn awaitable(&self) -> impl PartialEq + use<> {
+        (
+            self.changes,
+            self.leader.clone(),
+            self.leading,
+            self.all_follow,
+        )
+    }
+
     /// Applies a logged election. Returns the winner if its term is the highest so far.
     fn apply_win(
         &mut self,
@@ -180,7 +192,7 @@ impl Seen {
             term: Some(term),
         });
         self.leader.clone_from(&self.newest);
-        (self.led, self.all_follow) = (Some(now), false);
+        (self.led, self.all_follow, self.has_logged_wins) = (Some(now), false, true);
         self.changes += 1;
         self.leader.as_ref()
     }
@@ -328,11 +340,20 @@ impl LeaderMonitor {
                 }
             }
             let mut seen = self.seen.lock();
+            let before = seen.awaitable();
             if seen.apply_poll(&self.nodes, &answers, now) {
                 // The lock keeps this in order with the changes that the logs tell.
                 on_change(Change::Leader(seen.leader.as_ref()));
             }
+            let (has_news, has_logged_wins) = (seen.awaitable() != before, seen.has_logged_wins);
             drop(seen);
+            if has_news {
+                signal.announce();
+            }
+            let pause = match has_logged_wins && signal.is_idle() {
+                true => Duration::from_millis(POLL_MS) * IDLE_FACTOR,
+                false => pause,
+            };
             runtime.block_on(async { tokio::time::sleep(pause).await });
         }
         Ok(())

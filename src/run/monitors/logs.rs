@@ -1,6 +1,7 @@
 //! Finds failures, errors, crashes, events and assertions in the logs of nodes and tests, and reads log tails.
 
 mod assertions;
+mod changes;
 mod crashes;
 mod errors;
 mod events;

@@ -63,7 +63,11 @@ pub fn watch(
         for watched in &mut all {
             let now = afresh(watched.raft_group);
             let has_overslept = !watched.is_out && begun.elapsed() > STEP * 2;
-            if now.progress != watched.progress || has_overslept || clients.is_held() {
+            if now.progress != watched.progress
+                || has_overslept
+                || clients.is_held()
+                || clients.are_rationed()
+            {
                 *watched = now;
                 continue;
             }

@@ -49,6 +49,10 @@ impl Pacing {
         }
     }
 
+    pub fn note_standstill(&mut self, time_ms: u64) {
+        self.paced.held_ms += time_ms;
+    }
+
     pub fn note_beginning(&mut self) {
         self.paced.delayed += u64::from(self.paced.held_ms > 0);
     }

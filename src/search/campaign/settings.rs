@@ -102,6 +102,10 @@ impl Needs {
                 value_bytes: &[0, 100],
                 ..writes(vec![least, 2 * least])
             },
+            Load::Idle => Cards {
+                value_bytes: &[0, 100],
+                ..writes(vec![per_s(&10)])
+            },
             Load::Dense => Cards {
                 rates: vec![0],
                 clients: &[50],

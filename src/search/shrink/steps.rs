@@ -31,7 +31,7 @@ pub(crate) fn keep(plan: &Plan, original: &Original, is_kept: impl Fn(u64) -> bo
     let mut plan = plan.clone();
     let faults = &mut plan.schedule.faults;
     // An explicit schedule is not paced, so it gets the times at which the faults came.
-    if original.was_paced && !plan.faults.explicit {
+    if original.was_paced && !plan.faults.explicit && plan.faults.scenarios.is_none() {
         faults.retain_mut(|fault| {
             let played = original.played.get(&fault.id);
             fault.at_ms = played.map_or(duration_ms, |played| played.begin_ms);

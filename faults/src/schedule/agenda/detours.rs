@@ -25,6 +25,14 @@ impl Agenda {
         self.due_ms
     }
 
+    /// Puts off the faults that stop nodes while `are_starting`, unless a fault in force aims at the
+    /// start. Returns whether it does.
+    pub fn spare_nodes(&mut self, are_starting: bool) -> bool {
+        let mut kinds = (self.open.iter()).map(|open| self.faults[open.index].action.kind());
+        self.spares_nodes = are_starting && !kinds.any(Kind::aims_at_start);
+        self.spares_nodes
+    }
+
     /// Returns the index of a fault to heal now, although these steps have not ended.
     pub fn next_healing(
         &mut self,

@@ -15,17 +15,18 @@ use crate::run::system::System;
 const POLL: Duration = Duration::from_millis(100);
 
 impl Run<'_> {
-    /// Returns `None` if the faults are not paced. The times of a written schedule are its author's,
-    /// and a scenario says itself what it waits for.
+    /// Returns `None` if the faults are not paced. The times of a written schedule are its author's.
     pub(super) fn boots(&self) -> Option<Mutex<Boots>> {
         let faults = &self.plan.faults;
-        let is_drawn = !faults.explicit && faults.scenarios.is_none();
+        let is_drawn = !faults.explicit || faults.scenarios.is_some();
         (is_drawn && !self.plan.schedule.faults.is_empty() && !self.groups.is_empty()).then(|| {
             let election_ms = self.plan.election_ms().unwrap_or(USUAL_MS);
             let [expected, election, limit] =
                 [self.start_took_ms, election_ms, self.recovery_limit_ms()]
                     .map(Duration::from_millis);
-            Mutex::new(Boots::new(expected, election, limit))
+            // A scenario says itself when the cluster must serve.
+            let rest = faults.scenarios.is_none().then_some(election);
+            Mutex::new(Boots::new(expected, rest, limit))
         })
     }
 

@@ -1,5 +1,6 @@
 //! The faults of a run: gives the nemesis what it needs, and records what it does.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
@@ -7,7 +8,7 @@ use faults::Name;
 use faults::injector::Injector;
 use faults::kinds::Kind;
 use faults::liveness::BACK_OFF_MAX_MS;
-use faults::schedule::Observed;
+use faults::schedule::{Observed, Planned};
 use histories::{Fault, FaultPhase};
 use parking_lot::Mutex;
 
@@ -42,6 +43,10 @@ impl Run<'_> {
         let holds_faults = boots.map(|boots| {
             move || (boots.lock()).hold_faults(&self.starts.running(), Instant::now())
         });
+        let faults = self.plan.schedule.faults.iter();
+        let by_id = BTreeMap::from_iter(faults.map(|planned| (planned.id, planned)));
+        let can_steer = self.plan.steers_clients();
+        self.logs.follower.announce_to(self.signal.clone());
         let nemesis = Nemesis {
             schedule: &self.plan.schedule,
             scenes: self.plan.scenes(),
@@ -71,16 +76,14 @@ impl Run<'_> {
                 let mut led = self.groups.iter().flat_map(Group::monitors).peekable();
                 led.peek().is_some() && led.all(|(_, leaders)| leaders.all_follow())
             },
-            logged: &|sightings, is_urgent| {
-                if is_urgent {
-                    self.logs.poll();
-                }
-                self.logs.follower.update(sightings);
-            },
+            logs: self.logs,
             checkpoint: &|is_healed| self.pass_checkpoint(is_healed, probes),
             record: &|fault| {
                 self.record(&fault);
-                self.steer_clients(&fault);
+                if let Some(planned) = by_id.get(&fault.id) {
+                    self.steer_clients(&fault, planned);
+                    self.ration_clients(&fault, planned, can_steer);
+                }
             },
             note: &|departure| self.note(departure),
         };
@@ -106,25 +109,31 @@ impl Run<'_> {
         }
     }
 
+    /// Follows a fault's `operations`.
+    fn ration_clients(&self, fault: &Fault, planned: &Planned, can_steer: bool) {
+        let rations = &self.clients.rations;
+        match (planned.operations, fault.phase) {
+            (None, _) | (_, FaultPhase::Begin) => return,
+            (Some(operations), FaultPhase::Inject) => {
+                let node = fault.targets.first().filter(|_| can_steer);
+                rations.begin(fault.id, operations, node.cloned());
+            }
+            _ => rations.end(fault.id),
+        }
+        self.signal.set_idle(rations.are_in_force());
+    }
+
     /// Follows a partition's `targets_get`. The clients stand still until the links are cut, so that
     /// no other operation is pending at its targets then.
-    fn steer_clients(&self, fault: &Fault) {
-        let planned = self
-            .plan
-            .schedule
-            .faults
-            .iter()
-            .find(|planned| planned.id == fault.id);
-        let Some((targets_get, for_ms)) =
-            planned.and_then(|planned| Some((planned.targets_get?, planned.for_ms)))
-        else {
+    fn steer_clients(&self, fault: &Fault, planned: &Planned) {
+        let Some(targets_get) = planned.targets_get else {
             return;
         };
         match fault.phase {
             FaultPhase::Begin => {
                 self.clients.hold(true);
                 // The fault's own time is running already.
-                self.wait_briefly_until(for_ms / 4, || {
+                self.wait_briefly_until(planned.for_ms / 4, || {
                     self.clients.in_flight.load(Ordering::Relaxed) == 0
                 });
                 return;

@@ -53,6 +53,7 @@ impl LeaderMonitor {
                 .filter(|_| has_written && streak.1 >= STREAK_MIN);
             written = writer.map(|_| now).or(written);
             let mut seen = self.seen.lock();
+            let known = seen.awaitable();
             let clues = [
                 (Clue::Log, seen.logged_winner.take()),
                 (Clue::Heartbeats, heartbeats.leader()),
@@ -95,6 +96,9 @@ impl LeaderMonitor {
                 }));
                 seen.changes += u64::from(leader.is_some() && seen.led.replace(now).is_some());
                 seen.leader = node.map(|node| Leader { node, term: None });
+            }
+            if seen.awaitable() != known {
+                signal.announce();
             }
             drop(seen);
             thread::sleep(pause);

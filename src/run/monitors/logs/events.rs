@@ -14,6 +14,7 @@ use super::traces::Traces;
 use crate::notes::events::{LogEvents, Logged};
 use crate::notes::roles::storable;
 use crate::plan::raft_groups::RaftGroups;
+use crate::run::phase::Signal;
 use crate::units::ms;
 
 /// How many events a run records. A pattern that matches a flood must not fill the history.
@@ -48,6 +49,7 @@ struct Found {
     /// The events from before the history began, each with the earliest time of its line.
     early: Vec<(Logged, Instant)>,
     listener: Option<Listener>,
+    nemesis: Option<Signal>,
     matched: BTreeSet<(Event, Name)>,
     /// The declared Raft groups that a line has named, each after its group of nodes.
     named: BTreeSet<(Option<String>, String)>,
@@ -95,6 +97,11 @@ impl Follower {
         for (logged, since) in std::mem::take(&mut found.early) {
             found.pass_on(logged, since);
         }
+    }
+
+    /// Announces each find from now on.
+    pub fn announce_to(&self, signal: Signal) {
+        self.found.lock().nemesis = Some(signal);
     }
 
     /// Adds what was found since the last call.
@@ -221,6 +228,7 @@ impl Found {
         let sighting = (sign, node.clone());
         self.fresh.retain(|it| *it != sighting);
         self.fresh.push(sighting);
+        self.nemesis.iter().for_each(Signal::announce);
     }
 
     fn pass_on(&mut self, mut logged: Logged, since: Instant) {

@@ -3,6 +3,7 @@
 use std::iter::repeat;
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -12,6 +13,7 @@ use cluster::sdk::{self, Collector};
 use histories::Recorder;
 use parking_lot::Mutex;
 
+use super::changes::Changes;
 use super::errors::Errors;
 use super::events::{Followed, Follower};
 use super::log::Log;
@@ -32,6 +34,9 @@ use crate::store::log_times;
 /// The polling interval, and so the precision of log times.
 const PERIOD: Duration = Duration::from_millis(10);
 
+/// The least time between two looks while a fault waits for a line.
+const URGENT_PERIOD: Duration = Duration::from_millis(1);
+
 /// Watches all logs of a run.
 pub struct Keeper {
     logs: Arc<Mutex<Vec<Log>>>,
@@ -43,7 +48,9 @@ pub struct Keeper {
     end_bytes: u64,
     /// Whether the nodes write these files. The copy of a host's log does not tell a line's age.
     is_here: bool,
-    _stop: Sender<()>,
+    is_urgent: Arc<AtomicBool>,
+    /// Ends the watching thread's pause. Dropping it ends the thread.
+    wake: Sender<()>,
 }
 
 /// The findings from the complete logs.
@@ -123,7 +130,7 @@ impl Keeper {
             Log::new(search, path, Some(end_bytes), is_here)
         });
         let logs = Arc::new(Mutex::new(logs.collect()));
-        let (stop, stopped) = channel();
+        let ((wake, woken), is_urgent) = (channel(), Arc::<AtomicBool>::default());
         let keeper = Keeper {
             logs: Arc::clone(&logs),
             excuses: Arc::clone(&excuses),
@@ -131,7 +138,8 @@ impl Keeper {
             begun,
             end_bytes,
             is_here,
-            _stop: stop,
+            is_urgent: Arc::clone(&is_urgent),
+            wake,
         };
         for node in plan.system.nodes.iter().filter(|_| has_definition) {
             keeper.add_sdk(folder, node, &folder.node_path(node), is_here);
@@ -142,9 +150,23 @@ impl Keeper {
             false => PERIOD,
         };
         let watch = move || {
-            while stopped.recv_timeout(period) == Err(RecvTimeoutError::Timeout) {
-                logs.lock().iter_mut().for_each(|log| log.poll(&excuses));
+            let (mut changes, mut pause) = (Changes::new(), period);
+            while woken.recv_timeout(pause) != Err(RecvTimeoutError::Disconnected) {
+                // Unless a fault waits, lines are read in batches. That is cheaper for a node that logs much.
+                let is_urgent = is_urgent.load(Ordering::Relaxed);
+                let (asked, limit) = (Instant::now(), period * u32::from(is_urgent));
+                let changed = changes.wait(limit);
+                let is_silent = changed.as_ref().is_some_and(Vec::is_empty);
+                let known_until = if is_silent { asked + limit } else { asked };
+                for log in logs.lock().iter_mut() {
+                    log.follow(&mut changes, changed.as_deref(), known_until, &excuses);
+                }
                 follower.check_traces();
+                pause = match (is_urgent, is_silent) {
+                    (true, true) => Duration::ZERO,
+                    (true, false) => URGENT_PERIOD,
+                    (false, _) => period,
+                };
             }
         };
         let started = thread::Builder::new().name("logs".to_owned()).spawn(watch);
@@ -257,6 +279,21 @@ impl Keeper {
             traces.roles = system.traced_roles.clone();
             traces.publish_roles();
         }
+    }
+
+    /// Says whether new lines must be read as soon as they are written.
+    pub fn set_urgent(&self, is_urgent: bool) {
+        if !self.is_urgent.swap(is_urgent, Ordering::Relaxed) && is_urgent {
+            // The thread runs until the keeper is dropped.
+            let _ = self.wake.send(());
+        }
+    }
+
+    /// Returns whether only [`Keeper::poll`] finds the lines of some log at once.
+    pub fn needs_polls(&self) -> bool {
+        self.logs
+            .try_lock()
+            .is_none_or(|logs| logs.iter().any(Log::needs_polls))
     }
 
     /// Reads the new lines now. It leaves that to the watching thread if that is at it.

@@ -14,6 +14,7 @@ use cluster::sdk::Collector;
 use nix::fcntl::{FallocateFlags, fallocate};
 
 use super::Excuses;
+use super::changes::Changes;
 use super::search::Search;
 
 /// The polling interval for the first line of the SDK. Most programs never write one.
@@ -32,6 +33,8 @@ pub(super) struct Log {
     pub lengths: Vec<(u64, Instant)>,
     /// Whether the node itself writes this file.
     is_here: bool,
+    /// Whether each change of it is reported.
+    is_watched: bool,
     pub search: Search,
     /// What fills it, if it is the log of the SDK, and when it next looks for a first line.
     pub collector: Option<(Collector, Instant)>,
@@ -45,6 +48,7 @@ impl Log {
             dropped: 0..0,
             inode: None,
             is_here,
+            is_watched: false,
             lengths: Vec::new(),
             search,
             collector: None,
@@ -65,6 +69,38 @@ impl Log {
         if let Some((_, next)) = &mut self.collector {
             *next = Instant::now();
         }
+    }
+
+    /// Returns whether it may have lines that only a poll would find.
+    pub fn needs_polls(&self) -> bool {
+        !self.is_watched && (self.collector.is_none() || self.inode.is_some())
+    }
+
+    /// Polls it, unless it is known not to have changed before `now`. `changed` is from [`Changes::wait`].
+    pub fn follow(
+        &mut self,
+        changes: &mut Changes,
+        changed: Option<&[PathBuf]>,
+        now: Instant,
+        excuses: &Excuses,
+    ) {
+        let length = self.lengths.last().map_or(0, |(length, _)| *length);
+        match changed.filter(|_| self.is_watched) {
+            Some(changed) if !changed.contains(&self.path) && self.search.offset() >= length => {
+                if self.is_here {
+                    self.search.had_length(length, now);
+                }
+                return;
+            }
+            Some(_) => {}
+            // A system's own file may be a link, or lie among data that changes all the time.
+            None => {
+                self.is_watched = self.end_bytes.is_some()
+                    && self.collector.is_none()
+                    && changes.watch(&self.path)
+            }
+        }
+        self.poll(excuses);
     }
 
     pub fn poll(&mut self, excuses: &Excuses) {

@@ -15,7 +15,7 @@ use systems::definition::Replicas;
 use super::{Probes, shortened};
 use crate::notes::watch::{Conflict, Sample, Sampled};
 use crate::run::clock::Clock;
-use crate::run::pace::Pace;
+use crate::run::pace::{IDLE_FACTOR, Pace};
 use crate::run::phase::{Phase, Signal};
 use crate::run::system::probe::{NodeProbe, runtime};
 use crate::units::ms;
@@ -73,6 +73,7 @@ impl Probes<'_> {
             cost = took.min(cost + cost / 16);
             let has_recent = self.replicas.as_ref().is_some_and(|it| it.recent.is_some());
             let pause = match !has_recent && samples.is_one_awaited(&before, &positions, at_ms) {
+                _ if signal.is_idle() => (PAUSE * IDLE_FACTOR).max(cost * PAUSE_PER_ANSWER),
                 true => HURRIED_PAUSE.max(cost * HURRIED_PAUSE_PER_ANSWER),
                 false => PAUSE.max(cost * PAUSE_PER_ANSWER),
             };

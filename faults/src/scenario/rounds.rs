@@ -1,0 +1,96 @@
+//! A random walk over terms. Each round elects a leader in a bare majority, and cuts it off after a few
+//! packets. The cluster is nearly idle and never recovers, so an election is cheap, and no later write
+//! repairs what it has left in the logs.
+
+use super::script::{Begun, Script};
+use crate::aim::{Direction, Role, Shape};
+use crate::kinds::{Action, CutAfter, Kind};
+use crate::schedule::Event;
+
+/// The rounds of one scene. The replicas are compared after it, and shrinking begins with one scene.
+const ROUNDS_MIN: u64 = 4;
+const ROUNDS_MAX: u64 = 32;
+/// After this many election timeouts without a leader, clients and links are back to normal, so that
+/// the check of liveness can judge the majority.
+const IDLE_TIMEOUTS_MAX: f64 = 8.0;
+
+/// What all rounds of a scene have in common. Bugs differ in the mix that they need.
+struct Walk {
+    /// The delay of each packet. The first ones of a leader must still be under way when it is noticed.
+    hop_ms: u64,
+    restart_percent: u64,
+    reset_percent: u64,
+    operations_percent: u64,
+}
+
+pub(super) fn rounds(script: &mut Script<'_>, _: Kind) {
+    let walk = Walk {
+        hop_ms: match script.shows(Event::Leader) {
+            true => script.time_ms(0.03..=0.05),
+            false => script.time_ms(0.12..=0.18),
+        },
+        restart_percent: script.pick([0, 3, 15]),
+        reset_percent: script.pick([0, 50, 100]),
+        operations_percent: script.pick([30, 60, 90]),
+    };
+    let mut in_force = Vec::new();
+    for round in 0..ROUNDS_MAX {
+        if round < ROUNDS_MIN || script.has_time_left() {
+            in_force = walk.round(script, in_force);
+        }
+    }
+    script.end_each(in_force);
+}
+
+impl Walk {
+    /// Replaces the faults of the last round, and returns those that the next one must end.
+    fn round(&self, script: &mut Script<'_>, last: Vec<Begun>) -> Vec<Begun> {
+        let nodes = script.aliases();
+        let deposes = !script.one_in(5);
+        let mut in_force = match deposes {
+            true => vec![script.cut(Shape::MajorityMinority, &nodes[..1])],
+            false => (nodes[1..=script.minority()].iter())
+                .map(|node| script.isolate(node))
+                .collect(),
+        };
+        let slow = script.delay(Role::All, Direction::Both, self.hop_ms, &nodes[..1]);
+        self.ration(script, slow);
+        script.end_within(slow, IDLE_TIMEOUTS_MAX);
+        script.end_each(last);
+        // Otherwise TCP delivers the old messages, at a time of its own.
+        if script.has(Kind::ResetConnections) && script.percent(self.reset_percent) {
+            script.reset(Role::All, &[]);
+        }
+        match deposes {
+            true => script.must_progress(IDLE_TIMEOUTS_MAX),
+            false => script.sleep(0.1..=0.8),
+        }
+        let most = script.pick([0, 0, 0, 2, 4, 4, 8, 16]);
+        let packets = script.number(most.min(1)..=most);
+        let cut = CutAfter {
+            target: Role::Leader,
+            direction: Direction::Out,
+            packets,
+            ..CutAfter::default()
+        };
+        let cut = script.begin(Action::CutAfter(cut), &[]);
+        self.ration(script, cut);
+        // Each packet may wait for the reply to the one before. No follower times out meanwhile.
+        let exchange_ms = (3 * packets + 1) * self.hop_ms;
+        let timeout_ms = script.time_ms(0.9..=0.9);
+        script.sleep_ms(exchange_ms.min(timeout_ms));
+        if script.percent(self.restart_percent) && script.has(Kind::Kill) {
+            script.bounce(Kind::Kill, Role::One, &[]);
+        }
+        in_force.extend([cut, slow]);
+        in_force
+    }
+
+    fn ration(&self, script: &mut Script<'_>, fault: Begun) {
+        let operations = match script.percent(self.operations_percent) {
+            true => script.number(1..=3),
+            false => 0,
+        };
+        script.ration(fault, operations);
+    }
+}
