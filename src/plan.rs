@@ -24,6 +24,7 @@ mod origin;
 pub(crate) mod programs;
 pub(crate) mod raft_groups;
 pub(crate) mod relocate;
+pub(crate) mod scenario_files;
 pub(crate) mod scenarios;
 mod secrets;
 mod short;

@@ -3,15 +3,18 @@
 //! A scenario is a function that writes a `Script`, and one line here.
 
 mod commands;
+mod custom;
 mod disks;
 mod draw;
 mod elections;
 mod failpoints;
 mod files;
+mod generated;
 mod holders;
 mod logs;
 mod members;
 mod moves;
+mod product;
 mod reads;
 mod rounds;
 mod script;
@@ -27,7 +30,11 @@ use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray};
 
 pub use commands::Offer;
+#[doc(hidden)]
+pub use custom::{Mistake, ScenarioFile};
 pub use draw::{Scene, Staging};
+#[doc(hidden)]
+pub use product::{Combination, Pairs, Product};
 use script::Script;
 pub use state::{Load, State};
 
@@ -83,7 +90,6 @@ struct Pattern {
     /// It also needs all of these kinds.
     needs: &'static [Kind],
     nodes: RangeInclusive<usize>,
-    weight: u64,
     load: Load,
     aim: State,
     write: fn(&mut Script<'_>, Kind),
@@ -93,7 +99,7 @@ const ANY: usize = usize::MAX;
 
 macro_rules! scenarios {
     ($($(#[$about:meta])* $scenario:ident = $name:literal, $write:path,
-        with $with:tt and $needs:tt, nodes $nodes:expr, weight $weight:literal,
+        with $with:tt and $needs:tt, nodes $nodes:expr,
         load $load:ident, aim $aim:ident;)+) => {
         /// A sequence of faults with open parameters.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -111,7 +117,6 @@ macro_rules! scenarios {
                         with_one_of: &$with,
                         needs: &$needs,
                         nodes: $nodes,
-                        weight: $weight,
                         load: Load::$load,
                         aim: State::$aim,
                         write: $write,
@@ -126,240 +131,248 @@ macro_rules! scenarios {
 scenarios! {
     /// A few drawn faults that overlap.
     SingleFaults = "single-faults", moves::single_faults,
-        with [] and [], nodes 3..=ANY, weight 2,
+        with [] and [], nodes 3..=ANY,
         load Any, aim FaultTookEffect;
     /// Leader after leader is taken out, each just after a write.
     Failover = "failover", elections::failover,
-        with [Kill, Pause, Partition] and [], nodes 3..=ANY, weight 4,
+        with [Kill, Pause, Partition] and [], nodes 3..=ANY,
         load Any, aim LeaderChanged;
     /// The same while all packets are late, lost, doubled or out of order.
     FailoverOnBadLinks = "failover-on-bad-links", elections::failover_on_bad_links,
-        with [Delay, Loss, Duplicate, Reorder] and [Partition], nodes 3..=ANY, weight 4,
+        with [Delay, Loss, Duplicate, Reorder] and [Partition], nodes 3..=ANY,
         load Any, aim LeaderChanged;
     /// The leader is gone, and two minorities each try to elect another.
     SplitVote = "split-vote", elections::split_vote,
-        with [Partition] and [], nodes 4..=ANY, weight 3,
+        with [Partition] and [], nodes 4..=ANY,
         load Any, aim ElectionFailed;
     /// Voters restart in the middle of an election.
     RestartInElection = "restart-in-election", elections::restart_in_election,
-        with [Kill, PowerLoss] and [], nodes 3..=ANY, weight 1,
+        with [Kill, PowerLoss] and [], nodes 3..=ANY,
         load Any, aim VoterRestarted;
     /// All nodes restart at once; one may come back late.
     RestartAll = "restart-all", elections::restart_all,
-        with [Kill, PowerLoss] and [], nodes 3..=ANY, weight 4,
+        with [Kill, PowerLoss] and [], nodes 3..=ANY,
         load Any, aim AllRestarted;
     /// A leader takes writes while it is cut off, comes back, and may lead again.
     DeposedLeader = "deposed-leader", logs::deposed_leader,
-        with [Partition] and [], nodes 3..=ANY, weight 5,
+        with [Partition] and [], nodes 3..=ANY,
         load Any, aim WritesStranded;
     /// An old leader with the longest log is the only possible candidate.
     LongerLog = "longer-log", logs::longer_log,
-        with [Partition] and [], nodes 3..=ANY, weight 3,
+        with [Partition] and [], nodes 3..=ANY,
         load Log, aim WritesStranded;
     /// A follower lags by some writes, terms or a snapshot, and then stands for election.
     LaggingFollower = "lagging-follower", logs::lagging_follower,
-        with [Kill, Pause, Partition] and [], nodes 3..=ANY, weight 4,
+        with [Kill, Pause, Partition] and [], nodes 3..=ANY,
         load Any, aim LaggardNeeded;
     /// Figure 8 of the Raft paper: entries of an old term reach a majority and are replaced.
     Figure8 = "figure-8", logs::figure_8,
-        with [Partition] and [Delay, RateLimit], nodes 3..=ANY, weight 4,
+        with [Partition] and [Delay, RateLimit], nodes 3..=ANY,
         load Log, aim OldLeaderReturned;
     /// A paused leader wakes up cut off, after its successor took writes.
     PausedLeader = "paused-leader", reads::paused_leader,
-        with [Pause] and [Partition], nodes 3..=ANY, weight 2,
+        with [Pause] and [Partition], nodes 3..=ANY,
         load Reads, aim OldLeaderAsked;
     /// A follower that does not hear the leader stands for election while the leader's lease runs.
     UnheardLeader = "unheard-leader", reads::unheard_leader,
-        with [Partition] and [], nodes 3..=ANY, weight 2,
+        with [Partition] and [], nodes 3..=ANY,
         load Reads, aim OldLeaderAsked;
     /// Answers to the leader come later and later, and still arrive after it is deposed.
     LateAnswers = "late-answers", reads::late_answers,
-        with [Delay] and [Partition], nodes 3..=ANY, weight 2,
+        with [Delay] and [Partition], nodes 3..=ANY,
         load Reads, aim OldLeaderAsked;
     /// The leader's clock falls behind, and it is cut off.
     SlowClock = "slow-clock", reads::slow_clock,
-        with [ClockJump, ClockFreeze, ClockDrift] and [Partition], nodes 3..=ANY, weight 2,
+        with [ClockJump, ClockFreeze, ClockDrift] and [Partition], nodes 3..=ANY,
         load Reads, aim OldLeaderAsked;
     /// Clients miss their replies and retry, across a snapshot, an election or a jump of all clocks.
     LostReplies = "lost-replies", reads::lost_replies,
-        with [Partition] and [], nodes 3..=ANY, weight 2,
+        with [Partition] and [], nodes 3..=ANY,
         load Any, aim RepliesLost;
     /// The followers' disks are slow, the power fails, and the leader stays away.
     SlowDisks = "slow-disks", disks::slow_disks,
-        with [SlowFsync] and [PowerLoss], nodes 3..=ANY, weight 2,
+        with [SlowFsync] and [PowerLoss], nodes 3..=ANY,
         load Log, aim UnsyncedLost;
     /// Syncs fail, and the nodes restart.
     FailedSync = "failed-sync", disks::failed_sync,
-        with [Kill, PowerLoss] and [IoError], nodes 3..=ANY, weight 2,
+        with [Kill, PowerLoss] and [IoError], nodes 3..=ANY,
         load Log, aim SyncFailed;
     /// A follower's writes are torn while it catches up, and then it leads.
     TornLog = "torn-log", disks::torn_log,
-        with [TornWrite] and [Partition], nodes 3..=ANY, weight 2,
+        with [TornWrite] and [Partition], nodes 3..=ANY,
         load Log, aim WriteTorn;
     /// A minority restarts on damaged files, and is left with nodes that lag.
     DamagedLog = "damaged-log", disks::damaged_log,
-        with [BitFlip] and [Kill, Partition], nodes 3..=ANY, weight 2,
+        with [BitFlip] and [Kill, Partition], nodes 3..=ANY,
         load Any, aim FileDamaged;
     /// A node stops being a voter, and is cut off in a group that is a majority only if it counts.
     LostVote = "lost-vote", members::lost_vote,
-        with [MemberChange] and [Partition], nodes 3..=ANY, weight 2,
+        with [MemberChange] and [Partition], nodes 3..=ANY,
         load Any, aim MembersChanged;
     /// A leader in a minority is told to remove the nodes it does not reach.
     OverlappingChanges = "overlapping-changes", members::overlapping_changes,
-        with [MemberChange] and [Partition], nodes 3..=ANY, weight 1,
+        with [MemberChange] and [Partition], nodes 3..=ANY,
         load Any, aim LeaderChanged;
     /// Two leaders in a row each begin another change of members.
     RivalChanges = "rival-changes", members::rival_changes,
-        with [MemberChange] and [Partition], nodes 4..=5, weight 1,
+        with [MemberChange] and [Partition], nodes 4..=5,
         load Any, aim OldLeaderReturned;
     /// The voters restart just after an election, and a node that missed it stands in the same term.
     SecondVote = "second-vote", elections::second_vote,
-        with [Kill, PowerLoss] and [Partition], nodes 3..=ANY, weight 3,
+        with [Kill, PowerLoss] and [Partition], nodes 3..=ANY,
         load Any, aim VoterRestarted;
     /// On slow links, several nodes stand for election at once.
     RivalCandidates = "rival-candidates", elections::rival_candidates,
-        with [Kill, Partition] and [Delay], nodes 3..=ANY, weight 2,
+        with [Kill, Partition] and [Delay], nodes 3..=ANY,
         load Any, aim ElectionFailed;
     /// Whenever a node returns, another leaves.
     ShiftingMajority = "shifting-majority", elections::shifting_majority,
-        with [Kill, Pause, Partition] and [], nodes 3..=ANY, weight 5,
+        with [Kill, Pause, Partition] and [], nodes 3..=ANY,
         load Any, aim LaggardNeeded;
     /// Nodes are killed again and again, mostly while they catch up.
     KillStorm = "kill-storm", elections::kill_storm,
-        with [Kill] and [], nodes 3..=ANY, weight 5,
+        with [Kill] and [], nodes 3..=ANY,
         load Dense, aim FaultTookEffect;
     /// A new leader depends on a voter that lags, behind a slow link.
     SlowVoter = "slow-voter", reads::slow_voter,
-        with [Delay] and [Partition], nodes 3..=ANY, weight 3,
+        with [Delay] and [Partition], nodes 3..=ANY,
         load Reads, aim LaggardNeeded;
     /// The messages of a leader arrive after it is deposed.
     LateMessages = "late-messages", logs::late_messages,
-        with [Delay] and [Partition], nodes 3..=ANY, weight 2,
+        with [Delay] and [Partition], nodes 3..=ANY,
         load Writes, aim WritesStranded;
     /// The transfer of a snapshot is interrupted.
     CutSnapshot = "cut-snapshot", snapshots::cut_snapshot,
-        with [Kill, Partition] and [], nodes 3..=ANY, weight 3,
+        with [Kill, Partition] and [], nodes 3..=ANY,
         load Snapshots, aim SnapshotInterrupted;
     /// A follower installs a snapshot, crashes, and then leads.
     CrashAfterSnapshot = "crash-after-snapshot", snapshots::crash_after_snapshot,
-        with [Kill, PowerLoss] and [], nodes 3..=ANY, weight 4,
+        with [Kill, PowerLoss] and [], nodes 3..=ANY,
         load Snapshots, aim SnapshotInstalled;
     /// The leader's disk is slow, its power fails, and the followers that have its entries stay away.
     SlowLeaderDisk = "slow-leader-disk", disks::slow_leader_disk,
-        with [SlowFsync] and [PowerLoss, Partition], nodes 3..=ANY, weight 2,
+        with [SlowFsync] and [PowerLoss, Partition], nodes 3..=ANY,
         load Log, aim UnsyncedLost;
     /// Nodes crash at file operations while they serve and take snapshots.
     CrashInService = "crash-in-service", files::crash_in_service,
-        with [CrashPoint] and [], nodes 3..=ANY, weight 5,
+        with [CrashPoint] and [], nodes 3..=ANY,
         load Writes, aim CrashedAtOperation;
     /// A follower crashes at file operations while it recovers and receives a snapshot.
     CrashInCatchUp = "crash-in-catch-up", files::crash_in_catch_up,
-        with [CrashPoint] and [Kill], nodes 3..=ANY, weight 4,
+        with [CrashPoint] and [Kill], nodes 3..=ANY,
         load Snapshots, aim CrashedAtOperation;
     /// Nodes crash while they save terms and votes, and the old leader while it rejoins.
     CrashInElection = "crash-in-election", files::crash_in_election,
-        with [CrashPoint] and [Kill], nodes 3..=ANY, weight 2,
+        with [CrashPoint] and [Kill], nodes 3..=ANY,
         load Any, aim CrashedAtOperation;
     /// All nodes crash at the same file operation, or all followers while the leader leaves.
     CrashTogether = "crash-together", files::crash_together,
-        with [CrashPoint] and [Kill], nodes 3..=ANY, weight 3,
+        with [CrashPoint] and [Kill], nodes 3..=ANY,
         load Writes, aim CrashedAtOperation;
     /// A minority returns with a file cut short or missing, or with older data, and then leads.
     LostFiles = "lost-files", files::lost_files,
-        with [TruncateFile, DeleteFile, RestoreData] and [Kill], nodes 3..=ANY, weight 2,
+        with [TruncateFile, DeleteFile, RestoreData] and [Kill], nodes 3..=ANY,
         load Writes, aim FileDamaged;
     /// Leadership is offered to a node that is away, and again when it is back but behind.
     FailedTransfer = "failed-transfer", commands::failed_transfer,
-        with [Kill, Pause, Partition, MemberChange] and [Command], nodes 3..=ANY, weight 3,
+        with [Kill, Pause, Partition, MemberChange] and [Command], nodes 3..=ANY,
         load Writes, aim TransferAsked;
     /// A leader hands over, does not hear of its successor, and is still asked to read.
     UnheardTransfer = "unheard-transfer", commands::unheard_transfer,
-        with [Partition] and [Command], nodes 3..=ANY, weight 3,
+        with [Partition] and [Command], nodes 3..=ANY,
         load Reads, aim TransferAsked;
     /// Leadership goes round the nodes, faster than some transfers take.
     QuickTransfers = "quick-transfers", commands::quick_transfers,
-        with [Command] and [], nodes 3..=ANY, weight 2,
+        with [Command] and [], nodes 3..=ANY,
         load Any, aim TransferAsked;
     /// Snapshots and compactions are ordered while a follower lags. It returns, restarts and leads.
     ForcedSnapshot = "forced-snapshot", commands::forced_snapshot,
-        with [Kill, Pause, Partition] and [Command], nodes 3..=ANY, weight 2,
+        with [Kill, Pause, Partition] and [Command], nodes 3..=ANY,
         load Writes, aim CommandRan;
     /// A node is replaced by an empty one, amid snapshots and restarts, and the new node leads.
     ReplacedNode = "replaced-node", members::replaced_node,
-        with [Replace] and [], nodes 3..=ANY, weight 3,
+        with [Replace] and [], nodes 3..=ANY,
         load Writes, aim NodeReplaced;
     /// A minority is removed from the voters, and cut off with a leader that may still count it.
     ForgottenChange = "forgotten-change", members::forgotten_change,
-        with [MemberChange] and [Partition], nodes 5..=ANY, weight 2,
+        with [MemberChange] and [Partition], nodes 5..=ANY,
         load Writes, aim MembersChanged;
     /// A learner is promoted while it is away, and the next election needs its vote.
     UnheardPromotion = "unheard-promotion", members::unheard_promotion,
-        with [MemberChange] and [Partition], nodes 3..=ANY, weight 2,
+        with [MemberChange] and [Partition], nodes 3..=ANY,
         load Any, aim LaggardNeeded;
     /// A follower receives snapshot after snapshot, and crashes one sync later each time.
     CrashInSnapshot = "crash-in-snapshot", files::crash_in_snapshot,
-        with [CrashPoint] and [Kill], nodes 3..=ANY, weight 3,
+        with [CrashPoint] and [Kill], nodes 3..=ANY,
         load Snapshots, aim CrashedAtOperation;
     /// Nodes crash or sleep at failpoints while they serve and take snapshots.
     FailpointInService = "failpoint-in-service", failpoints::in_service,
-        with [Failpoint] and [], nodes 3..=ANY, weight 12,
+        with [Failpoint] and [], nodes 3..=ANY,
         load Writes, aim FailpointFired;
     /// The same while a follower receives a snapshot.
     FailpointInCatchUp = "failpoint-in-catch-up", failpoints::in_catch_up,
-        with [Failpoint] and [Partition], nodes 3..=ANY, weight 6,
+        with [Failpoint] and [Partition], nodes 3..=ANY,
         load Snapshots, aim FailpointFired;
     /// The same during an election, and while the old leader rejoins.
     FailpointInElection = "failpoint-in-election", failpoints::in_election,
-        with [Failpoint] and [Partition], nodes 3..=ANY, weight 6,
+        with [Failpoint] and [Partition], nodes 3..=ANY,
         load Any, aim FailpointFired;
     /// A leader is cut off with no write pending, and is asked only to read.
     ReadOnlyLeader = "read-only-leader", reads::read_only_leader,
-        with [Partition] and [], nodes 3..=ANY, weight 3,
+        with [Partition] and [], nodes 3..=ANY,
         load Reads, aim OldLeaderAsked;
     /// A node crashes, and is then the only one within reach that has the last committed writes.
     SoleHolder = "sole-holder", holders::sole_holder,
-        with [Kill, PowerLoss] and [Partition], nodes 3..=ANY, weight 4,
+        with [Kill, PowerLoss] and [Partition], nodes 3..=ANY,
         load Writes, aim SoleHolderRestarted;
     /// A majority stays connected, and other nodes reach a part of it, or reach it one way.
     PartialPartition = "partial-partition", elections::partial_partition,
-        with [Partition] and [], nodes 3..=ANY, weight 2,
+        with [Partition] and [], nodes 3..=ANY,
         load Any, aim FaultTookEffect;
     /// A node crashes in a compaction or the like, and runs it again later.
     CrashInCommand = "crash-in-command", commands::crash_in_command,
-        with [CrashPoint] and [Command], nodes 3..=ANY, weight 3,
+        with [CrashPoint] and [Command], nodes 3..=ANY,
         load Log, aim CommandRan;
     /// A leader is deposed while it hands over, and later leads again.
     DeposedInTransfer = "deposed-in-transfer", commands::deposed_in_transfer,
-        with [Kill, Pause] and [Partition, Command], nodes 3..=ANY, weight 3,
+        with [Kill, Pause] and [Partition, Command], nodes 3..=ANY,
         load Any, aim TransferAsked;
     /// The disk fails during a compaction or the like.
     FailedCommand = "failed-command", commands::failed_command,
-        with [IoError] and [Command], nodes 3..=ANY, weight 3,
+        with [IoError] and [Command], nodes 3..=ANY,
         load Log, aim CommandRan;
     /// A follower runs a compaction or the like while it installs a snapshot, and then restarts.
     CommandInSnapshot = "command-in-snapshot", commands::command_in_snapshot,
-        with [SlowFsync] and [Partition, Kill, Command], nodes 3..=ANY, weight 3,
+        with [SlowFsync] and [Partition, Kill, Command], nodes 3..=ANY,
         load Snapshots, aim CommandRan;
     /// A node crashes just before a command renames a file. It runs the command again, and restarts.
     UnfinishedCommand = "unfinished-command", commands::unfinished_command,
-        with [CrashPoint] and [Kill, Command], nodes 3..=ANY, weight 4,
+        with [CrashPoint] and [Kill, Command], nodes 3..=ANY,
         load Log, aim CommandRan;
     /// A deposed leader gets a snapshot that ends amid its uncommitted entries.
     SnapshotOverConflict = "snapshot-over-conflict", commands::snapshot_over_conflict,
-        with [Partition] and [Command], nodes 3..=ANY, weight 3,
+        with [Partition] and [Command], nodes 3..=ANY,
         load Log, aim WritesStranded;
     /// A follower with a slow disk gets a snapshot while an earlier compaction may still run.
     SnapshotInCompaction = "snapshot-in-compaction", commands::snapshot_in_compaction,
-        with [SlowFsync] and [Partition, Command], nodes 3..=ANY, weight 3,
+        with [SlowFsync] and [Partition, Command], nodes 3..=ANY,
         load Snapshots, aim CommandRan;
     /// All nodes hang just before a write or a sync, and crash there.
     EarlyAnswers = "early-answers", files::early_answers,
-        with [CrashPoint] and [], nodes 1..=ANY, weight 1,
+        with [CrashPoint] and [], nodes 1..=ANY,
         load Writes, aim CrashedAtOperation;
     /// In a nearly idle cluster, leader after leader is cut off after a few packets.
     Rounds = "rounds", rounds::rounds,
-        with [Partition] and [Delay, CutAfter], nodes 3..=ANY, weight 5,
+        with [Partition] and [Delay, CutAfter], nodes 3..=ANY,
         load Idle, aim LeaderChanged;
+    /// One or two faults hit an activity of the system. A campaign covers the pairs of its choices.
+    Generated = "generated", draw::generated,
+        with [] and [Partition], nodes 3..=ANY,
+        load Any, aim FaultTookEffect;
+    /// A scenario from the user's file.
+    Custom = "custom", draw::custom,
+        with [] and [], nodes 1..=ANY,
+        load Any, aim FaultTookEffect;
 }
 
 impl Scenario {
@@ -397,9 +410,19 @@ impl Scenario {
             .join(", ")
     }
 
-    /// How often a campaign plays it, relative to the others.
+    /// Its share of a campaign's time, relative to the others. Only those with many variants get more.
     pub fn weight(self) -> u64 {
-        self.pattern().weight
+        match self {
+            Scenario::Generated => 12,
+            Scenario::Rounds | Scenario::Custom => 6,
+            _ => 1,
+        }
+    }
+
+    /// The kinds that it cannot do without.
+    #[doc(hidden)]
+    pub fn needed_kinds(self) -> &'static [Kind] {
+        self.pattern().needs
     }
 
     /// The load under which a campaign plays it.

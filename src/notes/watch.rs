@@ -63,6 +63,9 @@ pub(crate) enum Problem {
     Nodes,
     #[strum(to_string = "the replicas differed")]
     Replicas,
+    /// Found within the scenario `rounds`, and not after it.
+    #[strum(to_string = "a bare majority neither elected a leader nor took an update")]
+    Majority,
 }
 
 /// The comparison of the digests that were sampled all through the run.

@@ -176,7 +176,7 @@ impl Lack {
         let offers = definition.offered_commands();
         // An unmarked command is tried for every purpose.
         let is_tried = |it: &Scenario| !it.finds_command(&[]) && it.finds_command(&offers);
-        let all = Scenario::ALL.iter().copied();
+        let all = super::scenarios::built_in();
         all.filter(|it| (self.prevents)(*it) && !is_tried(it))
             .collect()
     }

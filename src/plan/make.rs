@@ -86,6 +86,19 @@ impl Plan {
         Ok(plan)
     }
 
+    /// Returns why the definition rules a kind of fault out, if it does. Scenarios and the first failover
+    /// hit the main group with any kind of the run.
+    pub(super) fn why_excluded(&self, kind: Kind) -> Option<String> {
+        let definition = self.system.definition().ok()?;
+        let of_group = || definition.as_group()?.faults.exclude.get(&kind);
+        definition
+            .faults
+            .exclude
+            .get(&kind)
+            .or_else(of_group)
+            .cloned()
+    }
+
     /// Disables fault-injecting disks unless the schedule or a required fault needs them.
     pub(crate) fn drop_unused_disks(&mut self) {
         let drawn = self.schedule.faults.iter().map(|fault| fault.action.kind());
@@ -294,12 +307,15 @@ fn schedule_inputs(plan: &Plan) -> impl PartialEq + use<> {
             .iter()
             .any(|fault| fault.targets_get.is_some())
             && plan.steers_clients(),
+        (plan.schedule.faults.iter()).any(|fault| fault.operations.is_some())
+            && plan.has_independent_operations(),
     )
 }
 
 /// Generates the plan's schedule. Skips fault kinds that need more nodes, unless the user requested
 /// them.
 pub(crate) fn draw(plan: &mut Plan) -> Result<(), PlanError> {
+    plan.require_faults_of_files()?;
     let (ways, undrawn) = (plan.ways_to_fail_over(), plan.clone());
     let groups = plan.system.fault_groups();
     let main = groups.iter().find(|it| it.is_main);
@@ -361,13 +377,11 @@ fn exclude_kinds(plan: &mut Plan) -> Result<(), PlanError> {
         // `validate` reports the unknown system.
         return Ok(());
     };
-    // Scenarios and the first failover hit the main group with any kind of the run.
-    let of_group = definition
-        .as_group()
-        .into_iter()
-        .flat_map(|it| &it.faults.exclude);
-    for (kind, reason) in definition.faults.exclude.iter().chain(of_group) {
-        if plan.faults.kinds.remove(kind).is_some() && plan.faults.required {
+    for kind in &Vec::from_iter(plan.faults.kinds.keys().copied()) {
+        if let Some(reason) = plan.why_excluded(*kind)
+            && plan.faults.kinds.remove(kind).is_some()
+            && plan.faults.required
+        {
             let name = &definition.name;
             let error = PlanError::new(format!("{name} takes no fault {kind}: {reason}"));
             return Err(error.with_hint(format!("leave out {kind}")));

@@ -72,7 +72,12 @@ pub(super) fn validate_names(plan: &Plan, origin: Origin) -> Result<(), PlanErro
     validate_transactions(plan, origin)?;
     validate_nodes(plan, origin)?;
     validate_mix(plan)?;
-    validate_log_conditions(plan)?;
+    for (entry, planned) in plan.schedule.faults.iter().enumerate() {
+        validate_conditions(plan, planned).map_err(|error| PlanError {
+            message: format!("schedule[{entry}]: {}", error.message),
+            ..error
+        })?;
+    }
     scenarios::validate(plan.faults.scenarios.as_ref().map(|it| it.timing))?;
     let end_ms = match plan.faults.scenarios {
         Some(_) => u64::MAX,
@@ -89,47 +94,57 @@ pub(super) fn validate_names(plan: &Plan, origin: Origin) -> Result<(), PlanErro
         ));
         return Err(error.with_hint("it needs a built-in client that asks any node, no groups, and no workload of locks or watches"));
     }
+    let rationed = (plan.schedule.faults.iter()).position(|fault| fault.operations.is_some());
+    if let Some(entry) = rationed.filter(|_| !plan.has_independent_operations()) {
+        let error = PlanError::new(format!(
+            "schedule[{entry}].operations: the clients of this run cannot stand still"
+        ));
+        return Err(
+            error.with_hint("it needs a workload whose operations stand alone, such as register")
+        );
+    }
     plan.schedule
         .validate_in(&plan.system.fault_groups(), end_ms)
         .map_err(|error| PlanError::new(error.to_string()))
 }
 
 /// Refuses an invalid pattern, and an endless wait for an event that the definition cannot show.
-fn validate_log_conditions(plan: &Plan) -> Result<(), PlanError> {
-    let groups = plan.system.groups().unwrap_or_default();
-    for (entry, planned) in plan.schedule.faults.iter().enumerate() {
-        let shows = |event, node: &Option<Name>| {
-            let named = groups
-                .iter()
-                .find(|it| node.iter().any(|node| it.nodes.contains(node)));
-            let own = groups
-                .iter()
-                .find(|it| it.group.as_deref() == planned.reach.group.as_deref());
-            let definition = named.or(own).and_then(|it| it.definition().ok());
-            definition.is_some_and(|it| it.shows(event))
-        };
-        let refuse = |why| PlanError::new(format!("schedule[{entry}]: {why}"));
-        for condition in planned.conditions() {
-            if let Some(Sign::Pattern(pattern) | Sign::Reached(pattern)) = condition.sign() {
-                Pattern::try_from(pattern).map_err(refuse)?;
-            }
-            let counts = matches!(
-                condition,
-                Condition::Writes(_) | Condition::Reads(_) | Condition::Operations(_)
-            );
-            if counts && plan.has_only_tests() {
-                let why = format!("it waits for \"{condition}\", and tests make no operations");
-                return Err(refuse(why).with_hint("wait for a time or an event, or add --workload"));
-            }
-            if let Condition::Logs(event, node) = condition
-                && !shows(*event, node)
-            {
-                let why = format!("it waits for \"{condition}\", and no pattern shows that event");
-                return Err(refuse(why).with_hint(format!(
-                    "add `{event}` to `[events]` in the definition, or limit the wait: \
+pub(super) fn validate_conditions(
+    plan: &Plan,
+    planned: &faults::schedule::Planned,
+) -> Result<(), PlanError> {
+    let shows = |event, node: &Option<Name>| {
+        let groups = plan.system.groups().unwrap_or_default();
+        let named = groups
+            .iter()
+            .find(|it| node.iter().any(|node| it.nodes.contains(node)));
+        let own = groups
+            .iter()
+            .find(|it| it.group.as_deref() == planned.reach.group.as_deref());
+        let definition = named.or(own).and_then(|it| it.definition().ok());
+        definition.is_some_and(|it| it.shows(event))
+    };
+    let refuse = PlanError::new;
+    for condition in planned.conditions() {
+        if let Some(Sign::Pattern(pattern) | Sign::Reached(pattern)) = condition.sign() {
+            Pattern::try_from(pattern).map_err(refuse)?;
+        }
+        let counts = matches!(
+            condition,
+            Condition::Writes(_) | Condition::Reads(_) | Condition::Operations(_)
+        );
+        if counts && plan.has_only_tests() {
+            let why = format!("it waits for \"{condition}\", and tests make no operations");
+            return Err(refuse(why).with_hint("wait for a time or an event, or add --workload"));
+        }
+        if let Condition::Logs(event, node) = condition
+            && !shows(*event, node)
+        {
+            let why = format!("it waits for \"{condition}\", and no pattern shows that event");
+            return Err(refuse(why).with_hint(format!(
+                "add `{event}` to `[events]` in the definition, or limit the wait: \
                      \"{condition} or 2s\""
-                )));
-            }
+            )));
         }
     }
     Ok(())

@@ -231,8 +231,8 @@ pub struct PlanArgs {
 /// Which scenarios are drawn.
 #[derive(Debug, Clone, Default, Args)]
 pub struct ScenarioArgs {
-    /// Scripted faults: all, none, or names such as deposed-leader [default: none; all with
-    /// --profile explore]
+    /// Scripted faults: all, none, names such as deposed-leader, or files such as ./mine.toml
+    /// [default: none; all with --profile explore]
     #[arg(long, value_name = "NAMES")]
     pub scenarios: Option<String>,
     /// The system's shortest election timeout, on which fault timing is based [default: the

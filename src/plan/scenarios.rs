@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use faults::kinds::{CrashKind, Family, Kind, Point};
-use faults::scenario::{Offer, Scenario, Scene, Staging, State};
+use faults::scenario::{
+    Combination, Offer, Product, Scenario, ScenarioFile, Scene, Staging, State,
+};
 use faults::schedule::{Draw, DrawError, Event, Schedule};
 use faults::target::Purpose;
 use faults::{Profile, Timing};
@@ -13,8 +15,8 @@ use systems::definition::{Definition, Faults};
 use workloads::kinds::{Data, Draws};
 
 use super::format::Plan;
-use super::origin;
 use super::{PlanError, SandboxMode};
+use super::{origin, scenario_files};
 use crate::plan::options::PlanArgs;
 
 /// The longest election timeout or start-up time.
@@ -53,6 +55,12 @@ pub struct ScenarioPlan {
     /// The system's commands.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub commands: Vec<Offer>,
+    /// The generated scenarios to begin with. A campaign chooses those with pairs that it has not had.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) combinations: Vec<Combination>,
+    /// The user's scenarios.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) files: Vec<ScenarioFile>,
     /// The chosen scenarios, in order.
     #[serde(default)]
     pub scenes: Vec<Scene>,
@@ -70,6 +78,8 @@ impl ScenarioPlan {
             failpoints: Vec::new(),
             patience: BTreeMap::new(),
             commands: Vec::new(),
+            combinations: Vec::new(),
+            files: Vec::new(),
             scenes: Vec::new(),
         }
     }
@@ -105,6 +115,10 @@ impl ScenarioPlan {
         staging.points = &self.points;
         staging.failpoints = &self.failpoints;
         staging.commands = &self.commands;
+        staging.combinations = &self.combinations;
+        staging.has_snapshots = plan.has_snapshots();
+        staging.may_idle = plan.has_independent_operations();
+        staging.files = &self.files;
         let (schedule, scenes) = Schedule::draw_scenarios(draw, &staging)?;
         self.scenes = scenes;
         Ok(schedule)
@@ -118,6 +132,26 @@ impl Plan {
             .scenarios
             .as_ref()
             .map_or(&[], |plan| &plan.scenes)
+    }
+
+    /// Returns the name of a scene's scenario, which may be the user's.
+    pub(crate) fn name_of(&self, scene: &Scene) -> &str {
+        let file = || self.faults.scenarios.as_ref()?.files.get(scene.file?);
+        file().map_or(scene.scenario.name(), |file| &file.name)
+    }
+
+    pub(crate) fn has_snapshots(&self) -> bool {
+        (self.system.definition()).is_ok_and(|definition| definition.tells_of_snapshots())
+    }
+
+    /// Returns what its generated scenarios can consist of.
+    pub(crate) fn product(&self) -> Product {
+        Product::new(
+            &self.faults.kinds,
+            &self.drawn_commands(),
+            self.has_snapshots(),
+            self.has_independent_operations(),
+        )
     }
 
     /// Returns a named scenario that cannot do without this kind of fault, as the schedule has it.
@@ -221,7 +255,7 @@ impl Plan {
     /// Returns the scenarios that the plan's fault kinds and cluster size allow.
     pub(crate) fn fitting_scenarios(&self) -> BTreeSet<Scenario> {
         let fits = |it: &Scenario| self.can_play(*it, self.system.main_count());
-        Scenario::ALL.iter().copied().filter(fits).collect()
+        built_in().filter(fits).collect()
     }
 
     /// Returns whether the plan's fault kinds and commands allow a scenario on so many nodes.
@@ -246,7 +280,7 @@ impl Plan {
 
     /// Returns why the plan cannot have scenarios at any of these sizes, regardless of timing.
     pub(crate) fn why_no_scenarios(&self, sizes: &[usize]) -> Option<NoScenarios> {
-        let fits = |nodes: &usize| Scenario::ALL.iter().any(|it| self.can_play(*it, *nodes));
+        let fits = |nodes: &usize| built_in().any(|it| self.can_play(it, *nodes));
         if !self
             .system
             .definition()
@@ -299,19 +333,26 @@ pub(crate) enum NoScenarios {
     Rhythm,
 }
 
-/// The scenarios that `--scenarios` names; `None` for `all`.
+pub(crate) fn built_in() -> impl Iterator<Item = Scenario> {
+    (Scenario::ALL.iter().copied()).filter(|scenario| *scenario != Scenario::Custom)
+}
+
+/// The scenarios that `--scenarios` names; `None` if it has `all`. `Custom` stands for its files.
 pub(crate) fn named(text: &str) -> Result<Option<BTreeSet<Scenario>>, PlanError> {
-    match text.trim() {
-        "all" => Ok(None),
-        "none" => Ok(Some(BTreeSet::new())),
-        names => {
-            let named: Result<_, faults::UnknownName> =
-                names.split(',').map(|name| name.trim().parse()).collect();
-            named
-                .map(Some)
-                .map_err(|error| PlanError::new(error.to_string()))
-        }
+    if text.trim() == "none" {
+        return Ok(Some(BTreeSet::new()));
     }
+    let read = |word: &str| match word.parse() {
+        _ if word == "all" => Ok(None),
+        _ if scenario_files::is_path(word) => Ok(Some(Scenario::Custom)),
+        Ok(Scenario::Custom) => Err(PlanError::new("a custom scenario is named by its file")
+            .with_hint("--scenarios ./mine.toml")),
+        parsed => parsed
+            .map(Some)
+            .map_err(|error: faults::UnknownName| PlanError::new(error.to_string())),
+    };
+    let words: Result<Vec<_>, _> = text.split(',').map(str::trim).map(read).collect();
+    Ok(words?.into_iter().collect())
 }
 
 /// Rejects requested scenarios that cannot run at any of these cluster sizes.
@@ -373,6 +414,20 @@ pub(super) fn overlay(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError>
         return Ok(());
     }
     let definition = plan.system.definition()?;
+    if args.faults.is_none() && args.profile.is_none() && args.plan.is_none() {
+        // Any system that takes partitions must take these too.
+        for kind in named
+            .iter()
+            .flatten()
+            .flat_map(|scenario| scenario.needed_kinds())
+        {
+            if kind.family() == Family::Network && plan.why_excluded(*kind).is_none() {
+                plan.faults.kinds.entry(*kind).or_insert(1);
+            }
+        }
+    }
+    let sources = scenario_files::read_all(text)?;
+    sources.iter().try_for_each(|source| source.check(plan))?;
     refuse_unplayable(plan, args, named.as_ref(), &[plan.system.main_count()])?;
     let timing = definition.timing_with(&plan.system.options, typed.election_timeout)?;
     let timing = timing.ok_or_else(|| {
@@ -380,9 +435,11 @@ pub(super) fn overlay(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError>
             .with_hint("--election-timeout 1s, or [timing] in its definition; `whitewater campaign` measures it")
     })?;
     let required = named.is_some();
-    let among = named.unwrap_or_else(|| plan.fitting_scenarios());
+    let mut among = named.unwrap_or_else(|| plan.fitting_scenarios());
+    among.extend(sources.first().map(|_| Scenario::Custom));
     plan.faults.scenarios = Some(ScenarioPlan {
         required,
+        files: sources.into_iter().map(|source| source.file).collect(),
         ..ScenarioPlan::of(plan, &definition, among, timing)
     });
     Ok(())

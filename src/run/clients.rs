@@ -29,7 +29,7 @@ use arrivals::{Arrivals, Polls};
 use back_off::BackOff;
 use final_reads::{ATTEMPTS_MAX, Doubt, Doubts, FinalReads};
 use load::Load;
-use rations::Rations;
+use rations::{Granted, Rations};
 use sides::{Sides, Turns};
 use tally::Tally;
 
@@ -40,8 +40,8 @@ const RETRY_PAUSE_MAX_MS: u64 = 500;
 
 /// The maximum number of consecutive draws of unsupported operations.
 const DRAWS_MAX: u32 = 10_000;
-/// How many reads in a row a client leaves out in an outage.
-const READS_SKIPPED_MAX: usize = 20;
+/// How many operations in a row a client leaves out when it needs one of a certain sort.
+const SKIPPED_MAX: usize = 20;
 
 /// What all clients of a run share with each other and with the controller.
 pub struct Clients<'a> {
@@ -263,7 +263,9 @@ impl ClientLoop {
                         continue;
                     }
                     let drawn = match std::mem::take(&mut is_stuck) {
-                        true => self.draw_update(all),
+                        // Operations that time out are few, and the check of liveness needs each node
+                        // to be asked for updates.
+                        true => self.draw_fitting(all, |drawn| !all.load.workload.is_read(drawn)),
                         false => self.draw(all),
                     };
                     let Some(invocation) = drawn else {
@@ -309,11 +311,16 @@ impl ClientLoop {
 
     /// Makes an operation that a fault asks for, or waits a while for one.
     async fn take_ration(&mut self, all: &Clients<'_>) -> Result<(), RecordError> {
-        let Some(node) = all.rations.take() else {
+        let Some(Granted { node, is_read }) = all.rations.take() else {
             all.polls.next(&mut *self.client).await;
             return Ok(());
         };
-        if let Some(invocation) = self.draw(all) {
+        // An optional one, such as compare-and-set, often changes nothing, so its loss would not show.
+        let fits = |drawn: &workloads::Invocation| {
+            all.load.workload.is_read(drawn) == is_read
+                && !all.load.workload.optional().contains(&&*drawn.f)
+        };
+        if let Some(invocation) = self.draw_fitting(all, fits) {
             let is_kept = node.is_some_and(|node| self.client.keep_to(Some(&node), false));
             self.operate(all, &invocation).await?;
             if is_kept {
@@ -391,12 +398,15 @@ impl ClientLoop {
         Ok(())
     }
 
-    /// Draws an update, unless the workload hardly has any. Operations that time out are few, and
-    /// the check of liveness needs each node to be asked for updates.
-    fn draw_update(&mut self, all: &Clients<'_>) -> Option<workloads::Invocation> {
+    /// Draws an operation that fits, unless the workload hardly has any.
+    fn draw_fitting(
+        &mut self,
+        all: &Clients<'_>,
+        fits: impl Fn(&workloads::Invocation) -> bool,
+    ) -> Option<workloads::Invocation> {
         let mut drawn = self.draw(all)?;
-        for _ in 0..READS_SKIPPED_MAX {
-            if all.load.workload.is_read(&drawn) {
+        for _ in 0..SKIPPED_MAX {
+            if !fits(&drawn) {
                 drawn = self.draw(all)?;
             }
         }

@@ -9,7 +9,7 @@ use faults::Target;
 use faults::evidence::Parameters;
 use faults::injector::Injector;
 use faults::kinds::Kind;
-use faults::scenario::Scene;
+use faults::scenario::{Scenario, Scene};
 use faults::schedule::{Agenda, Condition, Next, Observed, Planned, Schedule, Sightings, Sign};
 use histories::{Fault, FaultPhase, Value};
 
@@ -65,6 +65,8 @@ pub struct Nemesis<'a> {
     pub logs: &'a Keeper,
     /// Examines the cluster between two scenarios. It is told whether all faults are healed.
     pub checkpoint: &'a dyn Fn(bool),
+    /// Is told for how many milliseconds a majority has been stuck. Returns whether that ends the run.
+    pub give_up: &'a dyn Fn(u64) -> bool,
     /// Records a fault event.
     pub record: &'a dyn Fn(Fault),
     /// Records that a fault did not go as planned.
@@ -106,6 +108,7 @@ pub fn follow(nemesis: &Nemesis<'_>, injector: &mut Injector) -> (Vec<Fault>, Op
         start: nemesis.start,
         unfinished: Vec::new(),
         last_long: None,
+        last_begun: None,
         pacing: Pacing::default(),
     };
     while walk.advance(injector) {}
@@ -132,6 +135,8 @@ struct Walk<'a> {
     unfinished: Vec<Next>,
     /// The latest step that took long enough to make others late, and when it ended.
     last_long: Option<(Cited, u64)>,
+    /// The ID of the latest fault, and when it began.
+    last_begun: Option<(u64, u64)>,
     pacing: Pacing,
 }
 
@@ -170,6 +175,9 @@ impl Walk<'_> {
         let end_ms = ms(nemesis.end.saturating_duration_since(self.start));
         if let Some(is_held) = is_timed_held {
             (self.pacing).apply(&mut self.agenda, is_held, now_ms, end_ms);
+        }
+        if self.stuck_ms(now_ms).is_some_and(nemesis.give_up) {
+            return false;
         }
         let step_ms = match self.agenda.next(now_ms, &observed) {
             Next::Over => return false,
@@ -210,6 +218,17 @@ impl Walk<'_> {
             .wait_for_news(Instant::now() + left.min(self.prepare_wait(poll_ms)))
     }
 
+    /// Returns how long a round has waited for a leader, once that wait is over.
+    fn stuck_ms(&self, now_ms: u64) -> Option<u64> {
+        let (id, begun_ms) = self.last_begun?;
+        let has_expired = |(condition, end_ms): (&Condition, Option<u64>)| {
+            *condition == Condition::Progress && end_ms.is_some_and(|end_ms| end_ms <= now_ms)
+        };
+        let scene = (self.nemesis.scenes.iter()).rfind(|scene| scene.first_fault <= id)?;
+        let is_stuck = scene.scenario == Scenario::Rounds && self.agenda.awaited().any(has_expired);
+        is_stuck.then(|| now_ms.saturating_sub(begun_ms))
+    }
+
     /// Has what the faults wait for announced at once. Returns how soon to look for the rest, and at most
     /// this interval.
     fn prepare_wait(&self, poll_ms: u64) -> Duration {
@@ -226,7 +245,8 @@ impl Walk<'_> {
             LOG_POLL_MS
         } else if awaits(|condition| {
             matches!(condition, Writes(_) | Reads(_) | Operations(_) | Fired(_))
-        }) {
+        }) || awaits(|condition| *condition == Progress) && !self.nemesis.signal.is_idle()
+        {
             POLL_MS
         } else {
             poll_ms
@@ -302,6 +322,7 @@ impl Walk<'_> {
             });
         }
         self.pacing.note_beginning();
+        self.last_begun = Some((planned.id, self.now_ms()));
         let is_refused = begun.phase == FaultPhase::Error;
         (nemesis.record)(begun);
         !is_refused

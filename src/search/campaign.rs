@@ -1,6 +1,7 @@
 //! Campaigns: a series of runs within a time budget. Each run's seed derives from the campaign's
 //! seed, so the whole campaign can be repeated. Each run can also be replayed alone.
 
+mod accounts;
 mod budget;
 mod cell;
 mod cluster_states;
@@ -17,7 +18,6 @@ mod measure;
 pub(crate) mod night;
 pub(crate) mod options;
 pub(crate) mod page;
-mod plays;
 pub(crate) mod problem;
 mod rare;
 mod reach;

@@ -6,12 +6,12 @@ use std::path::PathBuf;
 use checkers::Verdict;
 use faults::evidence::DiskHits;
 use faults::kinds::{Action, Point};
-use faults::scenario::{Scenario, State};
+use faults::scenario::{Combination, Scenario, State};
 use faults::target::Census;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::exit::Exit;
-use crate::judge::coverage::aims::Aims;
+use crate::judge::coverage::aims::{Aims, Played};
 use crate::judge::crashes::CrashCount;
 use crate::judge::diagnosis::{Diagnosis, other_violations};
 use crate::judge::judgement::lacking_kinds;
@@ -56,6 +56,18 @@ pub struct RunSummary {
     /// Whether each of them reached the state that it is after.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub reached: Vec<bool>,
+    /// The name of each `custom` one among them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) custom: Vec<String>,
+    /// The generated ones whose activity and faults the history shows.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) combinations: Vec<Combination>,
+    /// How often the leader changed, unless an earlier release made the run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) elections: Option<u64>,
+    /// Its scenes, for the campaign that made it to learn from.
+    #[serde(skip)]
+    pub(crate) played: Vec<Played>,
     /// In how many scenarios each state was reached. A run without any counts as one.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub states: BTreeMap<State, u64>,
@@ -182,6 +194,10 @@ impl Default for RunSummary {
             settings: String::new(),
             scenarios: Vec::new(),
             reached: Vec::new(),
+            custom: Vec::new(),
+            combinations: Vec::new(),
+            elections: None,
+            played: Vec::new(),
             states: BTreeMap::new(),
             unshown: BTreeMap::new(),
             verdict: Verdict::Unknown,
@@ -276,6 +292,15 @@ impl RunSummary {
         (self.scenarios.iter().copied()).zip(self.reached.iter().copied())
     }
 
+    /// Returns the name of each scenario that started.
+    pub(crate) fn scenario_names(&self) -> impl Iterator<Item = &str> {
+        let mut custom = self.custom.iter();
+        self.scenarios.iter().map(move |scenario| {
+            let own = (*scenario == Scenario::Custom).then(|| custom.next());
+            own.flatten().map_or(scenario.name(), String::as_str)
+        })
+    }
+
     /// Returns the identity of its failure, if it is invalid.
     pub(crate) fn fingerprint(&self) -> Option<Fingerprint> {
         let signature = self.signature.as_ref()?;
@@ -319,7 +344,11 @@ impl RunSummary {
         let aims = judged
             .filter(|_| outcome.exit() != Exit::NotRun)
             .map_or_else(Aims::default, |it| Aims::of(&outcome.plan, &it.0));
-        let (scenarios, reached) = aims.scenes.into_iter().unzip();
+        let is_whole = |played: &Played| played.has_reached && played.has_hit;
+        let scenes = || aims.scenes.iter();
+        let (scenarios, reached) = scenes()
+            .map(|played| (played.scene.scenario, is_whole(played)))
+            .unzip();
         let mut obligations =
             judged.map_or_else(Vec::new, |(_, judged)| Account::all(&judged.report.checks));
         // A violation ends a run early, so what it leaves open says nothing.
@@ -357,6 +386,14 @@ impl RunSummary {
             settings: as_options(&outcome.plan),
             scenarios,
             reached,
+            custom: scenes()
+                .filter_map(|played| played.scene.file.map(|_| played.name.clone()))
+                .collect(),
+            combinations: scenes()
+                .filter_map(|played| played.scene.combination.filter(|_| is_whole(played)))
+                .collect(),
+            elections: judged.map(|_| aims.elections),
+            played: aims.scenes,
             states: aims.states,
             unshown: aims.unshown,
             cluster_states: aims.cluster_states,

@@ -141,3 +141,97 @@ fn a_promise_of_check_quorum_is_held_against_a_leader_that_hears_nothing() {
         }
     }
 }
+
+#[test]
+fn a_cut_after_packets_strands_exactly_the_operations_of_its_step() {
+    if !has_namespaces() {
+        return;
+    }
+    let (_lock, store) = (cluster_lock(), store());
+    // The first fault lets the operations in flight end.
+    let schedule =
+        "after = '20 ok writes'\nfault = 'delay'\ntarget = 'all'\nmean_ms = 1\njitter_ms = 0
+        operations = 0\nuntil = 'fault 2 ended'\nfor = '4s'
+        [[schedule]]\nafter = ['fault 1 began', '1s']\nfault = 'cut-after'\ntarget = 'leader'
+        direction = 'out'\npackets = 2\noperations = 3\nfor = '1s'";
+    run(
+        store.path(),
+        "--nodes 3 --time 5s --rate 100 --timeout 500ms",
+        schedule,
+    )
+    .expect(0);
+    let history = history(store.path());
+    let cut = &history.faults()[1];
+    assert_eq!(cut.effective, Some(true));
+    assert_eq!(cut.heal_evidence.get("delivered_packets"), Some(&4.into()));
+    let (during, operations) = (
+        cut.begin.unwrap().index..cut.heal.unwrap().index,
+        history.operations(),
+    );
+    let made = operations
+        .iter()
+        .filter(|operation| during.contains(&operation.invoked.index));
+    let nodes = Vec::from_iter(made.filter_map(|operation| operation.node));
+    assert_eq!(nodes, vec![cut.targets[0].clone(); 3]);
+}
+
+#[test]
+fn rounds_depose_leader_after_leader_and_end_at_a_majority_that_is_stuck() {
+    if !has_namespaces() {
+        return;
+    }
+    let (_lock, first, second) = (cluster_lock(), store(), store());
+    run(
+        first.path(),
+        "--scenarios rounds --nodes 3 --time 7s --rate 50 --seed 1",
+        "",
+    )
+    .expect(0)
+    .says(&["1 of 1 scenarios reached their state"]);
+    let cuts = history(first.path()).faults();
+    let cuts = cuts.iter().filter(|fault| &*fault.kind == "cut-after");
+    let mut leaders = Vec::from_iter(cuts.map(|cut| &cut.targets));
+    leaders.dedup();
+    assert!(leaders.len() >= 4, "{leaders:?}");
+
+    // No election can end within a millisecond, and neither can an update on the delayed links.
+    let plan = fs::read_to_string(only_run(first.path()).join("plan.toml")).unwrap();
+    let limit = regex::Regex::new(r"any progress or \d+ms").unwrap();
+    let file = second.path().join("hasty.toml");
+    fs::write(&file, &*limit.replace_all(&plan, "any progress or 1ms")).unwrap();
+    run_in(second.path(), &["--plan", text(&file)])
+        .expect(3)
+        .says(&["a bare majority neither elected"]);
+    assert!(history(second.path()).faults().len() < history(first.path()).faults().len());
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_campaign_plays_a_file_beside_generated_scenarios_and_counts_both() {
+    if !has_namespaces() {
+        return;
+    }
+    let (_lock, store) = (cluster_lock(), store());
+    let (scenario, campaign) = (
+        store.path().join("mine.toml"),
+        store.path().join("night.toml"),
+    );
+    fs::write(
+        scenario,
+        include_str!("../../examples/scenarios/double-failover.toml"),
+    )
+    .unwrap();
+    let options = "scenarios = 'generated,mine.toml'\nprofile = 'default'\nnodes = 3\nrate = 100\nruns = 2\nseed = 1";
+    fs::write(&campaign, options).unwrap();
+    crate::support::whitewater(&["campaign", text(&campaign), "--store", text(store.path())])
+        .expect(0)
+        .says(&["elections: ", "pairs covered by generated scenarios: "]);
+    let summary = fs::read_to_string(store.path().join("campaign-1/campaign.json")).unwrap();
+    let summary: serde_json::Value = serde_json::from_str(&summary).unwrap();
+    let runs = summary["runs"].as_array().unwrap();
+    assert!(
+        runs.iter()
+            .any(|run| run["custom"][0] == "mine" && run["elections"].as_u64() >= Some(2))
+    );
+    assert!(runs.iter().any(|run| run["combinations"][0].is_object()));
+}

@@ -51,10 +51,28 @@ fn a_fault_says_that_it_passed_over_a_node_that_is_down() {
 
 #[test]
 fn drawn_faults_wait_for_a_node_that_starts_slowly() {
+    let options = "--faults kill --fault-interval 1s --fault-duration 500ms --fault-overlap 1";
+    let said = ["so the schedule stood still", "did not fit"];
+    cuts_no_start_short(0, &format!("{options} --time 15s"), &said);
+}
+
+#[test]
+fn a_scenario_waits_for_a_node_that_starts_slowly() {
+    let options = "--scenarios twice.toml --time 1ms";
+    cuts_no_start_short(100, options, &["so the schedule stood still"]);
+}
+
+fn cuts_no_start_short(election_ms: u64, options: &str, said: &[&str]) {
     if !there_is("python3", "--version") {
         return;
     }
-    let store = FlawedStore::new(&format!("{DEFINITION}timing.election_ms = 0"), "");
+    let store = FlawedStore::new(
+        &format!("{DEFINITION}timing.election_ms = {election_ms}"),
+        "",
+    );
+    let kill = "[[schedule]]\nfault = 'kill'\norder = ['n2']\nfor = '500ms'";
+    let twice = format!("{kill}\nat = '0s'\n{kill}\nafter = 'fault 1 ended'");
+    fs::write(store.0.path().join("twice.toml"), twice).unwrap();
     let program = store.0.path().join("store.py");
     let slowly = "import time\ntime.sleep(3)\nprint('up', flush=True)\n";
     fs::write(
@@ -62,11 +80,8 @@ fn drawn_faults_wait_for_a_node_that_starts_slowly() {
         slowly.to_owned() + &fs::read_to_string(&program).unwrap(),
     )
     .unwrap();
-    let options = "--faults kill --fault-interval 1s --fault-duration 500ms --fault-overlap 1";
-    let (output, faults) = run(&store, &format!("{options} --time 15s --seed 1"));
-    output
-        .expect(0)
-        .says(&["so the schedule stood still", "did not fit"]);
+    let (output, faults) = run(&store, &format!("{options} --seed 1"));
+    output.expect(0).says(said);
     let run = only_run(&store.0.path().join("runs"));
     // No start was cut short.
     for node in ["n1", "n2", "n3"] {

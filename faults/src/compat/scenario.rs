@@ -43,6 +43,7 @@ released! {
     #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
     #[serde(try_from = "scenario::Scene", into = "scenario::Scene")]
     pub try struct Scene => scenario::Scene { scenario: Scenario as _, first_fault: u64 }
+    and { combination: None, named_faults: None, file: None }
 }
 
 /// [`scenario::Staging`] of released scenarios.

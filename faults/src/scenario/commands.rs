@@ -88,7 +88,7 @@ impl<'a> Script<'a> {
         offers
     }
 
-    fn command(&mut self, offer: &Offer, target: Role, first: &[Name], wait_ms: u64) -> Begun {
+    pub fn command(&mut self, offer: &Offer, target: Role, first: &[Name], wait_ms: u64) -> Begun {
         let command = Command {
             target,
             name: offer.name.clone(),
@@ -98,7 +98,7 @@ impl<'a> Script<'a> {
     }
 
     /// Runs a command, and gives it time to finish.
-    fn complete(&mut self, offer: &Offer, target: Role, first: &[Name]) {
+    pub fn complete(&mut self, offer: &Offer, target: Role, first: &[Name]) {
         let (least_ms, most_ms) = COMMAND_WAIT_MS;
         let wait_ms = self.time_ms(2.0..=2.0).clamp(least_ms, most_ms);
         let command = self.command(offer, target, first, wait_ms);
@@ -129,7 +129,7 @@ impl<'a> Script<'a> {
     }
 
     /// Delays a node's syncs of these files.
-    fn slow_files(&mut self, node: &[Name], path: &str, added_ms: u64) -> Begun {
+    pub fn slow_files(&mut self, node: &[Name], path: &str, added_ms: u64) -> Begun {
         let slow = SlowFsync {
             target: Role::One,
             path: path.to_owned(),
@@ -139,7 +139,7 @@ impl<'a> Script<'a> {
     }
 
     /// Asks that this node become the leader, and goes on at once.
-    fn transfer(&mut self, heir: &Name) -> Vec<Begun> {
+    pub fn transfer(&mut self, heir: &Name) -> Vec<Begun> {
         let offers = self.commands_for(TRANSFER).into_iter();
         let ask = |offer| self.command(offer, Role::One, slice::from_ref(heir), 1);
         offers.map(ask).collect()

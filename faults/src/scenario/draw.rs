@@ -6,7 +6,7 @@ use seeds::{Purpose, Stream};
 use serde::{Deserialize, Serialize};
 
 use super::script::Script;
-use super::{Offer, Scenario, State, Timing};
+use super::{Combination, Load, Offer, Pairs, Product, Scenario, ScenarioFile, State, Timing};
 use crate::kinds::common::Draws;
 use crate::kinds::{Kind, Point};
 use crate::schedule::{Draw, DrawError, Event, FAULTS_MAX, Schedule};
@@ -46,6 +46,18 @@ pub struct Staging<'a> {
     pub failpoints: &'a [String],
     /// The system's commands.
     pub commands: &'a [Offer],
+    /// The generated scenarios to begin with.
+    #[doc(hidden)]
+    pub combinations: &'a [Combination],
+    /// Whether the definition describes snapshots.
+    #[doc(hidden)]
+    pub has_snapshots: bool,
+    /// Whether faults may ration the operations.
+    #[doc(hidden)]
+    pub may_idle: bool,
+    /// The user's scenarios.
+    #[doc(hidden)]
+    pub files: &'a [ScenarioFile],
 }
 
 impl<'a> Staging<'a> {
@@ -66,6 +78,10 @@ impl<'a> Staging<'a> {
             points: &[],
             failpoints: &[],
             commands: &[],
+            combinations: &[],
+            has_snapshots: timing.snapshot_writes.is_some(),
+            may_idle: true,
+            files: &[],
         }
     }
 }
@@ -79,6 +95,37 @@ pub struct Scene {
     pub scenario: Scenario,
     /// The id of its first fault. The scene ends before the next scene's first fault.
     pub first_fault: u64,
+    /// What a generated scenario consists of.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub combination: Option<Combination>,
+    /// The first and the last id of the faults that the combination or the file names.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub named_faults: Option<(u64, u64)>,
+    /// The index of the user's file.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub file: Option<usize>,
+}
+
+/// Like those of [`Scenario`], but a generated scenario has those of its activity.
+#[doc(hidden)]
+impl Scene {
+    pub fn load(self) -> Load {
+        self.combination
+            .map_or(self.scenario.load(), Combination::load)
+    }
+
+    pub fn aim(self) -> State {
+        self.combination
+            .map_or(self.scenario.aim(), Combination::aim)
+    }
+
+    pub fn first_state(self) -> State {
+        self.combination
+            .map_or(self.scenario.first_state(), Combination::aim)
+    }
 }
 
 impl Schedule {
@@ -94,30 +141,38 @@ impl Schedule {
         let draws = Draws::new(Stream::new(draw.seed, Purpose::Schedule, 0), draw.nodes);
         let mut script = Script::new(draws, draw, staging);
         let fits = |scenario: &Scenario| {
-            scenario.fits(draw.kinds, draw.nodes.len()) && scenario.finds_command(staging.commands)
+            scenario.fits(draw.kinds, draw.nodes.len())
+                && scenario.finds_command(staging.commands)
+                && (*scenario != Scenario::Custom || !staging.files.is_empty())
         };
         let fitting: Vec<Scenario> = staging.scenarios.iter().copied().filter(fits).collect();
         let mut deck = fitting.clone();
         deck.retain(|scenario| !scenario.is_last());
-        let mut ordered = staging
+        let ordered = staging
             .order
             .iter()
             .copied()
             .filter(|scenario| deck.contains(scenario));
-        let mut scenes = Vec::new();
+        // Each file is played at least once.
+        let files = if deck.contains(&Scenario::Custom) {
+            staging.files.len()
+        } else {
+            0
+        };
+        let mut ordered = std::iter::repeat_n(Scenario::Custom, files).chain(ordered);
         script.serve();
-        while (scenes.is_empty() || script.has_time_left())
+        while (script.scenes.len() < files.max(1) || script.has_time_left())
             && let Some(scenario) = ordered
                 .next()
                 .or_else(|| script.draws.deal("scenarios", &deck))
             && let Some(kind) = script.kind(|kind| scenario.is_played_with(kind))
         {
-            if script.faults.len() >= FAULTS_MAX {
+            if script.faults.len().max(script.scenes.len()) >= FAULTS_MAX {
                 return Err(DrawError::TooMany {
                     duration_ms: draw.duration_ms,
                 });
             }
-            scenes.push(play(&mut script, scenario, kind));
+            play(&mut script, scenario, kind);
         }
         // A correct node may refuse to start on damaged files, so that comes once, at the end.
         let mut kinds: Vec<Kind> = draw.kinds.keys().copied().collect();
@@ -131,33 +186,75 @@ impl Schedule {
                 let mut own = fitting.clone();
                 own.retain(|scenario| scenario.pattern().with_one_of.contains(&kind));
                 let own = script.draws.stream.pick(&own).copied();
-                scenes.push(play(
-                    &mut script,
-                    own.unwrap_or(Scenario::SingleFaults),
-                    kind,
-                ));
+                play(&mut script, own.unwrap_or(Scenario::SingleFaults), kind);
             }
         }
-        Ok((Schedule::new(script.faults), scenes))
+        Ok((Schedule::new(script.faults), script.scenes))
     }
 }
 
-fn play(script: &mut Script<'_>, scenario: Scenario, kind: Kind) -> Scene {
+fn play(script: &mut Script<'_>, scenario: Scenario, kind: Kind) {
     let first_fault = script.next_id();
-    // Under it, liveness could not judge a round without a leader.
-    if scenario != Scenario::Rounds
+    // These say themselves what disturbs the cluster. Liveness is not judged under such a fault.
+    let is_whole = matches!(
+        scenario,
+        Scenario::Rounds | Scenario::Generated | Scenario::Custom
+    );
+    if !is_whole
         && script.one_in(BACKGROUND_ONE_IN)
         && let Some(background) = script.kind(|kind| kind.about().is_background)
     {
         script.any(background);
     }
-    script.scenario = Some(scenario);
-    (scenario.pattern().write)(script, kind);
-    script.scenario = None;
-    script.end_all();
-    script.settle();
-    Scene {
+    script.scene = Some(Scene {
         scenario,
         first_fault,
+        combination: None,
+        named_faults: None,
+        file: None,
+    });
+    (scenario.pattern().write)(script, kind);
+    script.scenes.extend(script.scene.take());
+    script.end_all();
+    script.settle();
+}
+
+/// Plays the next combination that is due, or else one that differs most from the earlier scenes.
+pub(super) fn generated(script: &mut Script<'_>, _: Kind) {
+    let Staging {
+        commands,
+        has_snapshots,
+        may_idle,
+        combinations,
+        ..
+    } = script.staging;
+    let product = Product::new(script.kinds, commands, has_snapshots, may_idle);
+    let earlier = script.scenes.iter().filter_map(|scene| scene.combination);
+    let mut due = combinations.iter().copied().filter(|due| product.has(*due));
+    let Some(combination) = due
+        .nth(earlier.clone().count())
+        .or_else(|| product.draw(&mut Pairs::from_iter(earlier), &mut script.draws.stream))
+    else {
+        return;
+    };
+    script
+        .scene
+        .iter_mut()
+        .for_each(|scene| scene.combination = Some(combination));
+    let ids = super::generated::write(script, combination);
+    script
+        .scene
+        .iter_mut()
+        .for_each(|scene| scene.named_faults = Some((ids.start, ids.end - 1)));
+}
+
+/// Plays the user's files in turn.
+pub(super) fn custom(script: &mut Script<'_>, _: Kind) {
+    let files = script.staging.files;
+    let index = script.scenes.iter().filter_map(|scene| scene.file).count() % files.len();
+    super::custom::write(script, &files[index]);
+    let last_id = script.next_id() - 1;
+    if let Some(scene) = &mut script.scene {
+        (scene.file, scene.named_faults) = (Some(index), Some((scene.first_fault, last_id)));
     }
 }

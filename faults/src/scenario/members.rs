@@ -136,15 +136,20 @@ pub(super) fn rival_changes(script: &mut Script<'_>, _: Kind) {
     script.serve();
 }
 
-pub(super) fn replaced_node(script: &mut Script<'_>, _: Kind) {
-    let nodes = script.aliases();
-    let node = slice::from_ref(&nodes[script.pick([0, 1, 1])]);
+/// Removes a node. It joins without its data when the fault ends.
+pub(super) fn replace(script: &mut Script<'_>, node: &Name) -> Begun {
     let wait_ms = script.time_ms(6.0..=6.0);
     let replace = Replace {
         target: Role::One,
         wait_ms: wait_ms.clamp(Replace::default().wait_ms, WAIT_MS_MAX),
     };
-    let out = script.begin(Action::Replace(replace), node);
+    script.begin(Action::Replace(replace), slice::from_ref(node))
+}
+
+pub(super) fn replaced_node(script: &mut Script<'_>, _: Kind) {
+    let nodes = script.aliases();
+    let node = slice::from_ref(&nodes[script.pick([0, 1, 1])]);
+    let out = replace(script, &node[0]);
     script.must_serve();
     let may_kill = script.has(Kind::Kill);
     if script.one_in(2) {

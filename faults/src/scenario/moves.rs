@@ -188,6 +188,21 @@ impl Script<'_> {
         self.begin(Action::Duplicate(duplicate), &[])
     }
 
+    /// Stops the clients, with a delay that is too short to matter, if the run has delays.
+    pub fn silence(&mut self) -> Option<Begun> {
+        let carrier = self.slow_links(0.0..=0.0)?;
+        self.ration(carrier, 0);
+        Some(carrier)
+    }
+
+    /// Like `any`, on these nodes.
+    pub fn aimed(&mut self, kind: Kind, target: Role, first: &[Name]) -> Option<Begun> {
+        self.draws.fixed_target = Some(target);
+        let action = kind.draw(&mut self.draws);
+        self.draws.fixed_target = None;
+        Some(self.begin(action?, first))
+    }
+
     /// Begins a fault of this kind with drawn parameters.
     pub fn any(&mut self, kind: Kind) -> Option<Begun> {
         let action = kind.draw(&mut self.draws)?;

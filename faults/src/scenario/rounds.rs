@@ -6,6 +6,7 @@ use super::script::{Begun, Script};
 use crate::aim::{Direction, Role, Shape};
 use crate::kinds::{Action, CutAfter, Kind};
 use crate::schedule::Event;
+use crate::target::Name;
 
 /// The rounds of one scene. The replicas are compared after it, and shrinking begins with one scene.
 const ROUNDS_MIN: u64 = 4;
@@ -14,52 +15,64 @@ const ROUNDS_MAX: u64 = 32;
 /// the check of liveness can judge the majority.
 const IDLE_TIMEOUTS_MAX: f64 = 8.0;
 
-/// What all rounds of a scene have in common. Bugs differ in the mix that they need.
+/// The rounds of one scene. They share one mix of steps, since bugs differ in the mix that they need.
 struct Walk {
     /// The delay of each packet. The first ones of a leader must still be under way when it is noticed.
     hop_ms: u64,
     restart_percent: u64,
     reset_percent: u64,
     operations_percent: u64,
+    /// The faults of the last round, and its nodes, with the minority that it has left out first.
+    in_force: Vec<Begun>,
+    nodes: Vec<Name>,
 }
 
 pub(super) fn rounds(script: &mut Script<'_>, _: Kind) {
-    let walk = Walk {
+    let mut walk = Walk {
         hop_ms: match script.shows(Event::Leader) {
             true => script.time_ms(0.03..=0.05),
             false => script.time_ms(0.12..=0.18),
         },
         restart_percent: script.pick([0, 3, 15]),
-        reset_percent: script.pick([0, 50, 100]),
+        reset_percent: script.pick([0, 70, 100, 100]),
         operations_percent: script.pick([30, 60, 90]),
+        in_force: Vec::new(),
+        nodes: Vec::new(),
     };
-    let mut in_force = Vec::new();
+
     for round in 0..ROUNDS_MAX {
         if round < ROUNDS_MIN || script.has_time_left() {
-            in_force = walk.round(script, in_force);
+            walk.round(script);
         }
     }
-    script.end_each(in_force);
+    script.end_each(walk.in_force);
 }
 
 impl Walk {
-    /// Replaces the faults of the last round, and returns those that the next one must end.
-    fn round(&self, script: &mut Script<'_>, last: Vec<Begun>) -> Vec<Begun> {
+    fn round(&mut self, script: &mut Script<'_>) {
         let nodes = script.aliases();
         let deposes = !script.one_in(5);
-        let mut in_force = match deposes {
-            true => vec![script.cut(Shape::MajorityMinority, &nodes[..1])],
-            false => (nodes[1..=script.minority()].iter())
-                .map(|node| script.isolate(node))
-                .collect(),
+        // No choice goes by a node's name, so a replay takes the same path whichever node led first.
+        let mut earlier = self.nodes.clone();
+        if script.one_in(2) {
+            earlier.reverse();
+        }
+        let mut away_first = nodes.clone();
+        away_first.rotate_left(usize::from(!deposes));
+        let (shape, count) = match deposes {
+            true => (Shape::MajorityMinority, 1),
+            false => (Shape::One, script.minority()),
         };
+        let cut = |node: &[Name]| script.cut(shape, &[node, &earlier].concat());
+        let cuts = away_first.chunks(1).take(count).map(cut).collect();
         let slow = script.delay(Role::All, Direction::Both, self.hop_ms, &nodes[..1]);
         self.ration(script, slow);
         script.end_within(slow, IDLE_TIMEOUTS_MAX);
-        script.end_each(last);
+        script.end_each(std::mem::replace(&mut self.in_force, cuts));
+        let returning = std::mem::replace(&mut self.nodes, away_first);
         // Otherwise TCP delivers the old messages, at a time of its own.
         if script.has(Kind::ResetConnections) && script.percent(self.reset_percent) {
-            script.reset(Role::All, &[]);
+            script.reset(Role::Minority, &returning);
         }
         match deposes {
             true => script.must_progress(IDLE_TIMEOUTS_MAX),
@@ -80,10 +93,16 @@ impl Walk {
         let timeout_ms = script.time_ms(0.9..=0.9);
         script.sleep_ms(exchange_ms.min(timeout_ms));
         if script.percent(self.restart_percent) && script.has(Kind::Kill) {
-            script.bounce(Kind::Kill, Role::One, &[]);
+            let (mut order, target) = (
+                self.nodes.clone(),
+                script.pick([Role::Leader, Role::Follower, Role::Follower]),
+            );
+            if script.one_in(2) {
+                order.reverse();
+            }
+            script.bounce(Kind::Kill, target, &order);
         }
-        in_force.extend([cut, slow]);
-        in_force
+        self.in_force.extend([cut, slow]);
     }
 
     fn ration(&self, script: &mut Script<'_>, fault: Begun) {

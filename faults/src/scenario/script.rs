@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use super::files::Points;
-use super::{Load, Scenario, Staging, Timing};
+use super::{Load, Scene, Staging, Timing};
 use crate::aim::{Direction, Peers, Role, Shape};
 use crate::kinds::common::{Draws, cards};
 use crate::kinds::{Action, Kind, Point};
@@ -30,6 +30,9 @@ const COMPACTION_WRITES: [u64; 3] = [300, 1_500, 3_000];
 const USUAL_WRITES_PER_S: u64 = 800;
 const SLOWEST_WRITES_PER_S: u64 = 150;
 
+/// A wait in a user's scenario is expected to take this small a part of its limit.
+const WAIT_PER_LIMIT: u64 = 20;
+
 /// A fault that a script has begun.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Begun(usize);
@@ -38,6 +41,8 @@ pub(super) struct Script<'a> {
     pub draws: Draws<'a>,
     pub kinds: &'a BTreeMap<Kind, u32>,
     pub faults: Vec<Planned>,
+    /// The scenes that are finished.
+    pub scenes: Vec<Scene>,
     pub points: Points<'a, Point>,
     pub failpoints: Points<'a, String>,
     /// How long the script takes on a cluster that reacts promptly.
@@ -46,8 +51,8 @@ pub(super) struct Script<'a> {
     duration_ms: u64,
     timing: Timing,
     pub staging: Staging<'a>,
-    /// The scenario whose own steps are being written.
-    pub scenario: Option<Scenario>,
+    /// The scene whose own steps are being written.
+    pub scene: Option<Scene>,
     /// `expected_ms` when the cluster was last whole.
     settled_ms: u64,
     /// How long it takes at most.
@@ -65,12 +70,13 @@ impl<'a> Script<'a> {
             kinds: draw.kinds,
             duration_ms: draw.duration_ms,
             faults: Vec::new(),
+            scenes: Vec::new(),
             points: Points::new(staging.points),
             failpoints: Points::new(staging.failpoints),
             expected_ms: 0,
             timing: staging.timing,
             staging: *staging,
-            scenario: None,
+            scene: None,
             settled_ms: 0,
             limit_ms: 0,
             pending: Vec::new(),
@@ -114,6 +120,46 @@ impl<'a> Script<'a> {
         Begun(place)
     }
 
+    /// Adds faults that keep to their own times and conditions, counted from now, and waits for their end.
+    pub fn side_by_side(&mut self, faults: Vec<Planned>) {
+        let start = std::mem::take(&mut self.pending);
+        let limit_ms = self.liveness_limit_ms();
+        for mut fault in faults {
+            let at_ms = std::mem::take(&mut fault.at_ms);
+            let limited = fault.after.drain(..).map(|condition| match condition {
+                Condition::Injected(id) => Condition::Began(id),
+                Condition::Healed(id) => Condition::Ended(id),
+                Condition::Began(_)
+                | Condition::Ended(_)
+                | Condition::Time(_)
+                | Condition::Within(..) => condition,
+                _ => Condition::Within(Box::new(condition), limit_ms),
+            });
+            let at = (at_ms > 0).then_some(Condition::Time(at_ms));
+            fault.after = start.iter().cloned().chain(at).chain(limited).collect();
+            fault.targets_get = fault.targets_get.filter(|_| self.staging.steers_clients);
+            fault.operations = fault.operations.filter(|_| self.staging.may_idle);
+            let waits_ms = fault.after[start.len()..]
+                .iter()
+                .map(|condition| match condition {
+                    Condition::Time(time_ms) => *time_ms,
+                    Condition::Within(_, limit_ms) => limit_ms / WAIT_PER_LIMIT,
+                    _ => 0,
+                });
+            let length_ms = if fault.until.is_empty() {
+                fault.for_ms
+            } else {
+                fault.for_ms / 4
+            };
+            let all_ms = waits_ms.chain([fault.delay_ms, length_ms]);
+            self.expected_ms += all_ms
+                .map(|time_ms| time_ms.min(u32::MAX.into()))
+                .sum::<u64>();
+            self.pending.push(Condition::Ended(fault.id));
+            self.faults.push(fault);
+        }
+    }
+
     /// Lets the nodes behind a partition get only these operations, if the clients can do that.
     pub fn ask_only(&mut self, Begun(place): Begun, operations: Option<Operations>) {
         self.faults[place].targets_get = operations.filter(|_| self.staging.steers_clients);
@@ -121,7 +167,7 @@ impl<'a> Script<'a> {
 
     /// Makes these the only operations during a fault, at its first target.
     pub fn ration(&mut self, Begun(place): Begun, operations: u64) {
-        self.faults[place].operations = Some(operations);
+        self.faults[place].operations = self.staging.may_idle.then_some(operations);
     }
 
     /// Lets a fault end after this many election timeouts, if the script has not ended it by then.
@@ -260,6 +306,15 @@ impl<'a> Script<'a> {
         self.sleep_ms(time_ms);
     }
 
+    /// Waits as long as this fault would last in a timed schedule.
+    pub fn sleep_through(&mut self, Begun(place): Begun) {
+        let length_ms = self.faults[place]
+            .action
+            .fault()
+            .own_length_ms(&mut self.draws);
+        self.sleep_ms(length_ms.unwrap_or(self.timing.start_ms));
+    }
+
     pub fn sleep_ms(&mut self, time_ms: u64) {
         self.pending.push(Condition::Time(time_ms));
         self.expected_ms += time_ms;
@@ -268,8 +323,8 @@ impl<'a> Script<'a> {
 
     fn patience(&self) -> u64 {
         let learned = self
-            .scenario
-            .and_then(|scenario| self.staging.patience.get(&scenario.first_state()));
+            .scene
+            .and_then(|scene| self.staging.patience.get(&scene.first_state()));
         learned.map_or(1, |factor| (*factor).clamp(1, super::PATIENCE_MAX))
     }
 
@@ -301,29 +356,30 @@ impl<'a> Script<'a> {
 
     /// Waits for a write of a majority that need not serve. Perhaps only the next step helps it.
     pub fn may_serve(&mut self) {
-        self.wait(Condition::Writes(1), self.ms(0.5), self.service_limit_ms());
+        let limit_ms = self.ms(ELECTION_TIMEOUTS_MAX) + self.timing.start_ms + CLIENTS_LIMIT_MS;
+        self.wait(Condition::Writes(1), self.ms(0.5), limit_ms);
     }
 
     /// Waits for a write, for so long that a majority that makes none fails the liveness check.
     pub fn must_serve(&mut self) {
+        if !self.staging.judges_liveness {
+            return self.may_serve();
+        }
         self.wait(Condition::Writes(1), self.ms(0.5), self.liveness_limit_ms());
     }
 
     /// Like `must_serve`, but a new leader will do. The majority is disturbed for the first `timeouts`.
     pub fn must_progress(&mut self, timeouts: f64) {
-        let limit_ms = 2 * self.ms(timeouts) + self.liveness_limit_ms();
-        self.wait(Condition::Progress, self.ms(1.5), limit_ms);
-    }
-
-    fn service_limit_ms(&self) -> u64 {
-        self.ms(ELECTION_TIMEOUTS_MAX) + self.timing.start_ms + CLIENTS_LIMIT_MS
+        let limit_ms = match self.staging.judges_liveness {
+            true => 2 * self.ms(timeouts) + self.liveness_limit_ms(),
+            false => self.ms(timeouts) + self.timing.start_ms + CLIENTS_LIMIT_MS,
+        };
+        self.wait(Condition::Progress, self.ms(2.5), limit_ms);
     }
 
     fn liveness_limit_ms(&self) -> u64 {
         let (timing, nodes) = (self.timing, self.draws.nodes.len());
-        if !self.staging.judges_liveness {
-            return self.service_limit_ms();
-        }
+
         // Peers that could not connect back off for about as long as that lasted.
         let back_off_ms = 2 * (self.expected_ms - self.settled_ms);
         // On a machine that stalls, the check allows more time.
@@ -363,8 +419,8 @@ impl<'a> Script<'a> {
     }
 
     fn sends_snapshots(&self) -> bool {
-        self.scenario
-            .is_some_and(|scenario| scenario.load() == Load::Snapshots)
+        self.scene
+            .is_some_and(|scene| scene.load() == Load::Snapshots)
     }
 
     /// Waits until the nodes have dropped the entries that their logs now end with.

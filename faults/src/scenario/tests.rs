@@ -78,6 +78,7 @@ fn every_scenario_is_a_valid_schedule_that_ends_even_on_a_dead_cluster() {
     }
     for (&scenario, count) in Scenario::ALL
         .iter()
+        .filter(|scenario| **scenario != Scenario::Custom)
         .flat_map(|it| (3..=7).map(move |count| (it, count)))
     {
         let mut kinds = Kind::of_profile(Profile::Explore);
@@ -93,13 +94,7 @@ fn every_scenario_is_a_valid_schedule_that_ends_even_on_a_dead_cluster() {
                 &nodes,
                 TIMING,
             );
-            assert_eq!(
-                scenes[0],
-                Scene {
-                    scenario,
-                    first_fault: 1
-                }
-            );
+            assert_eq!((scenes[0].scenario, scenes[0].first_fault), (scenario, 1));
             assert_eq!(
                 schedule.validate(&nodes, u64::MAX),
                 Ok(()),
@@ -486,4 +481,70 @@ fn to_drop_the_trailing_log_every_other_node_restarts_before_the_laggard_returns
         walk(&schedule, Kind::ALL)[5..10],
         [1, 2, 3, 4, 0].map(Next::Heal)
     );
+}
+
+#[test]
+fn every_pair_of_the_product_is_a_valid_schedule_with_its_faults_in_place() {
+    let mut kinds = Kind::of_profile(Profile::Explore);
+    kinds.extend(Kind::of_profile(Profile::Hostile));
+    let commands = [
+        Offer::new("defrag", None),
+        Offer::new("move", Some(Purpose::Transfer)),
+    ];
+    let (product, mut pairs) = (
+        Product::new(&kinds, &commands, true, true),
+        Pairs::default(),
+    );
+    let mut stream = seeds::Stream::new(1, seeds::Purpose::Campaign, 0);
+    let scenarios = BTreeSet::from([Scenario::Generated]);
+    for seed in 0..500 {
+        let due = [product.draw(&mut pairs, &mut stream).unwrap()];
+        let nodes = Fake::new(3 + seed as usize % 3).nodes();
+        let mut staging = Staging::new(&scenarios, TIMING, false);
+        (staging.commands, staging.combinations) = (&commands, &due);
+        staging.events = if seed % 2 == 0 { Event::ALL } else { &[] };
+        let draw = Draw::new(seed, &kinds, &nodes, 1, Rhythm::default());
+        let (schedule, scenes) = Schedule::draw_scenarios(&draw, &staging).unwrap();
+        assert_eq!(schedule.validate(&nodes, u64::MAX), Ok(()), "{}", due[0]);
+        assert_eq!(walk(&schedule, Kind::ALL).len(), 2 * schedule.faults.len());
+        let (first, last) = scenes[0].named_faults.unwrap();
+        let named = (first..=last).map(|id| schedule.faults[id as usize - 1].action.kind());
+        assert!(named.eq([due[0].fault].into_iter().chain(due[0].second_fault)));
+    }
+    assert_eq!(pairs.count(), product.pairs());
+}
+
+#[test]
+fn rounds_never_join_all_nodes_and_leave_a_leaderless_majority_to_the_liveness_check() {
+    for count in 3..=6 {
+        let (mut schedule, scenes) = drawn(
+            count as u64,
+            &[Scenario::Rounds],
+            &all_kinds(),
+            &Fake::new(count).nodes(),
+            TIMING,
+        );
+        schedule
+            .faults
+            .retain(|fault| fault.id < scenes[1].first_fault);
+        let (mut agenda, mut in_force) = (Agenda::new(&schedule, Kind::ALL), BTreeMap::new());
+        let (mut joins, mut since_ms, mut undisturbed_ms) = (0, 0, 0);
+        for now_ms in (0..600_000).step_by(20) {
+            let Some(index) = agenda.next(now_ms, &Observed::default()).fault() else {
+                continue;
+            };
+            if in_force.values().eq([&Partition]) {
+                undisturbed_ms = undisturbed_ms.max(now_ms - since_ms);
+            }
+            let kind = schedule.faults[index].action.kind();
+            if in_force.remove(&index).is_none() {
+                in_force.insert(index, kind);
+            }
+            joins +=
+                u64::from(kind == Partition && in_force.values().all(|kind| *kind != Partition));
+            since_ms = now_ms;
+        }
+        assert_eq!(joins, 1);
+        assert!(undisturbed_ms > 2 * crate::liveness::limit_ms(TIMING.election_ms, count));
+    }
 }

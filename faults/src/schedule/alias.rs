@@ -53,15 +53,22 @@ pub(crate) struct AliasBindings {
 }
 
 impl AliasBindings {
-    /// Binds the aliases of each new label in `order`. Followers are numbered in that order.
+    /// Binds the aliases of each new label in `order`. Followers are numbered in the order of its names,
+    /// unless its earlier aliases list every node. A replay then does not depend on who led first.
     pub fn bind(&mut self, order: &[Name], leader: Option<&Name>) {
-        for alias in order.iter().filter_map(|name| Alias::parse(name)) {
-            self.roles.entry(alias.label.to_owned()).or_insert_with(|| {
-                let mut nodes = order.to_vec();
-                nodes.retain(|name| Alias::parse(name).is_none() && !is_logger(name));
-                nodes.sort_by_key(|node| Some(node) != leader);
-                nodes
-            });
+        let (names, aliases): (Vec<_>, Vec<_>) = (order.iter().cloned())
+            .partition(|name| Alias::parse(name).is_none() && !is_logger(name));
+        let by_roles = self.resolve(&aliases);
+        let mut nodes = if by_roles.len() == names.len() {
+            by_roles
+        } else {
+            names
+        };
+        nodes.sort_by_key(|node| Some(node) != leader);
+        for alias in aliases.iter().filter_map(|name| Alias::parse(name)) {
+            self.roles
+                .entry(alias.label.to_owned())
+                .or_insert_with(|| nodes.clone());
         }
     }
 
@@ -115,6 +122,11 @@ mod tests {
         assert_eq!(aliases.resolve(&later), names("n1 n2 n3"));
         assert_eq!(aliases.node(&"leader@new".into()), Some(&"n3".into()));
         assert_eq!(aliases.node(&"leader@never".into()), None);
+        aliases.bind(
+            &names("leader@next leader@old follower1@old follower2@old n1 n2 n3"),
+            Some(&"n3".into()),
+        );
+        assert_eq!(aliases.node(&"follower1@next".into()), Some(&"n2".into()));
     }
 
     #[test]

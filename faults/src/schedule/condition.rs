@@ -99,6 +99,21 @@ impl Condition {
         }
     }
 
+    /// Changes the fault or the node that it refers to.
+    pub(crate) fn rewrite(&mut self, fault: &dyn Fn(&mut u64), node: &dyn Fn(&mut Name)) {
+        use Condition::*;
+        match self {
+            Injected(id) | Healed(id) | Fired(id) | Began(id) | Ended(id) => fault(id),
+            Leads(name)
+            | Logs(_, Some(name))
+            | LogsLine(_, Some(name))
+            | Reaches(_, Some(name))
+            | Does(_, Some(name)) => node(name),
+            Within(condition, _) => condition.rewrite(fault, node),
+            _ => {}
+        }
+    }
+
     /// Returns the node whose leadership it waits for, if any.
     pub(super) fn leader(&self) -> Option<&Name> {
         match self {

@@ -8,7 +8,7 @@ use checkers::results::{Check, Concern};
 
 use super::{Checker, Method, Scope};
 use crate::judge::record::Record;
-use crate::notes::watch::Checkpoint;
+use crate::notes::watch::{Checkpoint, Problem};
 use crate::units::{amount, seconds};
 
 pub(crate) const NAME: &str = "checkpoints";
@@ -31,10 +31,13 @@ fn checkpoints(record: &Record<'_>) -> Option<Check> {
             return Some(Check::unknown(NAME, "its notes are malformed"));
         };
         if let Some(problem) = problem {
-            let reason = format!(
-                "the run ended early at {at}, because {problem} for {took_ms} ms between two \
-                 scenarios"
-            );
+            let place = if matches!(problem, Problem::Majority) {
+                "in `rounds`"
+            } else {
+                "between two scenarios"
+            };
+            let reason =
+                format!("the run ended early at {at}, because {problem} for {took_ms} ms {place}");
             return Some(Check::unknown(NAME, reason));
         }
         (count, longest_ms) = (count + 1, longest_ms.max(took_ms));

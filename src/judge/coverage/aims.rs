@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use faults::evidence::Parameters;
 use faults::kinds::Action;
-use faults::scenario::{Scenario, State};
+use faults::scenario::{Scene, State};
 use faults::target::Purpose;
 use histories::History;
 
@@ -17,14 +18,28 @@ const USUAL_ELECTION_MS: u64 = 1_000;
 /// What a run reached.
 #[derive(Debug, Default)]
 pub(crate) struct Aims {
-    /// The scenes that began, and whether the history shows the aim of each.
-    pub scenes: Vec<(Scenario, bool)>,
+    /// The scenes that began.
+    pub scenes: Vec<Played>,
+    /// How often the leader changed.
+    pub elections: u64,
     /// In how many scenes each state was reached. A run without scenes counts as one.
     pub states: BTreeMap<State, u64>,
     /// The aims that the definition cannot show, each with a field that it lacks for that.
     pub unshown: BTreeMap<State, String>,
     /// The checksums of the abstract states that the cluster was in.
     pub cluster_states: BTreeSet<u32>,
+}
+
+/// A scene, and how it went.
+#[derive(Debug, Clone)]
+pub(crate) struct Played {
+    pub scene: Scene,
+    pub name: String,
+    /// Whether the history shows its aim.
+    pub has_reached: bool,
+    /// Whether each fault that its combination or its file names took effect, on the node that was meant.
+    pub has_hit: bool,
+    pub took_ms: u64,
 }
 
 impl Aims {
@@ -43,19 +58,39 @@ impl Aims {
         let begun = plan.scenes().iter().filter_map(|scene| {
             let faults = facts.faults.iter().filter(|it| it.id >= scene.first_fault);
             let from_ns = faults.filter_map(|it| Some(it.begin?.time_ns)).min()?;
-            Some((Some(scene.scenario), from_ns))
+            Some((Some(*scene), from_ns))
         });
         let whole = plan.scenes().is_empty().then_some((None, 0));
         let parts = Vec::from_iter(begun.chain(whole));
 
+        let ends_ns = facts
+            .faults
+            .iter()
+            .filter_map(|fault| Some(fault.heal?.time_ns));
+        let end_ns = ends_ns.max().unwrap_or(0);
+        let has_hit = |id| {
+            facts.faults.iter().any(|fault| {
+                fault.id == id
+                    && fault.effective == Some(true)
+                    && Parameters::of(&fault.parameters).instead_of.is_empty()
+            })
+        };
         let mut aims = Aims {
             cluster_states: facts.cluster_states(),
+            elections: facts.roles.changes_ns().len() as u64,
             ..Aims::default()
         };
-        for (at, &(scenario, from_ns)) in parts.iter().enumerate() {
+        for (at, &(scene, from_ns)) in parts.iter().enumerate() {
             let to_ns = parts.get(at + 1).map_or(u64::MAX, |next| next.1);
             let reached = facts.states(from_ns..to_ns);
-            (aims.scenes).extend(scenario.map(|it| (it, reached.contains(&it.aim()))));
+            aims.scenes.extend(scene.map(|scene| Played {
+                scene,
+                name: plan.name_of(&scene).to_owned(),
+                has_reached: reached.contains(&scene.aim()),
+                has_hit:
+                    (scene.named_faults).is_none_or(|(first, last)| (first..=last).all(has_hit)),
+                took_ms: to_ns.min(end_ns).saturating_sub(from_ns) / 1_000_000,
+            }));
             for state in reached {
                 *aims.states.entry(state).or_default() += 1;
             }
@@ -64,7 +99,7 @@ impl Aims {
             for aim in aims
                 .scenes
                 .iter()
-                .flat_map(|(scenario, _)| [scenario.aim(), scenario.first_state()])
+                .flat_map(|played| [played.scene.aim(), played.scene.first_state()])
             {
                 if lack.states.contains(&aim) && !aims.states.contains_key(&aim) {
                     aims.unshown.insert(aim, lack.field.to_owned());
@@ -76,10 +111,16 @@ impl Aims {
 
     /// Says how the scenes fared, if there were any.
     pub fn describe(&self) -> Option<String> {
-        let missed = self.scenes.iter().filter(|(_, is_reached)| !is_reached);
-        let mut parts = Vec::from_iter(missed.map(|(scenario, _)| {
-            let aim = scenario.aim();
+        let missed = self
+            .scenes
+            .iter()
+            .filter(|played| !played.has_reached || !played.has_hit);
+        let mut parts = Vec::from_iter(missed.map(|played| {
+            let (scenario, aim) = (&played.name, played.scene.aim());
             match self.unshown.get(&aim) {
+                _ if played.has_reached => {
+                    format!("a fault of {scenario} had no effect on its target")
+                }
                 Some(field) => format!("{scenario} cannot show {aim} without {field}"),
                 None => format!("{scenario} did not reach the state {aim}"),
             }
@@ -98,6 +139,8 @@ impl Aims {
 
 #[cfg(test)]
 mod tests {
+    use faults::scenario::Scenario;
+
     use super::*;
     use crate::judge::story::Story;
 

@@ -26,7 +26,7 @@ const POLL_LAG_NS: u64 = 150_000_000;
 pub(super) struct Facts {
     pub faults: Vec<FaultSpan>,
     nodes: Vec<String>,
-    roles: Roles,
+    pub roles: Roles,
     steps: Vec<Step>,
     /// In the order of their invocations.
     calls: Vec<Call>,

@@ -141,10 +141,10 @@ async fn final_reads_wait_for_operations_in_flight() {
 async fn a_fault_gets_exactly_its_operations_and_leaves_no_backlog() {
     for rate in [0, 20_000] {
         play(rate, 100, async |clients, _| {
-            clients.rations.begin(1, 0, None);
+            clients.rations.begin(0, 1, 0, None);
             sleep(Duration::from_secs(1)).await;
             let before = completed(clients);
-            clients.rations.begin(2, 7, None);
+            clients.rations.begin(0, 2, 7, None);
             sleep(Duration::from_millis(210)).await;
             assert_eq!(completed(clients) - before, 7);
             clients.rations.end(2);

@@ -1,41 +1,36 @@
 //! Generates a different plan for each run of a campaign from the campaign's seed.
 
+mod topics;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use faults::kinds::Kind;
-use faults::scenario::{Load, PATIENCE_MAX, Scenario, State};
+use faults::scenario::{Load, PATIENCE_MAX, Pairs, Scenario, ScenarioFile, State};
 use faults::schedule::Schedule;
 use faults::{Profile, Timing};
 
+use super::accounts::{Accounts, Topic};
 use super::crash_points::CrashPoints;
 use super::decks::Decks;
 use super::efforts::Efforts;
-use super::plays::{self, Plays};
 use super::rare::Rare;
 use super::untried::THIN_PERCENT;
 use super::{Untried, measure, settings};
 use crate::plan::format::Plan;
 use crate::plan::options::PlanArgs;
 use crate::plan::scenarios::{self, ScenarioPlan};
-use crate::plan::{self, PlanError};
+use crate::plan::{self, PlanError, scenario_files};
 use crate::search::inside::Inside;
 use crate::search::run_summary::RunSummary;
 
 /// The length of a short run in election timeouts, clamped to `SHORT_MS`.
 const SHORT_ELECTIONS: u64 = 30;
 const SHORT_MS: (u64, u64) = (6_000, 30_000);
-/// One run in this many is `LONG_FACTOR` times as long.
-const LONG_EVERY: u64 = 16;
-const LONG_FACTOR: u64 = 4;
+/// By what factor a run is longer than that.
+const LENGTHS: [u64; 16] = [4, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1];
 /// The time left must hold this many long runs. Their scenes can take twice as long as planned.
 const LONG_RUNS_LEFT_MIN: u64 = 10;
-/// One run in this many has single faults at fixed times instead of scenarios.
-const TIMED_EVERY: u64 = 10;
-/// One run in this many varies a plan that reached a rare assertion, if there is one.
-const RARE_EVERY: u64 = 3;
-/// One run in this many, from the first on, only arms failpoints until each was tried.
-const FAILPOINTS_EVERY: u64 = 2;
 /// The maximum number of optional fault kinds in a run with timed faults.
 const TIMED_KINDS_MAX: usize = 4;
 /// The fallback election timeout for choosing rates and run lengths.
@@ -49,10 +44,17 @@ pub struct Experiments {
     run_time_ms: Option<u64>,
     sizes: Vec<usize>,
     decks: Decks,
-    runs: u64,
+    accounts: Accounts,
     /// Empty if the campaign has no scenarios.
-    plays: Plays,
-    played: BTreeSet<Scenario>,
+    wanted: BTreeSet<Scenario>,
+    files: Vec<ScenarioFile>,
+    /// The names of the scenarios that have begun.
+    played: BTreeSet<String>,
+    /// Each scenario that was drawn, with each of the system's options and its value in that run.
+    met: BTreeSet<(Scenario, String, String)>,
+    /// The pairs of the generated scenarios that were drawn, and of those that took effect.
+    drawn_pairs: Pairs,
+    covered_pairs: Pairs,
     efforts: Efforts,
     crash_points: CrashPoints,
     /// The sums of all runs so far.
@@ -109,7 +111,17 @@ impl Experiments {
         let named = asked.as_deref().map_or(Ok(None), scenarios::named)?;
         let mut wanted = named
             .clone()
-            .unwrap_or_else(|| Scenario::ALL.iter().copied().collect());
+            .unwrap_or_else(|| scenarios::built_in().collect());
+        let sources = scenario_files::read_all(asked.as_deref().unwrap_or_default())?;
+        for source in &sources {
+            let check = |nodes: &usize| {
+                let mut sized = base.clone();
+                sized.system.set_nodes(Some(*nodes as u64));
+                source.check(&sized)
+            };
+            sizes.iter().max().map_or(Ok(()), check)?;
+            sizes.retain(|nodes| check(nodes).is_ok());
+        }
         let timing = base
             .system
             .definition()?
@@ -138,13 +150,17 @@ impl Experiments {
             typed: typed.clone(),
             run_time_ms,
             sizes,
-            runs: 0,
+            accounts: Accounts::default(),
+            files: sources.into_iter().map(|source| source.file).collect(),
+            met: BTreeSet::new(),
+            drawn_pairs: Pairs::default(),
+            covered_pairs: Pairs::default(),
             played: BTreeSet::new(),
             efforts: Efforts::default(),
             crash_points: CrashPoints::default(),
             inside: Inside::default(),
             rare: Rare::default(),
-            plays: Plays::of(wanted),
+            wanted,
             exercised: BTreeSet::new(),
             measured: None,
             remarks,
@@ -165,8 +181,9 @@ impl Experiments {
         let needs_state =
             |scenario: &Scenario| scenario.first_state() == state && self.can_play(*scenario);
         let names = Vec::from_iter(
-            self.plays
-                .scenarios()
+            self.wanted
+                .iter()
+                .copied()
                 .filter(needs_state)
                 .map(Scenario::name),
         )
@@ -184,16 +201,11 @@ impl Experiments {
 
     /// Returns the states that the system probably cannot reach.
     fn hopeless_states(&self) -> BTreeSet<State> {
-        let has_snapshots = self
-            .base
-            .system
-            .definition()
-            .is_ok_and(|definition| definition.tells_of_snapshots());
         let given_up = State::ALL
             .iter()
             .copied()
             .filter(|state| self.efforts.has_given_up(*state));
-        let is_wanted = has_snapshots || !self.named().is_empty();
+        let is_wanted = self.base.has_snapshots() || !self.named().is_empty();
         given_up
             .chain((!is_wanted).then_some(State::SnapshotInstalled))
             .collect()
@@ -208,8 +220,10 @@ impl Experiments {
     /// limit applies only if the time ran out, and to freely drawn faults.
     pub(super) fn untried(&self, is_out_of_time: bool) -> Untried {
         let are_picked = !self.named().is_empty();
-        let unplayed =
-            (self.plays.scenarios()).filter(|it| !self.played.contains(it) && self.can_play(*it));
+        let is_playable =
+            |scenario: &Scenario| self.wanted.contains(scenario) && self.can_play(*scenario);
+        let built_in = scenarios::built_in().filter(is_playable).map(String::from);
+        let names = built_in.chain(self.files.iter().map(|file| file.name.clone()));
         let idle = self
             .base
             .faults
@@ -217,7 +231,8 @@ impl Experiments {
             .keys()
             .filter(|kind| !self.exercised.contains(kind));
         Untried {
-            scenarios: unplayed.map(|it| it.name().to_owned()).collect(),
+            scenarios: names.filter(|name| !self.played.contains(name)).collect(),
+            possible_pairs: is_playable(&Scenario::Generated).then(|| self.base.product().pairs()),
             faults: idle.map(|kind| kind.name().to_owned()).collect(),
             allowed_percent: (is_out_of_time && !are_picked).then_some(THIN_PERCENT),
         }
@@ -248,15 +263,28 @@ impl Experiments {
                 None => self.set_timing(None),
             }
         }
-        self.runs += 1;
-        let is_turn = self.runs.is_multiple_of(RARE_EVERY);
-        match is_turn.then(|| self.rare.due(left_ms)).flatten() {
+        self.vary_size(&mut plan);
+        let ranked = self.rank(&plan, left_ms)?;
+        match (ranked[0] == Topic::Rare)
+            .then(|| self.rare.due(left_ms))
+            .flatten()
+        {
             Some(rare) => plan = redrawn(rare, seed),
-            None => self.vary(&mut plan, left_ms)?,
+            None => self.vary(&mut plan, &ranked, left_ms)?,
         }
         plan.validate()?;
         plan::draw(&mut plan)?;
-        self.plays.draw(&plan);
+        self.accounts.book(ranked[0], &plan);
+        for scene in plan.scenes() {
+            let options = plan.system.options.clone().into_iter();
+            (self.met).extend(options.map(|(option, value)| (scene.scenario, option, value)));
+            scene
+                .combination
+                .into_iter()
+                .for_each(|drawn| self.drawn_pairs.add(drawn));
+        }
+        // A scenario file may have brought the first fault of disks.
+        plan.disk_faults |= plan.faults.kinds.keys().any(|kind| kind.needs_disk());
         self.drop_unused_disks(&mut plan);
         plan.validate()?;
         Ok(plan)
@@ -298,7 +326,10 @@ impl Experiments {
                 .iter()
                 .filter_map(|it| it.parse::<Kind>().ok()),
         );
-        self.played.extend(&run.scenarios);
+        self.played.extend(run.scenario_names().map(String::from));
+        run.combinations
+            .iter()
+            .for_each(|covered| self.covered_pairs.add(*covered));
         self.crash_points.learn(run);
         self.inside.add(&run.inside);
     }
@@ -316,20 +347,19 @@ impl Experiments {
         for state in run.states.keys() {
             self.efforts.reach(*state, patience(*state));
         }
-        for (scenario, has_reached) in run.scenes() {
-            let first = scenario.first_state();
+        for first in run.played.iter().map(|played| played.scene.first_state()) {
             if run.is_valid() && !run.unshown.contains_key(&first) {
                 self.efforts.miss(first, patience(first));
             }
-            if !run.unshown.contains_key(&scenario.aim()) {
-                self.plays.learn(scenario, has_reached, plan);
-            }
         }
+        // A failure ends a scene early, which must not earn it more turns.
+        let whole = run.played.iter().filter(|_| run.is_valid());
+        (self.accounts).settle(plan, whole.map(|played| (played.scene, played.took_ms)));
     }
 
     /// Returns whether scenarios are wanted, and the election timeout is still to be measured.
     pub(super) fn is_untimed(&self) -> bool {
-        self.plays.scenarios().next().is_some() && matches!(self.timing(&self.base), Ok(None))
+        !self.wanted.is_empty() && matches!(self.timing(&self.base), Ok(None))
     }
 
     /// Takes the measured election timeout and start-up time. Without them there are no scenarios.
@@ -340,7 +370,7 @@ impl Experiments {
                 "measured: an election timeout of about {election_ms} ms, a start within {start_ms} ms"
             ),
             None => {
-                self.plays = Plays::default();
+                self.wanted.clear();
                 "no scenarios: no failover was seen, so the election timeout is not known (hint: --election-timeout, or `timing.election_ms = 0` for a system without elections)"
                     .to_owned()
             }
@@ -359,8 +389,7 @@ impl Experiments {
         }))
     }
 
-    fn vary(&mut self, plan: &mut Plan, left_ms: u64) -> Result<(), PlanError> {
-        let definition = plan.system.definition()?;
+    fn vary_size(&mut self, plan: &mut Plan) {
         if let Some(nodes) = self.decks.deal("nodes", &self.sizes) {
             plan.system.set_nodes(Some(nodes as u64));
         }
@@ -370,65 +399,55 @@ impl Experiments {
                 .kinds
                 .retain(|kind, _| crashes_a_node(*kind) || kind.needs_versions());
         }
+    }
+
+    fn vary(&mut self, plan: &mut Plan, ranked: &[Topic], left_ms: u64) -> Result<(), PlanError> {
+        let definition = plan.system.definition()?;
         // Some races need two threads.
         if plan.deterministic.is_some() && self.decks.deal("Go threads", &[1, 1, 1, 2]) == Some(1) {
             plan.use_one_go_thread();
         }
-        let urgent = self.is_for_failpoints().then_some(State::FailpointFired);
-        let hopeless = self.hopeless_states();
-        let is_hopeless = |scenario: Scenario| hopeless.contains(&scenario.first_state());
-        let mut due = self
-            .plays
-            .due(plan, urgent, is_hopeless, &mut self.decks.stream);
-        let met = |option: &str, value: &str| self.plays.have_met(&due, option, value);
+        let topics::Content {
+            due,
+            load,
+            combinations,
+            files,
+        } = self.content(plan, ranked);
+        let met = |option: &str, value: &str| {
+            let has_met = |scenario: &&Scenario| {
+                self.met
+                    .contains(&(**scenario, option.into(), value.into()))
+            };
+            due.iter().filter(has_met).count()
+        };
         settings::vary_options(plan, &definition, &mut self.decks, met);
-        // Unlike scenarios, timed faults cannot do with a few election timeouts.
-        let has_time = |timing: Timing| left_ms >= timing.election_ms * SHORT_ELECTIONS;
-        if self.runs.is_multiple_of(TIMED_EVERY)
-            && self.typed.scenarios.scenarios.is_none()
-            && self.timing(plan)?.is_none_or(has_time)
-        {
-            due.clear();
-        }
-        let load = plays::load_of(&due);
         settings::space_snapshots(plan, load, &definition, &self.base.system.options);
-        let near = due.first().and_then(|first| self.plays.near(*first));
-        let near = near.filter(|near| near.system.nodes.len() > 1 && plan.system.nodes.len() > 1);
-        let near = near.filter(|_| self.decks.stream.chance(1, 2));
-        if let Some(near) = near {
-            (plan.system, plan.workload) = (near.system.clone(), near.workload.clone());
-            due.retain(|it| it.fits(&plan.faults.kinds, plan.system.main_count()));
-        }
         let timing = self.timing(plan)?;
         let election_ms = timing.map_or(DEFAULT_ELECTION_MS, |timing| timing.election_ms);
-        if near.is_none() {
-            let needs = settings::Needs {
-                load,
-                election_ms,
-                has_client_programs: plan
-                    .system
-                    .client()
-                    .is_ok_and(|client| client.command().is_some()),
-                is_deterministic: plan.deterministic.is_some(),
-                snapshot_writes: timing.and_then(|it| it.snapshot_writes),
-                lag_writes: timing.and_then(|timing| {
-                    timing.lag_writes(
-                        plan.trailing_writes()
-                            .filter(|_| !plan.can_drop_trailing_writes()),
-                        self.efforts.patience(State::SnapshotInstalled),
-                    )
-                }),
-            };
-            settings::vary_load(&mut plan.workload, needs, &self.typed, &mut self.decks);
-        }
+        let needs = settings::Needs {
+            load,
+            election_ms,
+            has_client_programs: plan
+                .system
+                .client()
+                .is_ok_and(|client| client.command().is_some()),
+            is_deterministic: plan.deterministic.is_some(),
+            snapshot_writes: timing.and_then(|it| it.snapshot_writes),
+            lag_writes: timing.and_then(|timing| {
+                timing.lag_writes(
+                    plan.trailing_writes()
+                        .filter(|_| !plan.can_drop_trailing_writes()),
+                    self.efforts.patience(State::SnapshotInstalled),
+                )
+            }),
+        };
+        settings::vary_load(&mut plan.workload, needs, &self.typed, &mut self.decks);
         let short_ms = election_ms
             .saturating_mul(SHORT_ELECTIONS)
             .min(left_ms)
             .clamp(SHORT_MS.0, SHORT_MS.1);
-        let long_ms = short_ms * LONG_FACTOR;
-        let is_long = self.runs.is_multiple_of(LONG_EVERY)
-            && left_ms > LONG_RUNS_LEFT_MIN * long_ms
-            && load != Load::Dense;
+        let long_ms = short_ms * self.decks.deal("length", &LENGTHS).unwrap_or(1);
+        let is_long = left_ms > LONG_RUNS_LEFT_MIN * long_ms && load != Load::Dense;
         plan.duration_ms = self
             .run_time_ms
             .unwrap_or(if is_long { long_ms } else { short_ms });
@@ -449,14 +468,16 @@ impl Experiments {
                     .among
                     .iter()
                     .map(|scenario| scenario.first_state());
+                let firsts = firsts.chain(combinations.iter().map(|combination| combination.aim()));
                 scenarios.patience = firsts
                     .map(|state| (state, self.efforts.patience(state)))
                     .filter(|(_, factor)| *factor > 1)
                     .collect();
+                (scenarios.combinations, scenarios.files) = (combinations, files);
                 plan.faults.scenarios = Some(scenarios);
             }
             None => {
-                self.choose_timed_kinds(plan);
+                self.choose_timed_kinds(plan, ranked[0]);
                 if !self.typed.has_rhythm() {
                     plan.follow_election(election_ms);
                     plan.duration_ms = self.run_time_ms.unwrap_or(plan.duration_ms);
@@ -464,14 +485,6 @@ impl Experiments {
             }
         }
         Ok(())
-    }
-
-    /// Returns whether this run belongs to the failpoints. Their scenarios are few, and the authors of
-    /// a system put them where they suspect bugs.
-    fn is_for_failpoints(&self) -> bool {
-        self.runs % FAILPOINTS_EVERY == 1
-            && self.base.faults.kinds.contains_key(&Kind::Failpoint)
-            && !self.inside.has_tried_failpoints()
     }
 
     /// Every kind that `--faults` names must occur in a run, which costs scenes of its own. So each that
@@ -489,14 +502,14 @@ impl Experiments {
     }
 
     /// Keeps a few kinds, so that each comes often enough to take effect.
-    fn choose_timed_kinds(&mut self, plan: &mut Plan) {
+    fn choose_timed_kinds(&mut self, plan: &mut Plan, topic: Topic) {
         let all = self.optional_kinds(plan);
         let mut cards = all.clone();
         // Unconstrained bit flips corrupt a majority, which no system survives.
-        if self.plays.scenarios().any(Scenario::is_last) && cards.len() > 1 {
+        if self.wanted.iter().copied().any(Scenario::is_last) && cards.len() > 1 {
             cards.retain(|kind| !kind.damage_lasts());
         }
-        if self.is_for_failpoints() {
+        if topic == Topic::Failpoints {
             cards.retain(|kind| kind.needs_failpoints());
         }
         let most = cards.len().min(TIMED_KINDS_MAX);

@@ -257,12 +257,17 @@ impl File<'_> {
 
     /// Makes the path of an input relative to the campaign file.
     fn resolve(&self, key: &str, value: &str) -> String {
+        if let ("scenarios", Some((first, rest))) = (key, value.split_once(',')) {
+            return [first, rest]
+                .map(|words| self.resolve(key, words.trim()))
+                .join(",");
+        }
         let (version, path) = match (key, value.find('=')) {
             ("binary", Some(at)) => value.split_at(at + 1),
             _ => ("", value),
         };
         let is_path = matches!(key, "plan" | "schedule" | "accepted")
-            || matches!(key, "system" | "binary")
+            || matches!(key, "system" | "binary" | "scenarios")
                 && (path.contains('/') || path.ends_with(".toml"));
         format!(
             "{version}{}",
@@ -308,7 +313,12 @@ pub(super) fn tested<'a>(
             && !LOCAL_OPTIONS.contains(&key)
         {
             let values = tested.entry(key.to_owned()).or_default();
-            values.insert(value.to_owned());
+            // A scenario file may lie elsewhere on each machine.
+            let names = value.split(',').filter_map(|word| word.rsplit('/').next());
+            values.insert(match key {
+                "scenarios" => Vec::from_iter(names).join(","),
+                _ => value.to_owned(),
+            });
         }
     }
     tested

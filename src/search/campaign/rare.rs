@@ -32,11 +32,15 @@ impl Rare {
     /// Returns a plan that reached the rarest assertion and fits into `left_ms`. A plan that keeps
     /// missing it so makes way for others.
     pub fn due(&mut self, left_ms: u64) -> Option<&Plan> {
-        let rare = (self.turns.values_mut())
-            .filter(|it| it.0 * RARE_ONE_IN <= self.runs && it.1.duration_ms <= left_ms);
-        let (turns, plan) = rare.min_by_key(|it| it.0)?;
+        let (turns, plan) = self.rarest(left_ms)?;
         *turns += 1;
         Some(plan)
+    }
+
+    pub fn rarest(&mut self, left_ms: u64) -> Option<&mut (u64, Arc<Plan>)> {
+        let rare = (self.turns.values_mut())
+            .filter(|it| it.0 * RARE_ONE_IN <= self.runs && it.1.duration_ms <= left_ms);
+        rare.min_by_key(|it| it.0)
     }
 }
 

@@ -112,6 +112,27 @@ fn notes(summary: &Summary) -> Vec<String> {
         .chain(summary.problems.clone())
         .collect();
     for (cell, runs) in summary.by_cell() {
+        let elections = runs
+            .iter()
+            .filter_map(|run| run.elections)
+            .fold(0, u64::saturating_add);
+        notes.extend(
+            (elections > 0).then(|| summary.about(cell, &format!("elections: {elections}"))),
+        );
+        if let Some(possible) = summary
+            .untried
+            .get(cell)
+            .and_then(|untried| untried.possible_pairs)
+        {
+            let covered = faults::scenario::Pairs::from_iter(
+                runs.iter().flat_map(|run| run.combinations.clone()),
+            );
+            let line = format!(
+                "pairs covered by generated scenarios: {} of {possible}",
+                covered.count()
+            );
+            notes.push(summary.about(cell, &line));
+        }
         let mut points = CrashPoints::default();
         runs.into_iter().for_each(|run| points.learn(run));
         notes.extend(points.lines().iter().map(|it| summary.about(cell, it)));

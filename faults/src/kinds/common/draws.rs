@@ -36,6 +36,8 @@ pub(crate) struct Draws<'a> {
     pub stream: Stream,
     /// The nodes of the group that a fault is drawn for.
     pub nodes: &'a [Name],
+    /// The target of every fault that is drawn while this is set.
+    pub fixed_target: Option<Role>,
     /// The remaining cards of each deck, as indexes into the full deck. The cards depend on the
     /// size of the group, so each size has its own decks.
     decks: BTreeMap<(&'static str, usize), Vec<usize>>,
@@ -47,6 +49,7 @@ impl<'a> Draws<'a> {
         Draws {
             stream,
             nodes,
+            fixed_target: None,
             decks: BTreeMap::new(),
         }
     }
@@ -73,7 +76,7 @@ impl<'a> Draws<'a> {
         let leader = self.nodes.first().map(|node| &**node);
         let possible = |role: &&Role| !role.resolve(self.nodes, leader).is_empty();
         let roles: Vec<Role> = roles.iter().filter(possible).copied().collect();
-        self.deal(deck, &roles)
+        self.fixed_target.or_else(|| self.deal(deck, &roles))
     }
 
     /// Draws uniformly from `least..=most`.

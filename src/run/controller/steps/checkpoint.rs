@@ -55,6 +55,17 @@ impl Run<'_> {
         }
     }
 
+    /// Ends the faults if a majority that is stuck had to serve. The check of liveness can decide by
+    /// now, and each further round might wait as long.
+    pub(super) fn give_up_on_majority(&self, took_ms: u64) -> bool {
+        let problem = self.liveness().map(|_| Problem::Majority);
+        if problem.is_some() {
+            self.note(Checkpoint { took_ms, problem });
+            self.signal.advance(Phase::Heal);
+        }
+        problem.is_some()
+    }
+
     /// Leaves the clients held if it has compared the replicas.
     fn find_problem(&self, probes: &[&Probes<'_>]) -> Result<Option<Problem>> {
         self.start_exited_nodes(&[])?;

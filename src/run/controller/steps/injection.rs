@@ -78,6 +78,7 @@ impl Run<'_> {
             },
             logs: self.logs,
             checkpoint: &|is_healed| self.pass_checkpoint(is_healed, probes),
+            give_up: &|took_ms| self.give_up_on_majority(took_ms),
             record: &|fault| {
                 self.record(&fault);
                 if let Some(planned) = by_id.get(&fault.id) {
@@ -116,7 +117,7 @@ impl Run<'_> {
             (None, _) | (_, FaultPhase::Begin) => return,
             (Some(operations), FaultPhase::Inject) => {
                 let node = fault.targets.first().filter(|_| can_steer);
-                rations.begin(fault.id, operations, node.cloned());
+                rations.begin(self.plan.seed, fault.id, operations, node.cloned());
             }
             _ => rations.end(fault.id),
         }
@@ -233,7 +234,10 @@ impl Run<'_> {
                     .scenes()
                     .iter()
                     .find(|it| it.first_fault == fault.id);
-                scene.map(|scene| format!("scenario {}", scene.scenario))
+                scene.map(|scene| match scene.combination {
+                    Some(combination) => format!("scenario {}: {combination}", scene.scenario),
+                    None => format!("scenario {}", self.plan.name_of(scene)),
+                })
             }
             _ => Some(nemesis::describe(fault) + &self.aim_of(fault).unwrap_or_default()),
         };

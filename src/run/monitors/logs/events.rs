@@ -104,6 +104,11 @@ impl Follower {
         self.found.lock().nemesis = Some(signal);
     }
 
+    /// Whether faults keep the cluster nearly idle, and none waits for a line of the SDK.
+    pub(super) fn is_idle(&self) -> bool {
+        self.reached.is_empty() && self.found.lock().nemesis.iter().any(Signal::is_idle)
+    }
+
     /// Adds what was found since the last call.
     pub fn update(&self, sightings: &mut Sightings) {
         for (sign, node) in self.found.lock().fresh.drain(..) {

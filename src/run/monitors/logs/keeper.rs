@@ -26,7 +26,7 @@ use crate::notes::inside::Assertions;
 use crate::notes::raft::RaftTrace;
 use crate::plan::format::Plan;
 use crate::run::clock::Clock;
-use crate::run::pace::{Pace, VIRTUAL_PERIOD};
+use crate::run::pace::{IDLE_FACTOR, Pace, VIRTUAL_PERIOD};
 use crate::run::system::System;
 use crate::store::RunFolder;
 use crate::store::log_times;
@@ -154,11 +154,20 @@ impl Keeper {
             while woken.recv_timeout(pause) != Err(RecvTimeoutError::Disconnected) {
                 // Unless a fault waits, lines are read in batches. That is cheaper for a node that logs much.
                 let is_urgent = is_urgent.load(Ordering::Relaxed);
+                let is_idle = follower.is_idle() && !logs.lock().iter().any(Log::needs_polls);
+                let period = if is_idle {
+                    period * IDLE_FACTOR
+                } else {
+                    period
+                };
                 let (asked, limit) = (Instant::now(), period * u32::from(is_urgent));
                 let changed = changes.wait(limit);
                 let is_silent = changed.as_ref().is_some_and(Vec::is_empty);
                 let known_until = if is_silent { asked + limit } else { asked };
-                for log in logs.lock().iter_mut() {
+                // The first line of an SDK can wait until the clients are back.
+                for log in
+                    (logs.lock().iter_mut()).filter(|log| !is_idle || log.collector.is_none())
+                {
                     log.follow(&mut changes, changed.as_deref(), known_until, &excuses);
                 }
                 follower.check_traces();

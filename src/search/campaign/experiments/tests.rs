@@ -1,4 +1,5 @@
 use super::*;
+use crate::judge::coverage::aims::Played;
 use crate::search::run_summary::as_options;
 
 const RAFT_KV: &str = include_str!("../../../../systems/raft-kv.toml");
@@ -36,8 +37,8 @@ fn values<T: Ord>(plans: &[Plan], of: impl Fn(&Plan) -> T) -> Vec<T> {
 
 #[test]
 fn unset_options_vary_and_scenarios_rotate() {
-    let made = plans("--workload kv", 48);
-    assert_eq!(made, plans("--workload kv", 48));
+    let made = plans("--workload kv", 64);
+    assert_eq!(made, plans("--workload kv", 64));
     assert_eq!(values(&made, |plan| plan.system.nodes.len()), [3, 4, 5]);
     assert_eq!(
         values(&made, |plan| plan.system.options["transport"].clone()),
@@ -53,7 +54,7 @@ fn unset_options_vary_and_scenarios_rotate() {
     let long: Vec<usize> = (0..32)
         .filter(|at| made[*at].duration_ms > 10_000)
         .collect();
-    assert!(!long.is_empty() && long.iter().all(|at| [15, 31].contains(at)));
+    assert!((1..=2).contains(&long.len()));
     let played: BTreeSet<Scenario> = made
         .iter()
         .flat_map(Plan::scenes)
@@ -61,7 +62,7 @@ fn unset_options_vary_and_scenarios_rotate() {
         .collect();
     let unplayed: Vec<_> = Scenario::ALL
         .iter()
-        .filter(|it| !played.contains(it))
+        .filter(|it| !played.contains(it) && **it != Scenario::Custom)
         .collect();
     // Damage to files must be asked for, and raft-kv has no commands.
     let base = experiments("--workload kv").expect("experiments").base;
@@ -77,7 +78,7 @@ fn unset_options_vary_and_scenarios_rotate() {
 #[test]
 fn a_run_has_the_load_that_its_scenarios_need() {
     for plan in plans("", 48) {
-        let loads = BTreeSet::from_iter(plan.scenes().iter().map(|it| it.scenario.load()));
+        let loads = BTreeSet::from_iter(plan.scenes().iter().map(|it| it.load()));
         let (load, interval) = (&plan.workload, &plan.system.options["snapshot-entries"]);
         match Vec::from_iter(loads)[..] {
             [] | [Load::Any] => {}
@@ -85,30 +86,48 @@ fn a_run_has_the_load_that_its_scenarios_need() {
             [Load::Log] => assert!(load.rate_per_s >= 150 && interval == "100000"),
             [Load::Reads] => assert!(load.clients >= 20 && load.keys <= 4),
             [Load::Dense] => assert_eq!((load.clients, load.rate_per_s), (50, 0)),
+            [Load::Idle] => assert!((1..100).contains(&load.rate_per_s)),
             ref mixed => panic!("{mixed:?}"),
         }
     }
 }
 
+fn played(scene: &faults::scenario::Scene, took_ms: u64) -> Played {
+    Played {
+        scene: *scene,
+        name: String::new(),
+        has_reached: true,
+        has_hit: true,
+        took_ms,
+    }
+}
+
 #[test]
-fn a_scenario_that_misses_its_state_is_played_more_and_near_its_success() {
-    let (missing, other) = (Scenario::PausedLeader, Scenario::LostReplies);
+fn scenarios_get_equal_seconds_however_long_each_takes() {
     let mut experiments =
         experiments("--scenarios paused-leader,lost-replies").expect("experiments");
-    let (mut counts, mut settings) = ([0, 0], Vec::new());
-    for seed in 0..60 {
-        let plan = experiments.next(seed, u64::MAX).expect("a plan");
-        for scene in plan.scenes() {
-            let has_reached = scene.scenario == other || counts[0] == 0;
-            experiments.plays.learn(scene.scenario, has_reached, &plan);
-            counts[usize::from(scene.scenario == other)] += 1;
-        }
-        settings.extend((plan.scenes()[0].scenario == missing).then(|| as_options(&plan)));
+    let mut sums_ms = [0, 0];
+    for seed in 0..90 {
+        let plan = Arc::new(experiments.next(seed, u64::MAX).expect("a plan"));
+        let which = usize::from(plan.scenes()[0].scenario == Scenario::LostReplies);
+        let took_ms = [1_000, 5_000][which];
+        let run = RunSummary {
+            verdict: checkers::Verdict::Valid,
+            states: State::ALL.iter().map(|state| (*state, 1)).collect(),
+            played: plan
+                .scenes()
+                .iter()
+                .map(|scene| played(scene, took_ms))
+                .collect(),
+            ..RunSummary::default()
+        };
+        sums_ms[which] += took_ms * run.played.len() as u64;
+        experiments.learn_aims(&run, &plan);
     }
-    // Their weights are equal.
-    assert!(2 * counts[0] > 3 * counts[1], "{counts:?}");
-    let repeats = settings.iter().filter(|it| **it == settings[0]).count();
-    assert!((settings.len() / 4..settings.len()).contains(&repeats));
+    assert!(
+        sums_ms[0].abs_diff(sums_ms[1]) < sums_ms[0] / 4,
+        "{sums_ms:?}"
+    );
 }
 
 #[test]
@@ -266,7 +285,7 @@ fn scenarios_that_cannot_be_played_are_refused() {
 fn the_last_runs_are_shortened_to_the_time_that_is_left() {
     let mut experiments = experiments("--system etcd").expect("experiments");
     for (left_ms, expected) in [(9_000, 9_000), (100, 6_000)] {
-        for seed in 0..TIMED_EVERY {
+        for seed in 0..10 {
             let plan = experiments.next(seed, left_ms).expect("a plan");
             assert!(plan.duration_ms <= expected, "{left_ms}");
         }
@@ -282,7 +301,7 @@ fn changed_system(folder: &tempfile::TempDir, from: &str, to: &str) -> String {
 }
 
 #[test]
-fn every_other_run_arms_failpoints_until_each_was_tried() {
+fn failpoints_get_half_of_the_time_until_each_was_tried() {
     let folder = tempfile::tempdir().expect("a folder");
     let table = "[failpoints]\nlibrary = 'fail-rs'\npoints = ['a', 'b']\n[vary]\n";
     let system = changed_system(&folder, "[vary]\n", table);
@@ -295,14 +314,15 @@ fn every_other_run_arms_failpoints_until_each_was_tried() {
                 let tries = experiments.inside.failpoints.entry(point.into());
                 tries.or_default().fired = fired;
             }
-            let plans = (0..8).map(|seed| experiments.next(seed, u64::MAX).expect("a plan"));
+            let plans = (0..40).map(|seed| experiments.next(seed, u64::MAX).expect("a plan"));
             let is_own = |plan: &Plan| match plan.scenes() {
                 [] => kinds(plan) == [Kind::Failpoint].into(),
                 scenes => (scenes.iter()).all(|it| it.scenario.aim() == State::FailpointFired),
             };
             plans.filter(is_own).count()
         };
-        assert_eq!([own_runs([100, 1]), own_runs([100, 100])], [4, 0]);
+        let counts = [own_runs([100, 1]), own_runs([100, 100])];
+        assert!(matches!(counts, [12..=28, 0..=3]), "{counts:?}");
     }
 }
 
@@ -340,7 +360,7 @@ fn a_missed_state_gets_more_writes_until_it_is_reached_or_given_up() {
             let run = RunSummary {
                 verdict: checkers::Verdict::Valid,
                 scenarios: vec![scenario],
-                reached: vec![has_reached],
+                played: vec![played(&drawn.scenes[0], 2_000)],
                 states: has_reached
                     .then_some((scenario.first_state(), 1))
                     .into_iter()
@@ -356,7 +376,9 @@ fn a_missed_state_gets_more_writes_until_it_is_reached_or_given_up() {
                 "{tried:?}"
             );
         } else {
-            assert_eq!(tried, [1, 1, 2, 2, 4, 4, 4, 4]);
+            assert_eq!(tried[..8], [1, 1, 2, 2, 4, 4, 4, 4]);
+            // It keeps an eighth of its share.
+            assert!((9..=12).contains(&tried.len()), "{tried:?}");
             assert!(
                 remarks.starts_with("given up: cut-snapshot; no run reached snapshot-installed")
             );

@@ -103,11 +103,7 @@ fn topics(summary: &Summary, cell: &str, runs: &[&RunSummary]) -> Vec<Topic> {
         .chain(refused)
         .chain(exercised);
 
-    let played = tally(
-        runs.iter()
-            .flat_map(|run| &run.scenarios)
-            .map(|it| it.name()),
-    );
+    let played = tally(runs.iter().flat_map(|run| run.scenario_names()));
     let scenarios = untried.scenarios.into_iter().map(never).chain(played);
 
     let states = summary

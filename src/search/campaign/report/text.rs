@@ -144,7 +144,7 @@ fn run_lines(run: &RunSummary, summary: &Summary, extent: Extent) -> Vec<String>
         run.why()
     )];
     if run.verdict != Verdict::Valid && extent == Extent::Whole {
-        let scenarios: Vec<&str> = run.scenarios.iter().map(|it| it.name()).collect();
+        let scenarios: Vec<&str> = run.scenario_names().collect();
         let details = [
             (
                 "cell:",

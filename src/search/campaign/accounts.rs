@@ -1,0 +1,93 @@
+//! The rule that chooses each run: it goes to the topic that has had the fewest seconds for its share.
+//! This is stride scheduling.
+
+use std::collections::BTreeMap;
+
+use faults::scenario::{Scenario, Scene};
+use seeds::Stream;
+
+use crate::plan::format::Plan;
+
+/// What a run can be for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Topic {
+    Scenario(Scenario),
+    /// The user's scenario with this index.
+    File(usize),
+    /// Single faults at fixed times.
+    Timed,
+    /// The failpoints that have not been tried.
+    Failpoints,
+    /// A variation of a plan that reached a rare assertion.
+    Rare,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Accounts {
+    accounts: BTreeMap<Topic, Account>,
+    /// The topic of each run under way, by its seed.
+    open: BTreeMap<u64, Topic>,
+    /// The seconds of the shortest scene or run so far.
+    unit_s: Option<f64>,
+}
+
+#[derive(Debug)]
+struct Account {
+    share: f64,
+    /// Its seconds, each divided by the share that it then had.
+    spent: f64,
+    /// A random part of the unit, likewise divided. It spreads the first turns, so that a short
+    /// campaign keeps to the shares too.
+    offset: f64,
+}
+
+impl Accounts {
+    /// Returns these topics, the one that is most due first.
+    pub fn rank(&mut self, shares: &[(Topic, f64)], stream: &mut Stream) -> Vec<Topic> {
+        let unit_s = self.unit_s.unwrap_or(1.0);
+        let mut ranked = Vec::from_iter(shares.iter().map(|&(topic, share)| {
+            let offset = stream.below(1_000) as f64 / 1e3 / share;
+            let account = self.accounts.entry(topic).or_insert(Account {
+                share,
+                spent: 0.0,
+                offset,
+            });
+            account.share = share;
+            (account.spent + account.offset * unit_s, topic)
+        }));
+        ranked.sort_by(|(one, _), (other, _)| one.total_cmp(other));
+        ranked.into_iter().map(|(_, topic)| topic).collect()
+    }
+
+    /// Charges a run's planned time, since it may be another shard's, and others begin before it ends.
+    pub fn book(&mut self, topic: Topic, plan: &Plan) {
+        self.open.insert(plan.seed, topic);
+        self.unit_s = Some(planned_s(plan).min(self.unit_s.unwrap_or(f64::MAX)));
+        for at in 0..plan.scenes().len().max(1) {
+            self.charge(topic, plan.scenes().get(at), planned_s(plan));
+        }
+    }
+
+    /// Corrects that by the milliseconds that its scenes took.
+    pub fn settle(&mut self, plan: &Plan, scenes: impl Iterator<Item = (Scene, u64)>) {
+        if let Some(topic) = self.open.remove(&plan.seed) {
+            for (scene, took_ms) in scenes {
+                self.charge(topic, Some(&scene), took_ms as f64 / 1e3 - planned_s(plan));
+            }
+        }
+    }
+
+    fn charge(&mut self, of_run: Topic, scene: Option<&Scene>, seconds: f64) {
+        let topic = match (of_run, scene) {
+            (Topic::Scenario(_), Some(scene)) => Topic::Scenario(scene.scenario),
+            _ => of_run,
+        };
+        if let Some(account) = self.accounts.get_mut(&topic) {
+            account.spent += seconds / account.share;
+        }
+    }
+}
+
+fn planned_s(plan: &Plan) -> f64 {
+    plan.duration_ms as f64 / 1e3 / plan.scenes().len().max(1) as f64
+}
