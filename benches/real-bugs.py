@@ -22,7 +22,29 @@ from typing import Any
 import tomllib
 
 ROOT = Path(__file__).resolve().parent.parent
+SEALED = ROOT / "benches/held-out"
 POLL_SECONDS = 5
+
+
+@dataclass(frozen=True)
+class Proof:
+    """How a sealed bug is reproduced. Those who work on the search must not see `options` or `schedule`."""
+
+    system: str
+    affected: str
+    fixed: str
+    options: str
+    schedule: str
+
+    def release(self, version: str, clone: Path) -> tuple[str, ...]:
+        examples = clone / "examples"
+        definitions = {"nats": examples / "nats/system.toml", "jraft": examples / "rafts/jraft/system.toml"}
+        binary = ROOT / f"target/held-out/{self.system}-{version}/server"
+        return ("--system", str(definitions.get(self.system, self.system)), "--binary", str(binary))
+
+    def build(self, version: str) -> None:
+        if subprocess.run([SEALED / "build", self.system, version], check=False).returncode:
+            sys.exit(f"cannot build {self.system} {version} (hint: {SEALED}/README.md says what is needed)")
 
 
 @dataclass(frozen=True)
@@ -33,6 +55,7 @@ class Bug:
     log: str = ""
     plan: str = ""
     held_out: bool = False
+    proof: Proof | None = None
 
     @cache  # noqa: B019 - the bugs live as long as the script, and searching the logs again would load the campaigns
     def is_shown_by(self, run: Path) -> bool:
@@ -59,6 +82,42 @@ def read_bugs(clone: Path) -> dict[str, Bug]:
         release += signs.pop("options", "").split()
         bugs[name] = Bug(name, tuple(release), **signs)
     return bugs
+
+
+def read_sealed_bugs(clone: Path) -> dict[str, Bug]:
+    bugs = {}
+    for file in sorted(SEALED.glob("*.toml")):
+        signs = tomllib.loads(file.read_text())
+        proof = Proof(**signs.pop("proof"))
+        release = (*proof.release(proof.affected, clone), *signs.pop("options", "").split())
+        bugs[file.stem] = Bug(file.stem, release, held_out=True, proof=proof, **signs)
+    return bugs
+
+
+def run_proof(bug: Bug, proof: Proof, version: str, seed: int, arguments: argparse.Namespace) -> str:
+    """Returns "shown" if the run shows the bug, and otherwise its verdict."""
+    store = arguments.out / f"proofs/{bug.name}/{version}-{seed}"
+    if not any(store.glob("*/verdict.json")):
+        proof.build(version)
+        store.mkdir(parents=True, exist_ok=True)
+        (store / "schedule.toml").write_text(proof.schedule)
+        options = [*proof.options.split(), "--schedule", store / "schedule.toml", "--seed", str(seed), "--store", store]
+        command = [arguments.whitewater, "run", *proof.release(version, arguments.clone), *options]
+        with (store / "output.txt").open("w") as output:
+            subprocess.run(command, stdout=output, stderr=output, check=False)
+    file = next(store.glob("*/verdict.json"), None)
+    if file is None:
+        return "not run"
+    return "shown" if bug.is_shown_by(file.parent) else str(json.loads(file.read_text())["verdict"])
+
+
+def prove(bug: Bug, proof: Proof, arguments: argparse.Namespace) -> bool:
+    affected, fixed = (
+        [run_proof(bug, proof, version, seed, arguments) for seed in arguments.seeds]
+        for version in (proof.affected, proof.fixed)
+    )
+    print(f"{bug.name}: {proof.affected} {', '.join(affected)}; control {proof.fixed} {', '.join(fixed)}", flush=True)
+    return "shown" in affected and "valid" in fixed and not {"shown", "invalid"} & set(fixed)
 
 
 def is_defined(release: tuple[str, ...]) -> bool:
@@ -135,22 +194,30 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     add = parser.add_argument
     add("out", type=lambda text: Path(text).resolve(), metavar="OUT", help="one for each build of Whitewater")
-    add("bugs", nargs="*", help="rows of real-bugs.toml (default: all)")
+    add("bugs", nargs="*", help="rows of real-bugs.toml, or names of sealed bugs (default: all)")
+    add("--sealed", action="store_true", help="measure the bugs of held-out/README.md instead")
+    add("--prove", action="store_true", help="run the schedules and controls of the sealed bugs, and no campaign")
     add("--whitewater", default="whitewater", metavar="FILE")
     add("--clone", type=Path, default=ROOT, metavar="DIR", help="take the examples of this clone, as of a release")
     add("--time", default="10m", help="of each campaign")
     add("--seeds", type=int, nargs="+", default=[1, 2, 3], metavar="N")
     add("--jobs", type=int, default=1, help="campaigns at once, each on its share of the CPUs")
     arguments = parser.parse_args()
-    known = read_bugs(arguments.clone)
+    known = (read_sealed_bugs if arguments.sealed or arguments.prove else read_bugs)(arguments.clone)
     if unknown := set(arguments.bugs) - set(known):
-        parser.error(f"real-bugs.toml has no {', '.join(sorted(unknown))}")
+        parser.error(f"no such bug: {', '.join(sorted(unknown))} (hint: choose from {', '.join(known)})")
     bugs = []
     for name in arguments.bugs or known:
         if is_defined(known[name].release):
             bugs.append(known[name])
         else:
             print(f"{name}: not measured, because the definition lacks its version")
+    proofs = {bug: bug.proof for bug in bugs if bug.proof}
+    if arguments.prove:
+        unproven = [bug.name for bug, proof in proofs.items() if not prove(bug, proof, arguments)]
+        sys.exit(f"not proven: {', '.join(unproven)}" if unproven else 0)
+    for proof in proofs.values():
+        proof.build(proof.affected)
     trials = {(bug, seed): campaign_for(bug, bugs, seed, arguments) for seed in arguments.seeds for bug in bugs}
     with pinned_pool(arguments.jobs) as pool:
         campaigns = dict.fromkeys(trials.values())
@@ -158,8 +225,10 @@ def main() -> None:
     for bug, seed in product(bugs, arguments.seeds):
         campaign = trials[bug, seed]
         missed = f"missed, with {len(campaign.invalid_runs())} other invalid runs"
-        print(f"{bug.name}, seed {seed}: {campaign.run_showing(bug) or missed}")
-    for seed, held_out in product(arguments.seeds, (False, True)):
+        run = campaign.run_showing(bug)
+        # The run would give a sealed bug's trigger away.
+        print(f"{bug.name}, seed {seed}: {'found' if run and bug.proof else run or missed}")
+    for seed, held_out in product(arguments.seeds, sorted({bug.held_out for bug in bugs})):
         found = [trials[bug, seed].run_showing(bug) is not None for bug in bugs if bug.held_out == held_out]
         print(f"seed {seed}, {'held out' if held_out else 'open to tuning'}: {sum(found)} of {len(found)}")
 
