@@ -46,12 +46,8 @@ impl Experiments {
         let is_free = self.typed.scenarios.scenarios.is_none();
         if shares.is_empty() || is_free && has_time && nodes > 1 {
             // They are the surest way to the kinds that have had no effect.
-            let missing = plan
-                .faults
-                .kinds
-                .keys()
-                .filter(|kind| !self.exercised.contains(kind));
-            shares.push((Topic::Timed, 3.0 + missing.count() as f64));
+            let has_all = (plan.faults.kinds.keys()).all(|kind| self.exercised.contains(kind));
+            shares.push((Topic::Timed, if has_all { 3.0 } else { 8.0 }));
         }
         // A system's authors put failpoints and assertions where they suspect bugs.
         let others: f64 = shares.iter().map(|(_, share)| share).sum();
