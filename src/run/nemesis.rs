@@ -64,7 +64,7 @@ pub struct Nemesis<'a> {
     /// What the nodes log.
     pub logs: &'a Keeper,
     /// Examines the cluster between two scenarios. It is told whether all faults are healed.
-    pub checkpoint: &'a dyn Fn(bool),
+    pub checkpoint: &'a dyn Fn(bool, &mut Injector),
     /// Is told for how many milliseconds a majority has been stuck. Returns whether that ends the run.
     pub give_up: &'a dyn Fn(u64) -> bool,
     /// Records a fault event.
@@ -183,7 +183,7 @@ impl Walk<'_> {
             Next::Over => return false,
             Next::Checkpoint => {
                 // No fault is meant to be in force now.
-                (nemesis.checkpoint)(finish_healing(injector, nemesis.target, nemesis.record));
+                (nemesis.checkpoint)(heal(injector, nemesis.target, nemesis.record), injector);
                 return nemesis.signal.phase() == Phase::Main;
             }
             step @ (Next::Inject(at) | Next::Heal(at) | Next::Beat(at)) => {
@@ -402,7 +402,9 @@ pub fn finish_healing(
     record: &dyn Fn(Fault),
 ) -> bool {
     let is_healed = heal(injector, target, record);
-    injector.readmit(target);
+    for _ in 0..HEAL_ATTEMPTS_MAX {
+        injector.readmit(target);
+    }
     is_healed
 }
 

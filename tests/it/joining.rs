@@ -173,3 +173,43 @@ fn members_of_etcd_exit_when_they_are_removed_and_rejoin_under_new_ids() {
     let (_lock, folder) = (cluster_lock(), store());
     change_members(folder.path(), "etcd");
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_node_that_is_slow_to_return_is_asked_for_again_before_replicas_are_compared() {
+    if !there_is("curl", "--version") {
+        return;
+    }
+    let (_lock, folder) = (cluster_lock(), store());
+    let ignore_twice = "echo >> {here}/adds; [ $(wc -l < {here}/adds) -le 2 ] && exit; curl";
+    let joining = ADD.replacen("curl", ignore_twice, 1)
+        + "\n[replicas]\nask.http.path = '/digest'\ndigest.pointer = '/digest'";
+    let system = definition(folder.path(), &joining);
+    let [scenario, runs] = ["leave.toml", "runs"].map(|name| folder.path().join(name));
+    let leave = "[[schedule]]\nat = '1T'\nfault = 'member-change'\nwait_ms = 30000\nfor = '1T'";
+    fs::write(&scenario, leave).unwrap();
+    let arguments = [
+        ["--system", text(&system)],
+        ["--scenarios", text(&scenario)],
+        ["--store", text(&runs)],
+        ["--time", "2m"],
+        ["--rate", "50"],
+    ];
+    let running = Running::start(command(&[&["run"], &arguments.concat()[..]].concat()));
+    eventually("the first play is over", || {
+        running.has_said("heal member-change")
+    });
+    let first_checkpoint = || {
+        let history = fs::read_to_string(only_run(&runs).join("history.jsonl")).unwrap();
+        let mut events = history.lines().flat_map(serde_json::from_str::<Value>);
+        events.find(|event| event["f"] == "checkpoint")
+    };
+    eventually("the cluster is examined", || first_checkpoint().is_some());
+    running.signal(Signal::SIGINT);
+    let output = running.finish();
+    assert_eq!(
+        first_checkpoint().unwrap()["value"]["problem"],
+        Value::Null,
+        "{output}"
+    );
+}

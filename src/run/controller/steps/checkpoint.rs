@@ -7,6 +7,7 @@ use std::collections::HashSet;
 use std::time::{Duration, Instant};
 
 use basics::{Error, Result};
+use faults::injector::Injector;
 
 use super::Run;
 use crate::notes::ending::Recovery;
@@ -25,7 +26,12 @@ const REREADS_MAX: usize = 200;
 
 impl Run<'_> {
     /// Examines the cluster, and ends the faults if it is not whole.
-    pub(super) fn pass_checkpoint(&self, is_healed: bool, probes: &[&Probes<'_>]) {
+    pub(super) fn pass_checkpoint(
+        &self,
+        is_healed: bool,
+        injector: &mut Injector,
+        probes: &[&Probes<'_>],
+    ) {
         // A fault that could not be healed explains any problem.
         if !is_healed {
             return self.note_skip(
@@ -33,7 +39,7 @@ impl Run<'_> {
             );
         }
         let begun = Instant::now();
-        let problem = match self.find_problem(probes) {
+        let problem = match self.find_problem(injector, probes) {
             Ok(problem) if !self.is_over() => problem,
             stopped => {
                 if let Err(error) = stopped {
@@ -67,7 +73,11 @@ impl Run<'_> {
     }
 
     /// Leaves the clients held if it has compared the replicas.
-    fn find_problem(&self, probes: &[&Probes<'_>]) -> Result<Option<Problem>> {
+    fn find_problem(
+        &self,
+        injector: &mut Injector,
+        probes: &[&Probes<'_>],
+    ) -> Result<Option<Problem>> {
         self.start_exited_nodes(&[])?;
         let limit_ms = self.recovery_limit_ms() + self.back_off_ms();
         let [.., fail, info] = self.clients.tally.counts();
@@ -84,6 +94,8 @@ impl Run<'_> {
         if !leaderless.is_empty() {
             return Ok(Some(Problem::Leader));
         }
+        // A node whose return the cluster could not confirm earlier would look stuck.
+        self.finish_healing(injector)?;
         let (unready, _) = self.watching(|_| self.await_readiness(&[], &|| self.is_over()));
         if unready?.iter().any(Option::is_some) {
             return Ok(Some(Problem::Nodes));

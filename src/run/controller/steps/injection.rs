@@ -77,7 +77,7 @@ impl Run<'_> {
                 led.peek().is_some() && led.all(|(_, leaders)| leaders.all_follow())
             },
             logs: self.logs,
-            checkpoint: &|is_healed| self.pass_checkpoint(is_healed, probes),
+            checkpoint: &|is_healed, injector| self.pass_checkpoint(is_healed, injector, probes),
             give_up: &|took_ms| self.give_up_on_majority(took_ms),
             record: &|fault| {
                 self.record(&fault);
