@@ -24,7 +24,7 @@ exec "$whitewater" --node "$self" --cluster "$members" --client-port 8080 --peer
 "#;
 
 /// Adds only a node that runs.
-const ADD: &str = r#"add.command = ["sh", "-c", "curl -fsS http://{node.ip}:8080/status && curl -fsS -d '{{\"add\":\"{node.name}={node.ip}\"}}' http://{asked.ip}:8080/members"]"#;
+const ADD: &str = r#"add.command = ["sh", "-c", "curl -fsS http://{node.ip}:8080/status && curl -fsSL -d '{{\"add\":\"{node.name}={node.ip}\"}}' http://{asked.ip}:8080/members"]"#;
 
 /// Writes a definition in which only the leader lists the members.
 fn definition(folder: &Path, joining: &str) -> PathBuf {
