@@ -22,6 +22,9 @@ const CRASHES: [&str; 2] = ["kill", "power-loss"];
 /// For this long after that, an operation still meets a recovering cluster.
 const RESTART_NS: u64 = 1_000_000_000;
 
+/// So many faults without an effect are described. A run of `rounds` has dozens.
+const VOID_SHOWN_MAX: usize = 8;
+
 /// The reads of all models and analyses. A history does not say which of them it is meant for.
 static READS: LazyLock<Vec<&str>> = LazyLock::new(|| {
     let of_models = ModelKind::ALL.iter().flat_map(|it| it.descriptor().reads);
@@ -100,15 +103,28 @@ pub fn assumptions(
     let silence = silence::longest(operations, faults);
     let silence_at = silence.is_some().then_some(details.len());
     details.extend(silence);
+    let mut void = Vec::new();
     for span in faults {
         let (id, kind) = (span.id, &span.kind);
         // A fault that never began waited for a condition that never occurred.
         if let (None, Some((_, why))) = (span.begin, &span.error) {
             problems.push(format!("fault {id} ({kind}) never began: {}", errors(why)));
         } else {
-            details.extend(without_effect(span));
+            void.extend(without_effect(span).map(|text| (span.error.is_none(), text)));
         }
     }
+    if void.len() > VOID_SHOWN_MAX {
+        // Those that failed matter more.
+        void.sort_by_key(|(has_not_failed, _)| *has_not_failed);
+    }
+    let more = void.len().saturating_sub(VOID_SHOWN_MAX) as u64;
+    details.extend(void.into_iter().take(VOID_SHOWN_MAX).map(|(_, text)| text));
+    details.extend((more > 0).then(|| {
+        format!(
+            "{} failed or had no effect; the history has them",
+            amount(more, "more fault")
+        )
+    }));
     let check = match problems.is_empty() {
         true => Check::valid(NAME),
         false => Check::unknown(NAME, problems.join("; ")).with_hint(
