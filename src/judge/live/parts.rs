@@ -1,15 +1,18 @@
 //! The thread that judges the finished parts of a long history during the run.
 
 use std::thread::{self, JoinHandle};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use checkers::Cancel;
 
-use super::{PAUSE_PER_CHECK, POLL_INTERVAL};
+use super::PAUSE_PER_CHECK;
 use crate::judge::{self, parts::Early};
 use crate::plan::criteria::Criteria;
 use crate::plan::format::Plan;
 use crate::store::RunFolder;
+
+/// A part takes many seconds to fill, and the end of the run interrupts this wait.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A handle to that thread. If it fails, the final check starts from the beginning and reports what
 /// is wrong with the history.
