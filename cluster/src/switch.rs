@@ -26,6 +26,7 @@ use socket::PortSocket;
 use state::State;
 
 pub use capture::CaptureSpec;
+pub use forwarder::time_behind;
 pub use link::LinkCounts;
 pub(crate) use loopback::Loopback;
 pub use rules::{Decision, LinkRule};

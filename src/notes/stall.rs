@@ -7,6 +7,7 @@ use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use cluster::switch;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
@@ -52,7 +53,8 @@ fn share_percent(times: impl Iterator<Item = Duration>) -> u128 {
     100 * running.as_micros() / last.as_micros().max(1)
 }
 
-/// The time by which a thread that needs 5 % of a processor fell behind during a wait.
+/// The time by which a thread that needs 5 % of a processor fell behind during a wait, or else the
+/// time for which the switch did.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 pub(crate) struct Stall {
     pub stalled_ms: u64,
@@ -60,7 +62,11 @@ pub(crate) struct Stall {
 }
 
 /// Such a thread, while it runs.
-pub(crate) struct Watch(Mutex<Rounds>);
+pub(crate) struct Watch {
+    rounds: Mutex<Rounds>,
+    /// How long the switch had been behind before the wait.
+    switch_before: Duration,
+}
 
 struct Rounds {
     count: u32,
@@ -85,17 +91,21 @@ impl Rounds {
 impl Watch {
     /// Returns by how much a deadline is later for the time that the nodes have lost so far.
     pub fn granted_ms(&self) -> u64 {
-        match ms(self.0.lock().lost(Instant::now())) {
+        match ms(self.rounds.lock().lost(Instant::now())).max(self.switch_ms()) {
             lost_ms @ SEVERE_MIN_MS.. => lost_ms.min(GRANTED_MAX_MS),
             _ => 0,
         }
+    }
+
+    fn switch_ms(&self) -> u64 {
+        ms(switch::time_behind() - self.switch_before)
     }
 
     fn probe(&self, folder: Option<&Path>, over: &Receiver<()>) {
         let mut file = None;
         loop {
             let start = Instant::now();
-            let round = self.0.lock().begin_next(start);
+            let round = self.rounds.lock().begin_next(start);
             // Under virtual time nothing stalls, and watching the clock is slow.
             if exact::is_inside() {
                 thread::sleep(WORK);
@@ -132,20 +142,23 @@ impl Stall {
     /// Like `during`. The thread also uses the disk of `folder`, and `wait` can ask for the stall.
     pub fn watching<T>(folder: Option<&Path>, wait: impl FnOnce(&Watch) -> T) -> (T, Self) {
         let began = Instant::now();
-        let watch = &Watch(Mutex::new(Rounds {
-            count: 0,
-            began,
-            lost: Duration::ZERO,
-        }));
+        let watch = &Watch {
+            rounds: Mutex::new(Rounds {
+                count: 0,
+                began,
+                lost: Duration::ZERO,
+            }),
+            switch_before: switch::time_behind(),
+        };
         let result = thread::scope(|scope| {
             let (_waiting, over) = mpsc::channel();
             scope.spawn(move || watch.probe(folder, &over));
             wait(watch)
         });
         let waited_ms = ms(began.elapsed());
-        let stalled_ms = waited_ms.saturating_sub(ms((WORK + SLEEP) * watch.0.lock().count));
+        let stalled_ms = waited_ms.saturating_sub(ms((WORK + SLEEP) * watch.rounds.lock().count));
         let stall = Stall {
-            stalled_ms,
+            stalled_ms: stalled_ms.max(watch.switch_ms().min(waited_ms)),
             waited_ms,
         };
         (result, stall)

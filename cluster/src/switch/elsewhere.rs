@@ -5,3 +5,8 @@ pub use rules::{Decision, LinkRule};
 mod chance;
 mod frame;
 mod rules;
+
+/// Without a switch, none is behind.
+pub fn time_behind() -> std::time::Duration {
+    std::time::Duration::ZERO
+}

@@ -2,8 +2,11 @@
 
 use std::os::fd::AsFd;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
 
 use nix::errno::Errno;
+use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use nix::sys::epoll::{Epoll, EpollCreateFlags, EpollEvent, EpollFlags, EpollTimeout};
 use nix::sys::eventfd::EventFd;
 use nix::sys::time::TimeSpec;
@@ -25,6 +28,15 @@ const FRAME_BYTES_MAX: usize = 72 << 10;
 
 /// No port has this index.
 const NO_PORT: u8 = u8::MAX;
+
+/// A process has at most one switch at a time.
+static BEHIND_US: AtomicU64 = AtomicU64::new(0);
+
+/// Returns for how long this process's switch has had more frames than it could forward. The nodes
+/// then have a slow network that no fault accounts for.
+pub fn time_behind() -> Duration {
+    Duration::from_micros(BEHIND_US.load(Ordering::Relaxed))
+}
 
 pub(super) struct Forwarder {
     shared: Arc<Shared>,
@@ -69,6 +81,7 @@ impl Forwarder {
     pub fn run(mut self) {
         let mut events = [EpollEvent::empty(); 32];
         let mut buffer = vec![0; FRAME_BYTES_MAX];
+        let mut behind_since = None;
         loop {
             let ready = match self.epoll.wait(&mut events, EpollTimeout::NONE) {
                 Ok(count) => &events[..count],
@@ -76,23 +89,29 @@ impl Forwarder {
                 // The descriptors are ours and stay open, so nothing else can be wrong.
                 Err(error) => return tracing::error!(%error, "the switch stops"),
             };
+            let mut is_behind = false;
             for event in ready {
                 match (event.data(), usize::try_from(event.data())) {
                     (TIMER, _) => self.on_timer(),
                     (_, Ok(port)) if port < self.shared.sockets.len() => {
-                        self.serve(port, &mut buffer);
+                        is_behind |= self.serve(port, &mut buffer);
                     }
                     _ => return,
                 }
             }
             self.set_timer();
+            if let Some(since) = std::mem::replace(&mut behind_since, is_behind.then(Instant::now))
+            {
+                BEHIND_US.fetch_add(since.elapsed().as_micros() as u64, Ordering::Relaxed);
+            }
         }
     }
 
-    fn serve(&self, from: usize, buffer: &mut [u8]) {
+    /// Gives a port its turn. Returns whether more of its frames wait.
+    fn serve(&self, from: usize, buffer: &mut [u8]) -> bool {
         for _ in 0..FRAMES_PER_TURN_MAX {
             let Some(frame) = self.shared.sockets[from].receive(buffer) else {
-                return;
+                return false;
             };
             match destination(frame) {
                 Some(Destination::Broadcast) => {
@@ -109,6 +128,11 @@ impl Forwarder {
                 None => {}
             }
         }
+        let mut socket = [PollFd::new(
+            self.shared.sockets[from].as_fd(),
+            PollFlags::POLLIN,
+        )];
+        poll(&mut socket, PollTimeout::ZERO).is_ok_and(|ready| ready > 0)
     }
 
     fn on_timer(&mut self) {
