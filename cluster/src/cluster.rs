@@ -85,6 +85,9 @@ pub struct ClusterOptions {
     pub joining: BTreeMap<Name, Joining>,
     /// Whether a file's fsync also makes the earlier directory changes on its disk durable, as on ext4.
     pub ordered_disks: bool,
+    /// Whether segmentation offload stays on under packet faults.
+    #[doc(hidden)]
+    pub keeps_offload: bool,
     /// What follows the starts and exits of nodes.
     pub supervision: Supervision,
     /// Whether nodes in a sandbox resolve each other by name.
@@ -157,6 +160,9 @@ impl Cluster {
         let network = match addresses.mode() {
             Mode::Sandbox => {
                 let mut network = Network::build(&addresses, &spec.network)?;
+                if options.keeps_offload {
+                    network.keep_offload();
+                }
                 if let Some(names) = options.names {
                     // Most systems need no names. The faults that do are then unavailable.
                     network.name_nodes(names).or_warn("serve the nodes' names");

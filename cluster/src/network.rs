@@ -73,8 +73,8 @@ pub struct Network {
     naming: Option<naming::Naming>,
     loopback: Loopback,
     fabric: Fabric,
-    /// Whether the hosts segment their traffic in software.
-    is_segmented: Mutex<bool>,
+    /// Whether the hosts segment their traffic in software by now, or are never to.
+    is_offload_settled: Mutex<bool>,
     /// Keeps the bridge alive, since we have no socket in its namespace.
     _switch_namespace: Arc<OwnedFd>,
 }
@@ -140,7 +140,7 @@ impl Network {
             loopback: Loopback::default(),
             hosts,
             fabric,
-            is_segmented: Mutex::new(false),
+            is_offload_settled: Mutex::new(false),
             _switch_namespace: switch_namespace,
         })
     }
@@ -230,12 +230,17 @@ impl Network {
         rules.iter().map(rule).collect()
     }
 
+    /// Lets all faults act on frames of up to 64 KiB, which the switch forwards many times faster.
+    pub(crate) fn keep_offload(&self) {
+        *self.is_offload_settled.lock() = true;
+    }
+
     /// Turns off segmentation offload, so that random faults act on MTU-sized packets.
     fn segment(&self) -> Result<(), TargetError> {
-        let mut is_segmented = self.is_segmented.lock();
-        if !*is_segmented {
+        let mut is_offload_settled = self.is_offload_settled.lock();
+        if !*is_offload_settled {
             links::segment_on_hosts(&self.hosts).map_err(|error| TargetError(error.to_string()))?;
-            *is_segmented = true;
+            *is_offload_settled = true;
         }
         Ok(())
     }

@@ -225,6 +225,9 @@ pub struct WorkloadPlan {
     /// The share of reads and the size of values, where the workload lets them be chosen.
     #[serde(skip_serializing_if = "is_default")]
     pub mix: Mix,
+    /// A few values a second are sent with a padding of up to this many bytes.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) large_value_bytes: u64,
 }
 
 fn is_default<T: Default + PartialEq>(options: &T) -> bool {
@@ -376,6 +379,7 @@ impl Default for WorkloadPlan {
             timeout_ms: 1_000,
             transactions: TransactionOptions::default(),
             mix: Mix::default(),
+            large_value_bytes: 0,
         }
     }
 }

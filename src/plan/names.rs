@@ -19,6 +19,13 @@ use crate::plan::criteria::Criteria;
 /// Rejects mix options that the workload does not support.
 fn validate_mix(plan: &Plan) -> Result<(), PlanError> {
     let (mix, name) = (plan.workload.mix, &plan.workload.name);
+    if plan.workload.large_value_bytes > 0 && !plan.takes_large_values() {
+        let error = PlanError::new(
+            "--large-values needs the workload register or kv, on a system that has kv",
+        );
+        return Err(error
+            .with_hint("the values are sent as text, by the client's operations `get` and `put`"));
+    }
     type Suits = fn(&&WorkloadKind) -> bool;
     let (option, suits): (_, Suits) = match kinds::find(name) {
         Some(it) if mix.read_percent.is_some() && !it.has_mix() => ("--reads", |it| it.has_mix()),

@@ -157,6 +157,10 @@ pub struct PlanArgs {
     /// How its operations are mixed.
     #[command(flatten)]
     pub mix: MixArgs,
+    /// Make a few values a second as large as this, e.g. 1MiB, or 0 for none. For register and kv,
+    /// on a system that has the workload kv [default: 0]
+    #[arg(long, value_name = "SIZE", value_parser = size_bytes)]
+    pub large_values: Option<u64>,
     /// How its transactions are drawn.
     #[command(flatten)]
     pub transactions: TransactionArgs,
@@ -386,6 +390,7 @@ fn overlay_workload(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
     set(&mut workload.timeout_ms, args.timeout);
     workload.mix.read_percent = args.mix.reads.or(workload.mix.read_percent);
     set(&mut workload.mix.value_bytes, args.mix.value_bytes);
+    set(&mut workload.large_value_bytes, args.large_values);
     let (drawn, typed) = (&mut workload.transactions, &args.transactions);
     if let Some((min, max)) = typed.txn_steps {
         (drawn.steps_min, drawn.steps_max) = (min, max);

@@ -33,6 +33,7 @@ const OPTIONS: &[(&str, &str, Option<&str>)] = &[
     ("workload.ops_per_key", "--ops-per-key", None),
     ("workload.mix.read_percent", "--reads", None),
     ("workload.mix.value_bytes", "--value-bytes", None),
+    ("workload.large_value_bytes", "--large-values", None),
     ("workload.timeout_ms", "--timeout", None),
     ("workload.transactions", "--txn-steps", None),
     ("tests.at_once", "--clients", None),

@@ -12,7 +12,8 @@ use faults::target::Purpose;
 use faults::{Profile, Timing};
 use serde::{Deserialize, Serialize};
 use systems::definition::{Definition, Faults};
-use workloads::kinds::{Data, Draws};
+use workloads::Workload;
+use workloads::kinds::{Data, Draws, KV};
 
 use super::format::Plan;
 use super::{PlanError, SandboxMode};
@@ -152,6 +153,17 @@ impl Plan {
             self.has_snapshots(),
             self.has_independent_operations(),
         )
+    }
+
+    /// Returns whether its values can be sent as long texts.
+    pub(crate) fn takes_large_values(&self) -> bool {
+        let has_mix = workloads::kinds::find(&self.workload.name).is_some_and(Workload::has_mix);
+        let has_kv =
+            |definition: Arc<Definition>| definition.workloads.iter().any(|name| name == KV.name);
+        has_mix
+            && self.maelstrom.is_none()
+            && !self.has_only_tests()
+            && self.system.definition().is_ok_and(has_kv)
     }
 
     /// Returns a named scenario that cannot do without this kind of fault, as the schedule has it.

@@ -77,6 +77,11 @@ impl Plan {
                 self.workload.mix.value_bytes,
                 0..=100_000,
             ),
+            (
+                "workload.large_value_bytes",
+                self.workload.large_value_bytes,
+                0..=4 << 20,
+            ),
             ("workload.timeout_ms", self.workload.timeout_ms, 1..=600_000),
             (
                 "faults.interval_ms",

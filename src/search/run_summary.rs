@@ -426,6 +426,7 @@ pub(super) fn as_options(plan: &Plan) -> String {
         ("keys", load.keys),
         ("ops-per-key", load.ops_per_key),
         ("value-bytes", load.mix.value_bytes),
+        ("large-values", load.large_value_bytes),
     ];
     let given = numbers.iter().filter(|(_, number)| *number > 0);
     let mut words: Vec<String> = given

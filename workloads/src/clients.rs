@@ -65,6 +65,8 @@ mod login;
 pub mod options;
 #[doc(hidden)]
 pub mod over_kv;
+#[doc(hidden)]
+pub mod padded;
 mod position;
 mod process_group;
 pub mod protocol;

@@ -25,6 +25,7 @@ pub use descriptor::{Draws, Reads, WorkloadKind};
 use parking_lot::RwLock;
 #[doc(hidden)]
 pub use {
+    kv::KV,
     register::REGISTER,
     transactions::{LIST_APPEND, RW_REGISTER},
 };

@@ -13,6 +13,7 @@ use cluster::{
     Addresses, CaptureSpec, Cluster, ClusterOptions, ClusterSpec, Entrance, Mode, NetworkSpec, sdk,
 };
 use faults::Target;
+use faults::kinds::Kind;
 use histories::Recorder;
 use systems::Place;
 use systems::definition::Moment;
@@ -91,6 +92,9 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
     options.names = groups::names(&groups, folder);
     options.localhost = groups.iter().flat_map(System::localhost).collect();
     options.ordered_disks = plan.disk == DiskKind::Ordered;
+    // Large values in small packets would congest the switch. But only a real packet has a checksum to break.
+    let corrupts = (plan.schedule.faults.iter()).any(|fault| fault.action.kind() == Kind::Corrupt);
+    options.keeps_offload = plan.workload.large_value_bytes > 0 && !corrupts;
     let mut cluster = Cluster::build(spec, options).or_failed("failed to start the cluster")?;
     groups::start(&groups, |group| {
         let (start, ready) = (&group.definition.start, &group.definition.ready);

@@ -7,19 +7,30 @@ use basics::Result;
 use workloads::clients::Node;
 use workloads::clients::generic::Surroundings;
 use workloads::clients::none::NoClient;
+use workloads::clients::padded::Padding;
 use workloads::clients::program::Probers;
 use workloads::clients::protocol::Setting;
 use workloads::{Client, KeyRing, Workload};
 
 use super::System;
 use crate::notes::setup::Consistency;
-use crate::plan::format::Plan;
+use crate::plan::format::{Plan, WorkloadPlan};
 use crate::run::clients::load::{self, Load};
 use crate::store::RunFolder;
 
 pub(super) fn setting(plan: &Plan, folder: &RunFolder, nodes: Arc<[Node]>) -> Setting {
     let (workload, logs) = (&plan.workload, folder.path().join("clients"));
     Setting::new(plan.seed, nodes, &workload.name, workload.timeout_ms, logs)
+}
+
+/// Makes about four in a second's values large, so that a high rate does not flood the nodes.
+fn padding(workload: &WorkloadPlan) -> Option<Padding> {
+    let one_in = match workload.rate_per_s {
+        0 => 1_000,
+        rate => (rate / 4).max(8),
+    };
+    let bytes_max = workload.large_value_bytes as usize;
+    (bytes_max > 0).then(|| Padding::new(one_in, bytes_max))
 }
 
 /// Returns what puts probes about these nodes to the client program.
@@ -71,6 +82,7 @@ impl System {
         setting.connector = self.connector().map_err(|why| self.problem(why))?;
         setting.login = self.login().map_err(|why| self.problem(why))?;
         setting.surroundings = self.surroundings()?;
+        setting.padding = padding(&plan.workload);
         let factory = match plan.has_only_tests() {
             true => Box::new(|_: u32| Box::new(NoClient::default()) as Box<dyn Client>),
             false => self

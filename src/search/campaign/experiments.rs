@@ -431,6 +431,7 @@ impl Experiments {
                 .system
                 .client()
                 .is_ok_and(|client| client.command().is_some()),
+            takes_large_values: plan.takes_large_values(),
             is_deterministic: plan.deterministic.is_some(),
             snapshot_writes: timing.and_then(|it| it.snapshot_writes),
             lag_writes: timing.and_then(|timing| {

@@ -20,6 +20,8 @@ const RATES: [u64; 10] = [4, 10, 10, 20, 30, 30, 60, 60, 150, 0];
 const WRITING_RATES: (u64, u64) = (150, 1_000);
 /// Under a long election timeout, this many operations in each take the place of that least rate.
 const WRITES_PER_ELECTION: u64 = 75;
+/// The largest value is a little above 1 MiB, the most common limit of a batch or a message.
+const LARGE_VALUE_BYTES: [u64; 6] = [0, 0, 0, 0, 0, 1_280 << 10];
 /// Each client program is a process, often of an interpreter. More would starve the nodes.
 const CLIENT_PROGRAMS_MAX: u64 = 10;
 
@@ -32,6 +34,7 @@ pub(super) struct Needs {
     /// How many writes a node must miss to need a snapshot.
     pub lag_writes: Option<u64>,
     pub has_client_programs: bool,
+    pub takes_large_values: bool,
     pub is_deterministic: bool,
 }
 
@@ -248,6 +251,18 @@ pub(super) fn vary_load(
         );
         return;
     }
+    // The other loads have narrow links, few writes, or a flood of them.
+    let has_room =
+        matches!(needs.load, Load::Any | Load::Writes | Load::Snapshots) && !needs.has_costly_lag();
+    if needs.takes_large_values && has_room {
+        let large = &mut load.large_value_bytes;
+        decks.vary(
+            "large values",
+            &typed.large_values,
+            large,
+            &LARGE_VALUE_BYTES,
+        );
+    }
     let clients_max = if needs.has_client_programs {
         CLIENT_PROGRAMS_MAX
     } else {
@@ -288,7 +303,7 @@ pub(super) fn vary_load(
             &mut load.mix.value_bytes,
             cards.value_bytes,
         );
-    } else if load.clients <= 10 {
+    } else if load.clients <= 10 && load.large_value_bytes == 0 {
         let values = ["unique", "unique", "unique", "few:5"].map(str::to_owned);
         decks.vary("values", &typed.values, &mut load.values, &values);
     }

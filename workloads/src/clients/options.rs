@@ -11,9 +11,9 @@ use basics::{Context, Error, Result};
 use serde::Serialize;
 use serde_json::Value as Json;
 
-use super::over_kv;
 use super::protocol::{Protocol, Setting};
 use super::sql::Script;
+use super::{over_kv, padded};
 use crate::client::Client;
 use crate::kinds::kv::KV;
 use crate::kinds::{self, WorkloadKind};
@@ -118,6 +118,14 @@ impl ClientOptions {
             let folder = &setting.log_folder;
             std::fs::create_dir_all(folder)
                 .or_failed(format!("failed to create {}", folder.display()))?;
+        }
+        if let Some((padding, store)) = setting.padding.take().zip(self.support(&KV)) {
+            setting.workload = KV.name.into();
+            return Ok(padded::adapt_all(
+                self.factory(setting),
+                store.lacking,
+                padding,
+            ));
         }
         if !support.is_over_kv {
             return Ok(self.factory(setting));

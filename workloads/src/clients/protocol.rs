@@ -13,6 +13,7 @@ use checkers::analyses::Consistency;
 use super::complaints::Complaints;
 use super::generic::{Surroundings, Table};
 use super::login::Login;
+use super::padded::Padding;
 use super::sql::Script;
 use super::tls::Connector;
 use crate::client::Client;
@@ -128,6 +129,9 @@ pub struct Setting {
     /// What the generic client needs to know of the system.
     #[doc(hidden)]
     pub surroundings: Surroundings,
+    /// Set if some values are to be large.
+    #[doc(hidden)]
+    pub padding: Option<Padding>,
 }
 
 impl Setting {
@@ -150,6 +154,7 @@ impl Setting {
             complaints: Complaints::default(),
             log_folder,
             surroundings: Surroundings::default(),
+            padding: None,
         }
     }
 

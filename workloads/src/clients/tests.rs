@@ -69,6 +69,7 @@ fn client_of(
 ) -> Box<dyn Client> {
     let setting = Setting {
         surroundings: Default::default(),
+        padding: None,
         seed: 1,
         nodes: nodes(addresses),
         workload: "register".into(),

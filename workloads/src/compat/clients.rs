@@ -58,7 +58,7 @@ basics::released! {
     pub struct Setting => protocol::Setting {
         seed: u64, nodes: Arc<[Node]>, workload: Arc<str>, timeout_ms: u64, complaints: Complaints,
         log_folder: PathBuf,
-    } and { connector: Default::default(), login: None, surroundings: Default::default() }
+    } and { connector: Default::default(), login: None, surroundings: Default::default(), padding: None }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -48,6 +48,14 @@ fn unset_options_vary_and_scenarios_rotate() {
         values(&made, |plan| plan.workload.mix.value_bytes),
         [0, 100, 1_500]
     );
+    assert_eq!(
+        values(&made, |plan| plan.workload.large_value_bytes),
+        [0, 1_280 << 10]
+    );
+    assert_eq!(
+        values(&made, |plan| plan.schedule.disturbs_first_start()),
+        [false, true]
+    );
     assert_eq!(values(&made, |plan| plan.disk_faults), [false, true]);
     // Only dense runs have few settings to vary.
     assert!(values(&made, as_options).len() >= 45);
@@ -133,7 +141,10 @@ fn scenarios_get_equal_seconds_however_long_each_takes() {
 #[test]
 fn explicit_options_do_not_vary() {
     let load = "--nodes 7 --clients 3 --rate 77 --keys 9 --ops-per-key 11 --reads 5 --values few:2 --timeout 123ms";
-    for plan in plans(&format!("{load} --system-option heartbeat-ms=100"), 12) {
+    for plan in plans(
+        &format!("{load} --large-values 0 --system-option heartbeat-ms=100"),
+        12,
+    ) {
         assert!(as_options(&plan).starts_with(load));
         assert!(
             plan.faults
@@ -275,6 +286,10 @@ fn scenarios_that_cannot_be_played_are_refused() {
             "--reads is for register and kv",
         ),
         ("--value-bytes 10", "--value-bytes is for kv"),
+        (
+            "--large-values 1MiB --workload set",
+            "needs the workload register or kv",
+        ),
     ] {
         let error = experiments(options).expect_err(options).to_string();
         assert!(error.contains(expected), "{options}: {error}");

@@ -13,7 +13,7 @@ use hyper_util::rt::TokioIo;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, timeout_at};
 
-use crate::clients::tcp::{connect_in_time, never_answered};
+use crate::clients::tcp::{ANSWER_BYTES_MAX, connect_in_time, never_answered};
 use crate::clients::tls::{Connector, Refusal};
 
 /// An HTTP request.
@@ -46,9 +46,6 @@ pub enum Reply {
         body: Bytes,
     },
 }
-
-/// The size limit for a response body.
-const BODY_BYTES_MAX: usize = 1 << 20;
 
 /// A client's connection to at most one node at a time.
 #[derive(Debug, Default)]
@@ -137,7 +134,7 @@ impl Reply {
         let location = location
             .and_then(|location| location.to_str().ok())
             .map(str::to_owned);
-        match Limited::new(body, BODY_BYTES_MAX).collect().await {
+        match Limited::new(body, ANSWER_BYTES_MAX).collect().await {
             Ok(body) => Reply::Answer {
                 status,
                 location,

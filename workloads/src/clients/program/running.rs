@@ -17,7 +17,7 @@ use super::{ProgramOptions, starved};
 use crate::clients::process_group::ProcessGroup;
 
 /// The size limit for a line.
-pub(super) const LINE_BYTES_MAX: u64 = 1 << 20;
+pub(super) const LINE_BYTES_MAX: u64 = crate::clients::tcp::ANSWER_BYTES_MAX as u64;
 /// How much of the end of standard error is searched for the last line.
 const STDERR_TAIL_BYTES_MAX: u64 = 400;
 /// How long to wait for the exit status after a program closes its output.

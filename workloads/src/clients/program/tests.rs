@@ -106,7 +106,7 @@ async fn a_protocol_violation_raises_a_complaint() {
         (
             opening(&long),
             "info",
-            "unexpected answer: a line of more than 1048576 bytes",
+            "unexpected answer: a line of more than 16777216 bytes",
         ),
         (
             // The script reads a line, so that it cannot exit before the request is written.

@@ -78,7 +78,8 @@ async fn outcomes_are_classified_conservatively() {
             .await;
         }
         let endless = format!("HTTP/1.1 200 X\r\ncontent-length: {}\r\n\r\n", 1_u64 << 40);
-        let too_long = Act::WriteAndClose(endless + &"x".repeat((1 << 20) + 1));
+        let too_long =
+            Act::WriteAndClose(endless + &"x".repeat(crate::clients::tcp::ANSWER_BYTES_MAX + 1));
         check(too_long, invocation.clone(), &["info n1: broken answer"]).await;
         let garbage = Act::WriteAndClose("\u{1}\u{2} what?\r\n\r\n".to_owned());
         check(garbage, invocation.clone(), &["info n1: "]).await;

@@ -11,7 +11,7 @@ use tokio::time::{Instant, timeout_at};
 use super::{Response, Status, Table, Transport, Unanswered};
 use crate::clients::process_group::ProcessGroup;
 
-const OUTPUT_BYTES_MAX: u64 = 1 << 20;
+const OUTPUT_BYTES_MAX: u64 = crate::clients::tcp::ANSWER_BYTES_MAX as u64;
 
 pub(super) async fn call(
     table: &Table,
