@@ -103,6 +103,13 @@ impl RunFolder {
         Ok(folder)
     }
 
+    /// Makes a folder for a second cluster of this run.
+    #[cfg(target_os = "linux")]
+    pub(crate) fn nested(&self, name: &str) -> Result<Self, StoreError> {
+        let path = self.path.join(name);
+        create_dir_all(&path).map(|()| RunFolder { path })
+    }
+
     /// Opens an existing run folder.
     pub fn open(path: &Path) -> Result<Self, StoreError> {
         let folder = RunFolder {

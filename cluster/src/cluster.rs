@@ -250,6 +250,12 @@ impl Cluster {
         (nodes.iter()).try_for_each(|name| self.await_node(self.node(name)?, deadline, limit_ms))
     }
 
+    /// Prepares these nodes for their first start, and leaves that to the caller.
+    #[doc(hidden)]
+    pub fn prepare(&self, nodes: &[Name]) -> Result<(), ClusterError> {
+        nodes.iter().try_for_each(|name| self.node(name)?.prepare())
+    }
+
     pub(crate) fn set_restarts(
         &self,
         commands: BTreeMap<Name, Vec<NodeCommand>>,

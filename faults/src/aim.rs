@@ -59,6 +59,8 @@ pub(crate) struct Choices {
     /// The nodes that it would have hit, if other faults had not held them down or paused.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub instead_of: Vec<Name>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub first_start: bool,
     /// The links of a packet fault.
     #[serde(skip_serializing_if = "Option::is_none")]
     on: Option<Vec<(Name, Name)>>,

@@ -45,6 +45,8 @@ pub struct Parameters {
     pub whole_group: bool,
     /// The nodes that it would have hit, if other faults had not held them down or paused.
     pub instead_of: Vec<Name>,
+    /// Whether it hit the cluster's first start.
+    pub first_start: bool,
 }
 
 impl Parameters {
@@ -73,11 +75,24 @@ impl Parameters {
 
 /// Returns whether a fault made learners, and the cluster agreed at its end to let them vote again.
 pub fn has_promoted(fault: &FaultSpan) -> bool {
-    let is_voter = |node: &Name| {
-        let report = fault.heal_evidence.get(node).and_then(Reported::of);
-        report.is_some_and(|it| it.confirms(node, Part::Voter))
-    };
-    Parameters::of(&fault.parameters).learner && fault.targets.iter().all(is_voter)
+    Parameters::of(&fault.parameters).learner && has_rejoined(fault)
+}
+
+/// Returns whether the cluster agreed at a fault's end to make its targets voters again.
+#[doc(hidden)]
+pub fn has_rejoined(fault: &FaultSpan) -> bool {
+    fault.targets.iter().all(|node| {
+        let evidence = fault.heal_evidence.get(node);
+        let report = evidence.map(|evidence| evidence.get("added").unwrap_or(evidence));
+        report.is_some_and(|report| confirmation(report, node, Part::Voter).is_ok())
+    })
+}
+
+/// Returns whether a node that a fault emptied was ready at that fault's end.
+#[doc(hidden)]
+pub fn became_ready(fault: &FaultSpan, node: &str) -> bool {
+    let evidence = fault.heal_evidence.get(node);
+    evidence.and_then(|evidence| evidence.get("ready")) == Some(&Value::Bool(true))
 }
 
 /// Checks that the report of a change of members confirms the node's new part.

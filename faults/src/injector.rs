@@ -15,7 +15,7 @@ use crate::kinds::{Action, Kind, member_change};
 use crate::schedule::Planned;
 use crate::target::{Name, Target, TargetError};
 
-/// Is called while a step of a fault waits for the system, and may heal the other faults. Returns
+/// Is called while a step of a fault waits for the system, and may take steps of others. Returns
 /// how soon to call it again.
 #[doc(hidden)]
 pub type Meanwhile<'a> = &'a mut dyn FnMut(&mut Injector) -> Duration;
@@ -112,6 +112,7 @@ impl Injector {
             |node: &Name| self.holds.down.is_held(node) || self.holds.stopped.is_held(node);
         let passed_over = |node: &Name| is_away(node) && !prepared.targets.contains(node);
         prepared.choices.instead_of = intended.into_iter().filter(passed_over).collect();
+        prepared.choices.first_start = planned.first_start;
         let undo = fault.undo(&prepared);
         let active = Active {
             id: planned.id,
@@ -252,7 +253,7 @@ impl Injector {
     ) -> Option<Effect> {
         let active = self.find(id)?;
         let (action, prepared) = (active.action.clone(), active.prepared.clone());
-        let (kind, has_others) = (action.kind(), self.active.len() > 1);
+        let kind = action.kind();
         tracing::debug!(id, %kind, targets = ?prepared.targets, "{step} begins");
         // The step has the holds, and lends them back while it waits.
         let mut holds = mem::take(&mut self.holds);
@@ -263,7 +264,7 @@ impl Injector {
             pause
         };
         let mut site = Site::new(id, &prepared, target, &mut holds);
-        site.meanwhile = has_others.then_some(&mut lend);
+        site.meanwhile = Some(&mut lend);
         let effect = act(action.fault(), &mut site);
         self.holds = holds;
         tracing::debug!(id, %kind, effect.effective, ?effect.errors, "{step} ended");
@@ -314,6 +315,28 @@ impl Injector {
     pub fn replacements(&self) -> impl Iterator<Item = (u64, &Name)> {
         let replacements = self.holds.replacements.iter();
         replacements.map(|(node, replacement)| (replacement.fault, node))
+    }
+
+    /// Returns the IDs of the replacements whose new node has been started.
+    #[doc(hidden)]
+    pub fn joining(&self) -> impl Iterator<Item = u64> {
+        let replacements = self.holds.replacements.values();
+        replacements.filter_map(|replacement| replacement.is_joining.then_some(replacement.fault))
+    }
+
+    /// Returns whether no fault is open, and every node is known to be a voter.
+    #[doc(hidden)]
+    pub fn is_calm(&self) -> bool {
+        self.active.is_empty() && self.holds.are_members_settled()
+    }
+
+    /// Returns the nodes that are being replaced, and those that the cluster has not taken back.
+    #[doc(hidden)]
+    pub fn outsiders(&self) -> impl Iterator<Item = &Name> {
+        self.holds
+            .replacements
+            .keys()
+            .chain(&self.holds.not_readmitted)
     }
 
     /// Returns whether this open fault is a failpoint or a rule on disks that has fired on any of its

@@ -7,7 +7,6 @@ mod custom;
 mod disks;
 mod draw;
 mod elections;
-mod failpoints;
 mod files;
 mod generated;
 mod holders;
@@ -17,6 +16,7 @@ mod moves;
 mod product;
 mod reads;
 mod rounds;
+mod rows;
 mod script;
 mod snapshots;
 mod state;
@@ -34,7 +34,7 @@ pub use commands::Offer;
 pub use custom::{Mistake, ScenarioFile};
 pub use draw::{Scene, Staging};
 #[doc(hidden)]
-pub use product::{Combination, Pairs, Product};
+pub use product::{Combination, Pairs, Product, Traits};
 use script::Script;
 pub use state::{Load, State};
 
@@ -242,11 +242,11 @@ scenarios! {
         with [Delay] and [Partition], nodes 3..=ANY,
         load Writes, aim WritesStranded;
     /// The transfer of a snapshot is interrupted.
-    CutSnapshot = "cut-snapshot", snapshots::cut_snapshot,
+    CutSnapshot = "cut-snapshot", rows::cut_snapshot,
         with [Kill, Partition] and [], nodes 3..=ANY,
         load Snapshots, aim SnapshotInterrupted;
     /// A follower installs a snapshot, crashes, and then leads.
-    CrashAfterSnapshot = "crash-after-snapshot", snapshots::crash_after_snapshot,
+    CrashAfterSnapshot = "crash-after-snapshot", rows::crash_after_snapshot,
         with [Kill, PowerLoss] and [], nodes 3..=ANY,
         load Snapshots, aim SnapshotInstalled;
     /// The leader's disk is slow, its power fails, and the followers that have its entries stay away.
@@ -290,7 +290,7 @@ scenarios! {
         with [Kill, Pause, Partition] and [Command], nodes 3..=ANY,
         load Writes, aim CommandRan;
     /// A node is replaced by an empty one, amid snapshots and restarts, and the new node leads.
-    ReplacedNode = "replaced-node", members::replaced_node,
+    ReplacedNode = "replaced-node", rows::replaced_node,
         with [Replace] and [], nodes 3..=ANY,
         load Writes, aim NodeReplaced;
     /// A minority is removed from the voters, and cut off with a leader that may still count it.
@@ -306,15 +306,15 @@ scenarios! {
         with [CrashPoint] and [Kill], nodes 3..=ANY,
         load Snapshots, aim CrashedAtOperation;
     /// Nodes crash or sleep at failpoints while they serve and take snapshots.
-    FailpointInService = "failpoint-in-service", failpoints::in_service,
+    FailpointInService = "failpoint-in-service", rows::failpoint_in_service,
         with [Failpoint] and [], nodes 3..=ANY,
         load Writes, aim FailpointFired;
     /// The same while a follower receives a snapshot.
-    FailpointInCatchUp = "failpoint-in-catch-up", failpoints::in_catch_up,
+    FailpointInCatchUp = "failpoint-in-catch-up", rows::failpoint_in_catch_up,
         with [Failpoint] and [Partition], nodes 3..=ANY,
         load Snapshots, aim FailpointFired;
     /// The same during an election, and while the old leader rejoins.
-    FailpointInElection = "failpoint-in-election", failpoints::in_election,
+    FailpointInElection = "failpoint-in-election", rows::failpoint_in_election,
         with [Failpoint] and [Partition], nodes 3..=ANY,
         load Any, aim FailpointFired;
     /// A leader is cut off with no write pending, and is asked only to read.

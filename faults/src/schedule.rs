@@ -10,6 +10,7 @@ mod condition;
 mod draw;
 mod entry;
 mod failover;
+mod first_start;
 mod groups;
 mod logged;
 #[cfg(test)]
@@ -76,6 +77,9 @@ pub struct Planned {
     /// while it lasts.
     #[doc(hidden)]
     pub operations: Option<u64>,
+    /// Whether it hits the cluster's first start. Such faults are over before any client begins.
+    #[doc(hidden)]
+    pub first_start: bool,
 }
 
 /// One half of a workload.
@@ -221,6 +225,12 @@ impl Schedule {
                                 "fault {id} is a {kind}, which waits for no file operation or failpoint"
                             ),
                         ),
+                        Some(kind) if condition.is_about_a_join() && !kind.empties_nodes() => {
+                            problem(
+                                field,
+                                format!("fault {id} is a {kind}, and only a replace joins"),
+                            );
+                        }
                         Some(_) if id == planned.id && !(must_fire && field == "until") => {
                             problem(field, "a fault cannot wait for itself".to_owned());
                         }
@@ -233,7 +243,11 @@ impl Schedule {
                 }
             }
             let fault = planned.action.fault();
-            if let Some((field, why)) = fault.problem() {
+            for (field, why) in fault
+                .problem()
+                .into_iter()
+                .chain(self.first_start_problem(planned))
+            {
                 problem(field, why);
             }
             // Otherwise a target could stay the leader, and no update would reach it.
@@ -295,6 +309,7 @@ impl Planned {
             reach: Reach::default(),
             targets_get: None,
             operations: None,
+            first_start: false,
         }
     }
 
@@ -304,7 +319,9 @@ impl Planned {
         }
         let begin_ms = self.at_ms.saturating_add(self.delay_ms);
         let end_ms = begin_ms.saturating_add(self.for_ms);
-        if begin_ms >= duration_ms {
+        if self.first_start {
+            // The run's time begins after it.
+        } else if begin_ms >= duration_ms {
             problem("at_ms", format!("begins after the run's {duration_ms} ms"));
         } else if end_ms > duration_ms {
             problem(

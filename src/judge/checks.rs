@@ -24,7 +24,10 @@ pub(crate) mod durability;
 pub(crate) mod emulation;
 pub(crate) mod environment;
 pub(crate) mod failover;
+pub(crate) mod first_start;
 mod groups;
+pub(crate) mod idle;
+pub(crate) mod joins;
 pub(crate) mod linearizability;
 pub(crate) mod liveness;
 pub(crate) mod logs;
@@ -32,6 +35,7 @@ pub(crate) mod membership;
 pub(crate) mod node_exits;
 pub(crate) mod nodes;
 pub(crate) mod positions;
+pub(crate) mod pre_vote;
 pub(crate) mod protocol;
 pub(crate) mod raft;
 mod read_back;
@@ -50,6 +54,8 @@ pub(super) const ALL: &[Checker] = &[
     drivers::CHECK,
     environment::CHECK,
     schedule::CHECK,
+    first_start::CHECK,
+    joins::CHECK,
     nodes::CHECK,
     membership::CHECK,
     raft::CHECK,
@@ -59,6 +65,8 @@ pub(super) const ALL: &[Checker] = &[
     replicas::CHECK,
     digests::CHECK,
     liveness::CHECK,
+    idle::CHECK,
+    pre_vote::CHECK,
     checkpoints::CHECK,
     failover::CHECK,
     availability::CHECK,

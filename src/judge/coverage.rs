@@ -7,6 +7,7 @@ mod states;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use faults::evidence::Parameters;
 use histories::{Event, FaultSpan, History, Operations};
 use serde::Serialize;
 
@@ -94,7 +95,13 @@ fn is_attributed_to(span: &FaultSpan, at_ns: u64) -> bool {
 
 /// Counts the operations that overlap any of these faults.
 fn overlapped(spans: &[&FaultSpan], operations: &Operations<'_>) -> u64 {
-    let in_force = merged(spans);
+    let in_force = merged(
+        spans,
+        operations
+            .iter()
+            .next()
+            .map_or(0, |first| first.invoked.index),
+    );
     let touches = |number: &usize| {
         let operation = operations.packed(*number);
         let ends = operation.ended.map_or(u64::MAX, |ended| ended.index);
@@ -112,7 +119,8 @@ fn overlapped_tests(spans: &[&FaultSpan], tests_ns: &[Range<u64>]) -> u64 {
     let meets = |span: &FaultSpan, test: &Range<u64>| {
         span.acts_from()
             .is_some_and(|from| from.time_ns <= test.end)
-            && span.heal.is_none_or(|it| test.start <= it.time_ns)
+            && (span.heal.is_none_or(|it| test.start <= it.time_ns)
+                || Parameters::of(&span.parameters).first_start)
     };
     let met = tests_ns
         .iter()
@@ -121,10 +129,15 @@ fn overlapped_tests(spans: &[&FaultSpan], tests_ns: &[Range<u64>]) -> u64 {
 }
 
 /// Merges the spans into sorted, disjoint index ranges.
-fn merged(spans: &[&FaultSpan]) -> Vec<(u64, u64)> {
+fn merged(spans: &[&FaultSpan], first_invocation: u64) -> Vec<(u64, u64)> {
     let range = |span: &&FaultSpan| {
         let inject = span.acts_from()?.index;
-        Some((inject, span.heal.map_or(u64::MAX, |heal| heal.index)))
+        let heal = span.heal.map_or(u64::MAX, |heal| heal.index);
+        Some(match Parameters::of(&span.parameters).first_start {
+            // No operation can meet the first start, so the first one stands in.
+            true => (inject, heal.max(first_invocation)),
+            false => (inject, heal),
+        })
     };
     let mut ranges: Vec<(u64, u64)> = spans.iter().filter_map(range).collect();
     ranges.sort_unstable();

@@ -6,7 +6,7 @@ mod tests;
 use std::collections::BTreeMap;
 
 use cluster::crash::{Class, Crash};
-use faults::evidence::DiskHits;
+use faults::evidence::{DiskHits, Parameters, became_ready, empties_nodes};
 use faults::kinds::Kind;
 use histories::{Event, FaultSpan, History};
 use serde::{Deserialize, Serialize};
@@ -14,10 +14,15 @@ use serde::{Deserialize, Serialize};
 use super::accepted;
 use super::checks::node_exits::{NOTICED_LIMIT_NS, has_crashed, may_end};
 use crate::notes::incidents::{LoggedCrash, NodeExit};
+use crate::notes::roles::RoleChange;
+use crate::notes::watch::Checkpoint;
 use crate::notes::{Note, Noted};
 use crate::plan::accepted::Accepted;
 use crate::symptom::SymptomKind;
 use crate::units::amount;
+
+/// After a fault, a joining node may find no peer for this long, since they may have to start.
+const PEERS_RETURN_NS: u64 = 10_000_000_000;
 
 /// What a crash or another exit means for the verdict, the gravest first.
 #[derive(
@@ -78,7 +83,7 @@ impl<'a> Incident<'a> {
         logged.retain(|report| !exits.iter_mut().any(|exit| absorbs(exit, report)));
         let exits = exits
             .into_iter()
-            .map(|exit| Incident::of_exit(exit, faults));
+            .map(|exit| Incident::of_exit(exit, nemesis, faults));
         let logged = logged
             .into_iter()
             .map(|report| Incident::of_report(report, faults));
@@ -108,8 +113,9 @@ impl<'a> Incident<'a> {
         )
     }
 
-    fn of_exit(noted: Noted<NodeExit>, faults: &'a [FaultSpan]) -> Self {
+    fn of_exit(noted: Noted<NodeExit>, nemesis: &[Event], faults: &'a [FaultSpan]) -> Self {
         let fault = faults.iter().find(|fault| justifies(fault, &noted));
+        let fault = fault.or_else(|| hindrance_of_newcomer(nemesis, faults, &noted));
         let note = noted.note.unwrap_or_else(|value| NodeExit {
             text: value.to_string(),
             ..NodeExit::default()
@@ -231,6 +237,49 @@ fn justifies(fault: &FaultSpan, exit: &Noted<NodeExit>) -> bool {
     let has_missed = *fault.kind == *Kind::IoError.name()
         && DiskHits::on(node, &fault.heal_evidence).is_some_and(|disk| disk.hits == 0);
     may_end(fault, node, exit) && !has_missed || *died_of == Some(fault.id)
+}
+
+/// Returns a fault under which a node that was not yet a member exited without a crash. It may have to
+/// ask its peers before it can start at all, and give up if they do not answer.
+fn hindrance_of_newcomer<'a>(
+    nemesis: &[Event],
+    faults: &'a [FaultSpan],
+    exit: &Noted<NodeExit>,
+) -> Option<&'a FaultSpan> {
+    let NodeExit { node, .. } = exit
+        .note
+        .as_ref()
+        .ok()
+        .filter(|note| note.crash.is_none())?;
+    let mut earlier = faults
+        .iter()
+        .filter(|fault| fault.begin.is_some_and(|begin| begin.index < exit.index));
+    let is_recent = |fault: &FaultSpan, limit_ns: u64| {
+        (fault.heal).is_none_or(|heal| exit.time_ns <= heal.time_ns.saturating_add(limit_ns))
+    };
+    let renews_it = |fault: &FaultSpan| {
+        empties_nodes(fault) && fault.targets.iter().any(|target| **target == **node)
+    };
+    let renewal = earlier.clone().rfind(|fault| renews_it(fault));
+    match renewal.is_some_and(|renewal| !has_joined(nemesis, renewal, node, exit.index)) {
+        true => earlier.rfind(|fault| !renews_it(fault) && is_recent(fault, PEERS_RETURN_NS)),
+        false => earlier.find(|fault| {
+            Parameters::of(&fault.parameters).first_start && is_recent(fault, NOTICED_LIMIT_NS)
+        }),
+    }
+}
+
+/// Returns whether a node that this fault emptied was seen to serve before the event with this index.
+fn has_joined(nemesis: &[Event], renewal: &FaultSpan, node: &str, index: u64) -> bool {
+    let Some(heal) = renewal.heal.filter(|heal| heal.index < index) else {
+        return false;
+    };
+    let is_between = |other: u64| (heal.index..index).contains(&other);
+    let is_answer = |poll: RoleChange| poll.node.as_deref() == Some(node) && poll.leads.is_some();
+    became_ready(renewal, node)
+        || Checkpoint::all(nemesis).any(|checkpoint| is_between(checkpoint.index))
+        || RoleChange::all(nemesis)
+            .any(|poll| is_between(poll.index) && poll.ok().is_some_and(is_answer))
 }
 
 /// Returns whether the fault broke what even a correct node relies on, before this event. A leader

@@ -11,6 +11,7 @@ mod finding;
 mod invariant;
 mod line;
 mod outage;
+mod progress;
 mod quotes;
 mod scene;
 mod story;

@@ -6,8 +6,8 @@ use checkers::results::{Check, Concern, Report};
 use histories::{Outcome, Value};
 
 use super::checks::{
-    assumptions, availability, emulation, linearizability, liveness, nodes, protocol, recovery,
-    replicas,
+    assumptions, availability, emulation, joins, linearizability, liveness, nodes, protocol,
+    recovery, replicas,
 };
 use super::record::Record;
 use crate::notes::ending::{Nodes, ReadBack, Recovery, Replicas, Settled};
@@ -26,6 +26,7 @@ const RULES: &[Rule] = &[
     a_stalled_machine_excuses_a_missed_deadline,
     a_lost_host_may_have_held_the_majority,
     replicas_may_lag_without_recovery,
+    a_node_that_is_no_member_may_lag,
     a_cluster_that_never_served_cannot_fail_to_recover,
     recovery_may_only_be_reported,
     mistaken_replies_explain_missing_answers,
@@ -128,6 +129,12 @@ fn a_lost_host_may_have_held_the_majority(record: &Record<'_>, check: &Check) ->
 fn replicas_may_lag_without_recovery(record: &Record<'_>, check: &Check) -> Option<Check> {
     let why = "the cluster did not recover, so a node that differs may only lag";
     (violated(check)? == replicas::NAME && record.note::<Recovery>()?.took_ms.is_none())
+        .then(|| withdrawn(check, why))
+}
+
+fn a_node_that_is_no_member_may_lag(record: &Record<'_>, check: &Check) -> Option<Check> {
+    let why = "a node never joined the cluster again, so it may only lag";
+    (violated(check)? == replicas::NAME && joins::is_undecided(record))
         .then(|| withdrawn(check, why))
 }
 

@@ -1,5 +1,8 @@
 //! Notes on the steps that follow the healing of all faults, in their order.
 
+use std::collections::BTreeSet;
+
+use faults::kinds::Kind;
 use histories::Value;
 use serde::{Deserialize, Serialize};
 
@@ -29,6 +32,21 @@ impl Note for Recovery {
 
 fn yes() -> bool {
     true
+}
+
+/// The nodes that a cluster which serves has not taken back, although it was asked again and again.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Unjoined {
+    pub nodes: Vec<String>,
+    /// The kinds of faults whose nodes have rejoined in earlier runs of the campaign.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub rejoined: BTreeSet<Kind>,
+    #[serde(flatten)]
+    pub stall: Stall,
+}
+
+impl Note for Unjoined {
+    const NAME: &str = "unjoined";
 }
 
 /// Whether each node serves again.

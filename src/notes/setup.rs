@@ -127,3 +127,17 @@ pub(crate) struct Capture {
 impl Note for Capture {
     const NAME: &str = "capture";
 }
+
+/// The cluster did not form after faults in its first start, although another did without any.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Unformed {
+    pub why: String,
+    /// The tail of each node's log.
+    pub logs: super::Ordered<String>,
+    #[serde(flatten)]
+    pub stall: super::stall::Stall,
+}
+
+impl Note for Unformed {
+    const NAME: &str = "unformed";
+}

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::stall::Stall;
 use super::{Note, Ordered};
 
 /// An undisturbed majority must acknowledge an update within this limit.
@@ -14,6 +15,9 @@ pub(crate) struct Liveness {
     /// Whether it also holds under partial partitions, since the system has pre-vote and check-quorum.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub covers_partial_partitions: bool,
+    /// The election timeout of such a system. For so long after it has heard its leader, a node refuses pre-votes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pre_vote_ms: Option<u64>,
 }
 
 impl Note for Liveness {
@@ -66,6 +70,37 @@ pub(crate) enum Problem {
     /// Found within the scenario `rounds`, and not after it.
     #[strum(to_string = "a bare majority neither elected a leader nor took an update")]
     Majority,
+    #[strum(to_string = "a node did not join")]
+    Members,
+    /// Found before the clients went back to work.
+    #[strum(to_string = "a follower stayed behind")]
+    Idle,
+}
+
+/// How far the followers caught up while there was no fault and no operation.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Idle {
+    /// Set if the system has several groups.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub group: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub raft_group: Option<String>,
+    pub lag: Lag,
+    #[serde(flatten)]
+    pub stall: Stall,
+}
+
+impl Note for Idle {
+    const NAME: &str = "idle";
+}
+
+/// The position of a leader, and the followers that did not reach it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Lag {
+    pub leader: String,
+    pub position: u64,
+    /// Each with the position at which it stood still.
+    pub behind: Ordered<u64>,
 }
 
 /// The comparison of the digests that were sampled all through the run.

@@ -247,6 +247,10 @@ pub struct FaultPlan {
     /// Fault kinds that must be available for the run to start.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub must_have: BTreeSet<Kind>,
+    /// The kinds whose nodes have rejoined in earlier runs of a campaign. If one does not, the
+    /// definition's requests are not to blame.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) rejoined: BTreeSet<Kind>,
     /// Whether the user wrote the schedule. Such a schedule is never regenerated. Defaults to true
     /// in a plan file.
     pub explicit: bool,
@@ -283,6 +287,7 @@ impl FaultPlan {
             profile,
             required: false,
             must_have: BTreeSet::new(),
+            rejoined: BTreeSet::new(),
             explicit: true,
             interval_ms: rhythm.mean_interval_ms,
             duration_ms: rhythm.mean_duration_ms,

@@ -110,6 +110,12 @@ pub(super) fn validate_names(plan: &Plan, origin: Origin) -> Result<(), PlanErro
             error.with_hint("it needs a workload whose operations stand alone, such as register")
         );
     }
+    let early = (plan.schedule.faults.iter()).position(|fault| fault.first_start);
+    if let Some((entry, why)) = early.zip(plan.why_first_start_is_spared()) {
+        return Err(PlanError::new(format!(
+            "schedule[{entry}].first_start: no fault can hit the first start of this run, because {why}"
+        )));
+    }
     plan.schedule
         .validate_in(&plan.system.fault_groups(), end_ms)
         .map_err(|error| PlanError::new(error.to_string()))

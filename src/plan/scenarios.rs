@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use faults::kinds::{CrashKind, Family, Kind, Point};
 use faults::scenario::{
-    Combination, Offer, Product, Scenario, ScenarioFile, Scene, Staging, State,
+    Combination, Offer, Product, Scenario, ScenarioFile, Scene, Staging, State, Traits,
 };
 use faults::schedule::{Draw, DrawError, Event, Schedule};
 use faults::target::Purpose;
@@ -117,8 +117,7 @@ impl ScenarioPlan {
         staging.failpoints = &self.failpoints;
         staging.commands = &self.commands;
         staging.combinations = &self.combinations;
-        staging.has_snapshots = plan.has_snapshots();
-        staging.may_idle = plan.has_independent_operations();
+        staging.traits = plan.traits();
         staging.files = &self.files;
         let (schedule, scenes) = Schedule::draw_scenarios(draw, &staging)?;
         self.scenes = scenes;
@@ -147,12 +146,45 @@ impl Plan {
 
     /// Returns what its generated scenarios can consist of.
     pub(crate) fn product(&self) -> Product {
-        Product::new(
-            &self.faults.kinds,
-            &self.drawn_commands(),
-            self.has_snapshots(),
-            self.has_independent_operations(),
-        )
+        Product::new(&self.faults.kinds, &self.drawn_commands(), self.traits())
+    }
+
+    fn traits(&self) -> Traits {
+        Traits {
+            has_snapshots: self.has_snapshots(),
+            may_idle: self.has_independent_operations(),
+            may_disturb_start: self.why_first_start_is_spared().is_none(),
+        }
+    }
+
+    /// Returns why no fault can hit the first start: the run could not start such nodes again by itself.
+    pub(super) fn why_first_start_is_spared(&self) -> Option<&'static str> {
+        let definition = self
+            .system
+            .definition()
+            .ok()
+            .filter(|_| self.maelstrom.is_none());
+        let Some(definition) = definition.filter(|_| self.system.is_here()) else {
+            return Some("its nodes are not those of a definition on this machine");
+        };
+        let start = &definition.start;
+        let captures =
+            (start.each.iter().chain(&start.bootstrap)).any(|step| !step.capture.is_empty());
+        let obstacles = [
+            (!definition.groups.is_empty(), "the system has groups"),
+            (start.one_by_one, "the nodes start one by one"),
+            (
+                !definition.node.args_of_new_cluster.is_empty(),
+                "one start alone creates the cluster",
+            ),
+            (
+                captures,
+                "the clients need what the steps of [start] capture",
+            ),
+        ];
+        obstacles
+            .into_iter()
+            .find_map(|(is_there, why)| is_there.then_some(why))
     }
 
     /// Returns whether its values can be sent as long texts.

@@ -54,7 +54,7 @@ pub struct Starter {
     pub wants_sandbox: bool,
     /// Whether its nodes are those of the plan's system definition.
     pub has_definition: bool,
-    /// Starts every node and waits until each serves.
+    /// Starts every node and waits until each serves. If faults are to hit that start, it only prepares them.
     pub start: fn(&Setup<'_>) -> Result<Started>,
 }
 

@@ -65,6 +65,10 @@ pub struct Nemesis<'a> {
     pub logs: &'a Keeper,
     /// Examines the cluster between two scenarios. It is told whether all faults are healed.
     pub checkpoint: &'a dyn Fn(bool, &mut Injector),
+    /// Starts the nodes, if the schedule is that of their first start.
+    pub launch: Option<&'a dyn Fn()>,
+    /// Gives the clients back that the fault with this ID has rationed.
+    pub end_ration: &'a dyn Fn(u64, &Injector),
     /// Is told for how many milliseconds a majority has been stuck. Returns whether that ends the run.
     pub give_up: &'a dyn Fn(u64) -> bool,
     /// Records a fault event.
@@ -105,6 +109,7 @@ pub fn follow(nemesis: &Nemesis<'_>, injector: &mut Injector) -> (Vec<Fault>, Op
             .filter_map(Condition::fault)
             .collect(),
         stopped_at: None,
+        launch: nemesis.launch,
         start: nemesis.start,
         unfinished: Vec::new(),
         last_long: None,
@@ -131,6 +136,8 @@ struct Walk<'a> {
     start: Instant,
     /// Since when it stands still for a slow start.
     stopped_at: Option<Instant>,
+    /// `None` once the nodes have been started.
+    launch: Option<&'a dyn Fn()>,
     /// The steps that wait for the system. Each began while the one before it waited.
     unfinished: Vec<Next>,
     /// The latest step that took long enough to make others late, and when it ended.
@@ -179,7 +186,22 @@ impl Walk<'_> {
         if self.stuck_ms(now_ms).is_some_and(nemesis.give_up) {
             return false;
         }
-        let step_ms = match self.agenda.next(now_ms, &observed) {
+        let next = self.agenda.next(now_ms, &observed);
+        let precedes_start = |at: usize| {
+            nemesis.schedule.faults[at]
+                .action
+                .kind()
+                .can_precede_start()
+        };
+        if !matches!(next, Next::Inject(at) if precedes_start(at))
+            && let Some(launch) = self.launch.take()
+        {
+            // The schedule's time stands still meanwhile.
+            let begun = Instant::now();
+            launch();
+            self.start += begun.elapsed();
+        }
+        let step_ms = match next {
             Next::Over => return false,
             Next::Checkpoint => {
                 // No fault is meant to be in force now.
@@ -266,6 +288,7 @@ impl Walk<'_> {
         self.nemesis.logs.follower.update(self.agenda.sightings());
         let mut observed = (self.nemesis.observed)();
         self.disks.poll(injector, self.agenda.sightings());
+        self.agenda.add_joining(injector.joining());
         let add_faults = |observed: &mut Observed| {
             observed.injected.clone_from(&self.faults_seen.injected);
             observed.healed.clone_from(&self.faults_seen.healed);
@@ -285,7 +308,7 @@ impl Walk<'_> {
             return;
         }
         self.unfinished.push(step);
-        let meanwhile = &mut |injector: &mut Injector| self.heal_meanwhile(injector);
+        let meanwhile = &mut |injector: &mut Injector| self.take_beside(injector);
         let event = match step {
             Next::Inject(_) => injector.inject_while(id, target, meanwhile),
             Next::Beat(_) => injector.beat_while(id, target, meanwhile),
@@ -306,6 +329,9 @@ impl Walk<'_> {
         (seen.healed).extend(asked_about.filter(|_| fault.phase == FaultPhase::Heal));
         self.pacing.note_effect(planned.action.kind(), &fault);
         (self.nemesis.record)(fault);
+        if matches!(step, Next::Heal(_)) && planned.operations.is_some() {
+            (self.nemesis.end_ration)(id, injector);
+        }
     }
 
     /// Chooses a fault's targets. Returns whether it may be injected.
@@ -328,17 +354,21 @@ impl Walk<'_> {
         !is_refused
     }
 
-    /// Heals the faults that are due while a step waits. Returns how soon to look again.
-    fn heal_meanwhile(&mut self, injector: &mut Injector) -> Duration {
+    /// Takes a step that is due while another waits. Returns how soon to look again.
+    fn take_beside(&mut self, injector: &mut Injector) -> Duration {
         let nemesis = self.nemesis;
+        if !self.agenda.has_steps_beside(&self.unfinished) {
+            return Duration::MAX;
+        }
         // The step may wait for the very fault that is due to end.
         self.pace_scenes(false);
         if nemesis.signal.phase() > Phase::Main || nemesis.quiet.is_some_and(Quiet::is_asked_for) {
             self.agenda.end_all(self.now_ms());
         }
         let (observed, now_ms) = (self.observe(injector), self.now_ms());
-        match (self.agenda).next_healing(&self.unfinished, now_ms, &observed) {
-            Some(at) => self.take(Next::Heal(at), &nemesis.schedule.faults[at], injector),
+        let step = (self.agenda).next_beside(&self.unfinished, now_ms, &observed);
+        match step.and_then(|step| Some((step, step.fault()?))) {
+            Some((step, at)) => self.take(step, &nemesis.schedule.faults[at], injector),
             None => return self.prepare_wait(POLL_MS),
         }
         Duration::ZERO
@@ -381,31 +411,17 @@ fn never_begun(planned: &Planned, condition: &str) -> Fault {
     }
 }
 
-/// Heals all active faults. Returns whether that succeeded.
+/// Heals all active faults. Returns whether that succeeded, except for replacements. Those need a
+/// cluster that serves, so they get one attempt.
 pub fn heal(injector: &mut Injector, target: &dyn Target, record: &dyn Fn(Fault)) -> bool {
-    for _ in 0..HEAL_ATTEMPTS_MAX {
+    (0..HEAL_ATTEMPTS_MAX).any(|_| {
         // Each is recorded at once, since the next may take long.
         for id in injector.healing_order() {
             injector.heal(id, target).into_iter().for_each(record);
         }
-        if injector.active().next().is_none() {
-            return true;
-        }
-    }
-    false
-}
-
-/// Finishes the healings that need a cluster that serves. Returns whether no fault is left.
-pub fn finish_healing(
-    injector: &mut Injector,
-    target: &dyn Target,
-    record: &dyn Fn(Fault),
-) -> bool {
-    let is_healed = heal(injector, target, record);
-    for _ in 0..HEAL_ATTEMPTS_MAX {
-        injector.readmit(target);
-    }
-    is_healed
+        let is_replacing = |id| injector.replacements().any(|(fault, _)| fault == id);
+        injector.active().all(|(id, ..)| is_replacing(id))
+    })
 }
 
 /// Describes a fault event for the user.

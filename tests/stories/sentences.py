@@ -326,6 +326,43 @@ def outage(claim, length, unit):
         require(not (is_within and changes_state(call, answer)), f"operation {call['index']} succeeded")
 
 
+@sentence(r"the cluster did not form after faults in its first start: (.*)")
+def unformed(claim, why):
+    require(claim.note_of_its_time("unformed")["value"]["why"] == why, "the note says otherwise")
+    require(not claim.history.acknowledged(), "it served")
+
+
+@sentence(r"(\S+) never joined the cluster again, although the cluster served and was asked for (\d+) ms(?:: .*)?")
+def unjoined(claim, node, waited):
+    note = claim.note_of_its_time("unjoined")["value"]
+    require(node in note["nodes"] and note["waited_ms"] == int(waited), "the note says otherwise")
+
+
+@sentence(
+    r"(?:.*: )?(\S+) stays behind in an idle cluster: after (\d+) ms without a fault or an operation, "
+    r"it was still at (\d+), and its leader (\S+) at (\d+)"
+)
+def idle_follower(claim, node, waited, position, leader, goal):
+    lag = claim.note_of_its_time("idle")["value"]["lag"]
+    said = (int(position), leader, int(goal))
+    require((lag["behind"].get(node), lag["leader"], lag["position"]) == said, "the note says otherwise")
+    from_ns = claim.at_ns - int(waited) * 10**6
+    require(not any(from_ns < call["time"] < claim.at_ns for call, _ in claim.history.acknowledged()), "it was busy")
+
+
+@sentence(
+    r"(\S+) deposed a healthy leader: it began term (\d+) at (\S+) s, although (\S+) \(term (\d+)\) had taken updates "
+    r"without a pause since \S+ s; the next leader was (\S+) \(term (\d+)\)"
+)
+def deposal(claim, node, term, when, leader, old, successor, new):
+    require(claim.note_of_its_time("role", "logged") in reports_of(claim, node, term), "it was in another term")
+    require(is_time(when, claim.at_ns) and int(old) + 1 == int(term) < int(new), "the terms do not follow each other")
+    wins = [note for note in claim.history.notes("role", "logged") if leads(note)]
+    leaders = {(note["value"]["node"], term_of(note)) for note in wins}
+    require({(leader, int(old)), (successor, int(new))} <= leaders, "others led")
+    require(all(term_of(note) != int(term) for note in wins), "the term had a leader")
+
+
 @sentence(r'"(.*)" failed in (\S+) at (\S+) s(?: \((.*)\))?')
 def failed_assertion(claim, message, who, when, place):
     note = claim.note_of_its_time("failed-assertion")["value"]

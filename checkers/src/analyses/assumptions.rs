@@ -175,7 +175,9 @@ fn overlaps(span: &FaultSpan, operation: &Operation) -> bool {
         && (span.heal).is_some_and(|heal| {
             operation.invoked.time_ns < heal.time_ns.saturating_add(RESTART_NS)
         });
-    (operation.invoked.index < index(span.heal) || meets_restart)
+    // No operation can meet the first start. All of them rest on it.
+    let is_of_first_start = span.parameters.get("first_start") == Some(&Value::Bool(true));
+    (operation.invoked.index < index(span.heal) || meets_restart || is_of_first_start)
         && index(span.acts_from()) < index(operation.ended)
 }
 

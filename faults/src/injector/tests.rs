@@ -45,6 +45,7 @@ fn planned(id: u64, action: Action, cluster: &Fake) -> Planned {
         reach: Default::default(),
         targets_get: None,
         operations: None,
+        first_start: false,
     }
 }
 

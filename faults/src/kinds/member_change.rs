@@ -166,9 +166,14 @@ impl FaultKind for MemberChange {
 pub(crate) fn readmit(node: &Name, site: &mut Site<'_>) -> Result<Value, TargetError> {
     site.holds.maybe_without_vote.insert(node.clone());
     let report = site.change(node, Part::Voter, None, HEAL_WAIT_MS)?;
-    if Reported::of(&report).is_some_and(|it| it.confirms(node, Part::Voter)) {
+    let reported = Reported::of(&report);
+    if (reported.as_ref()).is_some_and(|list| list.confirms(node, Part::Voter)) {
         site.holds.maybe_without_vote.remove(node);
     }
+    match reported.is_some_and(|list| list.shows(node, Part::Voter)) {
+        true => site.holds.not_readmitted.remove(node),
+        false => site.holds.not_readmitted.insert(node.clone()),
+    };
     Ok(report)
 }
 

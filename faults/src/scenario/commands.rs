@@ -145,6 +145,17 @@ impl<'a> Script<'a> {
         offers.map(ask).collect()
     }
 
+    /// Asks all nodes for a snapshot, if a command can, and goes on at once.
+    pub fn order_snapshot(&mut self) -> Vec<Begun> {
+        let mut offers = self.commands_for(&[Purpose::Snapshot]);
+        offers.retain(|offer| offer.does.is_some());
+        Vec::from_iter(
+            offers
+                .into_iter()
+                .map(|offer| self.command(offer, Role::All, &[], 1)),
+        )
+    }
+
     /// Makes the nodes take a snapshot and compact now, as far as commands can. Returns whether one
     /// of them is sure to take a snapshot.
     pub fn snapshot_now(&mut self) -> bool {

@@ -83,6 +83,13 @@ impl ScenarioFile {
                 ));
                 return Err(mistake("fault", error.with_hint("use it with --schedule")));
             }
+            if planned.first_start {
+                let error = Error::usage("a scenario is repeated, but a cluster starts only once");
+                return Err(mistake(
+                    "first_start",
+                    error.with_hint("use it with --schedule"),
+                ));
+            }
             // A cycle would never end.
             let mut awaited = planned.after.iter().filter_map(Condition::fault);
             if let Some(id) = awaited.find(|id| faults.iter().all(|earlier| earlier.id != *id)) {

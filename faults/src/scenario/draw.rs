@@ -6,7 +6,7 @@ use seeds::{Purpose, Stream};
 use serde::{Deserialize, Serialize};
 
 use super::script::Script;
-use super::{Combination, Load, Offer, Pairs, Product, Scenario, ScenarioFile, State, Timing};
+use super::{Combination, Load, Offer, Pairs, Scenario, ScenarioFile, State, Timing, Traits};
 use crate::kinds::common::Draws;
 use crate::kinds::{Kind, Point};
 use crate::schedule::{Draw, DrawError, Event, FAULTS_MAX, Schedule};
@@ -49,12 +49,9 @@ pub struct Staging<'a> {
     /// The generated scenarios to begin with.
     #[doc(hidden)]
     pub combinations: &'a [Combination],
-    /// Whether the definition describes snapshots.
+    /// What else the system and its clients allow.
     #[doc(hidden)]
-    pub has_snapshots: bool,
-    /// Whether faults may ration the operations.
-    #[doc(hidden)]
-    pub may_idle: bool,
+    pub traits: Traits,
     /// The user's scenarios.
     #[doc(hidden)]
     pub files: &'a [ScenarioFile],
@@ -79,8 +76,11 @@ impl<'a> Staging<'a> {
             failpoints: &[],
             commands: &[],
             combinations: &[],
-            has_snapshots: timing.snapshot_writes.is_some(),
-            may_idle: true,
+            traits: Traits {
+                has_snapshots: timing.snapshot_writes.is_some(),
+                may_idle: true,
+                may_disturb_start: false,
+            },
             files: &[],
         }
     }
@@ -221,18 +221,12 @@ fn play(script: &mut Script<'_>, scenario: Scenario, kind: Kind) {
 
 /// Plays the next combination that is due, or else one that differs most from the earlier scenes.
 pub(super) fn generated(script: &mut Script<'_>, _: Kind) {
-    let Staging {
-        commands,
-        has_snapshots,
-        may_idle,
-        combinations,
-        ..
-    } = script.staging;
-    let product = Product::new(script.kinds, commands, has_snapshots, may_idle);
+    let (combinations, product) = (script.staging.combinations, script.product());
     let earlier = script.scenes.iter().filter_map(|scene| scene.combination);
-    let mut due = combinations.iter().copied().filter(|due| product.has(*due));
+    let mut due = combinations.iter().copied().skip(earlier.clone().count());
     let Some(combination) = due
-        .nth(earlier.clone().count())
+        .next()
+        .filter(|due| product.has(*due))
         .or_else(|| product.draw(&mut Pairs::from_iter(earlier), &mut script.draws.stream))
     else {
         return;

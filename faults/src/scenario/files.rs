@@ -47,7 +47,7 @@ impl<'a, P: Clone> Points<'a, P> {
 
 impl Script<'_> {
     /// Returns a crash at the scenario's next point.
-    fn due_crash(&mut self, scenario: Scenario) -> CrashPoint {
+    pub(super) fn due_crash(&mut self, scenario: Scenario) -> CrashPoint {
         let Some(point) = self.points.take(scenario) else {
             let operation = self.draws.deal("blind crash", &BLIND).unwrap_or(Write);
             let nth = self.pick([1, 1, 2]);
@@ -79,6 +79,13 @@ impl Script<'_> {
     pub(super) fn early_crash(&mut self) -> CrashPoint {
         let (operation, nth) = (self.pick([Write, Fsync, Fsync]), self.number(1..=4));
         self.blind_crash(operation, nth)
+    }
+
+    /// Returns a crash at one of the operations that set up a node's directory.
+    pub(super) fn crash_in_start(&mut self) -> CrashPoint {
+        let operation = self.draws.deal("blind crash", &BLIND).unwrap_or(Write);
+        let nth = self.pick([1, 1, 2, 3, 5, 8]);
+        self.blind_crash(operation, if operation == Write { nth } else { nth.min(3) })
     }
 
     fn crash_at(&mut self, point: Point) -> CrashPoint {
@@ -115,7 +122,7 @@ impl Script<'_> {
     }
 
     /// Sometimes lets a node lead, so that clients see what it has recovered.
-    pub(super) fn show(&mut self, node: &Name) {
+    fn show(&mut self, node: &Name) {
         if self.has(Kind::Partition) && self.one_in(2) {
             self.settle();
             self.make_leader(node);

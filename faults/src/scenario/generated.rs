@@ -4,11 +4,14 @@
 use std::ops::Range;
 use std::slice;
 
+use super::Scenario;
 use super::members::{remove_voter, replace};
 use super::product::{Activity, Combination, FollowUp, Moment, Victim};
 use super::script::{Begun, Script};
 use crate::aim::{Direction, Peers, Role, Shape};
-use crate::kinds::{Action, Kind, Restart};
+use crate::kinds::common::FaultKind;
+use crate::kinds::failpoint::SLEEP_MS_MAX;
+use crate::kinds::{Action, CrashPoint, Failpoint, Family, Kind, Restart};
 use crate::schedule::Event;
 use crate::target::Name;
 
@@ -24,6 +27,8 @@ struct Play<'s, 'a> {
     actor: usize,
     /// The faults that the follow-up ends.
     in_force: Vec<Begun>,
+    /// The fault that keeps the activity from beginning.
+    obstacle: Option<Begun>,
     first_fault: Option<Begun>,
 }
 
@@ -31,11 +36,15 @@ struct Play<'s, 'a> {
 pub(super) fn write(script: &mut Script<'_>, combination: Combination) -> Range<u64> {
     let actor = match combination.activity {
         Activity::SendingSnapshot => 0,
-        Activity::Election
-        | Activity::CatchUp
-        | Activity::InstallingSnapshot
-        | Activity::Joining
-        | Activity::Transfer => 1,
+        Activity::Election | Activity::Transfer => 1,
+        Activity::CatchUp | Activity::InstallingSnapshot | Activity::Joining => {
+            match combination.role {
+                // No alias names the leader's successor.
+                Victim::Partner => 1,
+                // An old leader has entries that must be replaced.
+                _ => script.pick([0, 1, 1]),
+            }
+        }
         _ => script.pick([0, 1]),
     };
     let mut play = Play {
@@ -44,23 +53,24 @@ pub(super) fn write(script: &mut Script<'_>, combination: Combination) -> Range<
         combination,
         actor,
         in_force: Vec::new(),
+        obstacle: None,
         first_fault: None,
     };
-    let obstacle = play.prepare();
+    play.prepare();
     let ids = match combination.moment {
         Moment::Before => {
             let ids = play.strike();
-            play.begin(obstacle);
+            play.begin();
             ids
         }
         Moment::During => {
             play.hold_open();
-            play.begin(obstacle);
+            play.begin();
             play.await_middle();
             play.strike()
         }
         Moment::After => {
-            play.begin(obstacle);
+            play.begin();
             play.await_end();
             play.strike()
         }
@@ -80,22 +90,52 @@ impl Play<'_, '_> {
         self.nodes[place].clone()
     }
 
-    /// Makes the activity necessary. Returns the fault that keeps it from beginning.
-    fn prepare(&mut self) -> Option<Begun> {
-        let (script, follower) = (&mut *self.script, &self.nodes[1]);
-        let away = match self.combination.activity {
-            Activity::CatchUp | Activity::SendingSnapshot | Activity::InstallingSnapshot => {
-                script.isolate(follower)
-            }
-            Activity::Joining => replace(script, follower),
-            _ => return None,
+    /// Makes the activity necessary.
+    fn prepare(&mut self) {
+        let Combination {
+            activity, moment, ..
+        } = self.combination;
+        let script = &mut *self.script;
+        let place = if activity == Activity::SendingSnapshot {
+            1
+        } else {
+            self.actor
         };
-        match self.combination.activity {
-            Activity::CatchUp => script.writes(5..=60),
-            Activity::Joining => script.must_serve(),
-            _ => script.leave_behind(slice::from_ref(follower)),
+        let node = self.nodes[place].clone();
+        match activity {
+            Activity::FirstStart => script.begin_first_start(),
+            Activity::Joining => {
+                self.obstacle = Some(replace(script, &node));
+                script.must_serve();
+                if script.one_in(2) {
+                    // The new node gets a snapshot, whose members do not include it.
+                    script.compaction();
+                }
+            }
+            Activity::CatchUp | Activity::SendingSnapshot | Activity::InstallingSnapshot => {
+                // Most faults pass over a node that is down, so an early one needs it running.
+                let by = match moment == Moment::Before || place == 0 {
+                    true => script.kind(|kind| kind == Kind::Partition),
+                    false => None,
+                };
+                let by =
+                    by.or_else(|| script.kind(|kind| matches!(kind, Kind::Kill | Kind::Partition)));
+                let by = by.unwrap_or(Kind::PowerLoss);
+                let away = script.take_out(by, &node);
+                if activity == Activity::CatchUp {
+                    script.writes(5..=60);
+                    // Its election timer runs out in some plays.
+                    script.sleep(0.0..=3.0);
+                } else {
+                    script.leave_behind(slice::from_ref(&node));
+                }
+                match by {
+                    Kind::Partition => self.obstacle = Some(away),
+                    _ => script.end(away),
+                }
+            }
+            _ => {}
         }
-        Some(away)
     }
 
     /// Slows the actor down, so that a fault can land in its activity.
@@ -103,8 +143,15 @@ impl Play<'_, '_> {
         let (script, actor) = (&mut *self.script, &self.nodes[self.actor..=self.actor]);
         let ways: &[Kind] = match self.combination.activity {
             Activity::Idling => &[],
+            // The new node is down, and a fault would pass over it.
+            Activity::Joining => return self.in_force.extend(script.slow_links(0.05..=0.15)),
             Activity::SendingSnapshot => &[Kind::Delay],
-            Activity::TakingSnapshot | Activity::InstallingSnapshot | Activity::Command(_) => {
+            // These must meet a transfer that is still under way.
+            Activity::InstallingSnapshot if self.combination.fault.family() == Family::Network => {
+                &[Kind::Delay]
+            }
+            Activity::FirstStart => &[Kind::SlowFsync, Kind::Delay],
+            Activity::TakingSnapshot | Activity::Command(_) => {
                 &[Kind::SlowFsync, Kind::PauseThread]
             }
             _ => &[Kind::SlowFsync, Kind::PauseThread, Kind::Delay],
@@ -118,7 +165,7 @@ impl Play<'_, '_> {
             });
     }
 
-    fn begin(&mut self, obstacle: Option<Begun>) {
+    fn begin(&mut self) {
         let (script, actor) = (&mut *self.script, &self.nodes[self.actor..=self.actor]);
         match self.combination.activity {
             Activity::Idling => self.in_force.extend(script.silence()),
@@ -147,17 +194,25 @@ impl Play<'_, '_> {
                 script.sleep(0.05..=0.5);
                 script.end(down);
             }
-            // The clients' writes bring it about.
-            Activity::TakingSnapshot => {}
+            // Without a command, the clients' writes bring it about.
+            Activity::TakingSnapshot => self.in_force.extend(script.order_snapshot()),
+            // The run starts the nodes once the faults that can precede that are in force.
+            Activity::FirstStart => {}
             Activity::CatchUp
             | Activity::SendingSnapshot
             | Activity::InstallingSnapshot
-            | Activity::Joining => script.end_each(obstacle),
+            | Activity::Joining => script.end_each(self.obstacle),
         }
     }
 
     fn await_middle(&mut self) {
         let (sign, guess) = match self.combination.activity {
+            Activity::FirstStart | Activity::Joining => {
+                self.obstacle
+                    .into_iter()
+                    .for_each(|join| self.script.await_joining(join));
+                return self.script.sleep_into_start();
+            }
             Activity::Election => (Some(Event::Candidate), 1.0..=1.8),
             Activity::SendingSnapshot | Activity::InstallingSnapshot => {
                 (Some(Event::SnapshotBegun), 0.2..=1.5)
@@ -169,7 +224,9 @@ impl Play<'_, '_> {
             _ => (None, 0.02..=0.4),
         };
         let is_seen = sign.is_some_and(|sign| self.script.logs(sign, None));
-        self.script.sleep(if is_seen { 0.0..=0.4 } else { guess });
+        let latest = self.script.pick([0.05, 0.05, 0.4]);
+        self.script
+            .sleep(if is_seen { 0.0..=latest } else { guess });
     }
 
     fn await_end(&mut self) {
@@ -186,6 +243,7 @@ impl Play<'_, '_> {
                 return script.writes(1..=1);
             }
             Activity::CatchUp => return script.sleep(0.3..=1.0),
+            Activity::FirstStart => Event::Leader,
             Activity::TakingSnapshot => Event::SnapshotTaken,
             Activity::SendingSnapshot | Activity::InstallingSnapshot => Event::SnapshotInstalled,
             // Their last step has waited for them.
@@ -225,8 +283,15 @@ impl Play<'_, '_> {
             faults.extend(self.hit(second_fault, Role::One, &parties[0]));
         }
         for fault in faults {
-            if activity.is_one_step() && moment == Moment::Before {
+            if matches!(activity, Activity::Joining | Activity::CleanStop)
+                && moment != Moment::After
+            {
                 self.script.end_within(fault, BLOCKING_TIMEOUTS);
+            }
+            if let (Activity::Joining, Moment::During, Some(join)) =
+                (activity, moment, self.obstacle)
+            {
+                self.script.begin_during_join(fault, join);
             }
             self.in_force.push(fault);
         }
@@ -235,7 +300,29 @@ impl Play<'_, '_> {
 
     fn hit(&mut self, kind: Kind, target: Role, node: &Name) -> Option<Begun> {
         let (script, node) = (&mut *self.script, slice::from_ref(node));
+        let scenario = script
+            .scene
+            .map_or(Scenario::Generated, |scene| scene.scenario);
         match (kind, target) {
+            _ if !script.has(kind) => None,
+            (Kind::CrashPoint, _) => {
+                // The known points are those of a cluster that runs.
+                let crash = match self.combination.activity {
+                    Activity::FirstStart => script.crash_in_start(),
+                    _ if script.one_in(2) => script.early_crash(),
+                    _ => script.due_crash(scenario),
+                };
+                Some(script.begin(Action::CrashPoint(CrashPoint { target, ..crash }), node))
+            }
+            (Kind::Failpoint, _) => {
+                let failpoint = Failpoint {
+                    target,
+                    point: script.failpoints.take(scenario),
+                    sleep_ms: script.time_ms(0.2..=3.0).min(SLEEP_MS_MAX),
+                    ..Failpoint::draw(&mut script.draws)?
+                };
+                Some(script.begin(Action::Failpoint(failpoint), node))
+            }
             (Kind::Partition, Role::One) => {
                 let direction = script.pick([
                     Direction::Both,
@@ -261,6 +348,7 @@ impl Play<'_, '_> {
                 script.sleep(0.1..=1.0);
             }
             Some(repeating) if kind.aims_at_start() => script.sleep_through(repeating),
+            _ if kind == Kind::ResetConnections => script.sleep(0.05..=0.5),
             _ if kind.silences_nodes() && script.one_in(2) => script.sleep(0.05..=0.5),
             _ => script.sleep(1.0..=2.5),
         }
@@ -269,10 +357,14 @@ impl Play<'_, '_> {
     fn follow_up(mut self) {
         let victim = self.victim();
         let script = self.script;
-        if self.combination.activity == Activity::Leaving {
+        match self.combination.activity {
             // The cluster may have no voter to spare until the node is back.
-            script.end_all();
+            Activity::Leaving => script.end_all(),
+            Activity::FirstStart => script.end_first_start(),
+            _ => {}
         }
+        let crash = script.kind(|kind| matches!(kind, Kind::Kill | Kind::PowerLoss));
+        let crash = crash.unwrap_or(Kind::Kill);
         match self.combination.follow_up {
             FollowUp::Service => script.end_each(self.in_force),
             FollowUp::BareMajority => {
@@ -284,6 +376,11 @@ impl Play<'_, '_> {
                 script.must_serve();
                 script.serve();
             }
+            FollowUp::SoleHolder => {
+                script.end_each(self.in_force);
+                script.all_follow();
+                script.restart_as_sole_holder(crash, &victim, &self.nodes);
+            }
             FollowUp::Leadership => {
                 script.end_each(self.in_force);
                 script.settle();
@@ -292,15 +389,17 @@ impl Play<'_, '_> {
             FollowUp::Restart => {
                 script.end_each(self.in_force);
                 script.must_serve();
-                let by = script.kind(|kind| matches!(kind, Kind::Kill | Kind::PowerLoss));
-                script.bounce(by.unwrap_or(Kind::Kill), Role::All, &[]);
+                script.bounce(crash, Role::All, &[]);
             }
             FollowUp::Silence => {
                 let silence = script.silence();
                 script.end_each(self.in_force);
-                script.sleep(2.0..=4.0);
-                // What the victim still lacks, it cannot get from this leader.
-                script.depose(Kind::Partition);
+                if script.one_in(3) {
+                    script.sleep(2.0..=4.0);
+                    // What the victim still lacks, it cannot get from this leader.
+                    script.depose(Kind::Partition);
+                }
+                // If no other fault is left, the run now waits until the followers have caught up.
                 script.end_each(silence);
             }
         }

@@ -145,31 +145,3 @@ pub(super) fn replace(script: &mut Script<'_>, node: &Name) -> Begun {
     };
     script.begin(Action::Replace(replace), slice::from_ref(node))
 }
-
-pub(super) fn replaced_node(script: &mut Script<'_>, _: Kind) {
-    let nodes = script.aliases();
-    let node = slice::from_ref(&nodes[script.pick([0, 1, 1])]);
-    let out = replace(script, &node[0]);
-    script.must_serve();
-    let may_kill = script.has(Kind::Kill);
-    if script.one_in(2) {
-        // The new node gets a snapshot, whose members do not include it.
-        script.compaction();
-    }
-    if may_kill && script.one_in(2) {
-        // The others must remember the removal.
-        let target = script.pick([Role::Leader, Role::All]);
-        script.bounce(Kind::Kill, target, &[]);
-        script.must_serve();
-    }
-    script.end(out);
-    if may_kill && script.one_in(2) {
-        script.sleep(0.01..=0.5);
-        let target = script.pick([Role::One, Role::Leader, Role::All]);
-        script.bounce(Kind::Kill, target, node);
-    }
-    if script.has(Kind::Partition) {
-        script.settle();
-        script.make_leader(&node[0]);
-    }
-}

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::mem::discriminant;
 
 use seeds::Stream;
 use serde::{Deserialize, Serialize};
@@ -32,6 +33,7 @@ macro_rules! axes {
 axes! {
     /// What a node is doing when the fault comes.
     pub(super) enum Activity {
+        FirstStart,
         Idling,
         Election,
         CatchUp,
@@ -72,6 +74,8 @@ axes! {
         Service,
         /// The victim returns into a bare majority, before the leader can repair it.
         BareMajority,
+        /// It crashes while it is the only node within reach that has the last writes.
+        SoleHolder,
         Leadership,
         Restart,
         /// The cluster must recover without the help of any operation.
@@ -104,17 +108,14 @@ enum Value {
 }
 
 impl Activity {
-    /// Returns whether it is one step of the schedule, during which no fault can begin.
-    pub(super) fn is_one_step(self) -> bool {
-        matches!(self, Activity::Joining | Activity::CleanStop)
-    }
-
     fn load(self) -> Load {
         match self {
             Activity::SendingSnapshot | Activity::InstallingSnapshot => Load::Snapshots,
-            Activity::Idling | Activity::Election | Activity::Transfer | Activity::Leaving => {
-                Load::Any
-            }
+            Activity::FirstStart
+            | Activity::Idling
+            | Activity::Election
+            | Activity::Transfer
+            | Activity::Leaving => Load::Any,
             _ => Load::Writes,
         }
     }
@@ -124,6 +125,16 @@ impl Combination {
     /// The load under which a campaign plays it.
     pub fn load(self) -> Load {
         self.activity.load()
+    }
+
+    /// The kind of its first fault.
+    pub fn fault(self) -> Kind {
+        self.fault
+    }
+
+    /// Returns whether it must be the first of its run. Any load then suits it.
+    pub fn is_first(self) -> bool {
+        self.activity == Activity::FirstStart
     }
 
     /// The state that shows its activity, if there is one.
@@ -174,10 +185,18 @@ fn pairs_of(values: &[Value]) -> impl Iterator<Item = (Value, Value)> {
     let all = values
         .iter()
         .flat_map(|one| values.iter().map(move |other| (*one, *other)));
-    all.filter(|(one, other)| match (one, other) {
-        (Value::Activity(activity), Value::Moment(Moment::During)) => !activity.is_one_step(),
-        _ => one < other && std::mem::discriminant(one) != std::mem::discriminant(other),
+    all.filter(|(one, other)| {
+        one < other && discriminant(one) != discriminant(other) && can_meet(*one, *other)
     })
+}
+
+fn can_meet(one: Value, other: Value) -> bool {
+    match (one, other) {
+        // No fault begins while a node shuts down.
+        (Value::Activity(Activity::CleanStop), Value::Moment(Moment::During)) => false,
+        (Value::Activity(Activity::FirstStart), Value::Fault(kind)) => kind.suits_first_start(),
+        _ => true,
+    }
 }
 
 /// The pairs that some combinations contain.
@@ -205,6 +224,17 @@ impl FromIterator<Combination> for Pairs {
     }
 }
 
+/// What a system and its clients allow, besides kinds of faults and commands.
+#[derive(Debug, Clone, Copy)]
+pub struct Traits {
+    /// Whether the definition describes snapshots.
+    pub has_snapshots: bool,
+    /// Whether faults may ration the operations.
+    pub may_idle: bool,
+    /// Whether faults may hit the cluster's first start.
+    pub may_disturb_start: bool,
+}
+
 /// The values that a system and a run's faults allow.
 #[derive(Debug, Clone)]
 pub struct Product {
@@ -212,23 +242,25 @@ pub struct Product {
     /// Repeated by weight.
     faults: Vec<Kind>,
     second_faults: Vec<Option<Kind>>,
-    follow_ups: Vec<FollowUp>,
+    pub(super) follow_ups: Vec<FollowUp>,
 }
 
 impl Product {
     /// Collects them from the kinds of faults and from what the definition declares.
-    pub fn new(
-        kinds: &BTreeMap<Kind, u32>,
-        commands: &[Offer],
-        has_snapshots: bool,
-        may_idle: bool,
-    ) -> Self {
+    pub fn new(kinds: &BTreeMap<Kind, u32>, commands: &[Offer], traits: Traits) -> Self {
         fn possible<T>(all: impl IntoIterator<Item = (T, bool)>) -> Vec<T> {
             let all = all.into_iter();
             all.filter_map(|(value, is_possible)| is_possible.then_some(value))
                 .collect()
         }
         let has = |kind| kinds.contains_key(&kind);
+        let Traits {
+            has_snapshots,
+            may_disturb_start,
+            ..
+        } = traits;
+        // A delay carries the silence.
+        let may_idle = traits.may_idle && has(Kind::Delay);
         let declared = commands
             .iter()
             .enumerate()
@@ -237,7 +269,8 @@ impl Product {
                 _ => (Activity::Command(index), has(Kind::Command)),
             });
         let activities = [
-            (Activity::Idling, may_idle && has(Kind::Delay)),
+            (Activity::FirstStart, may_disturb_start),
+            (Activity::Idling, may_idle),
             (Activity::Election, true),
             (Activity::CatchUp, true),
             (Activity::TakingSnapshot, has_snapshots),
@@ -256,17 +289,24 @@ impl Product {
             second_faults: seconds.map(Some).chain([None]).collect(),
             follow_ups: possible([
                 (FollowUp::Service, true),
-                (FollowUp::BareMajority, true),
-                (FollowUp::Leadership, true),
+                (FollowUp::BareMajority, has(Kind::Partition)),
+                (
+                    FollowUp::SoleHolder,
+                    has(Kind::Partition) && has(Kind::Kill),
+                ),
+                (FollowUp::Leadership, has(Kind::Partition)),
                 (FollowUp::Restart, has(Kind::Kill)),
-                (FollowUp::Silence, may_idle && has(Kind::Delay)),
+                (FollowUp::Silence, may_idle),
             ]),
         }
     }
 
-    /// Leaves only the activities that need this load.
-    pub fn narrow(&mut self, load: Load) {
-        self.activities.retain(|activity| activity.load() == load);
+    /// Leaves only the activities that can follow this combination in its run, under the same load.
+    pub fn narrow(&mut self, earlier: Combination) {
+        self.activities.retain(|activity| {
+            *activity != Activity::FirstStart
+                && (earlier.is_first() || activity.load() == earlier.load())
+        });
     }
 
     fn values(&self) -> BTreeSet<Value> {
@@ -301,19 +341,16 @@ impl Product {
     }
 
     fn any(&self, stream: &mut Stream) -> Option<Combination> {
-        let activity = *stream.pick(&self.activities)?;
-        let moments = match activity.is_one_step() {
-            true => &[Moment::Before, Moment::After],
-            false => Moment::VARIANTS,
-        };
-        Some(Combination {
-            activity,
-            moment: *stream.pick(moments)?,
+        let combination = Combination {
+            activity: *stream.pick(&self.activities)?,
+            moment: *stream.pick(Moment::VARIANTS)?,
             role: *stream.pick(Victim::VARIANTS)?,
             fault: *stream.pick(&self.faults)?,
             second_fault: *stream.pick(&self.second_faults)?,
             follow_up: *stream.pick(&self.follow_ups)?,
-        })
+        };
+        let [activity, others @ ..] = combination.values();
+        (others.into_iter().all(|other| can_meet(activity, other))).then_some(combination)
     }
 }
 
@@ -325,12 +362,22 @@ mod tests {
     #[test]
     fn drawing_covers_every_pair_long_before_chance_does() {
         let commands = [Offer::new("defrag", None)];
-        let product = Product::new(&Kind::of_profile(Profile::Explore), &commands, true, true);
+        let traits = Traits {
+            has_snapshots: true,
+            may_idle: true,
+            may_disturb_start: true,
+        };
+        let product = Product::new(&Kind::of_profile(Profile::Explore), &commands, traits);
         let stream = &mut Stream::new(1, seeds::Purpose::Schedule, 0);
         let (mut drawn, mut by_chance) = (Pairs::default(), Pairs::default());
-        for _ in 0..400 {
+        for _ in 0..450 {
             assert!(product.has(product.draw(&mut drawn, stream).unwrap()));
-            by_chance.add(product.any(stream).unwrap());
+            by_chance.add(
+                std::iter::repeat_with(|| product.any(stream))
+                    .flatten()
+                    .next()
+                    .unwrap(),
+            );
         }
         assert_eq!(drawn.count(), product.pairs());
         assert!(by_chance.count() + 40 < product.pairs());

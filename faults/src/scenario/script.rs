@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use super::files::Points;
-use super::{Load, Scene, Staging, Timing};
+use super::{Load, Product, Scene, Staging, Timing, Traits};
 use crate::aim::{Direction, Peers, Role, Shape};
 use crate::kinds::common::{Draws, cards};
 use crate::kinds::{Action, Kind, Point};
@@ -88,6 +88,15 @@ impl<'a> Script<'a> {
         self.expected_ms < self.duration_ms
     }
 
+    /// Returns what the next generated scene can consist of.
+    pub fn product(&self) -> Product {
+        let traits = Traits {
+            may_disturb_start: self.staging.traits.may_disturb_start && self.faults.is_empty(),
+            ..self.staging.traits
+        };
+        Product::new(self.kinds, self.staging.commands, traits)
+    }
+
     pub fn next_id(&self) -> u64 {
         self.faults.len() as u64 + 1
     }
@@ -138,7 +147,7 @@ impl<'a> Script<'a> {
             let at = (at_ms > 0).then_some(Condition::Time(at_ms));
             fault.after = start.iter().cloned().chain(at).chain(limited).collect();
             fault.targets_get = fault.targets_get.filter(|_| self.staging.steers_clients);
-            fault.operations = fault.operations.filter(|_| self.staging.may_idle);
+            fault.operations = fault.operations.filter(|_| self.staging.traits.may_idle);
             let waits_ms = fault.after[start.len()..]
                 .iter()
                 .map(|condition| match condition {
@@ -160,6 +169,41 @@ impl<'a> Script<'a> {
         }
     }
 
+    /// Puts the steps that follow before everything else, into the first start of the nodes.
+    pub fn begin_first_start(&mut self) {
+        self.pending.clear();
+    }
+
+    /// Ends the faults of the first start, and waits until the cluster serves.
+    pub fn end_first_start(&mut self) {
+        self.end_each(Vec::from_iter(self.open.keys().copied().map(Begun)));
+        self.faults
+            .iter_mut()
+            .for_each(|fault| fault.first_start = true);
+        self.settle();
+    }
+
+    /// Waits for a moment in the start of a node.
+    pub fn sleep_into_start(&mut self) {
+        // The first files are written early, and the definition's figure is an upper bound.
+        let most_ms = self.timing.start_ms >> self.number(0..=4);
+        let time_ms = self.number(1..=most_ms);
+        self.sleep_ms(time_ms);
+    }
+
+    /// Lets the next step wait only until the new node of this replacement has been started.
+    pub fn await_joining(&mut self, Begun(place): Begun) {
+        self.pending = vec![Condition::Joining(self.faults[place].id)];
+    }
+
+    /// Lets a fault begin although the node of this replacement has not joined yet.
+    pub fn begin_during_join(&mut self, Begun(fault): Begun, Begun(replacement): Begun) {
+        let joining = Condition::Joining(self.faults[replacement].id);
+        let after = &mut self.faults[fault].after;
+        after.retain(|condition| *condition != joining);
+        after.insert(0, joining);
+    }
+
     /// Lets the nodes behind a partition get only these operations, if the clients can do that.
     pub fn ask_only(&mut self, Begun(place): Begun, operations: Option<Operations>) {
         self.faults[place].targets_get = operations.filter(|_| self.staging.steers_clients);
@@ -167,7 +211,7 @@ impl<'a> Script<'a> {
 
     /// Makes these the only operations during a fault, at its first target.
     pub fn ration(&mut self, Begun(place): Begun, operations: u64) {
-        self.faults[place].operations = self.staging.may_idle.then_some(operations);
+        self.faults[place].operations = self.staging.traits.may_idle.then_some(operations);
     }
 
     /// Lets a fault end after this many election timeouts, if the script has not ended it by then.

@@ -491,17 +491,19 @@ fn every_pair_of_the_product_is_a_valid_schedule_with_its_faults_in_place() {
         Offer::new("defrag", None),
         Offer::new("move", Some(Purpose::Transfer)),
     ];
-    let (product, mut pairs) = (
-        Product::new(&kinds, &commands, true, true),
-        Pairs::default(),
-    );
+    let traits = Traits {
+        has_snapshots: true,
+        may_idle: true,
+        may_disturb_start: true,
+    };
+    let (product, mut pairs) = (Product::new(&kinds, &commands, traits), Pairs::default());
     let mut stream = seeds::Stream::new(1, seeds::Purpose::Campaign, 0);
     let scenarios = BTreeSet::from([Scenario::Generated]);
-    for seed in 0..500 {
+    for seed in 0..560 {
         let due = [product.draw(&mut pairs, &mut stream).unwrap()];
         let nodes = Fake::new(3 + seed as usize % 3).nodes();
         let mut staging = Staging::new(&scenarios, TIMING, false);
-        (staging.commands, staging.combinations) = (&commands, &due);
+        (staging.commands, staging.combinations, staging.traits) = (&commands, &due, traits);
         staging.events = if seed % 2 == 0 { Event::ALL } else { &[] };
         let draw = Draw::new(seed, &kinds, &nodes, 1, Rhythm::default());
         let (schedule, scenes) = Schedule::draw_scenarios(&draw, &staging).unwrap();
@@ -510,6 +512,17 @@ fn every_pair_of_the_product_is_a_valid_schedule_with_its_faults_in_place() {
         let (first, last) = scenes[0].named_faults.unwrap();
         let named = (first..=last).map(|id| schedule.faults[id as usize - 1].action.kind());
         assert!(named.eq([due[0].fault].into_iter().chain(due[0].second_fault)));
+        let is_in_join = (due[0].activity, due[0].moment)
+            == (product::Activity::Joining, product::Moment::During);
+        for fault in &schedule.faults[first as usize - 1..last as usize] {
+            assert_eq!(fault.first_start, due[0].is_first(), "{}", due[0]);
+            assert_eq!(
+                matches!(fault.after[..], [Condition::Joining(_), ..]),
+                is_in_join,
+                "{}",
+                due[0]
+            );
+        }
     }
     assert_eq!(pairs.count(), product.pairs());
 }

@@ -110,19 +110,24 @@ impl Agenda {
         // A skipped fault keeps its time slot if another fault waits for it to begin or end.
         let conditions = schedule.faults.iter().flat_map(Planned::conditions);
         let turns = conditions.map(Condition::unlimited);
-        let turns = turns.filter(|it| matches!(it, Condition::Began(_) | Condition::Ended(_)));
+        let turns = turns.filter(|turn| {
+            matches!(
+                turn,
+                Condition::Began(_) | Condition::Ended(_) | Condition::Joining(_)
+            )
+        });
         let awaited: BTreeSet<u64> = turns.filter_map(Condition::fault).collect();
         for (index, planned) in schedule.faults.iter().enumerate() {
             if kinds.contains(&planned.action.kind()) || awaited.contains(&planned.id) {
                 match planned.after.first() {
-                    Some(Condition::Began(id) | Condition::Ended(id)) => {
+                    Some(Condition::Began(id) | Condition::Ended(id) | Condition::Joining(id)) => {
                         agenda.dormant.entry(*id).or_default().push(index)
                     }
                     _ => agenda.waiting.push((index, Waiting::default())),
                 }
             }
         }
-        agenda.update(0, &Observed::default());
+        agenda.update(0, &Observed::default(), |_| true);
         agenda
     }
 
@@ -197,7 +202,7 @@ impl Agenda {
 
     fn next_of_any_kind(&mut self, now_ms: u64, observed: &Observed) -> Next {
         self.progress.now_ms = now_ms;
-        self.update(now_ms, observed);
+        self.update(now_ms, observed, |_| true);
         for open in &mut self.open {
             let planned = &self.faults[open.index];
             open.update(&planned.until, observed.for_fault(planned), &self.progress);
@@ -230,33 +235,38 @@ impl Agenda {
                 {
                     return Next::Look;
                 }
-                let (_, index, logger) = self.due.remove(place);
-                self.due_ms = at_ms;
-                self.checkpoints.retain(|it| *it != index);
-                let planned = &self.faults[index];
-                let observed = observed.for_fault(planned);
-                self.progress.began.insert(planned.id);
-                let line = self.progress.sightings.count();
-                let woken = self.dormant.remove(&planned.id).into_iter().flatten();
-                (self.waiting).extend(woken.map(|index| (index, Waiting::after_line(line))));
-                self.waiting.sort_by_key(|(index, _)| *index);
-                let aliases = &mut self.progress.aliases;
-                aliases.bind(&planned.order, observed.leader.as_ref());
-                aliases.bind_loggers(&planned.order, logger.as_ref());
-                self.open.push(Open {
-                    index,
-                    // A fault that another fault delayed still gets its full duration.
-                    ends_ms: now_ms.saturating_add(planned.for_ms),
-                    until: Waiting::since(observed, &self.progress),
-                    beats: 0,
-                    beat_ms: None,
-                    is_timed: false,
-                });
-                Next::Inject(index)
+                self.begin(place, now_ms, observed)
             }
             _ if !self.is_waiting() => Next::Over,
             _ => Next::Look,
         }
+    }
+
+    /// Begins the fault at this place of `due`.
+    fn begin(&mut self, place: usize, now_ms: u64, observed: &Observed) -> Next {
+        let (at_ms, index, logger) = self.due.remove(place);
+        self.due_ms = at_ms;
+        self.checkpoints.retain(|it| *it != index);
+        let planned = &self.faults[index];
+        let observed = observed.for_fault(planned);
+        self.progress.began.insert(planned.id);
+        let line = self.progress.sightings.count();
+        let woken = self.dormant.remove(&planned.id).into_iter().flatten();
+        (self.waiting).extend(woken.map(|index| (index, Waiting::after_line(line))));
+        self.waiting.sort_by_key(|(index, _)| *index);
+        let aliases = &mut self.progress.aliases;
+        aliases.bind(&planned.order, observed.leader.as_ref());
+        aliases.bind_loggers(&planned.order, logger.as_ref());
+        self.open.push(Open {
+            index,
+            // A fault that another fault delayed still gets its full duration.
+            ends_ms: now_ms.saturating_add(planned.for_ms),
+            until: Waiting::since(observed, &self.progress),
+            beats: 0,
+            beat_ms: None,
+            is_timed: false,
+        });
+        Next::Inject(index)
     }
 
     fn end_or_beat(&mut self, place: usize, now_ms: u64) -> Next {
@@ -299,12 +309,13 @@ impl Agenda {
         BTreeSet::from_iter(waiting.chain(dormant)).into_iter()
     }
 
-    fn update(&mut self, now_ms: u64, observed: &Observed) {
+    fn update(&mut self, now_ms: u64, observed: &Observed, may_advance: fn(&Planned) -> bool) {
         let due = &mut self.due;
         self.waiting.retain_mut(|(index, waiting)| {
             let planned = &self.faults[*index];
             let observed = observed.for_fault(planned);
-            let is_ready = waiting.advance(&planned.after, observed, &self.progress);
+            let is_ready =
+                may_advance(planned) && waiting.advance(&planned.after, observed, &self.progress);
             if is_ready {
                 // A fault without conditions is ready at time zero.
                 let from_ms = planned
@@ -346,6 +357,7 @@ mod tests {
             reach: Default::default(),
             targets_get: None,
             operations: None,
+            first_start: false,
         }
     }
 

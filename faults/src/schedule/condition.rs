@@ -42,6 +42,9 @@ pub enum Condition {
     Began(u64),
     /// The schedule reached the end of this fault, even if it could not be injected or healed.
     Ended(u64),
+    /// The new node of this replacement has been started, or the replacement has ended. A fault that
+    /// waits for this begins although the node has not joined yet.
+    Joining(u64),
     /// Every node answers, and all agree on one leader.
     AllFollow,
     /// This many milliseconds have passed.
@@ -80,10 +83,15 @@ impl Condition {
             | Condition::Healed(id)
             | Condition::Fired(id)
             | Condition::Began(id)
-            | Condition::Ended(id) => Some(*id),
+            | Condition::Ended(id)
+            | Condition::Joining(id) => Some(*id),
             Condition::Within(condition, _) => condition.fault(),
             _ => None,
         }
+    }
+
+    pub(super) fn is_about_a_join(&self) -> bool {
+        matches!(self.unlimited(), Condition::Joining(_))
     }
 
     /// Returns the node that the condition refers to, if any.
@@ -103,7 +111,9 @@ impl Condition {
     pub(crate) fn rewrite(&mut self, fault: &dyn Fn(&mut u64), node: &dyn Fn(&mut Name)) {
         use Condition::*;
         match self {
-            Injected(id) | Healed(id) | Fired(id) | Began(id) | Ended(id) => fault(id),
+            Injected(id) | Healed(id) | Fired(id) | Began(id) | Ended(id) | Joining(id) => {
+                fault(id)
+            }
             Leads(name)
             | Logs(_, Some(name))
             | LogsLine(_, Some(name))
@@ -153,7 +163,7 @@ impl Condition {
      \"fault 2 injected\", \"fault 2 healed\", \"fault 2 began\", \"fault 2 ended\", \"all nodes \
      follow\", \"300ms\", \"n1 logs EVENT\", \"any node logs /PATTERN/\", \
      \"any program reaches /PATTERN/\", \"n1 does rename PATH\", \
-     \"fault 2 fired\", \"any progress\", \"leader elected or 2s\"; \
+     \"fault 2 fired\", \"fault 2 is joining\", \"any progress\", \"leader elected or 2s\"; \
      the events are {events})",
     events = Vec::from_iter(Event::ALL.iter().map(|it| it.name())).join(", ")
 )]
@@ -206,6 +216,7 @@ impl FromStr for Condition {
             ["fault", id, "fired"] => number(id).map(Condition::Fired),
             ["fault", id, "began"] => number(id).map(Condition::Began),
             ["fault", id, "ended"] => number(id).map(Condition::Ended),
+            ["fault", id, "is", "joining"] => number(id).map(Condition::Joining),
             ["leader", "elected"] => Some(Condition::Leaders(1)),
             [count, "leader" | "leaders", "elected"] => number(count).map(Condition::Leaders),
             [node, "leads"] => Some(Condition::Leads(node.into())),
@@ -242,6 +253,7 @@ impl fmt::Display for Condition {
             Condition::Healed(id) => write!(f, "fault {id} healed"),
             Condition::Began(id) => write!(f, "fault {id} began"),
             Condition::Ended(id) => write!(f, "fault {id} ended"),
+            Condition::Joining(id) => write!(f, "fault {id} is joining"),
             Condition::Progress => f.write_str("any progress"),
             Condition::AllFollow => f.write_str("all nodes follow"),
             Condition::Time(time_ms) => write!(f, "{time_ms}ms"),
@@ -304,6 +316,7 @@ pub(crate) struct Progress {
     pub now_ms: u64,
     pub began: BTreeSet<u64>,
     pub ended: BTreeSet<u64>,
+    pub joining: BTreeSet<u64>,
     pub aliases: AliasBindings,
     pub all_follow: bool,
     pub sightings: Sightings,
@@ -371,6 +384,7 @@ impl Baseline {
             Condition::Healed(id) => now.healed.contains(id),
             Condition::Began(id) => progress.began.contains(id),
             Condition::Ended(id) => progress.ended.contains(id),
+            Condition::Joining(id) => progress.joining.contains(id) || progress.ended.contains(id),
             Condition::Progress => now.leaders > self.leaders || writes > 0,
             Condition::AllFollow => progress.all_follow,
             Condition::Fired(id) => now.fired.contains(id),

@@ -34,6 +34,8 @@ pub(super) struct Entry {
     targets_get: Option<Operations>,
     #[serde(skip_serializing_if = "Option::is_none")]
     operations: Option<u64>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    first_start: bool,
     #[serde(flatten)]
     action: Action,
     #[serde(default)]
@@ -110,6 +112,7 @@ impl TryFrom<Entry> for Planned {
             order: entry.order,
             targets_get: entry.targets_get,
             operations: entry.operations,
+            first_start: entry.first_start,
             reach: Reach {
                 group: entry.group,
                 with: entry
@@ -170,6 +173,7 @@ impl From<Planned> for Entry {
             order: planned.order,
             targets_get: planned.targets_get,
             operations: planned.operations,
+            first_start: planned.first_start,
         }
     }
 }

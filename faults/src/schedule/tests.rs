@@ -190,6 +190,7 @@ fn a_schedule_is_written_as_tables_and_read_back() {
         reach: Default::default(),
         targets_get: None,
         operations: None,
+        first_start: false,
     };
     assert_eq!(
         read,
@@ -309,6 +310,7 @@ fn check_edit(edit: impl Fn(&mut Planned), expected: &str) {
         reach: Default::default(),
         targets_get: None,
         operations: None,
+        first_start: false,
     };
     let mut schedule = Schedule {
         faults: vec![entry(1), entry(2)],
@@ -403,6 +405,7 @@ fn validation_refuses_what_would_do_nothing() {
             reach: Default::default(),
             targets_get: None,
             operations: None,
+            first_start: false,
         };
         let error = Schedule {
             faults: vec![planned],

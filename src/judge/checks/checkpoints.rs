@@ -31,10 +31,10 @@ fn checkpoints(record: &Record<'_>) -> Option<Check> {
             return Some(Check::unknown(NAME, "its notes are malformed"));
         };
         if let Some(problem) = problem {
-            let place = if matches!(problem, Problem::Majority) {
-                "in `rounds`"
-            } else {
-                "between two scenarios"
+            let place = match problem {
+                Problem::Majority => "in `rounds`",
+                Problem::Idle => "in an idle cluster",
+                _ => "between two scenarios",
             };
             let reason =
                 format!("the run ended early at {at}, because {problem} for {took_ms} ms {place}");

@@ -189,4 +189,35 @@ mod tests {
             assert_eq!(verdict(NAME, &steps), Some(expected), "{steps}");
         }
     }
+
+    #[test]
+    fn a_node_that_is_no_member_yet_may_give_up_under_a_fault_but_not_crash() {
+        let begin =
+            |kind, id, more| format!("{kind} {{:id {id} :phase :begin :targets [:n1] {more}}}\n");
+        let (cut, replace) = (begin("partition", 1, ""), begin("replace", 2, ""));
+        let early_cut = begin("partition", 1, ":parameters {:first_start true}");
+        let crash = ":crash {:message :boom :class :stop}";
+        let healed = |ready| {
+            format!(
+                "{replace}replace {{:id 2 :phase :heal :targets [:n1] :evidence {{:n1 {{:ready {ready}}}}}}}\n{cut}"
+            )
+        };
+        for (faults, more, expected) in [
+            (healed(false), "", Verdict::Valid),
+            (
+                healed(false) + "role {:node :n1 :leads false}\n",
+                "",
+                Verdict::Unknown,
+            ),
+            (healed(true), "", Verdict::Unknown),
+            (early_cut.clone(), "", Verdict::Valid),
+            (early_cut, crash, Verdict::Invalid),
+            (replace.clone() + &cut, "", Verdict::Valid),
+            (replace, "", Verdict::Unknown),
+            (cut, "", Verdict::Unknown),
+        ] {
+            let steps = format!("{faults}node-exit {{:node :n1 :text :gone :code 1 {more}}}");
+            assert_eq!(verdict(NAME, &steps), Some(expected), "{steps}");
+        }
+    }
 }

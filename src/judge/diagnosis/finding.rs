@@ -8,10 +8,10 @@ use histories::Operation;
 
 use super::line::Line;
 use super::scene::Scene;
-use super::{cluster, data, outage};
+use super::{cluster, data, outage, progress};
 use crate::judge::checks::{
-    assertions, digests, drivers, liveness, logs, node_exits, nodes, positions, raft, recovery,
-    replicas, terms,
+    assertions, digests, drivers, first_start, idle, joins, liveness, logs, node_exits, nodes,
+    positions, pre_vote, raft, recovery, replicas, terms,
 };
 use crate::symptom::{Invariant, Symptom, SymptomKind};
 
@@ -168,6 +168,10 @@ fn of_check(scene: &Scene<'_>, check: &Check) -> Vec<Finding> {
         replicas::NAME => vec![cluster::replicas(scene, check)],
         nodes::NAME => cluster::nodes_down(scene),
         liveness::NAME | recovery::NAME => vec![outage::no_progress(scene, check)],
+        first_start::NAME => Vec::from_iter(progress::unformed(scene, check)),
+        joins::NAME => Vec::from_iter(progress::unjoined(scene, check)),
+        idle::NAME => Vec::from_iter(progress::idle_follower(scene, check)),
+        pre_vote::NAME => Vec::from_iter(progress::deposal(scene)),
         _ => data::of_check(scene, check),
     };
     if !found.is_empty() {

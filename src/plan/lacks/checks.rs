@@ -84,6 +84,17 @@ const SWITCHES: &[Switch] = &[
         },
     },
     Switch {
+        name: "idle followers",
+        needs: "`commit` under [roles], or `position` under [replicas]",
+        is_off: |used| {
+            // Without [roles] or [replicas], other rows say more.
+            let replicas = used.definition.replicas.as_ref();
+            used.elects()
+                && used.has_roles(|roles| roles.commit.is_none())
+                && replicas.is_some_and(|replicas| replicas.position.is_none())
+        },
+    },
+    Switch {
         name: "digests",
         needs: "`digest` and `position` under [replicas]",
         is_off: |used| {

@@ -97,6 +97,9 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
     options.keeps_offload = plan.workload.large_value_bytes > 0 && !corrupts;
     let mut cluster = Cluster::build(spec, options).or_failed("failed to start the cluster")?;
     groups::start(&groups, |group| {
+        if plan.schedule.disturbs_first_start() {
+            return (cluster.prepare(group.names())).or_failed("failed to start the cluster");
+        }
         let (start, ready) = (&group.definition.start, &group.definition.ready);
         let launched = cluster.launch(group.names(), start.one_by_one, ready.limit_ms);
         launched.or_failed("failed to start the cluster")?;

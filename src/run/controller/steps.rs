@@ -6,6 +6,7 @@ mod catch_up;
 mod checkpoint;
 mod doctor;
 mod ending;
+mod first_start;
 mod injection;
 mod notes;
 mod progress;
@@ -102,13 +103,16 @@ fn start_run_and_stop(
         mode,
         exits,
     })?;
+    let disturbs_start = plan.schedule.disturbs_first_start();
     let served = groups.iter().find(|it| it.definition.has_clients());
     let nodes = served.map(System::client_nodes).unwrap_or_default();
     let groups: Vec<Group<'_>> = groups.iter().map(Group::new).collect::<Result<_>>()?;
     let (available, unavailable) = setup::split_by_availability(plan, backend.target())?;
     for Group { system, .. } in &groups {
         setup::require_tools(plan, system)?;
-        setup::require_methods(system, &*backend, folder)?;
+        if !disturbs_start {
+            setup::require_methods(system, &*backend, folder)?;
+        }
         logs.add_files(system, folder);
         logs.share_roles(system);
         notifier.phase(system.describe());
@@ -130,8 +134,8 @@ fn start_run_and_stop(
             events: 0,
         });
     }
-    for (group, leaders) in groups.iter().flat_map(Group::monitors) {
-        setup::find_leader(plan, group.system, &*backend, leaders)?;
+    if !disturbs_start {
+        setup::find_leaders(plan, &groups, &*backend)?;
     }
     let (clock, signal) = (Clock::default(), Signal::default());
     let recorder = Arc::new(setup::start_recorder(
@@ -169,12 +173,21 @@ fn start_run_and_stop(
         clock: &clock,
         notifier,
     };
-    logs.end_startup();
+    if !disturbs_start {
+        logs.end_startup();
+    }
     run.note_beginning()?;
     run.note_events(recorder.clone());
     logs.record_failures(recorder.clone(), &clock);
     exits.precede_by(logs.assertion_flusher());
-    let stopped = run.go_through_phases();
+    let mut injector = run.injector()?;
+    let (stopped, unformed) = match run.disturb_first_start(&mut injector) {
+        Ok(None) => (run.go_through_phases(injector), None),
+        started => (
+            started.as_ref().map(|_| false).map_err(Error::clone),
+            started.unwrap_or_default(),
+        ),
+    };
     run.note_end();
     run.note_emulation()?;
     // A lost cluster is the cause of any later error, so report the loss.
@@ -190,6 +203,12 @@ fn start_run_and_stop(
     drop(run);
     tracing::info!("stopping the nodes");
     let ended = backend.stop();
+    let stopped = match unformed {
+        Some(unformed) => first_start::control(plan, folder, mode)
+            .map(|()| unformed.record(&recorder))
+            .and(stopped),
+        None => stopped,
+    };
     // Only now are the logs complete.
     let logs = logs.finish(zero);
     for text in logs.cuts {
@@ -343,14 +362,16 @@ impl<'a> Group<'a> {
 type ClientsThread<'scope> = ScopedJoinHandle<'scope, Result<()>>;
 
 impl Run<'_> {
-    /// Runs clients and faults concurrently, then heals, awaits recovery and makes the final reads.
-    /// Returns whether the run stopped early.
-    fn go_through_phases(&self) -> Result<bool> {
-        self.leave_out(&self.clients.load.lacking)?;
+    fn injector(&self) -> Result<Injector> {
         let ledger = File::create(self.folder.ledger_path());
         let ledger = ledger.or_failed("failed to create the ledger of undos")?;
-        let mut injector =
-            Injector::new(Ledger::new(ledger)).among(self.plan.system.fault_groups());
+        Ok(Injector::new(Ledger::new(ledger)).among(self.plan.system.fault_groups()))
+    }
+
+    /// Runs clients and faults concurrently, then heals, awaits recovery and makes the final reads.
+    /// Returns whether the run stopped early.
+    fn go_through_phases(&self, mut injector: Injector) -> Result<bool> {
+        self.leave_out(&self.clients.load.lacking)?;
         let (recovered, recoveries) = mpsc::channel();
         let (ready, clients_ready) = mpsc::channel();
         let milestones = Milestones { ready, recovered };
@@ -424,7 +445,9 @@ impl Run<'_> {
                 && let Some(has_recovered) = self.await_recovery(&recoveries)
             {
                 if has_recovered {
-                    self.finish_healing(&mut injector)?;
+                    self.await_outsiders(&mut injector, &|| self.is_broken())?
+                        .into_iter()
+                        .for_each(|note| self.note(note));
                 }
                 self.await_nodes(has_recovered, &injector)?;
                 let end = |drivers| self.end_drivers(drivers, has_recovered);

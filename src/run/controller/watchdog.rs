@@ -44,6 +44,12 @@ impl Watchdog {
             // For the first leader, update and copy, then for recovery, the nodes and their digests.
             6 * plan.elections_ms(),
         ];
+        let first_start = plan
+            .schedule
+            .faults
+            .iter()
+            .filter(|fault| fault.first_start);
+        limits_ms.extend(first_start.flat_map(|fault| [fault.at_ms, fault.delay_ms, fault.for_ms]));
         limits_ms.extend(
             plan.tests
                 .iter()

@@ -1,6 +1,7 @@
 //! Asks the nodes for digests of their states: at the start, to see that they replicate, and between
 //! scenarios and at the end, to compare them.
 
+mod idle;
 mod samples;
 #[cfg(test)]
 mod tests;
@@ -20,7 +21,7 @@ use systems::definition::Replicas;
 use super::leader::LeaderMonitor;
 use crate::notes::ending::States;
 use crate::run::system::System;
-use crate::run::system::probe::{NodeProbe, RoleProbe, runtime};
+use crate::run::system::probe::{NodeProbe, runtime};
 use crate::units::ms;
 
 /// How long one node may take for its digest, in milliseconds.
@@ -46,8 +47,8 @@ pub struct Probes<'a> {
     names: Vec<String>,
     /// Empty without `replicas`.
     digests: Vec<NodeProbe>,
-    /// They tell the commit index, which stands in for a position that the digest lacks.
-    roles: &'a [RoleProbe],
+    /// Its probes tell the commit index, which stands in for a position that the digest lacks.
+    leaders: Option<&'a LeaderMonitor>,
     entrance: Entrance,
     /// Whether sampling has found two digests for one position.
     has_conflict: AtomicBool,
@@ -99,15 +100,16 @@ impl<'a> Probes<'a> {
         let replicas = definition.replicas.as_ref();
         let each = raft_groups.iter().map(|group| {
             let own = replicas.filter(|_| !is_shared);
-            (group.raft_group.as_deref(), own, &group.probes[..])
+            (group.raft_group.as_deref(), own, Some(&**group))
         });
-        let shared = is_shared.then_some((None, replicas, &[][..]));
+        let shared = is_shared.then_some((None, replicas, None));
         each.chain(shared)
-            .filter(|(_, replicas, roles)| {
-                replicas.is_some() || roles.iter().any(|probe| probe.roles.commit.is_some())
+            .filter(|(_, replicas, leaders)| {
+                let mut roles = leaders.iter().flat_map(|leaders| &leaders.probes);
+                replicas.is_some() || roles.any(|probe| probe.roles.commit.is_some())
             })
-            .map(|(raft_group, replicas, roles)| {
-                Probes::of(system, raft_group, replicas, roles, entrance.clone())
+            .map(|(raft_group, replicas, leaders)| {
+                Probes::of(system, raft_group, replicas, leaders, entrance.clone())
             })
             .collect()
     }
@@ -116,7 +118,7 @@ impl<'a> Probes<'a> {
         system: &'a System,
         raft_group: Option<&'a str>,
         replicas: Option<&Replicas>,
-        roles: &'a [RoleProbe],
+        leaders: Option<&'a LeaderMonitor>,
         entrance: Entrance,
     ) -> Result<Self> {
         let scope = |at| {
@@ -139,7 +141,7 @@ impl<'a> Probes<'a> {
             replicas: replicas.transpose()?,
             digests,
             names: places.map(|at| system.place(at).name.clone()).collect(),
-            roles,
+            leaders,
             entrance,
             has_conflict: AtomicBool::new(false),
         })
@@ -169,7 +171,8 @@ impl<'a> Probes<'a> {
             told = digest(replicas, answer);
         }
         if position.is_none()
-            && let Some(role) = self.roles.get(at).filter(|it| it.roles.commit.is_some())
+            && let Some(role) = self.leaders.and_then(|leaders| leaders.probes.get(at))
+            && role.roles.commit.is_some()
             && let Ok(role) = role.ask().await
         {
             position = role.commit;

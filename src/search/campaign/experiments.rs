@@ -321,11 +321,14 @@ impl Experiments {
     pub(super) fn learn(&mut self, run: &RunSummary) {
         let lacks = |kind: &Kind| run.unavailable.iter().any(|it| it.kind == kind.name());
         self.base.faults.kinds.retain(|kind, _| !lacks(kind));
-        self.exercised.extend(
-            run.exercised
-                .iter()
-                .filter_map(|it| it.parse::<Kind>().ok()),
-        );
+        let exercised = run
+            .exercised
+            .iter()
+            .filter_map(|name| name.parse::<Kind>().ok());
+        self.exercised.extend(exercised.clone());
+        // A run is valid only if all its nodes are back.
+        let rejoined = exercised.filter(|kind| kind.needs_membership() && run.is_valid());
+        self.base.faults.rejoined.extend(rejoined);
         self.played.extend(run.scenario_names().map(String::from));
         run.combinations
             .iter()
@@ -459,10 +462,15 @@ impl Experiments {
                 let mut scenarios = ScenarioPlan::of(plan, &definition, among, timing);
                 scenarios.order = due;
                 let aims = BTreeSet::from_iter(scenarios.among.iter().map(|it| it.aim()));
-                if aims.contains(&State::CrashedAtOperation) {
+                let has = |kind| {
+                    combinations
+                        .iter()
+                        .any(|combination| combination.fault() == kind)
+                };
+                if aims.contains(&State::CrashedAtOperation) || has(Kind::CrashPoint) {
                     scenarios.points = self.crash_points.due(plan.crashes(), plan.seed);
                 }
-                if aims.contains(&State::FailpointFired) {
+                if aims.contains(&State::FailpointFired) || has(Kind::Failpoint) {
                     scenarios.failpoints = self.inside.due_failpoints(plan.seed);
                 }
                 let firsts = scenarios

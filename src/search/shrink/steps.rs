@@ -65,6 +65,7 @@ pub(crate) fn keep(plan: &Plan, original: &Original, is_kept: impl Fn(u64) -> bo
     plan.faults = FaultPlan {
         kinds: faults.iter().map(|it| (it.action.kind(), 1)).collect(),
         required: true,
+        rejoined: plan.faults.rejoined.clone(),
         recovery_limit_ms: plan.faults.recovery_limit_ms,
         liveness_limit_ms: plan.faults.liveness_limit_ms,
         scenarios: scenarios.filter(|it| !it.scenes.is_empty()),

@@ -82,7 +82,7 @@ pub(crate) struct Site<'a> {
     pub prepared: &'a Prepared,
     pub target: &'a dyn Target,
     pub holds: &'a mut Holds,
-    /// Heals the other faults that are due, and returns how soon to call it again.
+    /// Takes the other faults' steps that are due, and returns how soon to call it again.
     pub meanwhile: Option<&'a mut dyn FnMut(&mut Holds) -> Duration>,
 }
 
@@ -102,8 +102,8 @@ impl<'a> Site<'a> {
         }
     }
 
-    /// Makes a call that waits for the system. Other faults are healed meanwhile, so `holds` may
-    /// have changed afterwards. No fault begins.
+    /// Makes a call that waits for the system. Other faults are healed meanwhile, and those that
+    /// aim at a join begin, so `holds` may have changed afterwards.
     pub fn wait<T: Send>(&mut self, call: impl FnOnce(&dyn Target) -> T + Send) -> T {
         let target = self.target;
         let Some(meanwhile) = &mut self.meanwhile else {

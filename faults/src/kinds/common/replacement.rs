@@ -18,6 +18,8 @@ use crate::target::{JoinOrder, Name, Part, TargetError};
 pub(crate) struct Replacement {
     pub fault: u64,
     stage: Stage,
+    /// Whether the new node has been started.
+    pub is_joining: bool,
     /// The node to ask first. One that confirmed the last step cannot answer from older members.
     leader: Option<Name>,
 }
@@ -46,6 +48,7 @@ impl<'site> Steps<'_, 'site> {
         let replacement = Replacement {
             fault: self.site.id,
             stage: Stage::Leaving,
+            is_joining: false,
             leader: self.site.prepared.choices.leader.clone().flatten(),
         };
         (self.site.holds.replacements).insert(self.node.clone(), replacement);
@@ -135,6 +138,7 @@ impl<'site> Steps<'_, 'site> {
         let may_run = self.site.holds.down.release(node, fault);
         if may_run {
             target.start(node)?;
+            self.replacement()?.is_joining = true;
         }
         if self.replacement()?.stage == Stage::Emptied {
             if !may_run {
@@ -142,7 +146,7 @@ impl<'site> Steps<'_, 'site> {
             }
             added = self.require(Part::Voter)?;
         }
-        // It may have to ask the others while it starts, so no fault begins until then.
+        // It may have to ask the others while it starts, so only faults that aim at a join begin until then.
         let wait_ms = self.wait_ms;
         let ready = match may_run {
             true => Value::Bool(self.site.wait(|target| {

@@ -1,12 +1,12 @@
-//! Where a run leaves the plain order of its agenda: it heals faults while a step still waits, and
-//! holds drawn faults back while nodes start.
+//! Where a run leaves the plain order of its agenda: it heals faults while a step still waits,
+//! begins those that aim at a join, and holds drawn faults back while nodes start.
 
 use std::collections::BTreeSet;
 
-use super::{Agenda, Next, soonest};
+use super::{Agenda, Next, Open, soonest};
 use crate::kinds::Kind;
 use crate::schedule::draw::LENGTH_MS_MIN;
-use crate::schedule::{Observed, Planned};
+use crate::schedule::{Condition, Observed, Planned};
 
 /// What became of the faults that were to be held back.
 #[doc(hidden)]
@@ -33,13 +33,30 @@ impl Agenda {
         self.spares_nodes
     }
 
-    /// Returns the index of a fault to heal now, although these steps have not ended.
-    pub fn next_healing(
+    /// Records that the new nodes of these replacements have been started.
+    pub fn add_joining(&mut self, faults: impl Iterator<Item = u64>) {
+        self.progress.joining.extend(faults);
+    }
+
+    /// Returns whether a step may become due while these wait.
+    pub fn has_steps_beside(&self, unfinished: &[Next]) -> bool {
+        let is_busy = |open: &Open| {
+            unfinished
+                .iter()
+                .any(|step| step.fault() == Some(open.index))
+        };
+        let waiting = self.waiting.iter().map(|(index, _)| index);
+        let mut coming = waiting.chain(self.due.iter().map(|(_, index, _)| index));
+        !self.open.iter().all(is_busy) || coming.any(|index| aims_at_join(&self.faults[*index]))
+    }
+
+    /// Returns a step to take now, although these have not ended.
+    pub fn next_beside(
         &mut self,
         unfinished: &[Next],
         now_ms: u64,
         observed: &Observed,
-    ) -> Option<usize> {
+    ) -> Option<Next> {
         self.progress.now_ms = now_ms;
         // What waits for a step waits for its end.
         self.set_taken(unfinished, false);
@@ -48,6 +65,7 @@ impl Agenda {
             let planned = &self.faults[open.index];
             open.update(&planned.until, observed.for_fault(planned), &self.progress);
         }
+        self.update(now_ms, observed, aims_at_join);
         self.set_taken(unfinished, true);
         let kind = |index: usize| self.faults[index].action.kind();
         let can_heal = |index: usize| {
@@ -58,8 +76,14 @@ impl Agenda {
             true => open.ends_ms,
             false => u64::MAX,
         });
-        let (_, place) = soonest(ends).filter(|(ends_ms, _)| *ends_ms <= now_ms)?;
-        self.end_or_beat(place, now_ms).fault()
+        if let Some((_, place)) = soonest(ends).filter(|(ends_ms, _)| *ends_ms <= now_ms) {
+            return Some(self.end_or_beat(place, now_ms));
+        }
+        let place = self.due.iter().position(|(at_ms, index, _)| {
+            let is_available = self.kinds.contains(&kind(*index));
+            *at_ms <= now_ms && is_available && aims_at_join(&self.faults[*index])
+        })?;
+        Some(self.begin(place, now_ms, observed))
     }
 
     fn set_taken(&mut self, steps: &[Next], are_taken: bool) {
@@ -115,11 +139,16 @@ impl Agenda {
     }
 }
 
+/// Returns whether a fault may begin while a node joins. A second change of members must not.
+fn aims_at_join(planned: &Planned) -> bool {
+    planned.after.iter().any(Condition::is_about_a_join) && !planned.action.kind().heals_by_change()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::kinds::{Action, Command, CrashLoop, Kill, MemberChange, Pause, Replace};
-    use crate::schedule::{Condition, Schedule};
+    use crate::schedule::Schedule;
 
     /// Numbers the faults from 1. Each has its start and its length.
     fn schedule<const N: usize>(faults: [(u64, u64, Action); N]) -> Schedule {
@@ -134,7 +163,8 @@ mod tests {
         let (mut agenda, none) = (Agenda::new(schedule, Kind::ALL), Observed::default());
         let steps = [agenda.next(0, &none), agenda.next(10, &none)];
         assert_eq!(steps, [Next::Inject(0), Next::Inject(1)]);
-        (10..1_000).find(|now_ms| agenda.next_healing(&steps[1..], *now_ms, &none) == Some(0))
+        (10..1_000)
+            .find(|now_ms| agenda.next_beside(&steps[1..], *now_ms, &none) == Some(Next::Heal(0)))
     }
 
     #[test]
@@ -157,6 +187,31 @@ mod tests {
         let mut scripted = schedule([(0, 500, pause), (10, 5, command)]);
         scripted.faults[0].until = vec![Condition::Began(2)];
         assert_eq!(healed_at(&scripted), Some(500));
+    }
+
+    #[test]
+    fn only_a_fault_that_waits_for_a_join_begins_during_it() {
+        let (kill, replace) = (
+            Action::Kill(Kill::default()),
+            Action::Replace(Replace::default()),
+        );
+        for (action, condition, expected) in [
+            (&kill, Condition::Joining(1), Some(55)),
+            (&kill, Condition::Ended(1), None),
+            (&replace, Condition::Joining(1), None),
+        ] {
+            let mut schedule = schedule([(0, 10, replace.clone()), (0, 10, action.clone())]);
+            schedule.faults[1].after = vec![condition, Condition::Time(5)];
+            let (mut agenda, none) = (Agenda::new(&schedule, Kind::ALL), Observed::default());
+            let steps = [agenda.next(0, &none), agenda.next(10, &none)];
+            assert_eq!(steps, [Next::Inject(0), Next::Heal(0)]);
+            assert_eq!(agenda.has_steps_beside(&steps[1..]), expected.is_some());
+            let begun_ms = (10..1_000).find(|now_ms| {
+                agenda.add_joining((*now_ms == 50).then_some(1).into_iter());
+                agenda.next_beside(&steps[1..], *now_ms, &none) == Some(Next::Inject(1))
+            });
+            assert_eq!(begun_ms, expected);
+        }
     }
 
     #[test]

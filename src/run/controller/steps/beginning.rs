@@ -168,7 +168,7 @@ impl Run<'_> {
     /// Returns when the schedule's time begins: when the clients did, or so much later that the
     /// wait for service has cut no fault short.
     pub(super) fn schedule_zero(&self) -> Instant {
-        let faults = self.plan.schedule.faults.iter();
+        let faults = (self.plan.schedule.faults.iter()).filter(|fault| !fault.first_start);
         let first = Duration::from_millis(faults.map(|it| it.at_ms).min().unwrap_or(0));
         self.clock.beginning() + self.clock.elapsed().saturating_sub(first)
     }

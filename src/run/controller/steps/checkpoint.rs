@@ -10,9 +10,10 @@ use basics::{Error, Result};
 use faults::injector::Injector;
 
 use super::Run;
+use super::ending::being_replaced;
 use crate::notes::ending::Recovery;
 use crate::notes::stall::Watch;
-use crate::notes::watch::{Checkpoint, Problem};
+use crate::notes::watch::{Checkpoint, Idle, Problem};
 use crate::run::monitors::replicas::Probes;
 use crate::run::phase::Phase;
 use crate::units::ms;
@@ -72,13 +73,58 @@ impl Run<'_> {
         problem.is_some()
     }
 
+    /// Waits until the followers of an idle cluster have caught up. Ends the faults if one does not.
+    pub(super) fn await_idle_followers(&self, after_fault: u64, probes: &[&Probes<'_>]) {
+        // A node may refuse to go on without what it had synced.
+        let mut earlier =
+            (self.plan.schedule.faults.iter()).filter(|fault| fault.id <= after_fault);
+        if earlier.any(|fault| fault.action.kind().loses_synced_data()) {
+            return;
+        }
+        for probes in probes {
+            let limit_ms = self.settle_ms(probes) + self.back_off_ms();
+            let (lag, stall) = self.watching(|watch| {
+                probes.idle_lag(&|| limit_ms + watch.granted_ms(), &|| self.is_over())
+            });
+            match lag {
+                Ok(Some(lag)) => {
+                    let problem = lag.behind.iter().next().map(|_| Problem::Idle);
+                    let (group, raft_group) = (
+                        probes.system.group().map(String::from),
+                        probes.raft_group.map(String::from),
+                    );
+                    self.note(Idle {
+                        group,
+                        raft_group,
+                        lag,
+                        stall,
+                    });
+                    if problem.is_some() {
+                        self.note(Checkpoint {
+                            took_ms: stall.waited_ms,
+                            problem,
+                        });
+                        return self.signal.advance(Phase::Heal);
+                    }
+                }
+                Ok(None) if self.is_over() => {
+                    return self.note_skip("the run ended while idle followers were catching up");
+                }
+                Ok(None) => {}
+                Err(error) => {
+                    self.note_skip(&format!("the idle followers were not compared: {error}"))
+                }
+            }
+        }
+    }
+
     /// Leaves the clients held if it has compared the replicas.
     fn find_problem(
         &self,
         injector: &mut Injector,
         probes: &[&Probes<'_>],
     ) -> Result<Option<Problem>> {
-        self.start_exited_nodes(&[])?;
+        self.start_exited_nodes(&being_replaced(injector))?;
         let limit_ms = self.recovery_limit_ms() + self.back_off_ms();
         let [.., fail, info] = self.clients.tally.counts();
         let (served, stall) = self.watching(|watch| self.await_update(limit_ms, watch));
@@ -95,7 +141,12 @@ impl Run<'_> {
             return Ok(Some(Problem::Leader));
         }
         // A node whose return the cluster could not confirm earlier would look stuck.
-        self.finish_healing(injector)?;
+        if self
+            .await_outsiders(injector, &|| self.is_over())?
+            .is_some()
+        {
+            return Ok(Some(Problem::Members));
+        }
         let (unready, _) = self.watching(|_| self.await_readiness(&[], &|| self.is_over()));
         if unready?.iter().any(Option::is_some) {
             return Ok(Some(Problem::Nodes));

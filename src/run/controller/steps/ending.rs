@@ -9,7 +9,7 @@ use faults::Name;
 use faults::injector::Injector;
 
 use super::{ClientsThread, Group, POLL_MS, RECOVERY_LIMIT_MIN_MS, Run};
-use crate::notes::ending::{Nodes, Recovery, Replicas, Settled};
+use crate::notes::ending::{Nodes, Recovery, Replicas, Settled, Unjoined};
 use crate::notes::incidents::Disturbance;
 use crate::notes::stall::{Stall, Watch};
 use crate::run::clients::final_reads::FinalRead;
@@ -39,7 +39,7 @@ fn not_healed() -> Error {
 }
 
 /// Returns the nodes whose replacement is not finished.
-fn being_replaced(injector: &Injector) -> Vec<&str> {
+pub(super) fn being_replaced(injector: &Injector) -> Vec<&str> {
     injector.replacements().map(|(_, node)| &**node).collect()
 }
 
@@ -48,23 +48,51 @@ impl Run<'_> {
     /// it needs a cluster that serves, and whether it does is judged next.
     pub(super) fn heal(&self, injector: &mut Injector) -> Result<()> {
         self.notifier.phase("healing");
-        nemesis::heal(injector, self.backend.target(), &|it| self.record(&it));
+        let is_healed = nemesis::heal(injector, self.backend.target(), &|it| self.record(&it));
         if let Some(why) = self.backend.lost() {
             return Err(why);
         }
         self.start_exited_nodes(&being_replaced(injector))?;
-        let is_replacing = |id| injector.replacements().any(|(fault, _)| fault == id);
-        if !injector.active().all(|(id, ..)| is_replacing(id)) {
+        if !is_healed {
             return Err(not_healed());
         }
         self.backend.await_restarts()
     }
 
-    /// Finishes a change of members that had to wait until the cluster serves.
-    pub(super) fn finish_healing(&self, injector: &mut Injector) -> Result<()> {
-        let healed =
-            nemesis::finish_healing(injector, self.backend.target(), &|it| self.record(&it));
-        healed.then_some(()).ok_or_else(not_healed)
+    /// Finishes the changes of members that had to wait until the cluster serves. Returns a note if
+    /// some never end. Gives up if `is_over`.
+    pub(super) fn await_outsiders(
+        &self,
+        injector: &mut Injector,
+        is_over: &dyn Fn() -> bool,
+    ) -> Result<Option<Unjoined>> {
+        if injector.is_calm() {
+            return Ok(None);
+        }
+        // A change takes a commit, and the node must catch up.
+        let (begun, limit_ms) = (
+            Instant::now(),
+            2 * self.recovery_limit_ms() + self.back_off_ms(),
+        );
+        let target = self.backend.target();
+        let (is_healed, stall) = self.watching(|watch| {
+            loop {
+                let is_healed = nemesis::heal(injector, target, &|event| self.record(&event));
+                injector.readmit(target);
+                let is_late = ms(begun.elapsed()) >= limit_ms + watch.granted_ms();
+                if !is_healed || injector.outsiders().next().is_none() || is_late || is_over() {
+                    return is_healed;
+                }
+                thread::sleep(Duration::from_millis(POLL_MS));
+            }
+        });
+        is_healed.then_some(()).ok_or_else(not_healed)?;
+        let nodes = Vec::from_iter(injector.outsiders().map(Name::to_string));
+        Ok((!nodes.is_empty() && !is_over()).then(|| Unjoined {
+            nodes,
+            rejoined: self.plan.faults.rejoined.clone(),
+            stall,
+        }))
     }
 
     pub(super) fn start_exited_nodes(&self, except: &[&str]) -> Result<()> {
@@ -188,7 +216,7 @@ impl Run<'_> {
             return Ok(());
         }
         let is_over = || self.signal.phase() >= Phase::Over || self.is_broken();
-        let replaced = being_replaced(injector);
+        let replaced = Vec::from_iter(injector.outsiders().map(|node| &**node));
         let ask = || {
             let (problems, stall) = self.watching(|_| self.await_readiness(&replaced, &is_over));
             problems.map(|problems| (problems, stall))
@@ -209,10 +237,10 @@ impl Run<'_> {
         };
         for ((system, at), problem) in self.places().zip(problems) {
             let place = system.place(at);
-            // The run itself keeps this node down, and may have emptied it.
+            // The run itself may keep this node down, and may have emptied it.
             if problem.is_some() && replaced.contains(&&*place.name) {
                 self.note_skip(&format!(
-                    "{} is not checked: its replacement needs a cluster that serves",
+                    "{} is not checked: it has not joined the cluster again",
                     place.name
                 ));
                 continue;

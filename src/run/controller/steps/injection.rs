@@ -8,7 +8,7 @@ use faults::Name;
 use faults::injector::Injector;
 use faults::kinds::Kind;
 use faults::liveness::BACK_OFF_MAX_MS;
-use faults::schedule::{Observed, Planned};
+use faults::schedule::{Observed, Planned, Schedule};
 use histories::{Fault, FaultPhase};
 use parking_lot::Mutex;
 
@@ -40,15 +40,56 @@ impl Run<'_> {
         probes: &[&Probes<'_>],
         boots: Option<&Mutex<Boots>>,
     ) {
+        let target = self.backend.target();
+        // No fault can hit what the nodes did to set up their cluster.
+        disks::take_census(target);
+        let (_, schedule) = self.plan.schedule.split_at_first_start();
+        let never_begun = self.follow(&schedule, start, injector, probes, boots);
+        *self.clients.sides.lock() = None;
+        if let Some(census) = disks::take_census(target) {
+            self.note(FileOperations(census));
+        }
+        // Scenarios always advance. Like timed faults, theirs are skipped only if the run stops
+        // early.
+        if let Some(time_ms) = self.election_ms() {
+            // Give the clients time to observe the effects of the last scenario.
+            self.signal
+                .wait_until(Instant::now() + Duration::from_millis(time_ms), Phase::Main);
+        } else {
+            never_begun.iter().for_each(|fault| self.record(fault));
+        }
+    }
+
+    /// Runs the nemesis on a part of the schedule. Returns an event for each fault that never began.
+    pub(super) fn follow(
+        &self,
+        schedule: &Schedule,
+        start: Instant,
+        injector: &mut Injector,
+        probes: &[&Probes<'_>],
+        boots: Option<&Mutex<Boots>>,
+    ) -> Vec<Fault> {
         let holds_faults = boots.map(|boots| {
             move || (boots.lock()).hold_faults(&self.starts.running(), Instant::now())
         });
-        let faults = self.plan.schedule.faults.iter();
+        let is_first_start = schedule.disturbs_first_start();
+        // Each wait of the first start has its own limit.
+        let duration_ms = match is_first_start {
+            true => u32::MAX.into(),
+            false => self.plan.duration_ms,
+        };
+        let faults = schedule.faults.iter();
         let by_id = BTreeMap::from_iter(faults.map(|planned| (planned.id, planned)));
         let can_steer = self.plan.steers_clients();
         self.logs.follower.announce_to(self.signal.clone());
+        let launch = || {
+            // They are started once more when the faults are over, and an error then ends the run.
+            if let Err(error) = self.start_exited_nodes(&[]) {
+                tracing::warn!(%error, "failed to start the nodes");
+            }
+        };
         let nemesis = Nemesis {
-            schedule: &self.plan.schedule,
+            schedule,
             scenes: self.plan.scenes(),
             available: &self.available,
             is_written: self.plan.faults.explicit,
@@ -57,8 +98,8 @@ impl Run<'_> {
                 .map(|holds| holds as &dyn Fn() -> bool),
             target: self.backend.target(),
             start,
-            end: start + Duration::from_millis(self.plan.duration_ms),
-            quiet: self.quiet.as_ref(),
+            end: start + Duration::from_millis(duration_ms),
+            quiet: self.quiet.as_ref().filter(|_| !is_first_start),
             signal: &self.signal,
             pace: self.pace,
             observed: &|| {
@@ -78,6 +119,8 @@ impl Run<'_> {
             },
             logs: self.logs,
             checkpoint: &|is_healed, injector| self.pass_checkpoint(is_healed, injector, probes),
+            launch: is_first_start.then_some(&launch),
+            end_ration: &|fault, injector| self.end_ration(fault, injector, probes),
             give_up: &|took_ms| self.give_up_on_majority(took_ms),
             record: &|fault| {
                 self.record(&fault);
@@ -88,40 +131,30 @@ impl Run<'_> {
             },
             note: &|departure| self.note(departure),
         };
-        // No fault can hit what the nodes did to set up their cluster.
-        disks::take_census(nemesis.target);
         let (never_begun, paced) = nemesis::follow(&nemesis, injector);
         if let Some((paced, boots)) = paced.zip(boots) {
             let start_ms = ms(boots.lock().longest());
             self.note(Departure::Paced(Paced { start_ms, ..paced }));
         }
-        *self.clients.sides.lock() = None;
-        if let Some(census) = disks::take_census(nemesis.target) {
-            self.note(FileOperations(census));
-        }
-        // Scenarios always advance. Like timed faults, theirs are skipped only if the run stops
-        // early.
-        if let Some(time_ms) = self.election_ms() {
-            // Give the clients time to observe the effects of the last scenario.
-            self.signal
-                .wait_until(Instant::now() + Duration::from_millis(time_ms), Phase::Main);
-        } else {
-            never_begun.iter().for_each(|fault| self.record(fault));
-        }
+        never_begun
     }
 
     /// Follows a fault's `operations`.
     fn ration_clients(&self, fault: &Fault, planned: &Planned, can_steer: bool) {
-        let rations = &self.clients.rations;
-        match (planned.operations, fault.phase) {
-            (None, _) | (_, FaultPhase::Begin) => return,
-            (Some(operations), FaultPhase::Inject) => {
-                let node = fault.targets.first().filter(|_| can_steer);
-                rations.begin(self.plan.seed, fault.id, operations, node.cloned());
-            }
-            _ => rations.end(fault.id),
+        if let (Some(operations), FaultPhase::Inject) = (planned.operations, fault.phase) {
+            let node = fault.targets.first().filter(|_| can_steer);
+            (self.clients.rations).begin(self.plan.seed, fault.id, operations, node.cloned());
+            self.signal.set_idle(true);
         }
-        self.signal.set_idle(rations.are_in_force());
+    }
+
+    /// Ends a fault's `operations`. After the last fault, the followers must first catch up without any.
+    fn end_ration(&self, fault: u64, injector: &Injector, probes: &[&Probes<'_>]) {
+        if injector.is_calm() && self.clients.are_rationed() {
+            self.await_idle_followers(fault, probes);
+        }
+        self.clients.rations.end(fault);
+        self.signal.set_idle(self.clients.rations.are_in_force());
     }
 
     /// Follows a partition's `targets_get`. The clients stand still until the links are cut, so that

@@ -65,11 +65,7 @@ impl Run<'_> {
                 self.note(Declared { group, raft_groups });
             }
         }
-        for (group, leaders) in self.groups.iter().flat_map(Group::monitors) {
-            if let Some(leader) = leaders.leader() {
-                self.note_leader(group, leaders, Some(&leader));
-            }
-        }
+        self.note_first_leaders();
         if let Ok(failpoints) = self.backend.target().failpoints() {
             self.note(FailpointNames(failpoints.points().to_vec()));
         }
@@ -91,6 +87,14 @@ impl Run<'_> {
         Ok(())
     }
 
+    pub(super) fn note_first_leaders(&self) {
+        for (group, leaders) in self.groups.iter().flat_map(Group::monitors) {
+            if let Some(leader) = leaders.leader() {
+                self.note_leader(group, leaders, Some(&leader));
+            }
+        }
+    }
+
     /// Returns the limit for serving under faults, unless the run has none.
     pub(super) fn liveness(&self) -> Option<Liveness> {
         let main = self.main().filter(|_| self.must_serve())?;
@@ -101,6 +105,8 @@ impl Run<'_> {
             limit_ms: typed.or(default).filter(|it| *it > 0)?,
             is_assumed: typed.is_none() && self.plan.election_ms().is_none(),
             covers_partial_partitions: self.plan.survives_partial_partitions(),
+            pre_vote_ms: (self.plan.election_ms())
+                .filter(|_| self.plan.survives_partial_partitions()),
         })
     }
 

@@ -7,6 +7,7 @@ use faults::Target;
 use faults::kinds::Kind;
 use histories::{Header, Recorder, RunInfo};
 
+use super::Group;
 use crate::notice::{Failure, UnavailableFault};
 use crate::plan::format::Plan;
 use crate::run::backends::Backend;
@@ -15,8 +16,14 @@ use crate::run::monitors::leader::LeaderMonitor;
 use crate::run::system::System;
 use crate::store::{MISTAKE, RunFolder};
 
+/// Waits for the first leader of each group.
+pub(super) fn find_leaders(plan: &Plan, groups: &[Group<'_>], backend: &dyn Backend) -> Result<()> {
+    let mut monitors = groups.iter().flat_map(Group::monitors);
+    monitors.try_for_each(|(group, leaders)| find_leader(plan, group.system, backend, leaders))
+}
+
 /// Waits for the first leader, unless the system has none or its definition allows it to lack one.
-pub(super) fn find_leader(
+fn find_leader(
     plan: &Plan,
     system: &System,
     backend: &dyn Backend,

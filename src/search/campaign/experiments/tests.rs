@@ -86,7 +86,10 @@ fn unset_options_vary_and_scenarios_rotate() {
 #[test]
 fn a_run_has_the_load_that_its_scenarios_need() {
     for plan in plans("", 48) {
-        let loads = BTreeSet::from_iter(plan.scenes().iter().map(|it| it.load()));
+        let scenes = plan.scenes().iter();
+        let loaded =
+            scenes.filter(|scene| !scene.combination.is_some_and(|drawn| drawn.is_first()));
+        let loads = BTreeSet::from_iter(loaded.map(|scene| scene.load()));
         let (load, interval) = (&plan.workload, &plan.system.options["snapshot-entries"]);
         match Vec::from_iter(loads)[..] {
             [] | [Load::Any] => {}

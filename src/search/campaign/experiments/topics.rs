@@ -106,7 +106,7 @@ impl Experiments {
         let own_load = files
             .first()
             .and_then(|file| file.load)
-            .or(combinations.first().map(|first| first.load()));
+            .or(combinations.last().map(|last| last.load()));
         let load = own_load
             .or(due.first().map(|first| first.load()))
             .unwrap_or(Load::Any);
@@ -128,7 +128,7 @@ impl Experiments {
         let mut known = self.drawn_pairs.clone();
         let drawn = std::iter::from_fn(|| {
             let next = product.draw(&mut known, &mut self.decks.stream)?;
-            product.narrow(next.load());
+            product.narrow(next);
             Some(next)
         });
         drawn.take(2 * SCENARIOS_PER_RUN).collect()

@@ -1,0 +1,86 @@
+//! The findings about a cluster that did not form, a node that did not join or catch up, and a
+//! healthy leader that was deposed.
+
+use checkers::results::Check;
+
+use super::finding::Finding;
+use super::line::{Citation, Line};
+use super::scene::{Scene, begin_ns};
+use crate::judge::checks::{pre_vote, replicas};
+use crate::judge::record::Record;
+use crate::notes::ending::Unjoined;
+use crate::notes::setup::Unformed;
+use crate::notes::watch::Idle;
+use crate::notes::{Note, Noted};
+use crate::plan::criteria::Criteria;
+use crate::symptom::{Symptom, SymptomKind};
+
+/// Creates the finding of a check that rests on one note.
+fn of_note<N>(scene: &Scene<'_>, check: &Check, noted: &Noted<N>, symptom: Symptom) -> Finding {
+    let text = check.reason.clone().unwrap_or_default();
+    Finding::of_line(
+        scene,
+        symptom,
+        Line::new(noted.time_ns, text, [Citation::Note(noted.index)]),
+    )
+}
+
+pub(super) fn unformed(scene: &Scene<'_>, check: &Check) -> Option<Finding> {
+    let symptom = SymptomKind::NoProgress.with_site("the cluster never formed");
+    Some(Finding {
+        from_ns: 0,
+        focus_ns: 0,
+        ..of_note(scene, check, &Unformed::last(&scene.nemesis)?, symptom)
+    })
+}
+
+pub(super) fn unjoined(scene: &Scene<'_>, check: &Check) -> Option<Finding> {
+    let noted = Unjoined::last(&scene.nemesis)?;
+    let symptom = SymptomKind::StuckReplica.with_site("it never joined");
+    let mut finding = of_note(scene, check, &noted, symptom).on(noted.ok()?.nodes);
+    let last_change = scene.faults.iter().rfind(|fault| {
+        super::scene::is(fault, faults::kinds::Kind::needs_membership)
+            && fault.targets.iter().any(|node| finding.concerns(node))
+    });
+    if let Some(from_ns) = last_change.map(begin_ns) {
+        (finding.from_ns, finding.focus_ns) = (from_ns, from_ns);
+    }
+    Some(finding)
+}
+
+pub(super) fn idle_follower(scene: &Scene<'_>, check: &Check) -> Option<Finding> {
+    // The run ends at the first follower that stays behind.
+    let noted = Idle::last(&scene.nemesis)?;
+    let symptom = match scene.violated(replicas::NAME) {
+        // The operations that followed did not help it either.
+        Some(_) => SymptomKind::StuckReplica.into(),
+        None => SymptomKind::StuckReplica.with_site("only while idle"),
+    };
+    let finding = of_note(scene, check, &noted, symptom);
+    let Idle {
+        raft_group,
+        lag,
+        stall,
+        ..
+    } = noted.ok()?;
+    Some(Finding {
+        raft_group,
+        focus_ns: finding
+            .at_ns
+            .saturating_sub(stall.waited_ms.saturating_mul(1_000_000)),
+        ..finding.on(lag.behind.iter().map(|(node, _)| node.to_owned()))
+    })
+}
+
+pub(super) fn deposal(scene: &Scene<'_>) -> Option<Finding> {
+    let deposal = pre_vote::first_deposal(&Record::new(scene.history, &Criteria::default()))?;
+    let events = scene.cite_reports(&scene.main, deposal.at_ns..=deposal.at_ns, |node, term| {
+        node == deposal.node && term == Some(deposal.term)
+    });
+    let line = Line::new(deposal.at_ns, deposal.text, events);
+    let symptom = SymptomKind::Anomaly.with_site("healthy leader deposed");
+    Some(Finding {
+        from_ns: deposal.from_ns,
+        ..Finding::of_line(scene, symptom, line).on([deposal.node])
+    })
+}

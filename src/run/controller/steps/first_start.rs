@@ -1,0 +1,108 @@
+//! A first start under faults. Once they are healed, the cluster must form as it does without any.
+
+use std::thread;
+use std::time::{Duration, Instant};
+
+use basics::{Error, Result};
+use cluster::Mode;
+use faults::injector::Injector;
+use faults::schedule::Schedule;
+use systems::definition::Moment;
+
+use super::{Group, Run, bug, setup, spawn};
+use crate::notes::Ordered;
+use crate::notes::setup::Unformed;
+use crate::plan::format::Plan;
+use crate::run::backends::{self, Setup};
+use crate::run::monitors::exits::Exits;
+use crate::run::monitors::logs;
+use crate::run::phase::Phase;
+use crate::store::RunFolder;
+
+/// The polling interval for a stop request, and for the end of the faults.
+const POLL: Duration = Duration::from_millis(10);
+
+impl Run<'_> {
+    /// Starts the nodes under the faults of the first start, if there are any. Returns a note if the
+    /// cluster does not form afterwards.
+    pub(super) fn disturb_first_start(&self, injector: &mut Injector) -> Result<Option<Unformed>> {
+        let (schedule, _) = self.plan.schedule.split_at_first_start();
+        let Some(Group { system, .. }) = self.main().filter(|_| !schedule.faults.is_empty()) else {
+            return Ok(None);
+        };
+        self.notifier.phase("starting the nodes under faults");
+        self.clock.start();
+        thread::scope(|scope| {
+            let follow = || self.follow(&schedule, Instant::now(), injector, &[], None);
+            let nemesis = spawn(scope, "nemesis", follow)?;
+            while !nemesis.is_finished() {
+                if self.is_asked_to_stop() {
+                    self.signal.advance(Phase::Heal);
+                }
+                thread::sleep(POLL);
+            }
+            nemesis.join().map_err(|_| bug("the nemesis"))
+        })?;
+        self.heal(injector)?;
+        let (why, stall) = self.watching(|_| -> Result<Option<String>> {
+            let unready = self.await_readiness(&[], &|| false)?;
+            let mut problems = self.places().zip(unready);
+            if let Some(why) = problems.find_map(|((system, at), problem)| {
+                Some(format!(
+                    "{} does not serve: {}",
+                    system.place(at).name,
+                    problem?.why
+                ))
+            }) {
+                return Ok(Some(why));
+            }
+            // A step may count on a fresh cluster, so its failure says nothing about the system.
+            let bootstrap = || system.run_steps(Moment::Bootstrap);
+            (self.backend.control_entrance().run(bootstrap)?)
+                .map_err(|why| why.within("after faults in the first start"))?;
+            let led = setup::find_leaders(self.plan, self.groups, self.backend);
+            Ok(led.err().map(|why| why.message().to_owned()))
+        });
+        let Some(why) = why? else {
+            setup::require_methods(system, self.backend, self.folder)?;
+            self.logs.end_startup();
+            self.note_first_leaders();
+            return Ok(None);
+        };
+        self.notifier
+            .phase("the cluster has not formed: trying a start without faults");
+        let mut logs = Ordered::default();
+        for (system, at) in self.places() {
+            if let Some(lines) = logs::last_lines(system, self.folder, at) {
+                logs.push(&system.place(at).name, lines);
+            }
+        }
+        Ok(Some(Unformed { why, logs, stall }))
+    }
+}
+
+/// Starts another cluster without faults, and stops it again.
+///
+/// # Errors
+/// Fails as an ordinary run would. The set-up is then to blame, and not the faults.
+pub(super) fn control(plan: &Plan, folder: &RunFolder, mode: Mode) -> Result<()> {
+    let plan = &Plan {
+        schedule: Schedule::default(),
+        ..plan.clone()
+    };
+    let folder = folder.nested("control")?;
+    let started = (backends::of(plan).start)(&Setup {
+        plan,
+        folder: &folder,
+        mode,
+        exits: &Exits::default(),
+    })?;
+    let groups: Vec<Group<'_>> = started
+        .groups
+        .iter()
+        .map(Group::new)
+        .collect::<Result<_>>()?;
+    setup::find_leaders(plan, &groups, &*started.backend)?;
+    started.backend.stop()?;
+    folder.remove().map_err(Error::from)
+}
