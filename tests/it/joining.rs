@@ -3,12 +3,13 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use histories::History;
 use nix::sys::signal::Signal;
 use serde_json::Value;
 
 use crate::support::{
-    Running, cluster_lock, command, eventually, only_run, read_json, store, text, there_is,
-    whitewater,
+    Output, Running, cluster_lock, command, eventually, only_run, read_json, run_in, store, text,
+    there_is, whitewater,
 };
 
 /// Starts raft-kv. Given `--via ADDRESS` last, it asks that node to add it, as a server that joins by itself does.
@@ -212,4 +213,69 @@ fn a_node_that_is_slow_to_return_is_asked_for_again_before_replicas_are_compared
         Value::Null,
         "{output}"
     );
+}
+
+/// Runs a schedule on three nodes, and returns the output and the history.
+fn run_schedule(folder: &Path, options: &str, schedule: &str) -> (Output, History) {
+    let [file, runs] = ["schedule.toml", "runs"].map(|name| folder.join(name));
+    fs::write(&file, schedule).unwrap();
+    let line = format!("--nodes 3 --rate 50 --schedule {} {options}", text(&file));
+    let output = run_in(&runs, &Vec::from_iter(line.split(' ')));
+    let history = histories::read_file(&only_run(&runs).join("history.jsonl"), None);
+    (output, history.unwrap())
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_fault_begins_while_a_node_joins() {
+    if !there_is("curl", "--version") {
+        return;
+    }
+    let (_lock, folder) = (cluster_lock(), store());
+    // The node asks to be added only after its restart, so the join cannot end before the kill.
+    let system = definition(folder.path(), "join_args = ['--via', '{asked.ip}']");
+    let waiting = NODE.replace("= --via ]", "= --via ] && [ $(wc -l < ../starts) -gt 2 ]");
+    fs::write(folder.path().join("node.sh"), waiting).unwrap();
+    let schedule = "[[schedule]]\nat = '500ms'\nfault = 'replace'\ntarget = 'one'\norder = ['n2']\nwait_ms = 30000\nfor = '100ms'
+        [[schedule]]\nafter = ['fault 1 is joining', '1s']\nfault = 'kill'\norder = ['n2']\nfor = '100ms'";
+    let (output, history) = run_schedule(
+        folder.path(),
+        &format!("--time 8s --system {}", text(&system)),
+        schedule,
+    );
+    output.expect(0);
+    let [replace, kill] = &history.faults()[..] else {
+        panic!("{:?}", history.faults());
+    };
+    assert_eq!(
+        (&kill.targets, kill.effective),
+        (&replace.targets, Some(true))
+    );
+    assert!(kill.heal.unwrap().index < replace.heal.unwrap().index);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_join_that_never_ends_is_blamed_only_if_one_has_ended_before() {
+    if !there_is("curl", "--version") {
+        return;
+    }
+    let _lock = cluster_lock();
+    let leave = "fault = 'member-change'\nwait_ms = 30000\nfor = '100ms'";
+    let first = format!("[[schedule]]\nat = '500ms'\n{leave}\n");
+    let both = format!("{first}[[schedule]]\nafter = 'fault 1 healed'\n{leave}");
+    for (adds, schedule, code) in [(0, first, 3), (1, both, 1)] {
+        let folder = store();
+        let refusal =
+            format!("touch {{here}}/adds; [ $(wc -l < {{here}}/adds) -ge {adds} ] && exit 1; curl");
+        let add = ADD
+            .replacen("curl", &refusal, 1)
+            .replace("/members\"]", "/members && echo >> {here}/adds\"]");
+        let system = definition(folder.path(), &add);
+        let options = format!("--time 6s --recovery-limit 3s --system {}", text(&system));
+        let (output, _) = run_schedule(folder.path(), &options, &schedule);
+        output
+            .expect(code)
+            .says(&["never joined the cluster again"]);
+    }
 }

@@ -55,6 +55,7 @@ mod online;
 mod pages;
 mod problems;
 mod processes;
+mod progress;
 mod raft_groups;
 mod raft_trace;
 mod records;

@@ -8,8 +8,8 @@ use std::process::Stdio;
 
 use crate::serve::Server;
 use crate::support::{
-    Running, assert_nothing_left, cluster_lock, command, only_run, run_in, store, text, there_is,
-    whitewater,
+    Running, assert_nothing_left, cluster_lock, command, has_namespaces, only_run, run_in, store,
+    text, there_is, whitewater,
 };
 
 const SECRET: &str = "Xy7-open-sesame";
@@ -174,4 +174,24 @@ fn a_printed_definition_is_one_and_a_printed_recipe_has_its_schedule() {
             "--binary '/my server' --schedule",
             "[[schedule]]",
         ]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn rounds_cut_links_that_carry_tls() {
+    if !has_namespaces() || !there_is("etcd", "--version") {
+        return;
+    }
+    let (_lock, store) = (cluster_lock(), store());
+    let args = "--system etcd --system-option tls=on --system-option election-timeout=500 --system-option heartbeat-interval=50 --scenarios rounds --time 15s --rate 50 --seed 1";
+    run_in(store.path(), &Vec::from_iter(args.split(' ')))
+        .expect(0)
+        .says(&["1 of 1 scenarios reached their state"]);
+    let history = histories::read_file(&only_run(store.path()).join("history.jsonl"), None);
+    let faults = history.unwrap().faults();
+    assert!(
+        faults
+            .iter()
+            .any(|fault| &*fault.kind == "cut-after" && fault.effective == Some(true))
+    );
 }

@@ -39,6 +39,20 @@ def load():
         print("WARNING: DATA RACE\n  main.load()\n      /src/store.go:8 +0x30", file=sys.stderr)
 
 
+def has_identity():
+    """Creates the node's identity at its first start. A correct node also mends an empty one."""
+    file = Path("identity")
+    if not file.exists() or (flaw != "keeps-empty-identity" and not file.read_text()):
+        file.write_text(name)
+    return file.read_text() == name
+
+
+def commit():
+    """Counts the writes. A flawed follower hears of them only with the next one."""
+    count = (data / "writes").stat().st_size
+    return 0 if flaw == "waits-for-a-write" and name != "n1" and count == writes_at_start else count
+
+
 def journal():
     try:
         Path("journal").write_text("entry")
@@ -57,10 +71,12 @@ def status():
     is_loading = flaw == "loads-slowly" and life > 0 and next(status_requests) < 5
     if is_loading or not is_member:
         return {"role": "loading", "term": 0}
-    return {"role": "leader" if name == "n1" else "follower", "term": 5}
+    return {"role": "leader" if name == "n1" else "follower", "term": 5, "commit": commit()}
 
 
 def answer(path, value):
+    if not is_sound:
+        return 503, "no identity"
     if path == "/status":
         return 200, json.dumps(status())
     if path == "/digest":
@@ -71,6 +87,8 @@ def answer(path, value):
     file = data / path[1:]
     if value is not None:
         journal()
+        with open(data / "writes", "a") as writes:
+            writes.write(".")
         if flaw.startswith("complains-on-"):
             complain(f"\x1b[31mcannot\x1b[0m store <b>entry</b> {time.time_ns()}\x1b[2J")
         elif flaw != "ignores-writes":
@@ -102,6 +120,9 @@ class Handler(BaseHTTPRequestHandler):
         pass
 
 
+is_sound = has_identity()
+(data / "writes").touch()
+writes_at_start = (data / "writes").stat().st_size
 if life > 0 and name == "n1":
     load()
 if flaw.startswith("complains-on-"):

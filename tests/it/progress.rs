@@ -1,0 +1,111 @@
+//! A cluster must form after faults in its first start, catch up while idle, and keep a healthy leader.
+
+use std::fs;
+
+use crate::support::flawed_store::{DEFINITION, FlawedStore, KILL, without};
+use crate::support::{cluster_lock, has_namespaces, only_run, run_in, store, text, there_is};
+
+const CRASH_AT_IDENTITY: &str = "first_start = true\nat = '0s'\nfault = 'crash-point'
+    operation = 'write'\npath = 'identity'\nmoment = 'before'\ncrash = 'kill'\nuntil = 'fault 1 fired'\nfor = '50s'";
+
+#[test]
+#[ignore = "slow"]
+fn a_node_must_survive_a_crash_in_its_first_start() {
+    if !has_namespaces() || !there_is("python3", "--version") {
+        return;
+    }
+    let store = FlawedStore::new(&DEFINITION.replace("60000", "10000"), CRASH_AT_IDENTITY);
+    store
+        .test("run --time 2s", "none")
+        .expect(0)
+        .says(&["1 fault (crash-point)"]);
+    store
+        .test("run --time 2s", "keeps-empty-identity")
+        .expect(1)
+        .says(&[
+            "did not form after faults in its first start: n1 does not serve",
+            "a second cluster formed without faults",
+        ]);
+}
+
+#[test]
+fn faults_are_not_blamed_for_a_cluster_that_never_forms() {
+    if !has_namespaces() || !there_is("python3", "--version") {
+        return;
+    }
+    let definition = DEFINITION.replace("{here}/store.py", "{here}/missing.py");
+    let cut = "first_start = true\nat = '0s'\nfault = 'partition'\nfor = '100ms'";
+    FlawedStore::new(&definition, cut)
+        .test("run --time 2s --recovery-limit 1s", "none")
+        .expect(4)
+        .says(&["missing.py"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_follower_must_catch_up_before_the_next_write() {
+    if !has_namespaces() || !there_is("python3", "--version") {
+        return;
+    }
+    let definition =
+        without(&["replicas"]).replace("term_is_kept", "commit.pointer = '/commit', term_is_kept");
+    // The first kill meets operations, so that the run counts as exercised.
+    let faults = format!(
+        "{KILL}\n[[schedule]]\nafter = ['fault 1 healed', '20 ok writes']\nfault = 'kill'
+        order = ['n2']\noperations = 0\nfor = '1s'"
+    );
+    let store = FlawedStore::new(&definition, &faults);
+    store
+        .test("run --time 10s", "none")
+        .expect(0)
+        .says(&["followers caught up 1 time without operations"]);
+    store
+        .test("run --time 60s", "waits-for-a-write")
+        .expect(1)
+        .says(&["stays behind in an idle cluster", "still at 0"]);
+}
+
+/// In real time, a stall of the machine would leave a gap in the updates, which excuses the election.
+#[test]
+#[cfg(target_arch = "x86_64")]
+#[ignore = "slow"]
+fn a_promise_of_pre_vote_is_held_against_a_follower_that_returns() {
+    if !has_namespaces() || !there_is("etcd", "--version") {
+        return;
+    }
+    let _lock = cluster_lock();
+    let promising =
+        include_str!("../../systems/etcd.toml").replace("when = { pre-vote = \"true\" }", "");
+    let cut = "[[schedule]]\nat = '2s'\nfault = 'partition'\nshape = 'one'\norder = ['follower1@a']\nfor = '3s'";
+    for (pre_vote, code, expected) in [
+        (false, 1, "deposed a healthy leader"),
+        (true, 0, "pre-vote"),
+    ] {
+        let store = store();
+        let [system, schedule] = ["promising.toml", "cut.toml"].map(|name| store.path().join(name));
+        fs::write(&system, &promising).unwrap();
+        fs::write(&schedule, cut).unwrap();
+        let options = format!(
+            "--system {} --schedule {} --deterministic --seed 1 --time 9s --rate 40 --system-option pre-vote={pre_vote}",
+            text(&system),
+            text(&schedule)
+        );
+        run_in(store.path(), &Vec::from_iter(options.split(' ')))
+            .expect(code)
+            .says(&[expected]);
+    }
+}
+
+#[test]
+fn large_values_reach_the_nodes_and_not_the_history() {
+    let (_lock, store) = (cluster_lock(), store());
+    let options =
+        "--nodes 3 --faults none --time 3s --rate 32 --reads 30 --large-values 256KiB --seed 1";
+    run_in(store.path(), &Vec::from_iter(options.split(' '))).expect(0);
+    let run = only_run(store.path());
+    let files = fs::read_dir(run.join("nodes/n1/data")).unwrap();
+    let stored = Vec::from_iter(files.flat_map(|file| fs::read(file.unwrap().path()).unwrap()));
+    let padding = regex::bytes::Regex::new(r"\d_[a-z]{4096}").unwrap();
+    assert!(padding.is_match(&stored));
+    assert!(!padding.is_match(&fs::read(run.join("history.jsonl")).unwrap()));
+}
