@@ -18,7 +18,7 @@ fn a_node_must_survive_a_crash_in_its_first_start() {
     store
         .test("run --time 2s", "none")
         .expect(0)
-        .says(&["1 fault (crash-point)"]);
+        .says(&["1 fault (crash-point)", "cluster ready after"]);
     store
         .test("run --time 2s", "keeps-empty-identity")
         .expect(1)

@@ -146,12 +146,11 @@ fn start_run_and_stop(
     )?);
     exits.record_from_now(recorder.clone(), clock.clone(), notifier.clone());
     let after_ms = ms(begun.elapsed());
-    notifier.send(Notice::Ready { after_ms });
     let quiet = plan
         .tests
         .as_ref()
         .map(|_| Quiet::new(&folder.path().join(TESTS)));
-    let run = Run {
+    let mut run = Run {
         plan,
         folder,
         backend: &*backend,
@@ -174,6 +173,7 @@ fn start_run_and_stop(
         notifier,
     };
     if !disturbs_start {
+        notifier.send(Notice::Ready { after_ms });
         logs.end_startup();
     }
     run.note_beginning()?;
@@ -182,7 +182,15 @@ fn start_run_and_stop(
     exits.precede_by(logs.assertion_flusher());
     let mut injector = run.injector()?;
     let (stopped, unformed) = match run.disturb_first_start(&mut injector) {
-        Ok(None) => (run.go_through_phases(injector), None),
+        Ok(None) => {
+            if disturbs_start {
+                // This overstates a start without faults, so the limits that follow from it are safe.
+                let after_ms = ms(begun.elapsed());
+                run.start_took_ms = after_ms;
+                notifier.send(Notice::Ready { after_ms });
+            }
+            (run.go_through_phases(injector), None)
+        }
         started => (
             started.as_ref().map(|_| false).map_err(Error::clone),
             started.unwrap_or_default(),
