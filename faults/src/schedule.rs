@@ -16,6 +16,7 @@ mod logged;
 #[cfg(test)]
 mod tests;
 mod upgrades;
+mod waiting;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -25,12 +26,13 @@ use serde::{Deserialize, Serialize};
 
 pub use agenda::{Agenda, Next};
 pub(crate) use alias::Alias;
-pub use condition::{Condition, Observed, UnknownCondition};
-pub(crate) use condition::{Progress, Waiting};
+pub use condition::{Condition, UnknownCondition};
 pub(crate) use draw::FAULTS_MAX;
 pub use draw::{Draw, DrawError, Rhythm};
 use entry::Entry;
 pub use logged::{Event, Sightings, Sign};
+pub use waiting::Observed;
+pub(crate) use waiting::{Progress, Waiting};
 
 use crate::aim::{Group, Reach};
 use crate::kinds::Action;
