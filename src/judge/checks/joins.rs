@@ -32,17 +32,25 @@ pub(crate) fn is_undecided(record: &Record<'_>) -> bool {
     record.has::<Unjoined>() && joins(record).verdict == Verdict::Unknown
 }
 
+fn kind_of(fault: &FaultSpan) -> Option<Kind> {
+    fault.kind.parse().ok()
+}
+
+/// Returns the fault that last took this node out of the cluster.
+pub(crate) fn last_change<'a>(faults: &'a [FaultSpan], node: &str) -> Option<&'a FaultSpan> {
+    faults.iter().rfind(|fault| {
+        kind_of(fault).is_some_and(Kind::needs_membership)
+            && fault.targets.iter().any(|target| **target == *node)
+    })
+}
+
 fn joins(record: &Record<'_>) -> Check {
     let Some((node, note)) =
         (record.note::<Unjoined>()).and_then(|note| Some((note.nodes.first()?.clone(), note)))
     else {
         return Check::unknown(NAME, "its note is malformed");
     };
-    let kind_of = |fault: &FaultSpan| fault.kind.parse::<Kind>().ok();
-    let last_change = record.faults.iter().rfind(|fault| {
-        kind_of(fault).is_some_and(Kind::needs_membership)
-            && fault.targets.iter().any(|target| **target == *node)
-    });
+    let last_change = last_change(&record.faults, &node);
     let why = String::from_iter(
         last_change
             .and_then(|fault| refusal(fault, &node))

@@ -6,7 +6,7 @@ use checkers::results::Check;
 use super::finding::Finding;
 use super::line::{Citation, Line};
 use super::scene::{Scene, begin_ns};
-use crate::judge::checks::{pre_vote, replicas};
+use crate::judge::checks::{joins, pre_vote, replicas};
 use crate::judge::record::Record;
 use crate::notes::ending::Unjoined;
 use crate::notes::setup::Unformed;
@@ -37,11 +37,10 @@ pub(super) fn unformed(scene: &Scene<'_>, check: &Check) -> Option<Finding> {
 pub(super) fn unjoined(scene: &Scene<'_>, check: &Check) -> Option<Finding> {
     let noted = Unjoined::last(&scene.nemesis)?;
     let symptom = SymptomKind::StuckReplica.with_site("it never joined");
-    let mut finding = of_note(scene, check, &noted, symptom).on(noted.ok()?.nodes);
-    let last_change = scene.faults.iter().rfind(|fault| {
-        super::scene::is(fault, faults::kinds::Kind::needs_membership)
-            && fault.targets.iter().any(|node| finding.concerns(node))
-    });
+    let finding = of_note(scene, check, &noted, symptom);
+    let nodes = noted.ok()?.nodes;
+    let last_change = joins::last_change(&scene.faults, nodes.first()?);
+    let mut finding = finding.on(nodes);
     if let Some(from_ns) = last_change.map(begin_ns) {
         (finding.from_ns, finding.focus_ns) = (from_ns, from_ns);
     }
