@@ -62,6 +62,9 @@ pub struct ScenarioPlan {
     /// The user's scenarios.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) files: Vec<ScenarioFile>,
+    /// These kinds get a scene of their own if no other has them. A campaign names those that it lacks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) extra_kinds: Vec<Kind>,
     /// The chosen scenarios, in order.
     #[serde(default)]
     pub scenes: Vec<Scene>,
@@ -81,6 +84,7 @@ impl ScenarioPlan {
             commands: Vec::new(),
             combinations: Vec::new(),
             files: Vec::new(),
+            extra_kinds: Vec::new(),
             scenes: Vec::new(),
         }
     }
@@ -119,6 +123,7 @@ impl ScenarioPlan {
         staging.combinations = &self.combinations;
         staging.traits = plan.traits();
         staging.files = &self.files;
+        staging.extra_kinds = &self.extra_kinds;
         let (schedule, scenes) = Schedule::draw_scenarios(draw, &staging)?;
         self.scenes = scenes;
         Ok(schedule)

@@ -55,6 +55,9 @@ pub struct Staging<'a> {
     /// The user's scenarios.
     #[doc(hidden)]
     pub files: &'a [ScenarioFile],
+    /// The kinds that must occur even without `every_kind`.
+    #[doc(hidden)]
+    pub extra_kinds: &'a [Kind],
 }
 
 impl<'a> Staging<'a> {
@@ -82,6 +85,7 @@ impl<'a> Staging<'a> {
                 may_disturb_start: false,
             },
             files: &[],
+            extra_kinds: &[],
         }
     }
 }
@@ -182,7 +186,8 @@ impl Schedule {
                 .faults
                 .iter()
                 .any(|fault| fault.action.kind() == kind);
-            if !occurs && (staging.every_kind || kind.damage_lasts()) {
+            let is_due = staging.every_kind || staging.extra_kinds.contains(&kind);
+            if !occurs && (is_due || kind.damage_lasts()) {
                 let mut own = fitting.clone();
                 own.retain(|scenario| scenario.pattern().with_one_of.contains(&kind));
                 let own = script.draws.stream.pick(&own).copied();

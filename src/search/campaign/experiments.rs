@@ -2,7 +2,7 @@
 
 mod topics;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use faults::kinds::Kind;
@@ -62,6 +62,8 @@ pub struct Experiments {
     rare: Rare,
     /// The kinds of faults that have taken effect.
     exercised: BTreeSet<Kind>,
+    /// How many runs were drawn with each kind in their schedule.
+    runs_with: BTreeMap<Kind, u64>,
     /// The election timeout and the start-up time, in milliseconds.
     measured: Option<(u64, u64)>,
     remarks: Vec<String>,
@@ -162,6 +164,7 @@ impl Experiments {
             rare: Rare::default(),
             wanted,
             exercised: BTreeSet::new(),
+            runs_with: BTreeMap::new(),
             measured: None,
             remarks,
         })
@@ -275,6 +278,10 @@ impl Experiments {
         plan.validate()?;
         plan::draw(&mut plan)?;
         self.accounts.book(ranked[0], &plan);
+        let drawn_kinds = plan.schedule.faults.iter().map(|fault| fault.action.kind());
+        for kind in BTreeSet::from_iter(drawn_kinds) {
+            *self.runs_with.entry(kind).or_default() += 1;
+        }
         for scene in plan.scenes() {
             let options = plan.system.options.clone().into_iter();
             (self.met).extend(options.map(|(option, value)| (scene.scenario, option, value)));
@@ -415,6 +422,7 @@ impl Experiments {
             load,
             combinations,
             files,
+            extra_kinds,
         } = self.content(plan, ranked);
         let met = |option: &str, value: &str| {
             let has_met = |scenario: &&Scenario| {
@@ -483,6 +491,7 @@ impl Experiments {
                     .filter(|(_, factor)| *factor > 1)
                     .collect();
                 (scenarios.combinations, scenarios.files) = (combinations, files);
+                scenarios.extra_kinds = extra_kinds;
                 plan.faults.scenarios = Some(scenarios);
             }
             None => {

@@ -86,9 +86,11 @@ fn unset_options_vary_and_scenarios_rotate() {
 #[test]
 fn a_run_has_the_load_that_its_scenarios_need() {
     for plan in plans("", 48) {
-        let scenes = plan.scenes().iter();
-        let loaded =
-            scenes.filter(|scene| !scene.combination.is_some_and(|drawn| drawn.is_first()));
+        // These suit any load.
+        let loaded = plan.scenes().iter().filter(|scene| {
+            scene.scenario != Scenario::SingleFaults
+                && !scene.combination.is_some_and(|drawn| drawn.is_first())
+        });
         let loads = BTreeSet::from_iter(loaded.map(|scene| scene.load()));
         let (load, interval) = (&plan.workload, &plan.system.options["snapshot-entries"]);
         match Vec::from_iter(loads)[..] {
@@ -194,6 +196,35 @@ fn a_timed_run_has_the_kinds_that_have_not_taken_effect() {
         dealt.extend(kinds.into_keys());
     }
     assert!(dealt.is_superset(&experiments.exercised));
+}
+
+#[test]
+fn a_few_runs_have_every_kind_unless_scenarios_are_named() {
+    let system = concat!(
+        "--system ",
+        env!("CARGO_MANIFEST_DIR"),
+        "/examples/rafts/jraft/system.toml"
+    );
+    let allowed = experiments(system).unwrap().base.faults.kinds;
+    let drawn = BTreeSet::from_iter(plans(system, 9).iter().flat_map(kinds));
+    assert_eq!(drawn, allowed.into_keys().collect());
+    for plan in plans(&format!("{system} --scenarios failover"), 4) {
+        assert_eq!(plan.scenes().last().unwrap().scenario, Scenario::Failover);
+    }
+}
+
+#[test]
+fn a_kind_that_never_takes_effect_is_not_added_for_ever() {
+    let mut experiments = experiments("").unwrap();
+    let added = (0..80).map(|seed| {
+        let scenarios = experiments.next(seed, u64::MAX).unwrap().faults.scenarios;
+        scenarios.map_or(0, |scenarios| scenarios.extra_kinds.len())
+    });
+    let added = Vec::from_iter(added);
+    assert!(
+        added[..10].contains(&2) && added[60..] == [0; 20],
+        "{added:?}"
+    );
 }
 
 #[test]

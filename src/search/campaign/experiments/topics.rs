@@ -10,6 +10,9 @@ use crate::plan::format::Plan;
 
 /// How many scenarios a run draws from.
 const SCENARIOS_PER_RUN: usize = 5;
+/// How many kinds that the campaign lacks are added to a run, and after how many runs one is given up.
+const EXTRA_KINDS_MAX: usize = 2;
+const KIND_TRIES_MAX: u64 = 4;
 
 /// The scenarios of a run. It has none if its faults come at fixed times.
 pub(super) struct Content {
@@ -17,6 +20,7 @@ pub(super) struct Content {
     pub load: Load,
     pub combinations: Vec<Combination>,
     pub files: Vec<ScenarioFile>,
+    pub extra_kinds: Vec<Kind>,
 }
 
 impl Experiments {
@@ -45,9 +49,7 @@ impl Experiments {
             .is_none_or(|timing| left_ms >= timing.election_ms * SHORT_ELECTIONS);
         let is_free = self.typed.scenarios.scenarios.is_none();
         if shares.is_empty() || is_free && has_time && nodes > 1 {
-            // They are the surest way to the kinds that have had no effect.
-            let has_all = (plan.faults.kinds.keys()).all(|kind| self.exercised.contains(kind));
-            shares.push((Topic::Timed, if has_all { 3.0 } else { 8.0 }));
+            shares.push((Topic::Timed, 3.0));
         }
         // A system's authors put failpoints and assertions where they suspect bugs.
         let others: f64 = shares.iter().map(|(_, share)| share).sum();
@@ -110,12 +112,37 @@ impl Experiments {
         let load = own_load
             .or(due.first().map(|first| first.load()))
             .unwrap_or(Load::Any);
+        // Few faults take effect in an idle cluster.
+        let extra_kinds = match ranked[0] {
+            Topic::Scenario(_) if load != Load::Idle => self.missing_kinds(plan),
+            _ => Vec::new(),
+        };
         Content {
             due,
             load,
             combinations,
             files,
+            extra_kinds,
         }
+    }
+
+    /// Returns a few kinds that have had no effect yet. A slow system gets too few runs to give them
+    /// their own, so they join runs whose cluster is started anyway.
+    fn missing_kinds(&self, plan: &Plan) -> Vec<Kind> {
+        let is_free = self.typed.scenarios.scenarios.is_none();
+        if !is_free || !plan.fitting_scenarios().contains(&Scenario::SingleFaults) {
+            return Vec::new();
+        }
+        let tries = |kind: &Kind| self.runs_with.get(kind).copied().unwrap_or(0);
+        let mut missing = Vec::from_iter(plan.faults.kinds.keys().copied());
+        missing.retain(|kind| {
+            !self.exercised.contains(kind) && !kind.damage_lasts() && tries(kind) < KIND_TRIES_MAX
+        });
+        // A kind that many scenarios use will soon come with one of them.
+        let users = |kind: &Kind| self.wanted.iter().filter(|user| user.uses(*kind)).count();
+        missing.sort_by_key(|kind| (tries(kind), users(kind)));
+        missing.truncate(EXTRA_KINDS_MAX);
+        missing
     }
 
     /// Returns generated scenarios of one load, with pairs that the campaign has not had.
