@@ -36,8 +36,8 @@ struct Account {
     share: f64,
     /// Its seconds, each divided by the share that it then had.
     spent: f64,
-    /// A random part of the unit, likewise divided. It spreads the first turns, so that a short
-    /// campaign keeps to the shares too.
+    /// A random part of the unit, which orders the first turns. Large shares are favoured beyond their
+    /// size, since a slow system has time for only a few runs.
     offset: f64,
 }
 
@@ -46,7 +46,7 @@ impl Accounts {
     pub fn rank(&mut self, shares: &[(Topic, f64)], stream: &mut Stream) -> Vec<Topic> {
         let unit_s = self.unit_s.unwrap_or(1.0);
         let mut ranked = Vec::from_iter(shares.iter().map(|&(topic, share)| {
-            let offset = stream.below(1_000) as f64 / 1e3 / share;
+            let offset = stream.below(1_000) as f64 / 1e3 / (share * share.max(1.0));
             let account = self.accounts.entry(topic).or_insert(Account {
                 share,
                 spent: 0.0,

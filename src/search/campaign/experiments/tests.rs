@@ -214,6 +214,17 @@ fn a_few_runs_have_every_kind_unless_scenarios_are_named() {
 }
 
 #[test]
+fn generated_scenarios_and_rounds_are_among_the_first_runs() {
+    for seed in 1..=20 {
+        let first = plans(&format!("--nodes 3 --seed {seed}"), 7);
+        let scenarios = values(&first, |plan| Some(plan.scenes().first()?.scenario));
+        for wanted in [Scenario::Generated, Scenario::Rounds] {
+            assert!(scenarios.contains(&Some(wanted)), "{wanted} with {seed}");
+        }
+    }
+}
+
+#[test]
 fn a_kind_that_never_takes_effect_is_not_added_for_ever() {
     let mut experiments = experiments("").unwrap();
     let added = (0..80).map(|seed| {
