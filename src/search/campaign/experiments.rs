@@ -362,9 +362,20 @@ impl Experiments {
                 self.efforts.miss(first, patience(first));
             }
         }
-        // A failure ends a scene early, which must not earn it more turns.
-        let whole = run.played.iter().filter(|_| run.is_valid());
-        (self.accounts).settle(plan, whole.map(|played| (played.scene, played.took_ms)));
+        let took_ms = match run.is_valid() {
+            true => Vec::from_iter(
+                run.played
+                    .iter()
+                    .map(|played| (played.scene, played.took_ms)),
+            ),
+            // The scenes that never began get their time back. The others keep their planned time,
+            // and the first always does, so that a failure does not earn a scenario more turns.
+            false => {
+                let unplayed = plan.scenes().iter().skip(run.played.len().max(1));
+                unplayed.map(|scene| (*scene, 0)).collect()
+            }
+        };
+        self.accounts.settle(plan, took_ms.into_iter());
     }
 
     /// Returns whether scenarios are wanted, and the election timeout is still to be measured.

@@ -144,6 +144,24 @@ fn scenarios_get_equal_seconds_however_long_each_takes() {
 }
 
 #[test]
+fn a_scenario_that_a_failure_kept_from_beginning_comes_next() {
+    let names = "failover,restart-all,lost-replies,paused-leader,longer-log,kill-storm";
+    let mut experiments = experiments(&format!("--nodes 3 --scenarios {names}")).unwrap();
+    let mut begun = BTreeSet::new();
+    for seed in 0..6 {
+        let plan = Arc::new(experiments.next(seed, u64::MAX).unwrap());
+        let run = RunSummary {
+            verdict: checkers::Verdict::Invalid,
+            played: vec![played(&plan.scenes()[0], 100)],
+            ..RunSummary::default()
+        };
+        experiments.learn_aims(&run, &plan);
+        begun.insert(plan.scenes()[0].scenario);
+    }
+    assert_eq!(begun.len(), 6, "{begun:?}");
+}
+
+#[test]
 fn explicit_options_do_not_vary() {
     let load = "--nodes 7 --clients 3 --rate 77 --keys 9 --ops-per-key 11 --reads 5 --values few:2 --timeout 123ms";
     for plan in plans(
