@@ -1,6 +1,7 @@
 //! A cluster: the nodes and their network.
 
 mod disks;
+mod images;
 mod keeper;
 pub(crate) mod replacements;
 mod simulated;
@@ -11,6 +12,7 @@ pub(crate) mod versions;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
+use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -96,6 +98,10 @@ pub struct ClusterOptions {
     pub localhost: BTreeMap<Name, Vec<u16>>,
     /// The programs that a fault can hit alone.
     pub programs: ProgramNames,
+    /// The file in which each node's disk is recorded from its first start, and the time that the
+    /// recording counts from.
+    #[doc(hidden)]
+    pub recordings: BTreeMap<Name, (PathBuf, Instant)>,
     /// An agent runs in plain mode, but as root it can still mount disks.
     pub(crate) is_agent: bool,
 }
@@ -130,6 +136,7 @@ pub struct Cluster {
     /// Takes the place of `joining`.
     renewal: Option<Renewal>,
     programs: ProgramNames,
+    recordings: BTreeMap<Name, (PathBuf, Instant)>,
     /// Each node's restart commands, until its first start.
     restarts: Mutex<BTreeMap<Name, Vec<NodeCommand>>>,
     /// The version names of the nodes' programs. Empty if there is only one version.
@@ -214,6 +221,7 @@ impl Cluster {
             joining: options.joining,
             renewal: None,
             programs: options.programs,
+            recordings: options.recordings,
             restarts: Mutex::new(options.restarts),
             version_names: Vec::new(),
             teardown: Mutex::new(options.teardown),
@@ -237,11 +245,9 @@ impl Cluster {
         let limit = Duration::from_millis(limit_ms);
         for name in nodes {
             let node = self.node(name)?;
-            node.prepare()?;
+            self.prepare(std::slice::from_ref(name))?;
             node.start()?;
-            if let Some(commands) = self.restarts.lock().remove(name) {
-                node.restart_with(commands);
-            }
+            self.end_first_start(node);
             if one_by_one {
                 self.await_node(node, Instant::now() + limit, limit_ms)?;
             }
@@ -253,7 +259,17 @@ impl Cluster {
     /// Prepares these nodes for their first start, and leaves that to the caller.
     #[doc(hidden)]
     pub fn prepare(&self, nodes: &[Name]) -> Result<(), ClusterError> {
-        nodes.iter().try_for_each(|name| self.node(name)?.prepare())
+        nodes.iter().try_for_each(|name| {
+            let node = self.node(name)?;
+            node.prepare()?;
+            self.begin_recording(node)
+        })
+    }
+
+    fn end_first_start(&self, node: &Node) {
+        if let Some(commands) = self.restarts.lock().remove(&node.spec.name) {
+            node.restart_with(commands);
+        }
     }
 
     pub(crate) fn set_restarts(
@@ -361,6 +377,7 @@ impl Cluster {
         let mut outcome = Ok(());
         for node in self.nodes.iter() {
             outcome = outcome.and(node.kill().map(drop)).and(node.unlimit());
+            node.disk().into_iter().for_each(NodeDisk::end_recording);
         }
         let teardown = std::mem::take(&mut *self.teardown.lock());
         for (node, commands) in teardown {

@@ -7,6 +7,7 @@
 //! * [`rules`]: the active faults.
 //! * [`census`]: counts and watches the operations.
 //! * [`damage`]: damages, deletes and restores files.
+//! * [`recording`], [`images`]: record all changes, and derive from that what a crash would have left.
 //! * [`gate`]: holds requests back during a crash.
 //! * [`served`]: a node's disk across restarts and crashes.
 //! * [`adapter`]: the FUSE request handlers.
@@ -40,10 +41,12 @@ mod damage;
 mod files;
 mod gaps;
 mod gate;
+pub mod images;
 mod journal;
 mod loss;
 pub(crate) mod mount;
 mod pattern;
+mod recording;
 pub(crate) mod relay;
 mod rules;
 mod served;

@@ -90,7 +90,7 @@ pub use {
         replacements::{Incarnation, Joining},
         versions::VersionSpec,
     },
-    disk::DISK_GAPS_LOG,
+    disk::{DISK_GAPS_LOG, images},
     error::{ClusterError, SystemCall},
     exit::RestartPolicy,
     files::write_file,

@@ -84,7 +84,7 @@ impl Replacements for Cluster {
 }
 
 /// Deletes all that is in the folder `data`, and writes the files.
-fn renew(data: &Path, files: &[(PathBuf, String)]) -> io::Result<()> {
+pub(super) fn renew(data: &Path, files: &[(PathBuf, String)]) -> io::Result<()> {
     for entry in fs::read_dir(data)? {
         let entry = entry?;
         match entry.file_type()?.is_dir() {

@@ -29,6 +29,7 @@ use super::conversions::{
 use super::files::Files;
 use super::gate::{Shared, State};
 use super::journal::Ino;
+use super::recording::Edit;
 use super::relay;
 use super::tree::{FileKind, ROOT};
 use super::unsynced::Route;
@@ -436,10 +437,16 @@ impl Filesystem for Adapter {
             0 => Route::Cached,
             _ => Route::Direct,
         };
-        let write = |files: &mut Files| files.write(ino, offset, data, route);
+        let is_mapped = flags.contains(WriteFlags::FUSE_WRITE_CACHE);
+        let write = |files: &mut Files| {
+            if is_mapped {
+                files.record(&Edit::Mapped, &[]);
+            }
+            files.write(ino, offset, data, route)
+        };
         // A file that is open for synchronous writes gets an fsync from the kernel after each.
         let done = self.write_to(Write, ino, grows, write);
-        if done.is_err() && flags.contains(WriteFlags::FUSE_WRITE_CACHE) {
+        if done.is_err() && is_mapped {
             // The node has written this mapped page already, and a real page cache would keep it
             // through a failed writeback or a kill.
             let mut state = self.shared.state.lock();

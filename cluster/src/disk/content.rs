@@ -7,9 +7,11 @@ use std::os::unix::fs::FileExt;
 
 use nix::errno::Errno;
 use nix::fcntl::{FallocateFlags, fallocate};
+use serde::{Deserialize, Serialize};
 
 use super::files::Files;
 use super::journal::Ino;
+use super::recording::Edit;
 use super::tree::{FileKind, ROOT};
 use super::unsynced::{Route, Unsynced};
 use crate::trace::OrWarn;
@@ -19,7 +21,7 @@ use crate::trace::OrWarn;
 const HELD_BYTES_MAX: u64 = 256 << 20;
 
 /// What a sync is to make durable.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub(super) enum Extent {
     /// A file or a folder.
     One(Ino),
@@ -42,6 +44,10 @@ impl Files {
         let length = bytes.len() as u64;
         let (size, old) = self.before(ino, offset, length)?;
         let written = self.with_file(ino, |file| file.write_all_at(bytes, offset));
+        match written {
+            Ok(()) => self.record(&Edit::Write(ino, offset, route), bytes),
+            Err(_) => self.cut_recording(),
+        }
         // A failed write may still have changed part of the range.
         self.record_change(ino, size, |unsynced| {
             unsynced.wrote(size, offset, length, old, route);
@@ -63,6 +69,7 @@ impl Files {
             false => self.before(ino, new_size, cut)?.1,
         };
         self.with_file(ino, |file| file.set_len(new_size))?;
+        self.record(&Edit::Truncate(ino, new_size), &[]);
         self.record_change(ino, size, |unsynced| {
             unsynced.truncated(size, new_size, old);
         });
@@ -99,6 +106,7 @@ impl Files {
         self.with_file(ino, |file| {
             fallocate(file, flags, from, signed_length).map_err(io::Error::from)
         })?;
+        self.record(&Edit::Allocate(ino, offset, length, mode), &[]);
         if cleared > HELD_BYTES_MAX {
             self.write_back()?;
         } else if cleared > 0 {
@@ -151,6 +159,7 @@ impl Files {
 
     /// Makes a part of the disk durable, except for what a failed sync has stranded.
     pub fn sync_extent(&mut self, extent: Extent) -> Result<(), Errno> {
+        self.record(&Edit::Sync(extent), &[]);
         let Extent::One(ino) = extent else {
             self.sync_names();
             let mut files = self.covered(extent);
@@ -163,6 +172,7 @@ impl Files {
 
     /// Makes everything durable.
     pub fn sync_all(&mut self) {
+        self.record(&Edit::Settle(self.is_ordered), &[]);
         self.sync_names();
         self.unsynced.clear();
         self.held_bytes = 0;
@@ -175,6 +185,7 @@ impl Files {
 
     /// Records a failed fsync. A later fsync writes only the pages that change again.
     pub fn fail_sync(&mut self, ino: Ino) {
+        self.record(&Edit::FailSync(ino), &[]);
         if let Some(unsynced) = self.unsynced.get_mut(&ino) {
             unsynced.fail();
         }

@@ -20,6 +20,7 @@ use nix::sys::stat::{Mode as NixMode, SFlag, UtimensatFlags, mknod, utimensat};
 use nix::sys::time::{TimeSpec, TimeValLike};
 
 use super::journal::{Change, Ino, Journal};
+use super::recording::{Edit, Recorder, foreign};
 use super::tree::{FileKind, KEPT, Tree};
 use super::unsynced::Unsynced;
 
@@ -63,6 +64,7 @@ pub(super) struct Files {
     pub(super) written_back: u64,
     /// Whether an fsync of any file or directory makes all earlier directory changes durable.
     pub(super) is_ordered: bool,
+    pub(super) recorder: Option<Recorder>,
 }
 
 #[derive(Debug)]
@@ -92,6 +94,7 @@ impl Files {
             kept_bytes: 0,
             written_back: 0,
             is_ordered: false,
+            recorder: None,
         })
     }
 
@@ -232,6 +235,7 @@ impl Files {
         set_owner_and_mode(&path, &folder, kind, owner).map_err(errno)?;
         let ino = self.tree.insert(kind);
         self.tree.add((dir, name.into()), ino);
+        self.record_creation((dir, name.into()), ino);
         let at = (dir, name.into());
         self.changed(Change::Added { at, ino }, false);
         self.record_lookup(ino)
@@ -242,6 +246,7 @@ impl Files {
         let to = self.real_name(dir, name)?;
         fs::hard_link(self.real_path(ino)?, to).map_err(errno)?;
         self.tree.add((dir, name.into()), ino);
+        self.record(&Edit::Link(ino, (dir, name.into())), &[]);
         let at = (dir, name.into());
         self.changed(Change::Added { at, ino }, false);
         self.record_lookup(ino)
@@ -274,6 +279,7 @@ impl Files {
         let path = self.real_name(dir, name)?;
         fs::rename(path, self.kept.join(&kept)).map_err(errno)?;
         let at = (dir, name.to_owned());
+        self.record(&Edit::Remove(at.clone()), &[]);
         self.tree.remove(&at);
         self.keep(ino, &kept);
         self.changed(Change::Removed { at, ino, kept }, is_barrier);
@@ -311,6 +317,7 @@ impl Files {
         };
         fs::rename(from, to).map_err(errno)?;
         let (from, to) = ((dir, name.to_owned()), (new_dir, new_name.to_owned()));
+        self.record(&Edit::Rename(from.clone(), to.clone()), &[]);
         if let Some((old, kept)) = &replaced {
             self.tree.remove(&to);
             self.keep(*old, kept);
@@ -448,13 +455,17 @@ impl Files {
         .map_err(errno)
     }
 
-    pub fn set_mode(&self, ino: Ino, mode: u32) -> Result<(), Errno> {
+    pub fn set_mode(&mut self, ino: Ino, mode: u32) -> Result<(), Errno> {
         let path = self.real_path(ino)?;
-        fs::set_permissions(path, Permissions::from_mode(mode & 0o7777)).map_err(errno)
+        fs::set_permissions(path, Permissions::from_mode(mode & 0o7777)).map_err(errno)?;
+        self.record(&Edit::SetMode(ino, mode), &[]);
+        Ok(())
     }
 
-    pub fn set_owner(&self, ino: Ino, uid: Option<u32>, gid: Option<u32>) -> Result<(), Errno> {
-        lchown(self.real_path(ino)?, uid, gid).map_err(errno)
+    pub fn set_owner(&mut self, ino: Ino, uid: Option<u32>, gid: Option<u32>) -> Result<(), Errno> {
+        lchown(self.real_path(ino)?, uid, gid).map_err(errno)?;
+        self.record(&Edit::SetOwner(ino, foreign(uid, gid)), &[]);
+        Ok(())
     }
 
     /// Sets the access and modification times.

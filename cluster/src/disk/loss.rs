@@ -8,6 +8,7 @@ use nix::errno::Errno;
 
 use super::files::{Files, errno};
 use super::journal::{Change, Ino, Name};
+use super::recording::Edit;
 use super::tree::{FileKind, KEPT};
 use super::unsynced::{Content, Reversal, Torn};
 
@@ -20,6 +21,7 @@ const ZEROS: [u8; 4096] = [0; 4096];
 impl Files {
     /// Lets a file's name survive, as if the journal had been written just after it got that name.
     pub fn keep_name(&mut self, ino: Ino) {
+        self.record(&Edit::KeepName(ino), &[]);
         let durable = self.journal.commit_name(ino);
         self.made_durable(durable);
     }
@@ -27,6 +29,7 @@ impl Files {
     /// Reverts the folder to its state after a power failure. The file in `torn` keeps part of its
     /// unsynced writes.
     pub fn lose_unsynced(&mut self, torn: Option<(Ino, Torn)>) -> Result<Losses, Errno> {
+        self.record(&Edit::LosePower(torn), &[]);
         let mut loss = Losses::default();
         loss.written_back = self.written_back;
         let mut unsynced: Vec<_> = std::mem::take(&mut self.unsynced).into_iter().collect();

@@ -135,9 +135,19 @@ impl NodeDisk {
         self.shared.state.lock().files.sync_all();
     }
 
+    /// Records the folder's content, and all that happens to it from now on.
+    pub fn begin_recording(&self, log: &Path, origin: Instant) -> io::Result<()> {
+        self.shared.state.lock().files.begin_recording(log, origin)
+    }
+
+    pub fn end_recording(&self) {
+        self.shared.state.lock().files.cut_recording();
+    }
+
     /// Changes the real folder of a node that is down. What it holds afterwards is durable.
     pub fn rewrite(&self, change: impl FnOnce() -> io::Result<()>) -> io::Result<()> {
         let files = &mut self.shared.state.lock().files;
+        files.cut_recording();
         let changed = change();
         files.reload().and(changed)
     }
@@ -216,26 +226,13 @@ impl NodeDisk {
         let mut state = self.shared.state.lock();
         state.end_life();
         let crash = state.crash;
-        let torn = |of: Ino, crash: Crash| match crash {
-            Crash::TornWrite {
-                keep_permille,
-                boundary_bytes,
-            } => Some((
-                of,
-                Torn {
-                    keep_permille,
-                    boundary_bytes,
-                },
-            )),
-            Crash::Kill | Crash::PowerLoss => None,
-        };
         let loss = match crash {
             None => Ok(None),
             Some(Crashing {
                 what: Crash::Kill, ..
             }) => Ok(Some(Losses::default())),
             Some(Crashing { what, by }) => {
-                let torn = by.and_then(|(_, ino)| torn(ino, what));
+                let torn = by.map(|(_, ino)| ino).zip(Torn::of(what));
                 if let (Some((fault, ino)), Some(_)) = (by, torn)
                     && self.keeps_torn_name(fault)
                 {
@@ -301,6 +298,7 @@ impl NodeDisk {
 
     /// Harms whole files, and returns the evidence.
     pub fn harm(&self, harm: &Harm) -> io::Result<Value> {
+        self.end_recording();
         damage::harm(&mut self.shared.state.lock().files, harm)
     }
 
@@ -321,6 +319,7 @@ impl NodeDisk {
 
     /// Damages matching files and returns their paths and the offsets.
     pub fn damage(&self, path: &str, spots: &[Spot]) -> Result<Value, Errno> {
+        self.end_recording();
         let (done, files) = damage::apply(&self.shared.state.lock().files, path, spots)?;
         self.invalidate_cache(files.into_iter());
         Ok(done)

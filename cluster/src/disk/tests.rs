@@ -1,6 +1,8 @@
 //! Compares `Files` with the host's file system, and with a durability model that versions each
 //! folder.
 
+mod images;
+
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::fs;
@@ -13,6 +15,7 @@ use nix::unistd::{getegid, geteuid};
 use proptest::collection::vec;
 use proptest::prelude::*;
 
+use super::content::Extent;
 use super::files::{Files, Owner};
 use super::journal::Ino;
 use super::tree::{FileKind, ROOT};
@@ -180,6 +183,18 @@ struct Trial {
 }
 
 impl Trial {
+    fn new(folder: &Path, is_ordered: bool) -> Self {
+        let [data, kept, plain] = ["data", "kept", "plain"].map(|name| folder.join(name));
+        fs::create_dir(&plain).unwrap();
+        let mut files = Files::load(&data, &kept).unwrap();
+        files.is_ordered = is_ordered;
+        Trial {
+            files,
+            model: Model::new(),
+            plain,
+        }
+    }
+
     /// Returns all entries of this kind, sorted by path.
     fn all(&self, kind: FileKind) -> Vec<(PathBuf, Ino)> {
         let mut all = Vec::new();
@@ -318,14 +333,14 @@ impl Trial {
                 let Some((_, ino)) = self.file(*file) else {
                     return;
                 };
-                self.files.sync(ino).unwrap();
+                self.files.sync_extent(Extent::One(ino)).unwrap();
                 let bytes = self.model.live.files[&ino].clone();
                 self.model.durable.files.insert(ino, bytes);
                 self.order_names();
             }
             Step::SyncFolder(dir) => {
                 let (_, dir) = self.folder(*dir);
-                self.files.sync(dir).unwrap();
+                self.files.sync_extent(Extent::One(dir)).unwrap();
                 self.model.sync_folder(dir);
                 self.order_names();
             }
@@ -420,11 +435,8 @@ proptest! {
     #[test]
     fn files_match_the_host_and_the_durability_model(steps in steps(), is_ordered: bool) {
         let folder = tempfile::tempdir().unwrap();
-        let [data, kept, plain] = ["data", "kept", "plain"].map(|name| folder.path().join(name));
-        fs::create_dir(&plain).unwrap();
-        let mut files = Files::load(&data, &kept).unwrap();
-        files.is_ordered = is_ordered;
-        let mut trial = Trial { files, model: Model::new(), plain };
+        let [data, kept] = ["data", "kept"].map(|name| folder.path().join(name));
+        let mut trial = Trial::new(folder.path(), is_ordered);
         for step in &steps {
             trial.act(step);
             let seen = on_disk(&data);

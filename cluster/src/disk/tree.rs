@@ -8,6 +8,7 @@ use std::os::unix::fs::{FileTypeExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
 use nix::errno::Errno;
+use serde::{Deserialize, Serialize};
 
 use super::journal::{Ino, Name};
 
@@ -18,7 +19,7 @@ pub(super) const ROOT: Ino = 1;
 pub(super) const KEPT: Ino = 0;
 
 /// The type of a file.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum FileKind {
     Regular,
     Directory,

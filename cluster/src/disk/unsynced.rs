@@ -8,6 +8,9 @@
 //! stay in the page cache, marked clean, so no later fsync writes them. A later change anywhere in
 //! such a page makes it dirty again, and the next fsync writes the whole page.
 
+use faults::Crash;
+use serde::{Deserialize, Serialize};
+
 /// The unit in which Linux writes a file back.
 const PAGE_BYTES: u64 = 4096;
 
@@ -24,7 +27,7 @@ pub(super) struct Unsynced {
 }
 
 /// How a change gets to the disk.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Route {
     /// Through the page cache, where a failed fsync strands it.
     Cached,
@@ -69,12 +72,27 @@ pub(super) enum Content {
 }
 
 /// How much unsynced data survives a torn write.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Torn {
     /// The surviving share of the file's unsynced bytes, in thousandths, in write order.
     pub keep_permille: u64,
     /// The file offset of the tear is rounded down to a multiple of this.
     pub boundary_bytes: u64,
+}
+
+impl Torn {
+    pub fn of(crash: Crash) -> Option<Self> {
+        match crash {
+            Crash::TornWrite {
+                keep_permille,
+                boundary_bytes,
+            } => Some(Torn {
+                keep_permille,
+                boundary_bytes,
+            }),
+            Crash::Kill | Crash::PowerLoss => None,
+        }
+    }
 }
 
 /// The steps that revert a file to its state after a power failure.
