@@ -86,12 +86,8 @@ impl Plan {
     /// As [`Plan::run`].
     pub fn run_until(&self, store: impl AsRef<Path>, interrupt: &Interrupt) -> Result<RunOutcome> {
         self.validate()?;
-        Ok(crate::run::run(
-            self,
-            store.as_ref(),
-            interrupt,
-            &mut |_| {},
-        )?)
+        let imaged = crate::search::images::run(self, store.as_ref(), interrupt, &mut |_| {})?;
+        Ok(imaged.worst())
     }
 }
 

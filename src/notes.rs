@@ -8,6 +8,7 @@ pub(crate) mod ending;
 pub(crate) mod events;
 pub(crate) mod files;
 pub(crate) mod groups;
+pub(crate) mod images;
 pub(crate) mod incidents;
 pub(crate) mod inside;
 pub(crate) mod messages;

@@ -13,6 +13,7 @@ pub(crate) mod elections;
 pub(crate) mod for_maelstrom;
 pub(crate) mod format;
 mod groups;
+pub(crate) mod images;
 pub(crate) mod lacks;
 mod liveness;
 pub(crate) mod make;

@@ -47,6 +47,7 @@ use crate::plan::format::Plan;
 use crate::plan::relocate;
 use crate::report;
 use crate::report::progress::{Outline, describe};
+use crate::store::boot::Boot;
 use crate::store::{RunFolder, StoreError, catalog};
 
 /// Why no cluster starts on other systems.
@@ -73,10 +74,34 @@ pub fn run(
     let mut plan = plan.clone();
     // The controller reports a secret that is missing.
     let _ = plan.system.find_secrets(&|_| None);
-    let plan = &plan;
-    let folder = RunFolder::for_plan(store, plan)?;
+    let folder = RunFolder::for_plan(store, &plan)?;
     let _claim = catalog::claim(folder.path());
     let _trace = cluster::trace::into_file(&folder.path().join(TRACE_FILE));
+    let mut outcome = execute_and_judge(&plan, folder, interrupt, watch);
+    publish(&mut outcome);
+    Ok(outcome)
+}
+
+/// Like [`run`], from crash images on. Most such runs are thrown away, so the caller must [`publish`] one
+/// that it keeps.
+pub(crate) fn run_on_images(
+    plan: &Plan,
+    boot: &Boot,
+    store: &Path,
+    interrupt: &Interrupt,
+) -> Result<Outcome> {
+    let folder = RunFolder::for_plan(store, plan)?;
+    let _claim = catalog::claim(folder.path());
+    boot.write(&folder)?;
+    Ok(execute_and_judge(plan, folder, interrupt, &mut |_| {}))
+}
+
+fn execute_and_judge(
+    plan: &Plan,
+    folder: RunFolder,
+    interrupt: &Interrupt,
+    watch: &mut dyn FnMut(&Notice),
+) -> Outcome {
     tracing::info!(folder = %folder.path().display(), seed = plan.seed, "run begins");
     let mut live_check = live::LiveCheck::begin(plan, &folder);
     let parts_check = live::PartsCheck::start(plan, &folder);
@@ -132,14 +157,18 @@ pub fn run(
                 }));
         }
     }
+    outcome
+}
+
+/// Writes the reports of a run that is judged.
+pub(crate) fn publish(outcome: &mut Outcome) {
     tracing::info!(verdict = ?outcome.verdict(), "writing the reports");
-    let unwritten = report::write(&outcome);
+    let unwritten = report::write(outcome);
     outcome.complaints.extend(unwritten);
     if outcome.judged.is_some() && outcome.verdict() != Verdict::Valid {
-        relocate::keep(plan, outcome.folder.path());
+        relocate::keep(&outcome.plan, outcome.folder.path());
     }
     let _ = std::fs::remove_file(outcome.folder.path().join(catalog::PROGRESS_FILE));
-    Ok(outcome)
 }
 
 /// Judges a stored run again, so that its report can be written anew.

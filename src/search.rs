@@ -2,13 +2,15 @@
 //!
 //! A [`campaign`] draws its plans. [`nightly`] keeps one in a store, and [`merge`] joins its shards.
 //! The [`zoo`] and [`known`] behaviours follow a [`recipe`]. [`replay`], [`shrink`], [`explain`] and
-//! [`bisect`] start from a run that failed, and a [`retest`] from its minimal plan.
+//! [`bisect`] start from a run that failed, and a [`retest`] from its minimal plan. Any of their runs
+//! may go on to boot its crash [`images`].
 
 pub(crate) mod bisect;
 pub(crate) mod campaign;
 pub(crate) mod capture;
 pub(crate) mod explain;
 pub(crate) mod goal;
+pub(crate) mod images;
 pub(crate) mod inside;
 pub(crate) mod junit;
 pub(crate) mod known;

@@ -10,6 +10,7 @@
 //!   report.html     the same for people, with the pictures
 //! ```
 
+pub(crate) mod boot;
 pub(crate) mod catalog;
 #[cfg(target_os = "linux")]
 pub(crate) mod examination;
@@ -224,6 +225,11 @@ pub fn history_in(folder: &Path) -> PathBuf {
     } else {
         jsonl
     }
+}
+
+/// Returns the file of a run folder in which a node's disk is recorded, until its images are booted.
+pub(crate) fn recording_in(folder: &Path, node: &str) -> PathBuf {
+    folder.join(format!("{node}.changes"))
 }
 
 /// Returns the versions that the programs of a run's nodes reported.

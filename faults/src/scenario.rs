@@ -22,6 +22,7 @@ mod snapshots;
 mod state;
 #[cfg(test)]
 mod tests;
+mod tour;
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -373,6 +374,10 @@ scenarios! {
     Custom = "custom", draw::custom,
         with [] and [], nodes 1..=ANY,
         load Any, aim FaultTookEffect;
+    /// A tour through the system's activities is recorded, and nodes start on what crashes would have left.
+    CrashImages = "crash-images", tour::tour,
+        with [Kill] and [], nodes 3..=ANY,
+        load Snapshots, aim FaultTookEffect;
 }
 
 impl Scenario {

@@ -310,7 +310,7 @@ impl Recorder {
             error,
             path,
         };
-        self.record_at(event, position)
+        self.record_at(event, position, None)
     }
 
     /// Records a fault event.
@@ -342,6 +342,17 @@ impl Recorder {
         })
     }
 
+    /// Records an event of another history at the time that it has there, unless that is past.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the history cannot be written.
+    #[doc(hidden)]
+    pub fn copy(&self, event: Event, position: Position) -> Result<Point, RecordError> {
+        let time_ns = event.time_ns;
+        self.record_at(event, position, Some(time_ns))
+    }
+
     /// Waits until all events are written and returns the totals. Later events are rejected.
     /// Calling this again returns the same result.
     ///
@@ -365,18 +376,23 @@ impl Recorder {
     }
 
     fn record(&self, event: Event) -> Result<Point, RecordError> {
-        self.record_at(event, Position::default())
+        self.record_at(event, Position::default(), None)
     }
 
     /// Gives the event its index and time and hands it to the writer.
-    fn record_at(&self, mut event: Event, position: Position) -> Result<Point, RecordError> {
+    fn record_at(
+        &self,
+        mut event: Event,
+        position: Position,
+        time_ns: Option<u64>,
+    ) -> Result<Point, RecordError> {
         if let Some(failure) = self.failure.get() {
             return Err(failure.clone());
         }
         event.hide_secrets();
         let mut stamp = self.stamp.lock();
         // Keep times monotonic, or readers would reject the history.
-        let time_ns = stamp.last_time_ns.max((stamp.clock)());
+        let time_ns = stamp.last_time_ns.max(time_ns.unwrap_or_else(&stamp.clock));
         let index = stamp.next_index;
         event.index = index;
         event.time_ns = time_ns;

@@ -14,6 +14,7 @@ use crate::plan::format::Plan;
 use crate::plan::options::RunArgs;
 use crate::report::json::Document;
 use crate::report::progress::{Display, Outline, extent, inform};
+use crate::search::images::{self, Imaged};
 use crate::store::StoreError;
 use crate::units::amount;
 
@@ -92,9 +93,9 @@ fn make(
 ) -> Result<Outcome, StoreError> {
     announce(plan);
     let mut display = Display::of(Outline::of(plan));
-    let outcome = crate::run::run(plan, store, interrupt, &mut |notice| display.show(notice));
+    let imaged = images::run(plan, store, interrupt, &mut |notice| display.show(notice));
     display.finish();
-    outcome
+    imaged.map(Imaged::worst)
 }
 
 /// Returns a new seed that is short enough to type. Any value works, since it is printed and

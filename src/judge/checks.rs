@@ -18,6 +18,7 @@ pub(crate) mod assertions;
 pub(crate) mod assumptions;
 pub(crate) mod availability;
 pub(crate) mod checkpoints;
+pub(crate) mod crash_image;
 pub(crate) mod digests;
 pub(crate) mod drivers;
 pub(crate) mod durability;
@@ -57,6 +58,7 @@ pub(super) const ALL: &[Checker] = &[
     first_start::CHECK,
     joins::CHECK,
     nodes::CHECK,
+    crash_image::CHECK,
     membership::CHECK,
     raft::CHECK,
     terms::CHECK,

@@ -27,8 +27,9 @@ use serde::{Deserialize, Serialize};
 use systems::definition::Documented;
 
 use super::checks::{linearizability, positions, raft};
-use crate::notes::Note;
+use crate::notes::images::{CrashImage, IMAGES};
 use crate::notes::setup::Documentation;
+use crate::notes::{Note, Noted};
 use crate::symptom::{Fingerprint, Symptom, SymptomKind};
 use crate::units::{amount, seconds};
 pub(crate) use cause::UNKNOWN;
@@ -67,7 +68,14 @@ impl Diagnosis {
     fn of_scene(scene: &Scene<'_>) -> Option<Self> {
         let finding = scene.findings.first()?;
         let (story, omitted) = story::tell(scene, finding);
-        let mut remarks = finding.remarks.clone();
+        let images = CrashImage::all(&scene.nemesis).filter_map(Noted::ok);
+        let mut remarks = Vec::from_iter(images.flat_map(|image| image.sentences()));
+        if !remarks.is_empty() {
+            remarks.push(format!(
+                "The run directory has each node's image under {IMAGES}/."
+            ));
+        }
+        remarks.extend(finding.remarks.clone());
         let outside = scene.findings.iter().find(|other| {
             finding.check == raft::NAME && other.symptom.kind != SymptomKind::BrokenInvariant
         });

@@ -69,6 +69,7 @@ impl Plan {
     pub(crate) fn debugger_options(&self) -> Option<&'static str> {
         match self.deterministic {
             Some(_) => Some("--gdb"),
+            None if self.images.is_some() => None,
             None => self
                 .real_option()
                 .is_none()

@@ -16,6 +16,7 @@ use workloads::{Mix, TransactionOptions};
 use super::accepted::Accepted;
 use super::deterministic::DeterministicPlan;
 use super::drivers::TestPlan;
+use super::images::ImagePlan;
 use super::make::{self, parse_options};
 use super::model_program::{MODEL_NAME, ModelProgram};
 use super::scenarios::ScenarioPlan;
@@ -65,6 +66,9 @@ pub struct Plan {
     /// The options of a Maelstrom run, or `None` for other runs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub maelstrom: Option<MaelstromOptions>,
+    /// The crash images that are booted after the run, if any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) images: Option<ImagePlan>,
     /// The failure that the plan was made to reproduce, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) reproduces: Option<Reproduces>,
@@ -364,6 +368,7 @@ impl Default for Plan {
             faults: FaultPlan::default(),
             check: CheckPlan::default(),
             maelstrom: None,
+            images: None,
             reproduces: None,
             schedule: Schedule::default(),
         }

@@ -103,7 +103,10 @@ impl Plan {
     pub(crate) fn drop_unused_disks(&mut self) {
         let drawn = self.schedule.faults.iter().map(|fault| fault.action.kind());
         let mut kinds = drawn.chain(self.faults.must_have.iter().copied());
-        if !kinds.any(|kind| kind.needs_disk()) && self.schedule.awaited_operations().is_empty() {
+        if !kinds.any(|kind| kind.needs_disk())
+            && self.schedule.awaited_operations().is_empty()
+            && self.images.is_none()
+        {
             (self.disk_faults, self.disk) = (false, Default::default());
             self.faults.kinds.retain(|kind, _| !kind.needs_disk());
         }
@@ -221,7 +224,7 @@ pub(super) fn complete(plan: &mut Plan) {
         plan.faults.kinds = kinds.map(|kind| (kind, 1)).collect();
         plan.faults.required = true;
     }
-    plan.disk_faults |= !plan.schedule.awaited_operations().is_empty();
+    plan.disk_faults |= !plan.schedule.awaited_operations().is_empty() || plan.images.is_some();
 }
 
 /// `[[schedule]]` tables, and nothing else.

@@ -16,6 +16,7 @@ use workloads::Workload;
 use workloads::kinds::{Data, Draws, KV};
 
 use super::format::Plan;
+use super::images::ImagePlan;
 use super::{PlanError, SandboxMode};
 use super::{origin, scenario_files};
 use crate::plan::options::PlanArgs;
@@ -162,19 +163,25 @@ impl Plan {
         }
     }
 
+    /// Returns the definition of nodes that run on this machine.
+    pub(super) fn local_definition(&self) -> Option<Arc<Definition>> {
+        let is_local = self.maelstrom.is_none() && self.system.is_here();
+        self.system.definition().ok().filter(|_| is_local)
+    }
+
+    pub(super) fn captures_at_start(&self) -> bool {
+        self.system.definition().is_ok_and(|definition| {
+            let start = &definition.start;
+            (start.each.iter().chain(&start.bootstrap)).any(|step| !step.capture.is_empty())
+        })
+    }
+
     /// Returns why no fault can hit the first start: the run could not start such nodes again by itself.
-    pub(super) fn why_first_start_is_spared(&self) -> Option<&'static str> {
-        let definition = self
-            .system
-            .definition()
-            .ok()
-            .filter(|_| self.maelstrom.is_none());
-        let Some(definition) = definition.filter(|_| self.system.is_here()) else {
+    pub(crate) fn why_first_start_is_spared(&self) -> Option<&'static str> {
+        let Some(definition) = self.local_definition() else {
             return Some("its nodes are not those of a definition on this machine");
         };
         let start = &definition.start;
-        let captures =
-            (start.each.iter().chain(&start.bootstrap)).any(|step| !step.capture.is_empty());
         let obstacles = [
             (!definition.groups.is_empty(), "the system has groups"),
             (start.one_by_one, "the nodes start one by one"),
@@ -183,7 +190,7 @@ impl Plan {
                 "one start alone creates the cluster",
             ),
             (
-                captures,
+                self.captures_at_start(),
                 "the clients need what the steps of [start] capture",
             ),
         ];
@@ -347,6 +354,12 @@ impl Plan {
         }
     }
 
+    /// Returns whether crash images must come from a run with faults at fixed times.
+    pub(crate) fn lacks_tour(&self, sizes: &[usize]) -> bool {
+        let fits = |nodes: &usize| self.can_play(Scenario::CrashImages, *nodes);
+        self.why_no_scenarios(sizes).is_some() || !sizes.iter().any(fits)
+    }
+
     /// Returns the options with which the plan would have scenarios all the same.
     pub(crate) fn way_to_scenarios(&self, why: NoScenarios) -> Option<String> {
         use NoScenarios::{FewNodes, NoElections};
@@ -382,8 +395,10 @@ pub(crate) enum NoScenarios {
     Rhythm,
 }
 
+/// Returns the scenarios that can be drawn freely. The tour of crash images needs a run of its own.
 pub(crate) fn built_in() -> impl Iterator<Item = Scenario> {
-    (Scenario::ALL.iter().copied()).filter(|scenario| *scenario != Scenario::Custom)
+    (Scenario::ALL.iter().copied())
+        .filter(|scenario| !matches!(scenario, Scenario::Custom | Scenario::CrashImages))
 }
 
 /// The scenarios that `--scenarios` names; `None` if it has `all`. `Custom` stands for its files.
@@ -473,6 +488,22 @@ pub(super) fn overlay(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError>
             if kind.family() == Family::Network && plan.why_excluded(*kind).is_none() {
                 plan.faults.kinds.entry(*kind).or_insert(1);
             }
+        }
+    }
+    if let Some(named) = named
+        .as_ref()
+        .filter(|named| named.contains(&Scenario::CrashImages))
+    {
+        plan.prepare_tour(args, named.len() == 1)?;
+        let images = ImagePlan {
+            time_ms: plan.duration_ms,
+            required: true,
+            ..ImagePlan::default()
+        };
+        plan.boot_images(images, args);
+        if named.len() == 1 && plan.lacks_tour(&[plan.system.main_count()]) {
+            plan.faults.scenarios = None;
+            return Ok(());
         }
     }
     let sources = scenario_files::read_all(text)?;

@@ -129,6 +129,7 @@ impl Plan {
         self.network.validate(self.sandbox)?;
         self.validate_deterministic()?;
         self.validate_symptoms()?;
+        (self.images.iter()).try_for_each(|_| self.require_images())?;
         self.validate_hosts(origin)?;
         names::validate_names(self, origin)
     }

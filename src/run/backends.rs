@@ -6,11 +6,13 @@ mod local;
 mod pipes;
 mod remote;
 
+use std::path::Path;
 use std::time::Instant;
 
 use basics::{Error, Result};
 use cluster::{Entrance, Interfaces, Mode};
-use faults::Target;
+use faults::evidence::Losses;
+use faults::{Crash, Target};
 use histories::Recorder;
 use systems::Place;
 
@@ -54,7 +56,7 @@ pub struct Starter {
     pub wants_sandbox: bool,
     /// Whether its nodes are those of the plan's system definition.
     pub has_definition: bool,
-    /// Starts every node and waits until each serves. If faults are to hit that start, it only prepares them.
+    /// Starts every node and waits until each serves, unless they are only to be prepared.
     pub start: fn(&Setup<'_>) -> Result<Started>,
 }
 
@@ -65,6 +67,10 @@ pub struct Setup<'a> {
     /// Whether this process is in a sandbox.
     pub mode: Mode,
     pub exits: &'a Exits,
+    /// Whether the run itself starts the nodes, under faults or on crash images.
+    pub only_prepares: bool,
+    /// The time from which recordings of the disks count.
+    pub origin: Instant,
 }
 
 /// A serving cluster with its clients.
@@ -94,6 +100,13 @@ pub trait Backend: Sync {
     /// Returns the virtual network, if the nodes have one.
     fn network(&self) -> Option<&cluster::network::Network> {
         None
+    }
+
+    /// Gives a node that is only prepared the data that a crash at an instant of a recording would have left.
+    fn restore(&self, node: &str, _log: &Path, _instant_ns: u64, _: Crash) -> Result<Losses> {
+        Err(Error::failed(format!(
+            "{node} cannot start on a crash image"
+        )))
     }
 
     /// Takes in when the run's time began.

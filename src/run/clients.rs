@@ -48,6 +48,8 @@ pub struct Clients<'a> {
     plan: &'a Plan,
     pub load: Load,
     count: u32,
+    /// The process of the first client. It is a multiple of `count`.
+    first_process: AtomicU64,
     signal: Signal,
     polls: Polls,
     recorder: &'a Recorder,
@@ -97,6 +99,7 @@ impl<'a> Clients<'a> {
             plan,
             load,
             count: u32::try_from(plan.workload.clients).unwrap_or(u32::MAX),
+            first_process: AtomicU64::default(),
             signal,
             polls: Polls::default(),
             recorder,
@@ -114,6 +117,12 @@ impl<'a> Clients<'a> {
             resting: AtomicU64::default(),
             done_reading: AtomicU64::default(),
         }
+    }
+
+    /// Gives the clients, which have not begun, processes above this one.
+    pub fn continue_after(&self, process: u64) {
+        let first = (process + 1).next_multiple_of(self.count.into());
+        self.first_process.store(first, Ordering::Relaxed);
     }
 
     /// Makes the clients idle, or lets them go on. Returns whether they were idle.
@@ -220,7 +229,7 @@ impl ClientLoop {
             .unwrap_or_else(|| workload.generator(seed, &context, &all.load.options));
         generator.set_mix(all.plan.workload.mix);
         ClientLoop {
-            process: u64::from(number),
+            process: all.first_process.load(Ordering::Relaxed) + u64::from(number),
             generator,
             client,
             context,

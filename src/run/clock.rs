@@ -20,6 +20,11 @@ impl Clock {
         });
     }
 
+    /// Starts the clock as if it had been running for this long.
+    pub fn start_at(&self, elapsed: Duration) {
+        self.0.get_or_init(|| Instant::now() - elapsed);
+    }
+
     /// Returns the start time, or the current time if the clock has not started.
     pub fn beginning(&self) -> Instant {
         self.0.get().copied().unwrap_or_else(Instant::now)

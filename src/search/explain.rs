@@ -84,6 +84,18 @@ pub(crate) fn explain(
             .all(|tally| !tally.fingerprints.contains_key(found))
     });
     explanation.sentence = explanation.describe();
+    if let Some(images) = plan
+        .images
+        .as_ref()
+        .filter(|images| !images.windows.is_empty())
+    {
+        let windows = Vec::from_iter(images.windows.iter().map(ToString::to_string));
+        let windows = windows.join(", and then ");
+        explanation.sentence = format!(
+            "fails on the image of {windows}; the recorded run {}",
+            explanation.sentence
+        );
+    }
     explanation.plan = plan_file(
         &search.trials.failing(&plan),
         goal.0.as_ref(),

@@ -23,6 +23,7 @@ use crate::notes::setup::OffChecks;
 use crate::notice::UnavailableFault;
 use crate::plan::accepted::Accepted;
 use crate::plan::format::Plan;
+use crate::plan::images::Booted;
 use crate::plan::lacks::checks::OffCheck;
 use crate::report::text::not_tried;
 use crate::search::explain::{Explanation, Need};
@@ -93,6 +94,9 @@ pub struct RunSummary {
     /// The crash points that were armed or met, and whether a node crashed at each.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub crash_points: BTreeMap<Point, bool>,
+    /// What became of its crash images, if it was recorded for them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) images: Option<Booted>,
     /// The reason for the verdict.
     pub reason: Option<String>,
     /// Why the run stopped early, if so.
@@ -189,6 +193,7 @@ impl Default for RunSummary {
             exercised: Vec::new(),
             file_operations: Census::new(),
             crash_points: BTreeMap::new(),
+            images: None,
             system: String::new(),
             workload: String::new(),
             settings: String::new(),
@@ -466,7 +471,8 @@ fn had(outcome: &Outcome) -> BTreeSet<Need> {
         .faults
         .iter()
         .filter(|fault| injected.contains(&fault.id));
-    faults.flat_map(|fault| Need::of(&fault.action)).collect()
+    let needs = faults.flat_map(|fault| Need::of(&fault.action));
+    needs.chain(Need::of_images(&outcome.plan)).collect()
 }
 
 /// Returns the points that a run waited for in vain, and those at which its nodes really crashed.

@@ -8,6 +8,7 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread::{self, ThreadId};
 use std::time::{Duration, Instant};
 
+use super::images;
 use super::load::{self, Demand, Pace, Ticks};
 use super::run_summary::RunSummary;
 use crate::interrupt::{Interrupt, STOP_FILE};
@@ -55,11 +56,17 @@ pub(crate) struct Finished {
     pub end_ms: u64,
     /// How busy the machine's processors were.
     pub load_percent: Option<u64>,
+    /// If this is the run of a crash image: the runs of other failed images, and last the recorded one.
+    pub others: Vec<Finished>,
 }
 
 impl Finished {
     /// Keeps the run's folder if it is evidence, and removes it otherwise.
     pub fn close(mut self, is_evidence: bool) -> Result<RunSummary, StoreError> {
+        for other in self.others {
+            let is_evidence = is_evidence && !other.summary.is_valid();
+            other.close(is_evidence)?;
+        }
         match is_evidence {
             true => self.summary.folder = Some(self.outcome.folder.path().to_owned()),
             false => self.outcome.folder.remove()?,
@@ -126,7 +133,14 @@ impl<T> Runner<T> {
 
     /// Returns whether the machine can bear a run of this plan beside the others.
     pub fn can_bear(&self, plan: &Plan) -> bool {
-        (self.pace.as_ref()).is_none_or(|pace| pace.room.admits(&Demand::of(plan)))
+        // The boots of one run take all the room that there is.
+        let boots = |plan: &Plan| {
+            plan.images
+                .as_ref()
+                .is_some_and(|images| images.windows.is_empty())
+        };
+        let must_wait = boots(plan) && self.active.values().any(|run| boots(&run.plan));
+        (self.pace.as_ref()).is_none_or(|pace| !must_wait && pace.room.admits(&Demand::of(plan)))
     }
 
     /// Starts a run on a thread of its own.
@@ -265,7 +279,7 @@ fn make(
     tracing::debug!(seed = plan.seed, "a run of the search begins");
     let (begun, ticks, mut start_ms) = (Instant::now(), Ticks::now(), 0);
     let mut played = begun;
-    let outcome = crate::run::run(plan, store, interrupt, &mut |notice| {
+    let imaged = images::run(plan, store, interrupt, &mut |notice| {
         match notice {
             Notice::Ready { after_ms } => (start_ms, played) = (*after_ms, Instant::now()),
             // Progress is reported only during the workload.
@@ -274,14 +288,30 @@ fn make(
         }
         watch(notice);
     })?;
-    let summary = RunSummary::new(&outcome, ms(begun.elapsed()));
+    let mut summary = RunSummary::new(&imaged.run, ms(begun.elapsed()));
+    summary.images = imaged.booted;
     tracing::debug!(seed = plan.seed, verdict = %summary.verdict, "a run of the search ended");
-    Ok(Finished {
+    let end_ms = ms(played.elapsed()).saturating_sub(imaged.booting_ms);
+    let load_percent = ticks.and_then(Ticks::busy_percent);
+    let finished = |outcome, summary| Finished {
         outcome,
         summary,
         start_ms,
-        end_ms: ms(played.elapsed()),
-        load_percent: ticks.and_then(Ticks::busy_percent),
+        end_ms,
+        load_percent,
+        others: Vec::new(),
+    };
+    let elapsed_ms = summary.elapsed_ms;
+    let mut all = Vec::from_iter(imaged.failures.into_iter().map(|outcome| {
+        let summary = RunSummary::new(&outcome, elapsed_ms);
+        finished(outcome, summary)
+    }));
+    all.push(finished(imaged.run, summary));
+    // A search that looks at one run must see the worst.
+    let worst = all.remove(0);
+    Ok(Finished {
+        others: all,
+        ..worst
     })
 }
 

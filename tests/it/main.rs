@@ -13,6 +13,7 @@ mod clients;
 mod clocks;
 mod command_line;
 mod convert;
+mod crash_images;
 mod crashes;
 mod debugger;
 mod definitions;

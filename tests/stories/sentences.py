@@ -332,6 +332,12 @@ def unformed(claim, why):
     require(not claim.history.acknowledged(), "it served")
 
 
+@sentence(r"on the crash images of (.*), no update succeeded in (\d+) ms")
+def unserved(claim, nodes, waited):
+    note = claim.note_of_its_time("unserved")["value"]
+    require(note["nodes"] == nodes.split(", ") and note["waited_ms"] == int(waited), "the note says otherwise")
+
+
 @sentence(r"(\S+) never joined the cluster again, although the cluster served and was asked for (\d+) ms(?:: .*)?")
 def unjoined(claim, node, waited):
     note = claim.note_of_its_time("unjoined")["value"]

@@ -77,12 +77,24 @@ impl KeyRing {
         }
     }
 
+    /// Returns how many keys each slot has had.
+    #[doc(hidden)]
+    pub fn generations(&self) -> Vec<u64> {
+        let counts = self.begun.iter().map(|begun| begun.load(Ordering::Relaxed));
+        Vec::from_iter(counts.map(|begun| begun.div_ceil(self.ops_per_key)))
+    }
+
+    /// Counts the keys of these [`generations`](Self::generations) as used and retired.
+    #[doc(hidden)]
+    pub fn continue_after(&self, generations: &[u64]) {
+        for (begun, generations) in self.begun.iter().zip(generations) {
+            begun.store(generations * self.ops_per_key, Ordering::Relaxed);
+        }
+    }
+
     /// Returns up to `keys_max` used keys, starting with the newest generation of every slot.
     pub fn used(&self, keys_max: usize) -> Vec<Value> {
-        let counts = self.begun.iter().map(|begun| begun.load(Ordering::Relaxed));
-        let generations: Vec<u64> = counts
-            .map(|begun| begun.div_ceil(self.ops_per_key))
-            .collect();
+        let generations = self.generations();
         let mut keys = Vec::new();
         for age in 1..=generations.iter().copied().max().unwrap_or(0) {
             for (slot, generation) in (0..).zip(&generations) {

@@ -108,7 +108,7 @@ impl<'a> Script<'a> {
     }
 
     /// Runs each command that may rewrite the files of this node.
-    fn complete_all(&mut self, node: &[Name]) {
+    pub fn complete_all(&mut self, node: &[Name]) {
         let mut offers = self.commands_on_files();
         // What a compaction has removed, another command may bring back from an old file.
         offers.sort_by_key(|offer| offer.does.is_none());

@@ -152,6 +152,8 @@ impl Schedule {
         let fitting: Vec<Scenario> = staging.scenarios.iter().copied().filter(fits).collect();
         let mut deck = fitting.clone();
         deck.retain(|scenario| !scenario.is_last());
+        // A second tour would only record the same again.
+        let tour = deck.pop_if(|last| *last == Scenario::CrashImages);
         let ordered = staging
             .order
             .iter()
@@ -163,9 +165,13 @@ impl Schedule {
         } else {
             0
         };
-        let mut ordered = std::iter::repeat_n(Scenario::Custom, files).chain(ordered);
+        let firsts = Vec::from_iter(
+            tour.into_iter()
+                .chain(std::iter::repeat_n(Scenario::Custom, files)),
+        );
+        let mut ordered = firsts.iter().copied().chain(ordered);
         script.serve();
-        while (script.scenes.len() < files.max(1) || script.has_time_left())
+        while (script.scenes.len() < firsts.len().max(1) || script.has_time_left())
             && let Some(scenario) = ordered
                 .next()
                 .or_else(|| script.draws.deal("scenarios", &deck))
@@ -203,7 +209,7 @@ fn play(script: &mut Script<'_>, scenario: Scenario, kind: Kind) {
     // These say themselves what disturbs the cluster. Liveness is not judged under such a fault.
     let is_whole = matches!(
         scenario,
-        Scenario::Rounds | Scenario::Generated | Scenario::Custom
+        Scenario::Rounds | Scenario::Generated | Scenario::Custom | Scenario::CrashImages
     );
     if !is_whole
         && script.one_in(BACKGROUND_ONE_IN)

@@ -10,8 +10,8 @@ use super::line::Line;
 use super::scene::Scene;
 use super::{cluster, data, outage, progress};
 use crate::judge::checks::{
-    assertions, digests, drivers, first_start, idle, joins, liveness, logs, node_exits, nodes,
-    positions, pre_vote, raft, recovery, replicas, terms,
+    assertions, crash_image, digests, drivers, first_start, idle, joins, liveness, logs,
+    node_exits, nodes, positions, pre_vote, raft, recovery, replicas, terms,
 };
 use crate::symptom::{Invariant, Symptom, SymptomKind};
 
@@ -169,6 +169,7 @@ fn of_check(scene: &Scene<'_>, check: &Check) -> Vec<Finding> {
         nodes::NAME => cluster::nodes_down(scene),
         liveness::NAME | recovery::NAME => vec![outage::no_progress(scene, check)],
         first_start::NAME => Vec::from_iter(progress::unformed(scene, check)),
+        crash_image::NAME => Vec::from_iter(progress::unserved(scene, check)),
         joins::NAME => Vec::from_iter(progress::unjoined(scene, check)),
         idle::NAME => Vec::from_iter(progress::idle_follower(scene, check)),
         pre_vote::NAME => Vec::from_iter(progress::deposal(scene)),

@@ -9,6 +9,7 @@ use super::scene::{Scene, begin_ns};
 use crate::judge::checks::{joins, pre_vote, replicas};
 use crate::judge::record::Record;
 use crate::notes::ending::Unjoined;
+use crate::notes::images::Unserved;
 use crate::notes::setup::Unformed;
 use crate::notes::watch::Idle;
 use crate::notes::{Note, Noted};
@@ -32,6 +33,16 @@ pub(super) fn unformed(scene: &Scene<'_>, check: &Check) -> Option<Finding> {
         focus_ns: 0,
         ..of_note(scene, check, &Unformed::last(&scene.nemesis)?, symptom)
     })
+}
+
+pub(super) fn unserved(scene: &Scene<'_>, check: &Check) -> Option<Finding> {
+    let noted = Unserved::last(&scene.nemesis)?;
+    Some(of_note(
+        scene,
+        check,
+        &noted,
+        SymptomKind::NoProgress.into(),
+    ))
 }
 
 pub(super) fn unjoined(scene: &Scene<'_>, check: &Check) -> Option<Finding> {

@@ -12,8 +12,9 @@ use cluster::network::Network;
 use cluster::{
     Addresses, CaptureSpec, Cluster, ClusterOptions, ClusterSpec, Entrance, Mode, NetworkSpec, sdk,
 };
-use faults::Target;
+use faults::evidence::Losses;
 use faults::kinds::Kind;
+use faults::{Crash, Target};
 use histories::Recorder;
 use systems::Place;
 use systems::definition::Moment;
@@ -23,6 +24,7 @@ use crate::notes::Note;
 use crate::notes::incidents::Disturbance;
 use crate::plan::{DiskKind, NetworkPlan};
 use crate::run::system::{System, groups};
+use crate::store::recording_in;
 
 pub const STARTER: Starter = Starter {
     name: "local",
@@ -44,6 +46,8 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
         folder,
         mode,
         exits,
+        only_prepares,
+        origin,
     } = *setup;
     let subnet = (mode == Mode::Plain).then(Subnet::claim).flatten();
     let addresses = match &subnet {
@@ -92,12 +96,15 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
     options.names = groups::names(&groups, folder);
     options.localhost = groups.iter().flat_map(System::localhost).collect();
     options.ordered_disks = plan.disk == DiskKind::Ordered;
+    for node in plan.system.nodes.iter().filter(|_| plan.images.is_some()) {
+        (options.recordings).insert(node.clone(), (recording_in(folder.path(), node), origin));
+    }
     // Large values in small packets would congest the switch. But only a real packet has a checksum to break.
     let corrupts = (plan.schedule.faults.iter()).any(|fault| fault.action.kind() == Kind::Corrupt);
     options.keeps_offload = plan.workload.large_value_bytes > 0 && !corrupts;
     let mut cluster = Cluster::build(spec, options).or_failed("failed to start the cluster")?;
     groups::start(&groups, |group| {
-        if plan.schedule.disturbs_first_start() {
+        if only_prepares {
             return (cluster.prepare(group.names())).or_failed("failed to start the cluster");
         }
         let (start, ready) = (&group.definition.start, &group.definition.ready);
@@ -150,6 +157,10 @@ impl Backend for Local {
 
     fn network(&self) -> Option<&Network> {
         self.cluster.packet_network()
+    }
+
+    fn restore(&self, node: &str, log: &Path, instant_ns: u64, crash: Crash) -> Result<Losses> {
+        self.cluster.restore(node, log, instant_ns, crash)
     }
 
     fn must_recover(&self) -> bool {

@@ -7,6 +7,7 @@ mod checkpoint;
 mod doctor;
 mod ending;
 mod first_start;
+mod image;
 mod injection;
 mod notes;
 mod progress;
@@ -23,7 +24,7 @@ use basics::{Context, Error, Result};
 use cluster::Mode;
 use faults::injector::{Injector, Ledger};
 use faults::kinds::Kind;
-use histories::Recorder;
+use histories::{Fault, Recorder};
 use parking_lot::Mutex;
 use workloads::clients::Node;
 
@@ -47,6 +48,7 @@ use crate::run::monitors::starts::Starts;
 use crate::run::pace::Pace;
 use crate::run::phase::{Phase, Signal};
 use crate::run::system::System;
+use crate::store::boot::Boot;
 use crate::store::{RunFolder, TESTS, examination};
 use crate::units::ms;
 
@@ -88,7 +90,10 @@ fn start_run_and_stop(
     mode: Mode,
     notifier: &Notifier,
 ) -> Result<Notice, Failure> {
-    let begun = Instant::now();
+    let (begun, boot) = (Instant::now(), Boot::take(folder)?);
+    let rest = boot.as_ref().map(|boot| boot.rest_of(plan.clone()));
+    let plan = rest.as_ref().unwrap_or(plan);
+    let only_prepares = boot.is_some() || plan.schedule.disturbs_first_start();
     setup::require_own_loopback(plan, mode)?;
     let (starter, exits) = (backends::of(plan), &Exits::default());
     let logs = Keeper::start(plan, folder, starter.has_definition, exits.excuses.clone())?;
@@ -102,15 +107,16 @@ fn start_run_and_stop(
         folder,
         mode,
         exits,
+        only_prepares,
+        origin: begun,
     })?;
-    let disturbs_start = plan.schedule.disturbs_first_start();
     let served = groups.iter().find(|it| it.definition.has_clients());
     let nodes = served.map(System::client_nodes).unwrap_or_default();
     let groups: Vec<Group<'_>> = groups.iter().map(Group::new).collect::<Result<_>>()?;
     let (available, unavailable) = setup::split_by_availability(plan, backend.target())?;
     for Group { system, .. } in &groups {
         setup::require_tools(plan, system)?;
-        if !disturbs_start {
+        if !only_prepares {
             setup::require_methods(system, &*backend, folder)?;
         }
         logs.add_files(system, folder);
@@ -134,7 +140,7 @@ fn start_run_and_stop(
             events: 0,
         });
     }
-    if !disturbs_start {
+    if !only_prepares {
         setup::find_leaders(plan, &groups, &*backend)?;
     }
     let (clock, signal) = (Clock::default(), Signal::default());
@@ -172,7 +178,7 @@ fn start_run_and_stop(
         clock: &clock,
         notifier,
     };
-    if !disturbs_start {
+    if !only_prepares {
         notifier.send(Notice::Ready { after_ms });
         logs.end_startup();
     }
@@ -182,14 +188,15 @@ fn start_run_and_stop(
     exits.precede_by(logs.assertion_flusher());
     let mut injector = run.injector()?;
     let (stopped, unformed) = match run.disturb_first_start(&mut injector) {
+        Ok(None) if let Some(boot) = &boot => (run.go_on_from_images(boot, injector), None),
         Ok(None) => {
-            if disturbs_start {
+            if only_prepares {
                 // This overstates a start without faults, so the limits that follow from it are safe.
                 let after_ms = ms(begun.elapsed());
                 run.start_took_ms = after_ms;
                 notifier.send(Notice::Ready { after_ms });
             }
-            (run.go_through_phases(injector), None)
+            (run.go_through_phases(injector, None), None)
         }
         started => (
             started.as_ref().map(|_| false).map_err(Error::clone),
@@ -197,6 +204,7 @@ fn start_run_and_stop(
         ),
     };
     run.note_end();
+    plan.images.iter().for_each(|_| run.note_recording(begun));
     run.note_emulation()?;
     // A lost cluster is the cause of any later error, so report the loss.
     if let Some(why) = backend.lost() {
@@ -377,8 +385,13 @@ impl Run<'_> {
     }
 
     /// Runs clients and faults concurrently, then heals, awaits recovery and makes the final reads.
-    /// Returns whether the run stopped early.
-    fn go_through_phases(&self, mut injector: Injector) -> Result<bool> {
+    /// Returns whether the run stopped early. A run on crash images has its order, and the fault that
+    /// keeps the other nodes down.
+    fn go_through_phases(
+        &self,
+        mut injector: Injector,
+        images: Option<(&Boot, Option<Fault>)>,
+    ) -> Result<bool> {
         self.leave_out(&self.clients.load.lacking)?;
         let (recovered, recoveries) = mpsc::channel();
         let (ready, clients_ready) = mpsc::channel();
@@ -403,7 +416,11 @@ impl Run<'_> {
             for (group, leaders) in self.groups.iter().flat_map(Group::monitors) {
                 spawn(scope, "leaders", || self.watch_leaders(group, leaders))?;
             }
-            self.await_service(before)?;
+            let has_schedule = images.is_none();
+            match images {
+                Some((boot, away)) => self.await_service_on_images(boot, away)?,
+                None => self.await_service(before)?,
+            }
             self.await_inference();
             let drivers = self.begin_tests()?;
             // Two versions of a program need not compute the same digest.
@@ -430,7 +447,7 @@ impl Run<'_> {
             };
             let tests = drivers.map(drive).transpose()?;
             let nemesis = spawn(scope, "nemesis", move || {
-                if !self.is_over() {
+                if has_schedule && !self.is_over() {
                     self.inject_faults(zero, &mut injector, replicated, boots.as_ref());
                 }
                 injector

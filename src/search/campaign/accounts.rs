@@ -20,6 +20,8 @@ pub(super) enum Topic {
     Failpoints,
     /// A variation of a plan that reached a rare assertion.
     Rare,
+    /// A run that is recorded, and the boots of its crash images.
+    Images,
 }
 
 #[derive(Debug, Default)]
@@ -66,6 +68,8 @@ impl Accounts {
         for at in 0..plan.scenes().len().max(1) {
             self.charge(topic, plan.scenes().get(at), planned_s(plan));
         }
+        let booting_ms = plan.images.as_ref().map_or(0, |images| images.time_ms);
+        self.charge(topic, None, booting_ms as f64 / 1e3);
     }
 
     /// Corrects that by the milliseconds that its scenes took.

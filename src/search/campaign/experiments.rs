@@ -1,5 +1,7 @@
 //! Generates a different plan for each run of a campaign from the campaign's seed.
 
+mod images;
+mod kinds;
 mod topics;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,8 +33,6 @@ const SHORT_MS: (u64, u64) = (6_000, 30_000);
 const LENGTHS: [u64; 16] = [4, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1];
 /// The time left must hold this many long runs. Their scenes can take twice as long as planned.
 const LONG_RUNS_LEFT_MIN: u64 = 10;
-/// The maximum number of optional fault kinds in a run with timed faults.
-const TIMED_KINDS_MAX: usize = 4;
 /// The fallback election timeout for choosing rates and run lengths.
 const DEFAULT_ELECTION_MS: u64 = 400;
 
@@ -57,6 +57,7 @@ pub struct Experiments {
     covered_pairs: Pairs,
     efforts: Efforts,
     crash_points: CrashPoints,
+    images: images::Images,
     /// The sums of all runs so far.
     pub(super) inside: Inside,
     rare: Rare,
@@ -114,6 +115,12 @@ impl Experiments {
         let mut wanted = named
             .clone()
             .unwrap_or_else(|| scenarios::built_in().collect());
+        if wanted.contains(&Scenario::CrashImages) {
+            base.prepare_tour(typed, wanted.len() == 1)?;
+            if wanted.len() == 1 && base.lacks_tour(&sizes) {
+                wanted.clear();
+            }
+        }
         let sources = scenario_files::read_all(asked.as_deref().unwrap_or_default())?;
         for source in &sources {
             let check = |nodes: &usize| {
@@ -160,6 +167,7 @@ impl Experiments {
             played: BTreeSet::new(),
             efforts: Efforts::default(),
             crash_points: CrashPoints::default(),
+            images: images::Images::default(),
             inside: Inside::default(),
             rare: Rare::default(),
             wanted,
@@ -176,7 +184,8 @@ impl Experiments {
             .hopeless_states()
             .into_iter()
             .filter_map(|state| self.remark_on(state));
-        self.remarks.iter().cloned().chain(hopeless).collect()
+        let remarks = self.remarks.iter().cloned().chain(hopeless);
+        remarks.chain(self.remark_on_images()).collect()
     }
 
     /// Names the scenarios that need a hopeless state, if there are any.
@@ -234,7 +243,9 @@ impl Experiments {
             .keys()
             .filter(|kind| !self.exercised.contains(kind));
         Untried {
-            scenarios: names.filter(|name| !self.played.contains(name)).collect(),
+            scenarios: (names.filter(|name| !self.played.contains(name)))
+                .chain(self.lacks_images().then(|| Scenario::CrashImages.into()))
+                .collect(),
             possible_pairs: is_playable(&Scenario::Generated).then(|| self.base.product().pairs()),
             faults: idle.map(|kind| kind.name().to_owned()).collect(),
             allowed_percent: (is_out_of_time && !are_picked).then_some(THIN_PERCENT),
@@ -267,7 +278,11 @@ impl Experiments {
             }
         }
         self.vary_size(&mut plan);
-        let ranked = self.rank(&plan, left_ms)?;
+        let mut ranked = self.rank(&plan, left_ms)?;
+        let topic = ranked[0];
+        if topic == Topic::Images {
+            ranked = self.recorded_topics(&mut plan, ranked)?;
+        }
         match (ranked[0] == Topic::Rare)
             .then(|| self.rare.due(left_ms))
             .flatten()
@@ -275,9 +290,12 @@ impl Experiments {
             Some(rare) => plan = redrawn(rare, seed),
             None => self.vary(&mut plan, &ranked, left_ms)?,
         }
+        if topic == Topic::Images {
+            self.add_images(&mut plan, left_ms);
+        }
         plan.validate()?;
         plan::draw(&mut plan)?;
-        self.accounts.book(ranked[0], &plan);
+        self.accounts.book(topic, &plan);
         let drawn_kinds = plan.schedule.faults.iter().map(|fault| fault.action.kind());
         for kind in BTreeSet::from_iter(drawn_kinds) {
             *self.runs_with.entry(kind).or_default() += 1;
@@ -311,6 +329,9 @@ impl Experiments {
 
     /// Says why a named scenario is impossible, once `run` has shown what the machine refuses.
     pub(super) fn refusal(&self, run: &RunSummary) -> Option<String> {
+        if let Some(why) = self.refusal_of_images(run) {
+            return Some(why);
+        }
         let scenario = self
             .named()
             .into_iter()
@@ -341,6 +362,7 @@ impl Experiments {
             .iter()
             .for_each(|covered| self.covered_pairs.add(*covered));
         self.crash_points.learn(run);
+        self.images.learn(run);
         self.inside.add(&run.inside);
     }
 
@@ -516,65 +538,6 @@ impl Experiments {
         Ok(())
     }
 
-    /// Every kind that `--faults` names must occur in a run, which costs scenes of its own. So each that
-    /// the scenarios are not played with is dropped with probability 1/4. Other kinds all stay: a
-    /// scenario that finds no delay or no power loss goes on without it, and misses its bugs.
-    fn leave_out_kinds(&mut self, plan: &mut Plan, among: &BTreeSet<Scenario>) {
-        if !plan.faults.required {
-            return;
-        }
-        for kind in self.optional_kinds(plan) {
-            if !among.iter().any(|it| it.uses(kind)) && self.decks.stream.chance(1, 4) {
-                plan.faults.kinds.remove(&kind);
-            }
-        }
-    }
-
-    /// Keeps a few kinds, so that each comes often enough to take effect.
-    fn choose_timed_kinds(&mut self, plan: &mut Plan, topic: Topic) {
-        let all = self.optional_kinds(plan);
-        let mut cards = all.clone();
-        // Unconstrained bit flips corrupt a majority, which no system survives.
-        if self.wanted.iter().copied().any(Scenario::is_last) && cards.len() > 1 {
-            cards.retain(|kind| !kind.damage_lasts());
-        }
-        if topic == Topic::Failpoints {
-            cards.retain(|kind| kind.needs_failpoints());
-        }
-        let most = cards.len().min(TIMED_KINDS_MAX);
-        let count = self
-            .decks
-            .deal("how many kinds", &[most, most.saturating_sub(1).max(1)]);
-        // No scenario has some kinds, and timed runs are few. The last card is dealt from all kinds,
-        // since some never take effect.
-        let count = count.unwrap_or(most);
-        let mut unexercised = cards.clone();
-        unexercised.retain(|kind| !self.exercised.contains(kind));
-        self.decks.stream.shuffle(&mut unexercised);
-        let mut dealt = BTreeSet::from_iter(unexercised.into_iter().take(count.saturating_sub(1)));
-        dealt.extend((dealt.len()..count).filter_map(|_| self.decks.deal("kinds", &cards)));
-        plan.faults
-            .kinds
-            .retain(|kind, _| dealt.contains(kind) || !all.contains(kind));
-    }
-
-    /// Returns the fault kinds that a run may omit. A kind requested by name is kept until it has
-    /// taken effect.
-    fn optional_kinds(&self, plan: &Plan) -> Vec<Kind> {
-        let faults = &plan.faults;
-        let must_keep = |kind: &Kind| {
-            kind.needs_versions()
-                || faults.must_have.contains(kind)
-                || faults.required && !self.exercised.contains(kind)
-        };
-        faults
-            .kinds
-            .keys()
-            .copied()
-            .filter(|kind| !must_keep(kind))
-            .collect()
-    }
-
     /// Disables fault-injecting disks unless the schedule or the user needs them.
     fn drop_unused_disks(&self, plan: &mut Plan) {
         if !self.typed.disk_faults {
@@ -597,7 +560,7 @@ fn crashes_a_node(kind: Kind) -> bool {
 /// Returns a plan with the settings, kinds and scenarios of another, and without a schedule.
 fn redrawn(other: &Plan, seed: u64) -> Plan {
     let mut plan = other.clone();
-    (plan.seed, plan.schedule) = (seed, Schedule::default());
+    (plan.seed, plan.schedule, plan.images) = (seed, Schedule::default(), None);
     if let Some(scenarios) = &mut plan.faults.scenarios {
         scenarios.among = scenarios.scenes.iter().map(|it| it.scenario).collect();
     }

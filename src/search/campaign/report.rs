@@ -10,6 +10,7 @@ use checkers::Verdict;
 
 use super::crash_points::CrashPoints;
 use super::reservations::Reservation;
+use crate::plan::images::Booted;
 use crate::report::diagnosis;
 use crate::report::markdown::{escaped, fenced};
 use crate::report::text::not_tried;
@@ -133,6 +134,8 @@ fn notes(summary: &Summary) -> Vec<String> {
             );
             notes.push(summary.about(cell, &line));
         }
+        let images = Booted::of_all(runs.iter().flat_map(|run| &run.images));
+        notes.extend(images.lines().iter().map(|line| summary.about(cell, line)));
         let mut points = CrashPoints::default();
         runs.into_iter().for_each(|run| points.learn(run));
         notes.extend(points.lines().iter().map(|it| summary.about(cell, it)));

@@ -20,6 +20,8 @@ use crate::notes::drivers::{Obstacle, TestsOver};
 use crate::notes::{Note, Noted};
 use crate::notice::Notice;
 use crate::plan::format::Plan;
+use crate::plan::images::Booted;
+use crate::search::images;
 use crate::search::run_summary::RunSummary;
 use crate::search::runner::{Finished, Runner};
 use crate::search::signature::Signature;
@@ -159,7 +161,10 @@ impl Campaign {
                 // Only the whole of such a scenario keeps the damage within what Raft survives.
                 let damages = |plan: &Plan| plan.scenes().iter().any(|it| it.scenario.is_last());
                 runner.stop(|Job { plan, .. }| {
-                    !damages(plan) && (self.has_failed_fast() || !plan.scenes().is_empty())
+                    !damages(plan)
+                        && (self.has_failed_fast()
+                            || !plan.scenes().is_empty()
+                            || plan.images.is_some())
                 });
             }
             let watch = &mut |plan: &Plan, notice: &Notice| {
@@ -199,11 +204,25 @@ impl Campaign {
             if !runner.can_bear(&job.plan) {
                 return Some(job);
             }
-            let plan = job.plan.clone();
+            let plan = self.with_earlier_images(&job);
             runner.start(job, plan);
             self.summary.jobs = self.summary.jobs.max(runner.under_way());
         }
         None
+    }
+
+    /// Tells a run what has been booted by now. It may have waited for another run's images.
+    fn with_earlier_images(&self, job: &Job) -> Arc<Plan> {
+        let (mut plan, cell) = (job.plan.clone(), &self.cells[job.cell].summary.name);
+        if plan.images.is_some()
+            && job.replay_of.is_none()
+            && let Some(images) = &mut Arc::make_mut(&mut plan).images
+        {
+            let runs = self.summary.runs.iter().filter(|run| run.cell == *cell);
+            images.earlier = Booted::of_all(runs.flat_map(|run| &run.images));
+            images.keeps_going = !self.rules.fail_fast;
+        }
+        plan
     }
 
     fn elapsed_ms(&self) -> u64 {
@@ -298,6 +317,27 @@ impl Campaign {
             }
             on_progress(Progress::Replayed(&self.summary));
             return finished.close(false).map(drop);
+        }
+        if let Some(recorded) = finished.others.pop() {
+            self.record(job, recorded, on_progress)?;
+            let others = std::mem::take(&mut finished.others);
+            return [finished]
+                .into_iter()
+                .chain(others)
+                .try_for_each(|mut image| {
+                    // The recorded run has the number and the time.
+                    image.summary.elapsed_ms = 0;
+                    let plan = image.outcome.plan.clone().into();
+                    self.record(
+                        &Job {
+                            plan,
+                            number: 0,
+                            ..job.clone()
+                        },
+                        image,
+                        on_progress,
+                    )
+                });
         }
         let cell = &mut self.cells[job.cell];
         if job.is_measuring {
@@ -419,7 +459,7 @@ fn only_showed_too_little(outcome: &Outcome) -> bool {
         let has_cut_tests =
             tests.is_some_and(|tests| tests.obstacle == Some(Obstacle::AskedToStop));
         judged.report.checks.iter().all(|check| match check.name {
-            assumptions::NAME | failover::NAME => true,
+            assumptions::NAME | failover::NAME | images::CHECK => true,
             drivers::NAME if has_cut_tests => true,
             _ => check.verdict == Verdict::Valid,
         })

@@ -6,6 +6,7 @@ use faults::kinds::{Action, CrashKind, Family, Kind};
 use serde::{Deserialize, Serialize};
 
 use crate::plan::format::Plan;
+use crate::plan::images::ImageCrash;
 use crate::search::goal::Shown;
 use crate::search::rate::Rate;
 use crate::search::trials::{Tally, Trials};
@@ -123,7 +124,17 @@ impl Need {
             .faults
             .iter()
             .flat_map(|fault| Need::of(&fault.action))
+            .chain(Need::of_images(plan))
             .collect()
+    }
+
+    /// Returns those of the crashes that a plan's images stand for.
+    pub fn of_images(plan: &Plan) -> impl Iterator<Item = Need> {
+        let windows = plan.images.iter().flat_map(|images| &images.windows);
+        windows.flat_map(|window| {
+            let own = (window.crash != ImageCrash::Kill).then_some(Need::PowerLoss);
+            own.into_iter().chain([Need::AnyFault])
+        })
     }
 
     pub fn of(action: &Action) -> impl Iterator<Item = Need> {

@@ -40,13 +40,21 @@ pub(crate) struct Demand {
 
 impl Demand {
     pub fn of(plan: &Plan) -> Self {
+        const FULL_RATE: u64 = 5_000;
+        match plan.workload.rate_per_s {
+            0 => Demand::at_rate(plan, FULL_RATE),
+            rate => Demand::at_rate(plan, rate.min(FULL_RATE)),
+        }
+    }
+
+    /// Returns the cost of a run on the plan's crash images, which makes few operations.
+    pub fn of_boot(plan: &Plan) -> Self {
+        Demand::at_rate(plan, 0)
+    }
+
+    fn at_rate(plan: &Plan, rate: u64) -> Self {
         /// An idle node costs as much as this many operations per second.
         const IDLE_RATE: u64 = 100;
-        const FULL_RATE: u64 = 5_000;
-        let rate = match plan.workload.rate_per_s {
-            0 => FULL_RATE,
-            rate => rate.min(FULL_RATE),
-        };
         Demand {
             system: plan.system.name.clone(),
             typical: plan.system.nodes.len().max(1) as u64 * (IDLE_RATE + rate) / 4,

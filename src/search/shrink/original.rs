@@ -92,6 +92,11 @@ impl Original {
             crate::notes::roles::Roles::aimed_at(&Vec::from_iter(history.events.nemesis()));
         let story = scene.faults_of_story();
         let played = history.faults().into_iter().filter_map(|fault| {
+            // The crash of an image is in no schedule, and may have the id of a fault that was still to come.
+            let mut planned = plan.schedule.faults.iter();
+            planned.find(|planned| {
+                planned.id == fault.id && planned.action.kind().name() == &*fault.kind
+            })?;
             let begin_ns = fault
                 .begin
                 .map(|it| it.time_ns)
@@ -109,6 +114,7 @@ impl Original {
             };
             Some((fault.id, played))
         });
+        let played = played.collect();
         let medians_ns = by_type(history)
             .into_iter()
             .filter_map(|operations| Some(operations.latency?.p50_ns));
@@ -119,7 +125,7 @@ impl Original {
             signature: Signature::new(&plan, history, report),
             diagnosis: Diagnosis::of(history, report),
             plan,
-            played: played.collect(),
+            played,
             violated_ms: shown_ns / 1_000_000 + 1,
             shown_ms: shown_ns.saturating_sub(start_ns) / 1_000_000,
         }

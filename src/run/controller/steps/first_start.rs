@@ -88,6 +88,7 @@ impl Run<'_> {
 pub(super) fn control(plan: &Plan, folder: &RunFolder, mode: Mode) -> Result<()> {
     let plan = &Plan {
         schedule: Schedule::default(),
+        images: None,
         ..plan.clone()
     };
     let folder = folder.nested("control")?;
@@ -96,6 +97,8 @@ pub(super) fn control(plan: &Plan, folder: &RunFolder, mode: Mode) -> Result<()>
         folder: &folder,
         mode,
         exits: &Exits::default(),
+        only_prepares: false,
+        origin: Instant::now(),
     })?;
     let groups: Vec<Group<'_>> = started
         .groups

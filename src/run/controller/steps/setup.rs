@@ -67,7 +67,8 @@ pub(super) fn split_by_availability(
             .iter()
             .filter_map(|(kind, trial)| trial.is_ok().then_some(**kind)),
     );
-    let needs_disks = plan.disk_faults && faults.profile != faults::Profile::Explore;
+    let needs_disks = plan.disk_faults && faults.profile != faults::Profile::Explore
+        || plan.images.as_ref().is_some_and(|images| images.required);
     for (kind, trial) in trials {
         let Err(why) = trial else { continue };
         if let Some(scenario) = plan.scenario_that_needs(*kind, &available) {

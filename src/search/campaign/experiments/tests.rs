@@ -70,7 +70,7 @@ fn unset_options_vary_and_scenarios_rotate() {
         .collect();
     let unplayed: Vec<_> = Scenario::ALL
         .iter()
-        .filter(|it| !played.contains(it) && **it != Scenario::Custom)
+        .filter(|it| !played.contains(it) && scenarios::built_in().any(|own| own == **it))
         .collect();
     // Damage to files must be asked for, and raft-kv has no commands.
     let base = experiments("--workload kv").expect("experiments").base;
@@ -578,4 +578,52 @@ fn no_long_run_takes_a_large_part_of_the_time_left() {
     for seed in 0..32 {
         assert!(experiments.next(seed, 200_000).unwrap().duration_ms <= 20_000);
     }
+}
+
+#[test]
+fn images_that_are_named_come_from_a_tour_or_else_from_timed_faults() {
+    for (nodes, scenarios) in [(3, vec![Scenario::CrashImages]), (1, vec![])] {
+        for plan in plans(&format!("--scenarios crash-images --nodes {nodes}"), 4) {
+            assert!(plan.disk_faults && plan.images.as_ref().is_some_and(|images| images.required));
+            assert_eq!(
+                Vec::from_iter(plan.scenes().iter().map(|scene| scene.scenario)),
+                scenarios
+            );
+            assert!(
+                kinds(&plan)
+                    .iter()
+                    .all(|kind| plan::images::TOUR_KINDS.contains(kind))
+            );
+            assert!(plan.workload.rate_per_s > 0 && !plan.schedule.faults.is_empty());
+        }
+    }
+}
+
+#[test]
+fn a_long_campaign_records_tours_and_other_runs_until_a_control_fails() {
+    let mut experiments = experiments("").expect("experiments");
+    let mut seeds = 0..;
+    let mut tours_after = |run: RunSummary| {
+        experiments.learn(&run);
+        let plans = (&mut seeds)
+            .take(60)
+            .map(|seed| experiments.next(seed, u64::MAX).expect("a plan"));
+        let recorded = plans.filter(|plan| plan.images.is_some());
+        Vec::from_iter(recorded.map(|plan| {
+            plan.scenes()
+                .iter()
+                .any(|scene| scene.scenario == Scenario::CrashImages)
+        }))
+    };
+    let minute = RunSummary {
+        elapsed_ms: 60_000,
+        ..RunSummary::default()
+    };
+    assert!(tours_after(minute.clone()).is_empty());
+    assert_eq!(tours_after(minute.clone())[..2], [true, false]);
+    let images = Some(plan::images::Booted {
+        obstacle: Some("a control fails".to_owned()),
+        ..Default::default()
+    });
+    assert!(tours_after(RunSummary { images, ..minute }).is_empty());
 }

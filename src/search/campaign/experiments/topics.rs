@@ -10,9 +10,8 @@ use crate::plan::format::Plan;
 
 /// How many scenarios a run draws from.
 const SCENARIOS_PER_RUN: usize = 5;
-/// How many kinds that the campaign lacks are added to a run, and after how many runs one is given up.
-const EXTRA_KINDS_MAX: usize = 2;
-const KIND_TRIES_MAX: u64 = 4;
+/// The share of crash images, where a scenario has 1.
+const IMAGES_SHARE: f64 = 12.0;
 
 /// The scenarios of a run. It has none if its faults come at fixed times.
 pub(super) struct Content {
@@ -28,10 +27,13 @@ impl Experiments {
     pub(super) fn rank(&mut self, plan: &Plan, left_ms: u64) -> Result<Vec<Topic>, PlanError> {
         let (are_named, hopeless) = (!self.named().is_empty(), self.hopeless_states());
         let (usual, nodes) = (Kind::of_profile(Profile::Default), plan.system.main_count());
+        let has_images = self.are_images_due(plan);
         let share = |scenario: Scenario| match scenario.weight() {
             // A long campaign can still correct that guess.
             _ if hopeless.contains(&scenario.first_state()) => 0.125,
             _ if are_named => 1.0,
+            // Images cover the same points far faster, but only those of one crash at a time.
+            1 if has_images && scenario.aim() == State::CrashedAtOperation => 0.5,
             1 if plan.faults.are_asked_for() && !scenario.fits(&usual, nodes) => 3.0,
             weight => weight as f64,
         };
@@ -44,11 +46,16 @@ impl Experiments {
         shares.extend(
             (0..self.files.len()).map(|index| (Topic::File(index), share(Scenario::Custom))),
         );
+        let images_share = if are_named { 1.0 } else { IMAGES_SHARE };
+        shares.extend(has_images.then_some((Topic::Images, images_share)));
         // Unlike scenarios, timed faults cannot do with a few election timeouts.
         let has_time = (self.timing(plan)?)
             .is_none_or(|timing| left_ms >= timing.election_ms * SHORT_ELECTIONS);
         let is_free = self.typed.scenarios.scenarios.is_none();
-        if shares.is_empty() || is_free && has_time && nodes > 1 {
+        let lacks_runs = shares
+            .iter()
+            .all(|(topic, _)| *topic == Topic::Images && !are_named);
+        if lacks_runs || is_free && has_time && nodes > 1 {
             shares.push((Topic::Timed, 3.0));
         }
         // A system's authors put failpoints and assertions where they suspect bugs.
@@ -85,7 +92,7 @@ impl Experiments {
             Topic::File(index) => {
                 (due, files) = (vec![Scenario::Custom], vec![self.files[index].clone()])
             }
-            Topic::Timed | Topic::Rare => due.clear(),
+            Topic::Timed | Topic::Rare | Topic::Images => due.clear(),
         }
         let sort = |scenario: &Scenario| {
             (
@@ -124,25 +131,6 @@ impl Experiments {
             files,
             extra_kinds,
         }
-    }
-
-    /// Returns a few kinds that have had no effect yet. A slow system gets too few runs to give them
-    /// their own, so they join runs whose cluster is started anyway.
-    fn missing_kinds(&self, plan: &Plan) -> Vec<Kind> {
-        let is_free = self.typed.scenarios.scenarios.is_none();
-        if !is_free || !plan.fitting_scenarios().contains(&Scenario::SingleFaults) {
-            return Vec::new();
-        }
-        let tries = |kind: &Kind| self.runs_with.get(kind).copied().unwrap_or(0);
-        let mut missing = Vec::from_iter(plan.faults.kinds.keys().copied());
-        missing.retain(|kind| {
-            !self.exercised.contains(kind) && !kind.damage_lasts() && tries(kind) < KIND_TRIES_MAX
-        });
-        // A kind that many scenarios use will soon come with one of them.
-        let users = |kind: &Kind| self.wanted.iter().filter(|user| user.uses(*kind)).count();
-        missing.sort_by_key(|kind| (tries(kind), users(kind)));
-        missing.truncate(EXTRA_KINDS_MAX);
-        missing
     }
 
     /// Returns generated scenarios of one load, with pairs that the campaign has not had.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use maud::{Markup, html};
 
 use super::{ROWS_MAX, growth, left_out};
+use crate::plan::images::Booted;
 use crate::report::html::badge;
 use crate::search::campaign::Summary;
 use crate::search::campaign::crash_points::CrashPoints;
@@ -49,6 +50,7 @@ fn of_cell(summary: &Summary, cell: &str, runs: &[&RunSummary], is_open: bool) -
     topics.retain(|it| it.covered.len() + it.missed.len() > 0);
     let mut points = CrashPoints::default();
     runs.iter().for_each(|run| points.learn(run));
+    let images = Booted::of_all(runs.iter().flat_map(|run| &run.images));
     html! {
         details.cell open[is_open] {
             summary {
@@ -70,7 +72,7 @@ fn of_cell(summary: &Summary, cell: &str, runs: &[&RunSummary], is_open: bool) -
                     }
                 }
             }
-            @for line in points.lines() { p.muted { (line) } }
+            @for line in [images.lines(), points.lines()].concat() { p.muted { (line) } }
         }
     }
 }

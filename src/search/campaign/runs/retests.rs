@@ -180,7 +180,7 @@ fn for_cell(old: Plan, cell: &Cell) -> Result<Plan> {
         (plan.check.model, plan.check.consistency) =
             (old.check.model.clone(), old.check.consistency.clone());
     }
-    plan.faults = old.faults;
+    (plan.faults, plan.images) = (old.faults, old.images);
     (plan.faults.kinds, plan.faults.required) = (kinds.map(|kind| (kind, 1)).collect(), true);
     (plan.seed, plan.duration_ms, plan.disk_faults, plan.disk) =
         (old.seed, old.duration_ms, old.disk_faults, old.disk);

@@ -40,6 +40,7 @@ fn end(campaign: &mut Campaign, job: &Job, verdict: Verdict, is_stopped: bool) {
         start_ms: 0,
         end_ms: 0,
         load_percent: None,
+        others: Vec::new(),
     };
     campaign.record(job, run, &mut |_| {}).unwrap();
 }

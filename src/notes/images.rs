@@ -1,0 +1,85 @@
+//! What a run records about crash images: that its disks were recorded, or that it starts on images.
+
+use serde::{Deserialize, Serialize};
+
+use super::Note;
+use super::stall::Stall;
+use crate::plan::images::Window;
+
+/// The folder of a failed run that has each node's image as it was before the start.
+pub(crate) const IMAGES: &str = "images";
+
+/// What another run needs to go on from an instant of this one. Recorded at the end.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Recording {
+    /// A time of the disks' recordings, less this, is a time of the history.
+    pub lead_ns: i64,
+    /// How many keys each slot of the workload has had.
+    pub generations: Vec<u64>,
+    /// How long the cluster took for its first start.
+    pub start_ms: u64,
+    pub recovery_limit_ms: u64,
+}
+
+impl Note for Recording {
+    const NAME: &str = "recording";
+}
+
+impl Recording {
+    /// The first start lies before the history's time, and counts as its beginning.
+    pub fn history_ns(&self, disk_ns: u64) -> u64 {
+        disk_ns.saturating_add_signed(-self.lead_ns)
+    }
+}
+
+/// All events before this note are copied from another run. The nodes start on what a crash at that
+/// instant would have left.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct CrashImage {
+    pub node: String,
+    pub window: Window,
+    /// The node's last file operations, and those that it did not get to.
+    pub done: Vec<String>,
+    pub undone: Vec<String>,
+    /// The nodes that start with it. The others return once these have served.
+    pub peers: Vec<String>,
+}
+
+impl Note for CrashImage {
+    const NAME: &str = "crash-image";
+}
+
+impl CrashImage {
+    /// Returns the sentences that describe it.
+    pub fn sentences(&self) -> Vec<String> {
+        let CrashImage { node, window, .. } = self;
+        let company = match &self.peers[..] {
+            [] => String::new(),
+            peers => format!(" It started with {}, as of that instant.", peers.join(", ")),
+        };
+        let quoted =
+            |steps: &[String]| Vec::from_iter(steps.iter().map(|step| format!("`{step}`")));
+        let steps = [
+            quoted(&self.done),
+            vec!["CRASH".to_owned()],
+            quoted(&self.undone),
+        ]
+        .concat();
+        vec![
+            format!("The data of {node} is a crash image: {window}.{company}"),
+            format!("Its file operations: {}.", steps.join(", ")),
+        ]
+    }
+}
+
+/// The nodes that started on crash images took no update without the others.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Unserved {
+    pub nodes: Vec<String>,
+    #[serde(flatten)]
+    pub stall: Stall,
+}
+
+impl Note for Unserved {
+    const NAME: &str = "unserved";
+}

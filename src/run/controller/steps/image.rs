@@ -1,0 +1,253 @@
+//! A run that begins on crash images. It copies the recorded run's history up to the crash, so the
+//! ordinary checks hold the nodes to all that was acknowledged until then.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use basics::{Context, Error, Result};
+use faults::injector::Injector;
+use faults::kinds::Kind;
+use faults::{Crash, Name};
+use histories::{Completion, Encoding, EventType, Fault, FaultPhase, Outcome, Process, Value};
+use systems::definition::Moment;
+
+use super::{RECOVERY_LIMIT_MIN_MS, Run};
+use crate::notes::Note;
+use crate::notes::events::Logged;
+use crate::notes::images::{CrashImage, Recording, Unserved};
+use crate::notes::roles::{LeaderChange, RoleChange};
+use crate::plan::images::Activity;
+use crate::run::monitors::readiness;
+use crate::store::{self, boot::Boot};
+use crate::units::ms;
+
+const POLL: Duration = Duration::from_millis(10);
+/// How long a node must stay up alone once it listens. Some read their data only then.
+const ALONE_MS: u64 = 400;
+/// How long the first nodes get to answer the reads of the old keys. The final reads repeat them.
+const READS_LIMIT_MS: u64 = 5_000;
+/// The notes that say what the nodes have promised, or that a story tells.
+const COPIED: [&str; 4] = [
+    RoleChange::NAME,
+    LeaderChange::NAME,
+    Logged::NAME,
+    CrashImage::NAME,
+];
+
+impl Run<'_> {
+    /// Records what a run on this one's images needs. Its disks count their time from `origin`.
+    pub(super) fn note_recording(&self, origin: Instant) {
+        let zero = self.clock.beginning();
+        let lead_ns = (zero - origin).as_nanos() as i64 - (origin - zero).as_nanos() as i64;
+        self.note(Recording {
+            lead_ns,
+            generations: self.clients.load.keys.generations(),
+            start_ms: self.start_took_ms,
+            recovery_limit_ms: self.recovery_limit_ms(),
+        });
+    }
+
+    /// Puts the images on the disks, starts the nodes that must serve without the others, and makes the
+    /// rest of the run. Returns whether that stopped early.
+    pub(super) fn go_on_from_images(&self, boot: &Boot, injector: Injector) -> Result<bool> {
+        let image = &boot.image;
+        let (own, peers) = ([Name::from(&*image.node)], names(&image.peers));
+        let mut absent = self.plan.system.nodes.clone();
+        absent.retain(|node| !own.contains(node) && !peers.contains(node));
+        let restore = |node: &Name| {
+            let (log, crash) = boot.origin_of(node);
+            self.backend.restore(node, &log, boot.instant_ns, crash)
+        };
+        let losses = restore(&own[0])?;
+        self.logs.end_startup();
+        if boot.is_brief {
+            self.start_each(&own)?;
+            return self.leave_alone(boot).map(|()| false);
+        }
+        (peers.iter().chain(&absent)).try_for_each(|node| restore(node).map(drop))?;
+        let first_id = self.copy_history(boot)?;
+        self.note(image.clone());
+        let crashed = match boot.crash {
+            Crash::Kill => self.note_crash(first_id, Kind::Kill, &own, Value::Nil),
+            _ => {
+                let evidence = vec![(Value::from(&*image.node), histories::to_value(&losses))];
+                self.note_crash(first_id, Kind::PowerLoss, &own, Value::Map(evidence))
+            }
+        };
+        let killed = self.note_crash(first_id + 1, Kind::Kill, &peers, Value::Nil);
+        let away = self.note_crash(first_id + 2, Kind::Kill, &absent, Value::Nil);
+        self.end_crash(crashed)?;
+        if image.window.alone {
+            self.leave_alone(boot)?;
+        }
+        self.end_crash(killed)?;
+        // Clients count on nodes that are ready. Whether these serve is judged afterwards.
+        self.await_readiness(&Vec::from_iter(absent.iter().map(Name::as_ref)), &|| {
+            self.is_over()
+        })?;
+        if let Some(main) = self
+            .main()
+            .filter(|_| image.window.activity == Activity::FirstStart)
+        {
+            let bootstrap = || main.system.run_steps(Moment::Bootstrap);
+            self.backend.control_entrance().run(bootstrap)??;
+        }
+        self.go_through_phases(injector, Some((boot, away)))
+    }
+
+    /// Waits until the first nodes have taken an update and were asked for the old keys. Only then do
+    /// the others return, since they could repair a loss.
+    pub(super) fn await_service_on_images(&self, boot: &Boot, away: Option<Fault>) -> Result<()> {
+        let clients = &self.clients;
+        let has_served = || clients.tally.ok_writes.load(Ordering::Relaxed) > 0;
+        let is_over = || self.is_over() || !self.starts.given_up().is_empty();
+        let crashed = Duration::from_nanos(boot.recording.history_ns(boot.instant_ns));
+        let left_ms = (self.recovery_limit_ms())
+            .saturating_sub(ms(self.clock.elapsed().saturating_sub(crashed)));
+        let ((), stall) = self.watching(|watch| {
+            let (begun, limit_ms) = (Instant::now(), left_ms.max(RECOVERY_LIMIT_MIN_MS));
+            while !has_served() && !is_over() && ms(begun.elapsed()) < limit_ms + watch.granted_ms()
+            {
+                self.start_dead_nodes();
+                thread::sleep(POLL);
+            }
+        });
+        if has_served() {
+            let mut reads = clients.load.workload.final_reads(&clients.load.keys);
+            // They are taken from the end, and the newest keys are the likeliest to have lost a write.
+            reads.reverse();
+            *clients.rereads.lock() = reads;
+            wait(READS_LIMIT_MS, || {
+                clients.rereads.lock().is_empty() || is_over()
+            });
+            clients.rereads.lock().clear();
+        } else if !is_over() {
+            let nodes = [std::slice::from_ref(&boot.image.node), &boot.image.peers].concat();
+            self.note(Unserved { nodes, stall });
+        }
+        self.end_crash(away)
+    }
+
+    /// Copies the events before the crash, ends what was under way, and lets clients and clock go on
+    /// from there. Returns the first id that no fault has.
+    fn copy_history(&self, boot: &Boot) -> Result<u64> {
+        let format = Encoding::from(self.plan.history_format).format();
+        let history = histories::read_file(&store::history_in(&boot.source), Some(format));
+        let events = history.or_failed("failed to read the recorded run")?.events;
+        let crash_ns = boot.recording.history_ns(boot.instant_ns);
+        let (mut pending, mut faults, mut last_process) = (BTreeMap::new(), BTreeMap::new(), 0);
+        for (place, event) in events.iter().enumerate() {
+            match (event.process, Fault::try_from(&event)) {
+                _ if event.time_ns >= crash_ns => break,
+                (Process::Client(process), _) => {
+                    last_process = last_process.max(process);
+                    let is_open = event.kind == EventType::Invoke;
+                    pending.insert(
+                        process,
+                        is_open.then(|| (event.f.clone(), event.key.clone())),
+                    );
+                }
+                (_, Ok(fault)) => drop(faults.insert(fault.id, fault)),
+                _ if COPIED.contains(&&*event.f) => {}
+                _ => continue,
+            }
+            self.recorder.copy(event, events.log_position(place))?;
+        }
+        self.clock.start_at(Duration::from_nanos(crash_ns));
+        for (process, (f, key)) in pending
+            .into_iter()
+            .filter_map(|(id, open)| Some((id, open?)))
+        {
+            self.recorder.complete(Completion {
+                process,
+                f,
+                key,
+                outcome: Outcome::Info,
+                value: Value::Nil,
+                node: None,
+                error: Some("the cluster crashed".into()),
+                path: Vec::new(),
+            })?;
+        }
+        for fault in faults
+            .values()
+            .filter(|fault| fault.phase != FaultPhase::Heal)
+        {
+            self.recorder.fault(&healed(fault.clone()))?;
+        }
+        // A system may know a client by its process, and take a new request for an old one.
+        self.clients.continue_after(last_process);
+        self.clients
+            .load
+            .keys
+            .continue_after(&boot.recording.generations);
+        Ok(faults.keys().last().map_or(1, |id| id + 1))
+    }
+
+    fn note_crash(&self, id: u64, kind: Kind, nodes: &[Name], evidence: Value) -> Option<Fault> {
+        let begin = (!nodes.is_empty()).then(|| Fault {
+            id,
+            kind: kind.name().into(),
+            phase: FaultPhase::Begin,
+            targets: nodes.to_vec(),
+            parameters: Value::Nil,
+            evidence: Value::Nil,
+            effective: None,
+        })?;
+        let inject = Fault {
+            phase: FaultPhase::Inject,
+            evidence,
+            effective: Some(true),
+            ..begin.clone()
+        };
+        // If the history cannot be written, the clients stop the run.
+        let _ = (self.recorder.fault(&begin)).and(self.recorder.fault(&inject));
+        Some(inject)
+    }
+
+    fn end_crash(&self, crash: Option<Fault>) -> Result<()> {
+        if let Some(crash) = crash {
+            self.start_each(&crash.targets)?;
+            self.recorder.fault(&healed(crash))?;
+        }
+        Ok(())
+    }
+
+    fn start_each(&self, nodes: &[Name]) -> Result<()> {
+        let start = |node: &Name| self.backend.target().start(node).map(drop);
+        nodes.iter().try_for_each(start).map_err(Error::from)
+    }
+
+    /// Gives the node time to read its data. It may never listen without its peers.
+    fn leave_alone(&self, boot: &Boot) -> Result<()> {
+        let node = &*boot.image.node;
+        let is_over = || self.backend.exit_of(node).is_some() || self.is_over();
+        let place = (self.places()).find(|(system, at)| system.place(*at).name == node);
+        let listens = || place.is_none_or(|(system, at)| readiness::listens(system, at, 0).is_ok());
+        let limit_ms = 2 * boot.recording.start_ms + ALONE_MS;
+        (self.backend.control_entrance()).run(|| wait(limit_ms, || is_over() || listens()))?;
+        wait(ALONE_MS, is_over);
+        Ok(())
+    }
+}
+
+fn wait(limit_ms: u64, is_done: impl Fn() -> bool) {
+    let begun = Instant::now();
+    while ms(begun.elapsed()) < limit_ms && !is_done() {
+        thread::sleep(POLL);
+    }
+}
+
+fn names(nodes: &[String]) -> Vec<Name> {
+    nodes.iter().map(|node| Name::from(&**node)).collect()
+}
+
+fn healed(fault: Fault) -> Fault {
+    Fault {
+        phase: FaultPhase::Heal,
+        evidence: Value::Nil,
+        ..fault
+    }
+}

@@ -1,0 +1,131 @@
+//! When a campaign boots crash images, and which runs it records for them.
+
+use faults::Profile;
+use faults::kinds::Kind;
+use faults::scenario::Scenario;
+
+use super::{Experiments, Topic};
+use crate::plan::PlanError;
+use crate::plan::format::Plan;
+use crate::plan::images::{ImagePlan, TOUR_KINDS};
+use crate::search::run_summary::RunSummary;
+
+/// Unless they are asked for, images wait until the runs have taken this long. A tour and its boots
+/// would be most of a shorter campaign.
+const DUE_AFTER_MS: u64 = 120_000;
+/// The longest time for the boots of one run, and the same if the campaign does nothing else.
+const BOOTING_MS_MAX: u64 = 90_000;
+const ONLY_BOOTING_MS_MAX: u64 = 240_000;
+
+/// What a campaign's choice of runs needs to know about images.
+#[derive(Debug, Default)]
+pub(super) struct Images {
+    has_recorded: bool,
+    /// Whether a run has found that no image can be judged.
+    has_obstacle: bool,
+    /// How many runs were drawn for images.
+    runs: u64,
+    searched_ms: u64,
+}
+
+impl Images {
+    pub fn learn(&mut self, run: &RunSummary) {
+        self.searched_ms = self.searched_ms.saturating_add(run.elapsed_ms);
+        if let Some(booted) = &run.images {
+            self.has_recorded |= booted.recorded.images > 0;
+            self.has_obstacle |= booted.obstacle.is_some();
+        }
+    }
+}
+
+impl Experiments {
+    fn names_images(&self) -> bool {
+        self.named().contains(&Scenario::CrashImages)
+    }
+
+    /// Returns whether the options leave images to the campaign. They count as crash points.
+    fn may_draw_images(&self) -> bool {
+        let (faults, asked) = (&self.base.faults, self.typed.scenarios.scenarios.as_deref());
+        asked.is_none_or(|text| text == "all")
+            && faults.profile == Profile::Explore
+            && !faults.required
+            && faults.kinds.contains_key(&Kind::CrashPoint)
+    }
+
+    pub(super) fn are_images_due(&self, plan: &Plan) -> bool {
+        self.names_images()
+            || self.may_draw_images()
+                && self.images.searched_ms >= DUE_AFTER_MS
+                && !self.images.has_obstacle
+                && plan.why_no_images().is_none()
+    }
+
+    /// Says why a campaign that is long enough for images has none.
+    pub(super) fn remark_on_images(&self) -> Option<String> {
+        let is_due = self.may_draw_images() && self.images.searched_ms >= DUE_AFTER_MS;
+        let why = self
+            .base
+            .why_no_images()
+            .filter(|_| is_due && self.images.runs == 0)?;
+        Some(format!("no crash images: {why}"))
+    }
+
+    /// Returns whether the campaign could have booted images, and has not.
+    pub(super) fn lacks_images(&self) -> bool {
+        (self.names_images() || self.may_draw_images())
+            && self.base.why_no_images().is_none()
+            && !self.images.has_recorded
+    }
+
+    /// Says why the images that were asked for cannot be judged.
+    pub(super) fn refusal_of_images(&self, run: &RunSummary) -> Option<String> {
+        let why = run
+            .images
+            .as_ref()?
+            .obstacle
+            .as_ref()
+            .filter(|_| self.names_images())?;
+        Some(format!("no crash image could be judged: {why}"))
+    }
+
+    /// Returns the topics of the run to record: the tour, and in turn with it whatever else is due.
+    pub(super) fn recorded_topics(
+        &mut self,
+        plan: &mut Plan,
+        mut others: Vec<Topic>,
+    ) -> Result<Vec<Topic>, PlanError> {
+        others.retain(|topic| match topic {
+            Topic::Scenario(scenario) => !scenario.is_last(),
+            _ => *topic == Topic::Timed,
+        });
+        let has_tour = !self.wanted.is_empty()
+            && self.timing(plan)?.is_some()
+            && plan.can_play(Scenario::CrashImages, plan.system.main_count());
+        let is_tour = has_tour && (others.is_empty() || self.images.runs.is_multiple_of(2));
+        self.images.runs += 1;
+        if is_tour {
+            let faults = &mut plan.faults;
+            (faults.kinds).retain(|kind, _| {
+                faults.required || TOUR_KINDS.contains(kind) || faults.must_have.contains(kind)
+            });
+            others = vec![Topic::Scenario(Scenario::CrashImages)];
+        }
+        others.extend(others.is_empty().then_some(Topic::Timed));
+        Ok(others)
+    }
+
+    pub(super) fn add_images(&self, plan: &mut Plan, left_ms: u64) {
+        let most_ms = match self.named().len() {
+            1 => ONLY_BOOTING_MS_MAX,
+            _ => BOOTING_MS_MAX,
+        };
+        // Scenarios can take twice as long as planned.
+        let fitting_ms = left_ms.saturating_sub(2 * plan.duration_ms).min(most_ms);
+        let images = ImagePlan {
+            time_ms: self.run_time_ms.unwrap_or(fitting_ms),
+            required: self.names_images(),
+            ..ImagePlan::default()
+        };
+        plan.boot_images(images, &self.typed);
+    }
+}

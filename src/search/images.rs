@@ -1,0 +1,117 @@
+//! Runs a plan, and then boots the crash images that it asks for. Each boot is a run of its own.
+//!
+//! `pool` derives the images from the recording and chooses among them, with the labels of `activity`.
+//! `trial` decides what one image shows, and `batch` tries many side by side.
+
+#[cfg(target_os = "linux")]
+mod activity;
+#[cfg(target_os = "linux")]
+mod batch;
+#[cfg(target_os = "linux")]
+mod pool;
+#[cfg(target_os = "linux")]
+mod trial;
+
+use std::path::Path;
+use std::time::Instant;
+
+use checkers::Verdict;
+use checkers::results::Check;
+
+use crate::interrupt::Interrupt;
+use crate::judge::outcome::Outcome;
+use crate::notice::Notice;
+use crate::plan::format::Plan;
+use crate::plan::images::Booted;
+use crate::store::{self, StoreError};
+use crate::units::ms;
+
+/// The check that a recorded run gets for its images.
+pub(super) const CHECK: &str = "crash-images";
+
+/// A run, and what became of its images.
+pub(crate) struct Imaged {
+    pub run: Outcome,
+    /// `None` unless the run asked for images and was valid.
+    pub booted: Option<Booted>,
+    /// A run for each way in which an image was not valid, the violations first.
+    pub failures: Vec<Outcome>,
+    pub booting_ms: u64,
+}
+
+impl Imaged {
+    /// Returns the outcome that stands for all.
+    pub fn worst(self) -> Outcome {
+        self.failures.into_iter().next().unwrap_or(self.run)
+    }
+}
+
+/// Like [`crate::run::run`], with the plan's images.
+pub(crate) fn run(
+    plan: &Plan,
+    store: &Path,
+    interrupt: &Interrupt,
+    watch: &mut dyn FnMut(&Notice),
+) -> Result<Imaged, StoreError> {
+    let mut imaged = Imaged {
+        run: crate::run::run(plan, store, interrupt, watch)?,
+        booted: None,
+        failures: Vec::new(),
+        booting_ms: 0,
+    };
+    let Some(images) = &plan.images else {
+        return Ok(imaged);
+    };
+    // A fault without effect takes nothing from the images.
+    if holds_but_for_exercise(&imaged.run) {
+        let begun = Instant::now();
+        #[cfg(target_os = "linux")]
+        batch::boot(&mut imaged, images, store, interrupt, watch);
+        imaged.booting_ms = ms(begun.elapsed());
+        report(&mut imaged, images.required, watch);
+    }
+    for node in &plan.system.nodes {
+        // A run that failed early has none.
+        let _ = std::fs::remove_file(store::recording_in(imaged.run.folder.path(), node));
+    }
+    Ok(imaged)
+}
+
+/// Returns whether a run is valid, or only had too few operations or effects to be.
+fn holds_but_for_exercise(run: &Outcome) -> bool {
+    let holds = |check: &Check| {
+        check.verdict == Verdict::Valid || check.name == crate::judge::checks::assumptions::NAME
+    };
+    run.failure.is_none()
+        && (run.judged.as_ref()).is_some_and(|(_, judged)| judged.report.checks.iter().all(holds))
+}
+
+/// Adds the images to the reports of the recorded run.
+fn report(imaged: &mut Imaged, is_required: bool, watch: &mut dyn FnMut(&Notice)) {
+    let mut booted = imaged.booted.clone().unwrap_or_default();
+    let is_empty = booted.served.images == 0 && imaged.failures.is_empty();
+    let obstacle = booted.obstacle.take_if(|_| is_required);
+    let why = obstacle
+        .or_else(|| (is_empty && is_required).then(|| "none got as far as its clients".to_owned()));
+    let mut lines = booted.lines();
+    lines.extend(imaged.failures.iter().map(|failure| {
+        format!(
+            "crash images: {}: {}",
+            failure.verdict(),
+            failure.shown_path()
+        )
+    }));
+    for text in lines.iter().cloned() {
+        watch(&Notice::Phase { text });
+    }
+    let check = match why {
+        Some(why) => Check::unknown(CHECK, format!("no crash image could be judged: {why}"))
+            .with_hint("see `whitewater docs crash-images`"),
+        None => Check::valid(CHECK),
+    };
+    let run = &mut imaged.run;
+    let check = check.with_details(lines);
+    run.judged = (run.judged.take()).map(|(history, judged)| (history, judged.with(check)));
+    let unwritten = crate::report::write(run);
+    run.complaints.extend(unwritten);
+}

@@ -1,0 +1,236 @@
+//! Boots the images of a recorded run, as many at a time as the machine has room for.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::thread::{self, ScopedJoinHandle};
+use std::time::{Duration, Instant};
+
+use basics::Result;
+use checkers::Verdict;
+
+use super::Imaged;
+use super::pool::{Image, Pool};
+use super::trial::{Company, Shown, Trials, discard, fingerprint, preserve};
+use crate::interrupt::{Interrupt, STOP_FILE};
+use crate::judge::outcome::Outcome;
+use crate::notice::Notice;
+use crate::plan::images::{Booted, ImageCrash, ImagePlan};
+use crate::search::load::{Demand, Pace};
+use crate::units::{amount, ms};
+
+const TICK: Duration = Duration::from_millis(20);
+/// One in so many boots with clients is recorded, so that its recovery can be crashed, up to a limit.
+const RECORDED_ONE_IN: u64 = 4;
+const RECORDED_MAX: usize = 8;
+
+/// The number of the boot without peers. Such boots are brief, and follow each other beside the slow ones.
+const ALONE: u64 = 0;
+
+struct Batch<'a> {
+    images: &'a ImagePlan,
+    pool: Pool,
+    booted: Booted,
+    /// That and what the campaign knew before.
+    known: Booted,
+    /// How many boots with clients were begun.
+    begun: u64,
+    /// The boots that were recorded. Their folders stay while their images may be booted.
+    recorded: Vec<Outcome>,
+    failures: Vec<Outcome>,
+}
+
+/// Fills in what became of the images of a valid run.
+pub(super) fn boot(
+    imaged: &mut Imaged,
+    images: &ImagePlan,
+    store: &Path,
+    interrupt: &Interrupt,
+    watch: &mut dyn FnMut(&Notice),
+) {
+    let mut batch = Batch {
+        images,
+        pool: Pool::new(imaged.run.plan.seed, &images.earlier),
+        booted: Booted::default(),
+        known: images.earlier.clone(),
+        begun: 0,
+        recorded: Vec::new(),
+        failures: Vec::new(),
+    };
+    // A request to stop this run now means its images.
+    interrupt.set_run(Some(imaged.run.folder.path()));
+    match batch.pool.add(&imaged.run, None, &mut batch.booted) {
+        Ok(_) if batch.booted.recorded.images == 0 => {
+            batch.booted.obstacle = Some("no node changed a file in its data directory".to_owned());
+        }
+        Ok(controls) => {
+            let count = amount(batch.booted.recorded.images, "crash image");
+            watch(&Notice::Phase {
+                text: format!("recorded {count}: booting some"),
+            });
+            let trials = Trials {
+                recorded: &imaged.run,
+                store,
+                interrupt,
+                controls,
+                objections: Default::default(),
+            };
+            batch.run(&trials);
+            batch.note_companies(&trials);
+            imaged.run.stopped |= trials.is_stopped();
+        }
+        Err(error) => batch.booted.obstacle = Some(error.to_string()),
+    }
+    interrupt.set_run(None);
+    batch.recorded.into_iter().for_each(discard);
+    batch.failures.sort_by_key(|run| Reverse(run.verdict()));
+    (imaged.booted, imaged.failures) = (Some(batch.booted), batch.failures);
+}
+
+type UnderWay<'scope> = BTreeMap<u64, (Image, ScopedJoinHandle<'scope, Result<Shown>>)>;
+
+impl Batch<'_> {
+    fn run(&mut self, trials: &Trials<'_>) {
+        let (begun, mut pace) = (Instant::now(), Pace::new(trials.store));
+        let demand = Demand::of_boot(&trials.recorded.plan);
+        thread::scope(|scope| {
+            let mut under_way = UnderWay::new();
+            loop {
+                let folder_of = |number| {
+                    trials
+                        .interrupt
+                        .run_of(under_way.get(&number)?.1.thread().id())
+                };
+                pace.update(folder_of);
+                if trials.is_stopped() {
+                    for folder in under_way.keys().copied().filter_map(folder_of) {
+                        // The run may have ended meanwhile.
+                        let _ = std::fs::write(folder.join(STOP_FILE), "");
+                    }
+                } else if self.goes_on(ms(begun.elapsed())) {
+                    let has_room = pace.room.admits(&demand);
+                    if let Some((image, is_recorded)) = has_room.then(|| self.next()).flatten() {
+                        pace.room.begin(self.begun, demand.clone());
+                        // Its start may be slowed, since a missed deadline gets a second try.
+                        pace.room.ready(self.begun);
+                        let own = image.clone();
+                        let thread = scope.spawn(move || trials.with_clients(own, is_recorded));
+                        under_way.insert(self.begun, (image, thread));
+                    }
+                    if !under_way.contains_key(&ALONE)
+                        && self.images.windows.is_empty()
+                        && trials.allows(Company::Alone)
+                        && let Some(image) = self.pool.take(true, &self.known)
+                    {
+                        let own = image.clone();
+                        under_way.insert(ALONE, (image, scope.spawn(move || trials.alone(own))));
+                    }
+                }
+                if under_way.is_empty() {
+                    return;
+                }
+                thread::sleep(TICK);
+                for (number, (image, thread)) in
+                    under_way.extract_if(.., |_, (_, thread)| thread.is_finished())
+                {
+                    pace.room.end(number);
+                    match thread
+                        .join()
+                        .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+                    {
+                        Ok(shown) => self.count(&image, shown),
+                        Err(error) => self.booted.obstacle = Some(error.to_string()),
+                    }
+                }
+            }
+        });
+    }
+
+    fn goes_on(&self, elapsed_ms: u64) -> bool {
+        let images = self.images;
+        let has_time = self.begun == 0 || elapsed_ms < images.time_ms || !images.windows.is_empty();
+        let has_violation = self
+            .failures
+            .iter()
+            .any(|run| run.verdict() == Verdict::Invalid);
+        self.booted.obstacle.is_none() && has_time && (images.keeps_going || !has_violation)
+    }
+
+    /// Returns the next image to boot with clients, and whether to record that.
+    fn next(&mut self) -> Option<(Image, bool)> {
+        let (image, is_due) = match &self.images.windows[..] {
+            [] => (
+                self.pool.take(false, &self.known)?,
+                self.begun.is_multiple_of(RECORDED_ONE_IN) && self.recorded.len() < RECORDED_MAX,
+            ),
+            windows => (self.pool.take_like(windows)?, windows.len() > 1),
+        };
+        self.begun += 1;
+        let is_recorded = is_due && image.source.windows.is_empty();
+        Some((image, is_recorded))
+    }
+
+    fn count(&mut self, image: &Image, shown: Shown) {
+        match shown {
+            Shown::StayedUp => image.count_in(&mut self.booted.alone),
+            Shown::Served(recorded) => {
+                image.count_in(&mut self.booted.served);
+                if let Some(run) = recorded {
+                    if let Err(error) = self.pool.add(&run, Some(image), &mut self.booted) {
+                        (self.booted.remarks)
+                            .insert(format!("a recovery was not crashed again: {error}"));
+                    }
+                    self.recorded.push(*run);
+                }
+            }
+            Shown::Failed(failed) => {
+                image.count_in(&mut self.booted.served);
+                self.count_failure(&failed.0, failed.1);
+            }
+            Shown::Nothing(why) => drop(self.booted.remarks.insert(why.to_owned())),
+        }
+    }
+
+    /// Keeps the first run of each failure.
+    fn count_failure(&mut self, image: &Image, mut run: Outcome) {
+        for booted in [&mut self.booted, &mut self.known] {
+            booted.failed += 1;
+            booted.failed_classes.insert(image.classes()[0]);
+            // One missing fsync spoils most later power losses, each perhaps in another way.
+            if image.window.crash == ImageCrash::PowerLoss && run.verdict() == Verdict::Invalid {
+                booted.missing_syncs.insert(image.unsynced().clone());
+            }
+        }
+        let found = fingerprint(&run);
+        if self
+            .failures
+            .iter()
+            .any(|other| fingerprint(other) == found)
+        {
+            return discard(run);
+        }
+        preserve(image, &mut run);
+        self.failures.push(run);
+    }
+
+    /// Says which ways of booting the controls have ruled out.
+    fn note_companies(&mut self, trials: &Trials<'_>) {
+        for (company, remark) in [
+            (
+                Company::Alone,
+                "a node need not stay up alone, since it exits on a control image too",
+            ),
+            (
+                Company::Majority,
+                "all nodes were started together, since a bare majority fails on a control image too",
+            ),
+        ] {
+            let has_objection = trials.objections[company as usize]
+                .get()
+                .is_some_and(Option::is_some);
+            if has_objection && !trials.is_stopped() && self.booted.obstacle.is_none() {
+                self.booted.remarks.insert(remark.to_owned());
+            }
+        }
+    }
+}

@@ -1,0 +1,283 @@
+//! Boots one image, and decides whether the system is to blame for what it shows.
+
+use std::fs;
+use std::path::Path;
+use std::sync::OnceLock;
+
+use basics::{Context, Error, Result};
+use checkers::Verdict;
+
+use super::holds_but_for_exercise;
+use super::pool::Image;
+use crate::interrupt::{Interrupt, STOP_FILE};
+use crate::judge::crashes::CrashCount;
+use crate::judge::diagnosis::Diagnosis;
+use crate::judge::outcome::Outcome;
+use crate::notes::images::{CrashImage, IMAGES};
+use crate::plan::format::Plan;
+use crate::plan::images::{Activity, ImageCrash, ImagePlan};
+use crate::store::{self, boot::Boot};
+use crate::symptom::{Fingerprint, SymptomKind};
+
+/// How many file operations before and after the crash a report shows.
+const SHOWN_STEPS: (usize, usize) = (6, 3);
+
+/// The nodes that start with the one that has crashed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Company {
+    Alone,
+    Majority,
+    All,
+}
+
+/// What an image has shown.
+pub(super) enum Shown {
+    StayedUp,
+    /// Has the run if that was recorded.
+    Served(Option<Box<Outcome>>),
+    /// It is not valid, although a control is. The image may be a milder one than was tried.
+    Failed(Box<(Image, Outcome)>),
+    /// Says why this image tells nothing.
+    Nothing(&'static str),
+}
+
+/// The run of an image. Its folder is removed unless it is [kept](Attempt::keep).
+struct Attempt(Option<Outcome>);
+
+impl Attempt {
+    fn is(&self, test: impl Fn(&Outcome) -> bool) -> bool {
+        self.0.as_ref().is_some_and(test)
+    }
+
+    fn keep(mut self) -> Result<Outcome> {
+        self.0.take().ok_or_else(|| Error::failed("a run is gone"))
+    }
+}
+
+impl Drop for Attempt {
+    fn drop(&mut self) {
+        self.0.take().into_iter().for_each(discard);
+    }
+}
+
+pub(super) fn discard(run: Outcome) {
+    if let Err(error) = run.folder.remove() {
+        tracing::warn!(%error, "failed to remove the run of a crash image");
+    }
+}
+
+pub(super) fn fingerprint(run: &Outcome) -> Option<Fingerprint> {
+    let (history, judged) = run.judged.as_ref()?;
+    Some(Diagnosis::of(history, &judged.report)?.fingerprint())
+}
+
+/// What the trials of a recorded run share.
+pub(super) struct Trials<'a> {
+    pub recorded: &'a Outcome,
+    pub store: &'a Path,
+    pub interrupt: &'a Interrupt,
+    pub controls: Vec<Image>,
+    /// For each company, why no control works in it. A control is only booted once an image fails.
+    pub objections: [OnceLock<Option<String>>; 3],
+}
+
+impl Trials<'_> {
+    pub fn is_stopped(&self) -> bool {
+        self.interrupt.asked() || self.recorded.folder.path().join(STOP_FILE).exists()
+    }
+
+    /// Returns whether images are booted in this company, as far as is known.
+    pub fn allows(&self, company: Company) -> bool {
+        let plan = &self.recorded.plan;
+        let elects = || {
+            let definition = plan.system.definition();
+            definition
+                .is_ok_and(|definition| definition.has_elections() || definition.infers_leader())
+        };
+        let fits = match company {
+            Company::Alone => plan.system.nodes.len() > 1,
+            Company::Majority => {
+                plan.system.nodes.len() > 2 && elects() && plan.faults.liveness_limit_ms != Some(0)
+            }
+            Company::All => true,
+        };
+        fits && self.objections[company as usize]
+            .get()
+            .is_none_or(Option::is_none)
+    }
+
+    /// Boots an image alone. If the node exits, a run with clients gives the verdict.
+    pub fn alone(&self, mut image: Image) -> Result<Shown> {
+        if self.boot(&image, Company::Alone, false)?.is(has_stayed_up) {
+            return Ok(self.unless_stopped(Shown::StayedUp));
+        }
+        image.window.alone = true;
+        self.with_clients(image, false)
+    }
+
+    /// # Errors
+    /// Fails if no image of this system can be judged.
+    pub fn with_clients(&self, mut image: Image, is_recorded: bool) -> Result<Shown> {
+        // A cluster may need all its nodes to form, and a node that is no member yet may give up alone.
+        let is_forming = image.window.activity == Activity::FirstStart;
+        image.window.alone =
+            image.window.alone && !is_forming && self.objection(Company::Alone).is_none();
+        let company = match self.allows(Company::Majority) && !is_forming {
+            true => Company::Majority,
+            false => Company::All,
+        };
+        let mut attempt = self.boot(&image, company, is_recorded)?;
+        // A boot that is stopped cuts its waits short, so its pass says nothing.
+        if attempt.is(holds_but_for_exercise) && !self.is_stopped() {
+            let recorded = is_recorded.then(|| attempt.keep()).transpose()?;
+            return Ok(Shown::Served(recorded.map(Box::new)));
+        }
+        if self.is_stopped() {
+            return Ok(STOPPED);
+        }
+        if is_forming
+            && attempt.is(|run| run.failure.is_some() && run.verdict() != Verdict::Invalid)
+        {
+            return Ok(Shown::Nothing(
+                "on some from the first start, the steps of [start] could not be repeated",
+            ));
+        }
+        match (self.objection(company), company) {
+            _ if self.is_stopped() => return Ok(STOPPED),
+            (Some(_), Company::Majority) => return self.with_clients(image, false),
+            (Some(why), _) => return Err(Error::failed(why)),
+            (None, _) => {}
+        }
+        // Many clusters start at once here, so a missed deadline must be missed twice.
+        if attempt.is(may_be_slowness) {
+            attempt = self.boot(&image, company, false)?;
+            if attempt.is(holds_but_for_exercise) || self.is_stopped() {
+                return Ok(self.unless_stopped(Shown::Served(None)));
+            }
+        }
+        if image.window.crash != ImageCrash::Kill {
+            let mut killed = image.clone();
+            killed.window.crash = ImageCrash::Kill;
+            let milder = self.boot(&killed, company, false)?;
+            let is_alike =
+                |run: &Outcome| attempt.is(|first| fingerprint(first) == fingerprint(run));
+            if milder.is(|run| !holds_but_for_exercise(run) && is_alike(run)) && !self.is_stopped()
+            {
+                (image, attempt) = (killed, milder);
+            }
+        }
+        Ok(Shown::Failed(Box::new((image, attempt.keep()?))))
+    }
+
+    fn unless_stopped(&self, shown: Shown) -> Shown {
+        if self.is_stopped() { STOPPED } else { shown }
+    }
+
+    /// Returns why a system is not to blame for failing in this company: it fails on the controls too.
+    fn objection(&self, company: Company) -> Option<&String> {
+        let failure = |control: &Image| match self.boot(control, company, false) {
+            Ok(attempt) if company == Company::Alone && attempt.is(has_stayed_up) => None,
+            Ok(attempt) if attempt.is(holds_but_for_exercise) => None,
+            Ok(attempt) => Some(attempt.0.as_ref().map_or_else(String::new, reason)),
+            Err(error) => Some(error.to_string()),
+        };
+        let objection = || {
+            let reasons: Vec<String> = self.controls.iter().map(failure).collect::<Option<_>>()?;
+            Some(format!(
+                "the nodes also fail after a kill at a quiet moment, as they would with state outside their data directories: {}",
+                reasons.first().map_or(
+                    "no node wrote a file after the first updates",
+                    String::as_str
+                )
+            ))
+        };
+        self.objections[company as usize]
+            .get_or_init(objection)
+            .as_ref()
+    }
+
+    fn boot(&self, image: &Image, company: Company, is_recorded: bool) -> Result<Attempt> {
+        let (plan, boot) = (self.plan_of(image), order(image, company, is_recorded));
+        let run = crate::run::run_on_images(&plan, &boot, self.store, self.interrupt)?;
+        Ok(Attempt(Some(run)))
+    }
+
+    /// Returns the plan that records anew, and boots images like this one.
+    fn plan_of(&self, image: &Image) -> Plan {
+        let windows = image.source.windows.iter().chain([&image.window]);
+        Plan {
+            images: Some(ImagePlan {
+                required: true,
+                windows: windows.cloned().collect(),
+                ..ImagePlan::default()
+            }),
+            ..self.recorded.plan.clone()
+        }
+    }
+}
+
+const STOPPED: Shown = Shown::Nothing("the time ended before some had a verdict");
+
+fn order(image: &Image, company: Company, is_recorded: bool) -> Boot {
+    let (steps, mut peers) = (image.steps(), image.peers());
+    peers.truncate(match company {
+        Company::Alone => 0,
+        Company::Majority => peers.len().div_ceil(2),
+        Company::All => peers.len(),
+    });
+    let (done, undone) = steps.split_at(image.step + 1);
+    let done = &done[done.len().saturating_sub(SHOWN_STEPS.0)..];
+    Boot {
+        source: image.source.folder.clone(),
+        recording: image.source.recording.clone(),
+        instant_ns: image.instant_ns,
+        crash: image.crash(),
+        image: CrashImage {
+            node: image.node().to_string(),
+            window: image.window.clone(),
+            done: done.iter().map(|step| step.access.to_string()).collect(),
+            undone: (undone.iter().take(SHOWN_STEPS.1))
+                .map(|step| step.access.to_string())
+                .collect(),
+            peers: peers.into_iter().map(ToString::to_string).collect(),
+        },
+        is_brief: company == Company::Alone,
+        is_recorded,
+    }
+}
+
+/// Writes the reports of a failed run, and the images as they were before the nodes changed them.
+pub(super) fn preserve(image: &Image, run: &mut Outcome) {
+    let boot = order(image, Company::All, false);
+    let written = run.plan.system.nodes.iter().try_for_each(|node| {
+        let (log, crash) = boot.origin_of(node);
+        let _ = fs::remove_file(store::recording_in(run.folder.path(), node));
+        let data = run.folder.path().join(IMAGES).join(&**node);
+        let derived = cluster::images::derive(&log, boot.instant_ns, crash, &data);
+        derived
+            .map(drop)
+            .or_failed(format!("failed to write {}", data.display()))
+    });
+    let complaints = [written, run.folder.mask_secrets()]
+        .into_iter()
+        .filter_map(Result::err);
+    run.complaints.extend(complaints.map(String::from));
+    crate::run::publish(run);
+}
+
+fn has_stayed_up(run: &Outcome) -> bool {
+    run.failure.is_none()
+        && (run.judged.as_ref()).is_some_and(|(history, _)| CrashCount::of(history).is_empty())
+}
+
+fn may_be_slowness(run: &Outcome) -> bool {
+    fingerprint(run).is_none_or(|found| found.symptom.kind == SymptomKind::NoProgress)
+}
+
+fn reason(run: &Outcome) -> String {
+    let of_checks = || run.judged.as_ref()?.1.report.reason.as_deref();
+    run.why_not_made()
+        .or_else(of_checks)
+        .unwrap_or_default()
+        .to_owned()
+}

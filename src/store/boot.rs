@@ -1,0 +1,76 @@
+//! The order to start a run's nodes on crash images, and the recordings that those come from.
+
+use std::path::PathBuf;
+
+use basics::{Context, Error, Result};
+use faults::Crash;
+use serde::{Deserialize, Serialize};
+
+use super::RunFolder;
+use crate::notes::images::{CrashImage, Recording};
+use crate::plan::format::Plan;
+
+/// It exists only while its run is under way, since the recordings do not stay.
+const FILE: &str = "boot.json";
+/// Enough operations a second to notice soon that the cluster serves.
+const RATE_PER_S: u64 = 40;
+
+/// Where a run begins, in place of a first start.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Boot {
+    /// The folder of the recorded run.
+    pub source: PathBuf,
+    pub recording: Recording,
+    /// The crash comes just before this time of the disks' recordings.
+    pub instant_ns: u64,
+    pub crash: Crash,
+    pub image: CrashImage,
+    /// Whether the run ends once the node has stayed up alone.
+    pub is_brief: bool,
+    /// Whether the run is recorded in turn, so that its recovery can be crashed.
+    pub is_recorded: bool,
+}
+
+impl Boot {
+    pub fn write(&self, folder: &RunFolder) -> Result<()> {
+        let json = serde_json::to_vec(self).map_err(Error::failed)?;
+        Ok(folder.write(FILE, &json)?)
+    }
+
+    /// Reads and removes a folder's order, if it has one.
+    pub fn take(folder: &RunFolder) -> Result<Option<Self>> {
+        let path = folder.path().join(FILE);
+        if !path.exists() {
+            return Ok(None);
+        }
+        let json = std::fs::read(&path).or_failed(path.display())?;
+        std::fs::remove_file(&path).or_failed(path.display())?;
+        serde_json::from_slice(&json).or_failed(path.display())
+    }
+
+    /// Returns what is left to do of a plan. The stored plan is whole, so that a replay records anew.
+    pub fn rest_of(&self, mut plan: Plan) -> Plan {
+        (plan.schedule, plan.duration_ms) = (Default::default(), 1);
+        plan.images.take_if(|_| !self.is_recorded);
+        plan.faults.kinds.clear();
+        plan.faults.must_have.clear();
+        plan.faults.recovery_limit_ms = self.recording.recovery_limit_ms;
+        // The copied faults were judged in their own run.
+        plan.faults.liveness_limit_ms = Some(0);
+        plan.check.availability = None;
+        // A client may keep to one node.
+        plan.workload.clients = plan.system.nodes.len().max(2) as u64;
+        // Which values are large depends on the rate.
+        if plan.workload.large_value_bytes == 0 {
+            plan.workload.rate_per_s = RATE_PER_S;
+        }
+        plan
+    }
+
+    /// Returns the recording of a node, and how that node crashes.
+    pub fn origin_of(&self, node: &str) -> (PathBuf, Crash) {
+        let is_own = self.image.node == node;
+        let crash = if is_own { self.crash } else { Crash::Kill };
+        (super::recording_in(&self.source, node), crash)
+    }
+}
