@@ -130,9 +130,11 @@ fn a_recovery_is_crashed_too() {
         return;
     };
     let found = engine.run(&engine.path("plan.toml"), "rewrites-at-start");
-    found
-        .expect(1)
-        .says(&["lost write", "a kill after `fsync .`", "after a restart"]);
+    found.expect(1).says(&[
+        "lost write",
+        "a kill after `fsync .`",
+        "a kill after `unlink k#.value`",
+    ]);
 }
 
 #[test]

@@ -163,7 +163,7 @@ impl Pool {
         }
     }
 
-    /// Adds the images of a run. If that was booted on `parent`, only those of its recovery are added.
+    /// Adds the images of a run. If that was booted on `parent`, only those of the same node are added.
     /// Returns the controls: images of kills at quiet moments, which any system should survive.
     pub fn add(
         &mut self,
@@ -198,12 +198,7 @@ impl Pool {
         );
         let mut samples: BTreeMap<Window, (u64, Vec<Image>)> = BTreeMap::new();
         for image in source.images(&timeline, &crashes, end_ns) {
-            let is_wanted = match parent {
-                Some(parent) => {
-                    image.node() == parent.node() && image.window.activity == Activity::Restart
-                }
-                None => true,
-            };
+            let is_wanted = parent.is_none_or(|parent| image.node() == parent.node());
             let is_spared = image.window.activity == Activity::FirstStart
                 && run.plan.why_first_start_is_spared().is_some();
             if is_wanted && !is_spared {
