@@ -96,10 +96,11 @@ fn a_failed_image_names_its_window_and_keeps_its_directory() {
         .says(&[
             "INVALID: n1 crashed: ValueError",
             "k#.value`, before `write k#.value`",
-            "k0-0.value`, CRASH, `write k0-0.value`",
+            ".value`, CRASH, `write k0-",
         ]);
     let failed = engine.failed_run("in-place");
-    assert_eq!(fs::read(failed.join("images/n1/k0-0.value")).unwrap(), b"");
+    let mut files = fs::read_dir(failed.join("images/n1")).unwrap();
+    assert!(files.any(|file| file.unwrap().metadata().unwrap().len() == 0));
     assert_documented(&read_json(&failed.join("verdict.json")));
     whitewater(&["check", text(&failed)]).expect(1);
 }

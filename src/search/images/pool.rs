@@ -265,7 +265,13 @@ impl Pool {
                 let [by_kind, by_shape, by_activity] = candidate.classes.map(count);
                 let is_known =
                     [count(candidate.kind), by_kind, by_activity, by_shape].map(|turns| turns > 0);
-                (is_known, by_shape.min(by_activity), candidate.lot)
+                // A failure that one crash can show should not be found with two.
+                (
+                    is_known,
+                    candidate.image.depth(),
+                    by_shape.min(by_activity),
+                    candidate.lot,
+                )
             })?;
         next.is_taken[way] = true;
         for id in next.classes.into_iter().chain([next.kind]) {
