@@ -1,6 +1,6 @@
-//! Crash images: data folders as a crash would have left them, derived from a [recording](super::recording).
+//! Crash images: data folders as a crash would have left them, derived from a recording of the disk.
 //!
-//! A recording is replayed through the same [`Files`] that served the node, so an image has the
+//! A recording is replayed through the same code that served the node, so an image has the
 //! durability model of a live crash.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
