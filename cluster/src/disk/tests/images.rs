@@ -13,7 +13,7 @@ const TORN: Crash = Crash::TornWrite {
     boundary_bytes: 2,
 };
 
-/// Takes the steps, of which the recording misses the first ones. Returns the instant after each of the others.
+/// Applies `unrecorded`, starts the recording, and applies `recorded`. Returns the time after each recorded step.
 fn play(
     folder: &Path,
     (unrecorded, recorded): (&[Step], &[Step]),
