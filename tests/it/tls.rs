@@ -79,7 +79,8 @@ fn etcd_runs_over_tls() {
         return;
     }
     let (_lock, store) = (cluster_lock(), store());
-    let args = "--system etcd --system-option tls=on --faults none --time 2s --clients 3 --rate 50 --timeout 5s --recovery-limit 60s";
+    // Without faults, only clients that never rest are sure to meet on a key.
+    let args = "--system etcd --system-option tls=on --faults none --time 2s --clients 3 --keys 1 --timeout 5s --recovery-limit 60s";
     let output = run_in(store.path(), &Vec::from_iter(args.split(' ')));
     output
         .expect(0)
