@@ -45,11 +45,12 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/download-artifact@v4
         with: { name: tool, path: tool }
-      - run: sudo install tool/whitewater /usr/local/bin/
+      - run: chmod +x tool/whitewater && echo "$PWD/tool" >>"$GITHUB_PATH"
       # Ubuntu 24.04 refuses user namespaces, and with them network and disk faults.
-      - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      # Other runners may lack the setting or sudo. `whitewater doctor` stops the job if that matters.
+      - run: sudo --non-interactive sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0 || true
       - uses: actions/cache/restore@v4
-        with: { path: last-night, key: "whitewater-${{ github.run_id }}-0", restore-keys: whitewater- }
+        with: { path: last-night, key: "whitewater-${{ github.workflow_ref }}-${{ github.run_id }}-0", restore-keys: "whitewater-${{ github.workflow_ref }}-" }
       # Build or install the system under test here.
       - name: Campaign
         # The merge decides.
@@ -70,14 +71,14 @@ jobs:
     runs-on: ubuntu-24.04
     steps:
       - uses: actions/download-artifact@v4
-      - run: sudo install tool/whitewater /usr/local/bin/
+      - run: chmod +x tool/whitewater && echo "$PWD/tool" >>"$GITHUB_PATH"
       - uses: actions/cache/restore@v4
         with:
           path: last-night
-          key: whitewater-${{ github.run_id }}-${{ github.run_attempt }}
+          key: whitewater-${{ github.workflow_ref }}-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: |
-            whitewater-${{ github.run_id }}-
-            whitewater-
+            whitewater-${{ github.workflow_ref }}-${{ github.run_id }}-
+            whitewater-${{ github.workflow_ref }}-
       - name: Merge
         run: |
           # Only another run's result is last night's. A re-run is not compared with itself.
@@ -88,7 +89,7 @@ jobs:
         if: always()
       - uses: actions/cache/save@v4
         if: always()
-        with: { path: last-night, key: "whitewater-${{ github.run_id }}-${{ github.run_attempt }}" }
+        with: { path: last-night, key: "whitewater-${{ github.workflow_ref }}-${{ github.run_id }}-${{ github.run_attempt }}" }
       - uses: actions/upload-artifact@v4
         if: always()
         with: { name: "merged-${{ github.run_attempt }}", path: "merged-${{ github.run_attempt }}" }
