@@ -26,6 +26,32 @@ impl Plan {
         time_ms: Option<u64>,
         fresh_seed: u64,
     ) -> Result<Plan, PlanError> {
+        let plan = Plan::make_for_doctor(args, time_ms, fresh_seed)?;
+        let definition = plan
+            .system
+            .definition()
+            .ok()
+            .filter(|_| plan.maelstrom.is_none());
+        let table = definition
+            .as_ref()
+            .and_then(|definition| definition.client.generic());
+        match table.and_then(|table| table.operation_without_rules()) {
+            Some(name) => Err(PlanError::new(format!(
+                "the client's operation `{name}` has no `answers`, so it could never succeed"
+            ))
+            .with_hint(
+                "`whitewater doctor --system FILE` tries the requests, and prints rules to paste",
+            )),
+            None => Ok(plan),
+        }
+    }
+
+    /// Like [`Plan::make`], but the client's requests need no rules for their answers yet.
+    pub(crate) fn make_for_doctor(
+        args: &PlanArgs,
+        time_ms: Option<u64>,
+        fresh_seed: u64,
+    ) -> Result<Plan, PlanError> {
         let mut plan = match &args.plan {
             Some(file) => Plan::read(file)?,
             None => Plan {

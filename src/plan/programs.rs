@@ -70,6 +70,14 @@ pub fn find(definition: &Definition, given: Option<&Path>, here: &Path) -> Resul
         });
     }
     let path = match given {
+        Some(path)
+            if !path.exists() && cluster::programs::find(&path.to_string_lossy()).is_none() =>
+        {
+            return Err(Missing {
+                cause: format!("there is no program {}", path.display()),
+                remedy: Some("build it, or correct the path in --binary".to_owned()),
+            });
+        }
         Some(path) => path.to_owned(),
         None => first_of(&program.candidates, here).ok_or_else(|| Missing {
             cause: format!(

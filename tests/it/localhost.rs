@@ -415,3 +415,42 @@ fn doctor_finds_rules_and_patterns_that_are_wrong() {
         "no   `events.leader`",
     ]);
 }
+
+#[test]
+#[ignore = "slow"]
+fn doctor_begins_with_requests_alone_and_sees_keys_collide() {
+    let Some(project) = Project::runnable() else {
+        return;
+    };
+    let _lock = cluster_lock();
+    project.edit("lines.toml", "\nanswers", "\n# answers");
+    project
+        .run("lines.toml", "--time 1s")
+        .expect(2)
+        .says(&["has no `answers`", "doctor"]);
+    project.doctor("lines.toml").expect(2).says(&[
+        "yes  different keys",
+        "Put these first",
+        "NOT_FOUND",
+    ]);
+    project.edit("lines.toml", "\n# answers", "\nanswers");
+    project.edit("lines.toml", "{key}", "only");
+    project
+        .doctor("lines.toml")
+        .expect(2)
+        .says(&["no   different keys", "returns the value of"]);
+}
+
+#[test]
+fn doctor_names_a_missing_program() {
+    let project = Project::new();
+    whitewater(&[
+        "doctor",
+        "--system",
+        &project.path("lines.toml"),
+        "--binary",
+        &project.path("unbuilt"),
+    ])
+    .expect(4)
+    .says(&["there is no program", "unbuilt", "--binary"]);
+}

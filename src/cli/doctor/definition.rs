@@ -7,6 +7,7 @@ use crate::cli::command::ExaminedArgs;
 use crate::cli::{interrupt, print, print_json};
 use crate::exit::Exit;
 use crate::plan::format::Plan;
+use crate::plan::{parse_options, programs};
 use crate::run::controller;
 use crate::store::examination::{self, Finding, Unmatched};
 use crate::store::{MISTAKE, RunFolder};
@@ -18,6 +19,16 @@ const DETAILS_MAX: usize = 7;
 pub(super) fn examine(system: &str, args: &ExaminedArgs, is_json: bool) -> Result<Exit> {
     let mut plan = plan(system, args)?;
     plan.system.find_secrets(&|_| None)?;
+    if plan.system.versions.is_empty() {
+        // Without the program no node starts, so there would be no logs to point to.
+        let system = &plan.system;
+        programs::find(
+            &*system.definition()?,
+            system.binary.as_deref(),
+            system.here(),
+        )
+        .map_err(Error::failed)?;
+    }
     let mut store = tempfile::Builder::new()
         .prefix("whitewater-doctor-")
         .tempdir()
@@ -35,7 +46,7 @@ pub(super) fn examine(system: &str, args: &ExaminedArgs, is_json: bool) -> Resul
         }
         Some(failure) => {
             store.disable_cleanup(true);
-            return Err(Error::failed(format!("{}\n{logs}", failure.text)));
+            return Err(Error::failed(format!("{}\n  {logs}", failure.text)));
         }
         None => {}
     }
@@ -83,16 +94,19 @@ fn system_options<'a>(system: &'a str, args: &'a ExaminedArgs) -> Vec<&'a str> {
 fn plan(system: &str, args: &ExaminedArgs) -> Result<Plan> {
     let mut options = system_options(system, args);
     options.extend(["--faults", "none"]);
-    let offered = Plan::from_options(&options, 0)?
-        .system
-        .definition()?
-        .workloads
-        .clone();
+    let make = |options: &[&str]| -> Result<Plan> {
+        Ok(Plan::make_for_doctor(
+            &parse_options(options)?.plan,
+            None,
+            0,
+        )?)
+    };
+    let offered = make(&options)?.system.definition()?.workloads.clone();
     let plain = ["register", "kv"]
         .into_iter()
         .find(|name| offered.iter().any(|workload| workload == name));
     options.extend(plain.into_iter().flat_map(|name| ["--workload", name]));
-    Ok(Plan::from_options(&options, 0)?)
+    make(&options)
 }
 
 fn show(finding: &Finding, client: &str) {

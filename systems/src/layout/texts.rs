@@ -49,6 +49,8 @@ enum Kind {
     Prose,
     /// An option's value. It refuses those of nodes, and may have the system's own, such as `{key}`.
     Value,
+    /// A JSON pointer into an answer. It takes only `{key}`.
+    Pointer,
     /// It refuses them.
     Literal,
 }
@@ -109,6 +111,9 @@ impl Kind {
                 match request {
                     ["path" | "body" | "json" | "send" | "command", ..] => Kind::Template,
                     ["headers", _] => Kind::Setting,
+                    [.., "pointer" | "base64" | "has" | "lacks"] if path[3] != "txn" => {
+                        Kind::Pointer
+                    }
                     _ => Kind::Literal,
                 }
             }
@@ -133,6 +138,13 @@ impl Kind {
             ["options", _, "file"] | ["program", "install"] | ["versions", _, "install"] => {
                 Kind::Advice
             }
+            [
+                "client",
+                _,
+                "answers",
+                ..,
+                "pointer" | "base64" | "has" | "lacks",
+            ] => Kind::Pointer,
             ["about"] | ["options", _, "help"] | ["faults", "exclude", _] => Kind::Prose,
             ["options", _, "default"] | ["vary", "options", _, _] => Kind::Value,
             _ => Kind::Literal,
@@ -170,7 +182,11 @@ impl Scope {
     fn refuse_placeholders(&self, text: &str, kind: Kind) -> Result<()> {
         let is_of_nodes = |name: &str| ROOTS.contains(&name.split('.').next().unwrap_or(name));
         let names = BRACED.captures_iter(text).filter_map(|found| found.get(2));
-        let mut names = names.filter(|name| kind != Kind::Value || is_of_nodes(name.as_str()));
+        let mut names = names.filter(|name| match kind {
+            Kind::Value => is_of_nodes(name.as_str()),
+            Kind::Pointer => name.as_str() != "key",
+            _ => true,
+        });
         match names.find(|name| self.is_placeholder(name.as_str(), &text[..name.start() - 1])) {
             Some(name) => {
                 let name = name.as_str();
@@ -260,7 +276,7 @@ fn expand(json: &mut Json, path: &[&str], scope: &Scope) -> Result<(), Invalid> 
                 (Kind::Template | Kind::Prose, _) => return Ok(()),
                 (Kind::Setting, _) => scope.fill_text(text),
                 (Kind::Advice, _) => Scope::of_folder(Path::new("")).fill_text(text),
-                (kind @ (Kind::Value | Kind::Literal), _) => {
+                (kind @ (Kind::Value | Kind::Pointer | Kind::Literal), _) => {
                     scope.refuse_placeholders(text, kind).map(|()| text.clone())
                 }
             };
@@ -278,7 +294,11 @@ fn expand(json: &mut Json, path: &[&str], scope: &Scope) -> Result<(), Invalid> 
                     path[..],
                     ["client", _, "operations", "txn", "json", .., "{steps}"]
                 ) {
-                    let checked = scope.refuse_placeholders(key, Kind::Literal);
+                    let kind = match path[..] {
+                        ["client", .., "answers", _, "equals", _] => Kind::Pointer,
+                        _ => Kind::Literal,
+                    };
+                    let checked = scope.refuse_placeholders(key, kind);
                     checked.map_err(|why| at(&path, why))?;
                 }
                 expand(item, &path, scope)?;

@@ -76,8 +76,8 @@ fn errors_give_the_line_the_field_and_a_suggestion() {
     );
     check(
         "[client.raft-kv]",
-        "[client.http.operations.read]\npath = \"/{ke}\"",
-        "9: `client.http.operations.read.answers`|no answer is a success",
+        "[client.http.operations.read]\nanswers = [{ is = 'info' }]\npath = \"/{ke}\"",
+        "10: `client.http.operations.read.answers`|no answer is a success",
     );
     check(
         "[client.raft-kv]",

@@ -201,8 +201,32 @@ impl Doctor<'_> {
                 "not tried: no write was read back",
             ));
         }
-        findings.extend(session.and_then(|session| session.answers.finding()));
+        if let Some(mut answers) = session.map(|session| session.answers) {
+            answers.names = self.own_words();
+            findings.extend(answers.finding());
+        }
         Ok(findings)
+    }
+
+    /// Returns the words that stand at a place where the nodes' command lines differ, such as their ids.
+    fn own_words(&self) -> Vec<String> {
+        let lines = &self.served.system.definition.node.args_of_each;
+        let args = lines.iter().flat_map(|line| line.iter().enumerate());
+        let differing = args.filter(|(place, arg)| {
+            lines
+                .iter()
+                .filter(|line| line.get(*place) == Some(arg))
+                .count()
+                == 1
+        });
+        let values = differing.filter_map(|(_, arg)| arg.rsplit('=').next());
+        let is_name = |value: &&str| {
+            value.starts_with(char::is_alphabetic)
+                && value
+                    .chars()
+                    .all(|letter| letter.is_alphabetic() || "-_".contains(letter))
+        };
+        values.filter(is_name).map(String::from).collect()
     }
 
     /// Lists the ports that peers cannot reach, though they may expect to.

@@ -13,6 +13,8 @@ use super::transport::{Transport, Unanswered};
 use crate::Pattern;
 use crate::clients::Data;
 
+pub(super) const KEY: &str = "{key}";
+
 /// What a response says about its request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Reading {
@@ -61,6 +63,8 @@ pub struct Response {
     pub(super) json: Option<Json>,
     /// A command's standard error. Only patterns see it.
     pub(super) stderr: String,
+    /// The key of its request, which `{key}` in a pointer stands for.
+    pub(super) key: Option<Value>,
     /// Whether a rule has given it an outcome.
     pub has_rule: bool,
 }
@@ -156,6 +160,15 @@ impl Response {
         }
     }
 
+    fn at(&self, pointer: &str) -> Option<&Json> {
+        let json = self.json.as_ref()?;
+        match self.key.as_ref().filter(|_| pointer.contains(KEY)) {
+            Some(Value::Text(key)) => json.pointer(&pointer.replace(KEY, &escaped(key))),
+            Some(number) => json.pointer(&pointer.replace(KEY, &number.to_string())),
+            None => json.pointer(pointer),
+        }
+    }
+
     /// Searches the body, and then a command's standard error if it wrote any.
     pub(super) fn find(&self, pattern: &Pattern) -> Option<&str> {
         pattern.find(&self.text).or_else(|| {
@@ -201,7 +214,7 @@ impl Response {
     /// Returns the value at `source`, or nil if there is none. A JSON integer stays an integer.
     pub(super) fn piece(&self, source: &Source) -> Value {
         let number = match source {
-            Source::Pointer(pointer) => self.json.as_ref().and_then(|json| json.pointer(pointer)),
+            Source::Pointer(pointer) => self.at(pointer),
             _ => None,
         };
         match number.and_then(Json::as_i64) {
@@ -212,7 +225,7 @@ impl Response {
 
     /// Returns the non-negative integer at a JSON pointer.
     pub(super) fn natural_at(&self, pointer: &str) -> Option<u64> {
-        match self.json.as_ref()?.pointer(pointer)? {
+        match self.at(pointer)? {
             Json::Number(number) => number.as_u64(),
             Json::String(text) => text.parse().ok(),
             _ => None,
@@ -226,10 +239,7 @@ impl Response {
 
     /// Returns the index and text of the rule's first unmet condition.
     fn unmet_condition(&self, answer: &Answer) -> Option<(usize, String)> {
-        let there = |pointer: &str| match &self.json {
-            Some(json) => json.pointer(pointer).is_some_and(|found| !found.is_null()),
-            None => false,
-        };
+        let there = |pointer: &str| self.at(pointer).is_some_and(|found| !found.is_null());
         let lacks =
             |pointer: &str| self.json.as_ref().is_some_and(Json::is_object) && !there(pointer);
         match &answer.status {
@@ -248,7 +258,7 @@ impl Response {
             return Some((2, format!("lacks = {pointer:?}")));
         }
         for (pointer, wanted) in &answer.equals {
-            if self.json.as_ref().and_then(|json| json.pointer(pointer)) != Some(wanted) {
+            if self.at(pointer) != Some(wanted) {
                 return Some((3, format!("equals = {{ {pointer:?} = {wanted} }}")));
             }
         }
@@ -284,7 +294,6 @@ impl Response {
 
     /// Returns the result at `source`, or `None` if it is missing or not of this kind.
     fn result(&self, source: &Source, kind: ResultKind) -> Option<Value> {
-        let at = |pointer: &str| self.json.as_ref()?.pointer(pointer);
         match source {
             Source::Nil => Some(Value::Nil),
             Source::True => Some(true.into()),
@@ -294,9 +303,9 @@ impl Response {
             }
             Source::Body => of_text(&self.text, kind),
             Source::Pattern(pattern) => of_text(self.find(pattern)?, kind),
-            Source::Pointer(pointer) => of_json(at(pointer)?, kind),
+            Source::Pointer(pointer) => of_json(self.at(pointer)?, kind),
             Source::Base64(pointer) => {
-                let bytes = STANDARD.decode(at(pointer)?.as_str()?).ok()?;
+                let bytes = STANDARD.decode(self.at(pointer)?.as_str()?).ok()?;
                 of_text(std::str::from_utf8(&bytes).ok()?, kind)
             }
         }
@@ -305,6 +314,11 @@ impl Response {
     fn unexpected(&self, why: &str) -> String {
         format!("unexpected {self} ({why})")
     }
+}
+
+/// Writes a field's name as a part of a JSON pointer.
+pub(super) fn escaped(name: &str) -> String {
+    name.replace('~', "~0").replace('/', "~1")
 }
 
 fn of_text(text: &str, kind: ResultKind) -> Option<Value> {

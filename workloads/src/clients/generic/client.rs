@@ -243,6 +243,7 @@ impl Generic {
                 Ok(response) => self.last_answer.insert(response),
                 Err(unanswered) => return unanswered.into(),
             };
+            response.key.clone_from(&invocation.key);
             let reading =
                 response.classify(operation.answers.iter().chain(&options.answers), expected);
             response.has_rule = !matches!(reading, Reading::Unmatched(_) | Reading::Mismatch(_));

@@ -1,16 +1,33 @@
 //! Writes a rule for a response whose meaning an experiment has shown.
 
+use std::sync::LazyLock;
+
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use regex::Regex;
 use serde_json::Value as Json;
 
-use super::answer::Response;
+use super::answer::{KEY, Response, escaped};
 use super::options::{Answer, Meaning, Source};
 use super::transport::Transport;
 use crate::Pattern;
 
 /// How many words of a text a pattern repeats.
 const WORDS_MAX: usize = 12;
+
+/// A word with a digit, which varies.
+const VARYING: &str = r"\S*\d\S*";
+
+/// A line of a stack trace, as Rust, Go, Python, Java and Node.js print them.
+static FRAME: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"(?im)^[ \t]+(\d+: |at |File "|/)|backtrace|^Traceback |panicked at |^goroutine \d|^[\w/.*()]+\.\w+\(.*\)$|^exit status \d"#)
+        .expect("a valid expression")
+});
+/// A file and line, which looks like a host and port.
+static SOURCE_LINE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"\.(rs|go|py|java|kt|scala|[cm]?[jt]s|c|cc|cpp|h|hpp|cs|rb|erl|exs?|zig):\d")
+        .expect("a valid expression")
+});
 
 /// What a response has turned out to mean.
 #[derive(Debug, Clone, Copy)]
@@ -54,6 +71,8 @@ impl Response {
             Meant::Found(value) => rule.ok = self.source_of(value),
             Meant::Swapped(true) => rule.ok = Some(Source::True),
             Meant::Swapped(false) => rule.ok = Some(Source::False),
+            // A client or server that has crashed may have done anything before.
+            Meant::Refused if self.has_crashed() => rule.is = Some(Meaning::Info),
             Meant::Refused => {
                 rule.to = self.hint().filter(|_| self.location.is_none());
                 let has_hint = rule.to.is_some() || self.location.is_some();
@@ -81,6 +100,41 @@ impl Response {
             };
         }
         rule
+    }
+
+    /// Like [`Response::rule_for`], for nodes that also have these names without digits.
+    pub fn rule_among(&self, meant: Meant<'_>, names: &[String]) -> Answer {
+        let names = Vec::from_iter(names.iter().map(|name| regex::escape(name))).join("|");
+        let any_name = pattern(&format!(r"\b({names})\b")).filter(|any_name| {
+            !names.is_empty() && !matches!(meant, Meant::Found(_)) && self.find(any_name).is_some()
+        });
+        let Some(any_name) = any_name else {
+            return self.rule_for(meant);
+        };
+        let [text, stderr] = [&self.text, &self.stderr]
+            .map(|text| any_name.regex().replace_all(text, "n1").into_owned());
+        let json = self.json.as_ref().and(serde_json::from_str(&text).ok());
+        let mut rule = Response {
+            text,
+            json,
+            stderr,
+            ..self.clone()
+        }
+        .rule_for(meant);
+        let widened = format!(r"\S*(?:\d|{names})\S*");
+        rule.matches = rule
+            .matches
+            .and_then(|narrow| pattern(&narrow.regex().as_str().replace(VARYING, &widened)));
+        if let Some(Source::Pattern(hint)) = &mut rule.to {
+            *hint = any_name;
+        }
+        rule
+    }
+
+    /// Returns whether it has a stack trace, and its message is not about who leads.
+    fn has_crashed(&self) -> bool {
+        let message = self.lines().next_back().unwrap_or_default().to_lowercase();
+        (FRAME.is_match(&self.text) || FRAME.is_match(&self.stderr)) && !message.contains("leader")
     }
 
     /// Lets the rule require the flags, codes and messages of a JSON body.
@@ -114,11 +168,14 @@ impl Response {
                     );
                     if !words.is_empty() && (is_code || text.contains([' ', '_'])) {
                         rule.matches = pattern(&words.join(".+"));
-                    } else if is_code {
+                    } else if is_code && !names_leader(&pointer) {
                         rule.equals.insert(pointer, leaf.clone());
                     }
                 }
                 Json::Number(_) if !is_code && !is_value => {}
+                Json::Number(_) | Json::String(_) if names_leader(&pointer) => {
+                    rule.has.get_or_insert(pointer);
+                }
                 _ => drop(rule.equals.insert(pointer, leaf.clone())),
             }
         }
@@ -148,15 +205,14 @@ impl Response {
     fn hint(&self) -> Option<Source> {
         let [address, number] = [
             r"[\w.-]*[a-z.][\w.-]*:\d{2,5}",
-            r"(?i)leader\D*?([\w.-]*\d+)",
+            r"(?i)leader[^\d\n]*?([\w.-]*\d+)",
         ]
         .map(pattern);
         let names_node = |(pointer, leaf): &(String, &Json)| {
-            let is_named = ["leader", "redirect", "hint"]
-                .iter()
-                .any(|word| pointer.to_lowercase().contains(word));
-            let word = leaf.as_str().filter(|text| !text.contains(' '));
-            is_named && has_digit(&leaf.to_string())
+            let word = leaf
+                .as_str()
+                .filter(|text| !text.contains(' ') && !SOURCE_LINE.is_match(text));
+            names_leader(pointer) && has_digit(&leaf.to_string())
                 || address
                     .as_ref()
                     .zip(word)
@@ -173,12 +229,16 @@ impl Response {
             .chain(number.filter(|_| self.json.is_none()));
         in_json.or_else(|| {
             in_text
-                .find(|hint| self.find(hint).is_some())
+                .find(|hint| {
+                    self.find(hint).is_some_and(|found| {
+                        !SOURCE_LINE.is_match(found) && self.line_with(found).is_some()
+                    })
+                })
                 .map(Source::Pattern)
         })
     }
 
-    /// Returns the lines that are not blank. The last one is most likely to tell the outcome.
+    /// Returns the lines that are neither blank nor frames. The last one is most likely to tell the outcome.
     fn lines(&self) -> impl DoubleEndedIterator<Item = &str> {
         let mut outputs = [&self.stderr, &self.text];
         if self.is_error {
@@ -187,7 +247,7 @@ impl Response {
         outputs
             .into_iter()
             .flat_map(|output| output.lines())
-            .filter(|line| !line.trim().is_empty())
+            .filter(|line| !line.trim().is_empty() && !FRAME.is_match(line))
     }
 
     fn line_with(&self, value: &str) -> Option<&str> {
@@ -201,14 +261,23 @@ impl Response {
             Vec::from_iter(self.json.iter().map(|json| (String::new(), json))),
         );
         while let Some((pointer, json)) = open.pop() {
-            let below =
-                |name: &str| format!("{pointer}/{}", name.replace('~', "~0").replace('/', "~1"));
+            let is_key = |name: &str| self.key.as_ref().and_then(|key| key.as_text()) == Some(name);
+            let below = |name: &str| {
+                format!(
+                    "{pointer}/{}",
+                    if is_key(name) {
+                        KEY.to_owned()
+                    } else {
+                        escaped(name)
+                    }
+                )
+            };
             match json {
-                // A name with a digit may be the key itself.
+                // Another name with a digit may be that of a node.
                 Json::Object(fields) => open.extend(
                     fields
                         .iter()
-                        .filter(|(name, _)| !has_digit(name))
+                        .filter(|(name, _)| !has_digit(name) || is_key(name))
                         .map(|(name, item)| (below(name), item)),
                 ),
                 Json::Array(items) => open.extend(
@@ -229,7 +298,7 @@ impl Response {
 fn shape(line: &str) -> String {
     let like = |word: &str| match word {
         _ if word.parse::<u64>().is_ok() => r"\d+".to_owned(),
-        _ if has_digit(word) => r"\S*\d\S*".to_owned(),
+        _ if has_digit(word) => VARYING.to_owned(),
         _ => regex::escape(word),
     };
     let words = Vec::from_iter(line.trim_end().split(' ').map(like));
@@ -256,6 +325,12 @@ fn capture(line: &str, value: &str) -> Option<Pattern> {
         r"\d+"
     };
     pattern(&format!(r"(?m)^{before}({any_value}){after}\r?$"))
+}
+
+fn names_leader(pointer: &str) -> bool {
+    ["leader", "redirect", "hint"]
+        .iter()
+        .any(|word| pointer.to_lowercase().contains(word))
 }
 
 fn has_digit(text: &str) -> bool {
@@ -301,6 +376,65 @@ mod tests {
             let rule = seen.rule_for(meant);
             assert!(alike.fits(&rule) && !error.fits(&rule), "{rule:?}");
         }
+    }
+
+    #[test]
+    fn a_stack_trace_is_no_redirect() {
+        let frames = "\n\nStack backtrace:\n   0: cli::main\n             at ./src/main.rs:41:5\n   1: _start";
+        for (message, meaning) in [
+            ("Error: connection reset", Meaning::Info),
+            (
+                "thread 'main' panicked at src/main.rs:41:5:\nno reply",
+                Meaning::Info,
+            ),
+            ("Error: not the leader", Meaning::Fail),
+        ] {
+            let with =
+                |message| Response::of_text(Transport::Command, &format!("{message}{frames}"));
+            let rule = with(message).rule_for(Meant::Refused);
+            assert_eq!(rule.is, Some(meaning), "{rule:?}");
+            assert!(
+                with(message).fits(&rule) && !with("Error: timed out").fits(&rule),
+                "{rule:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_refusal_fits_whichever_node_leads() {
+        let names = ["alpha", "beta"].map(String::from);
+        for text in [
+            "ERR the leader is <n>",
+            r#"{"ok":false,"leader":"<n>"}"#,
+            r#"{"error":"go to <n>"}"#,
+        ] {
+            let [seen, alike, error] = [
+                &text.replace("<n>", "alpha"),
+                &text.replace("<n>", "beta"),
+                r#"{"ok":false}"#,
+            ]
+            .map(|text| Response::of_text(Transport::Lines, text));
+            let rule = seen.rule_among(Meant::Refused, &names);
+            assert!(
+                seen.fits(&rule) && alike.fits(&rule) && !error.fits(&rule),
+                "{rule:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_value_under_its_key_is_found_for_any_key() {
+        let under = |key: &str, text| Response {
+            key: Some(key.into()),
+            ..Response::of_text(Transport::Lines, text)
+        };
+        let rules = [under("k0-1", r#"{"k0-1":7301}"#).rule_for(Meant::Found("7301"))];
+        let read = |key| {
+            under(key, r#"{"k0-1":1,"a/2":2}"#)
+                .classify(rules.iter(), Expected::One(ResultKind::Number))
+        };
+        assert_eq!(read("a/2"), Reading::Done(2.into()));
+        assert!(matches!(read("k0-3"), Reading::Unmatched(_)));
     }
 
     /// The rules come from one key, value and leader, and must then read others.

@@ -42,6 +42,16 @@ impl Table {
         self.check_requests(of_node)
     }
 
+    /// Returns an operation that cannot succeed, since its rules are still to be written.
+    pub fn operation_without_rules(&self) -> Option<&str> {
+        let has_common = self.answers.iter().any(|answer| answer.ok.is_some());
+        let bare = self
+            .operations
+            .iter()
+            .find(|(_, operation)| operation.answers.is_empty() && !has_common);
+        bare.map(|(name, _)| name.as_str())
+    }
+
     pub(super) fn check_requests(&self, of_node: Lookup<'_>) -> Check {
         check_fields(self.transport, self)?;
         self.each_request(&mut |name, operation| {
@@ -72,7 +82,8 @@ impl Table {
             check_results(&operation.answers)?;
         }
         let mut answers = operation.answers.iter().chain(&self.answers);
-        if !answers.any(|answer| answer.ok.is_some()) {
+        // `doctor` writes the rules of an operation that has none yet.
+        if !operation.answers.is_empty() && !answers.any(|answer| answer.ok.is_some()) {
             let invalid = Invalid::new("answers", "no answer is a success");
             return Err(invalid.with_hint("`answers = [{ matches = \"OK\", ok = \"nil\" }]`; `whitewater doctor --system` then shows the real answers"));
         }

@@ -37,26 +37,31 @@ struct Heard {
 }
 
 #[derive(Default)]
-pub(super) struct Answers(Vec<Heard>);
+pub(super) struct Answers {
+    heard: Vec<Heard>,
+    /// What the nodes may call each other, apart from words with digits.
+    pub names: Vec<String>,
+}
 
 impl Answers {
     pub fn add(&mut self, tried: &Tried, occasion: Occasion, value: &str) {
-        self.0.extend(tried.answer.clone().map(|response| Heard {
-            tried: tried.clone(),
-            response,
-            occasion,
-            value: value.to_owned(),
-        }));
+        self.heard
+            .extend(tried.answer.clone().map(|response| Heard {
+                tried: tried.clone(),
+                response,
+                occasion,
+                value: value.to_owned(),
+            }));
     }
 
     /// Returns `None` if no answer was read by rules.
     pub fn finding(mut self) -> Option<Finding> {
-        self.0.first()?;
-        self.0
+        self.heard.first()?;
+        self.heard
             .sort_by_key(|heard| (heard.tried.operation, heard.occasion));
         let mut finding = Finding::unless("every answer has a rule", []);
         let mut suggested: Vec<(&Heard, Answer)> = Vec::new();
-        for heard in self.0.iter().filter(|heard| !heard.response.has_rule) {
+        for heard in self.heard.iter().filter(|heard| !heard.response.has_rule) {
             let (operation, is_unclear) = (
                 heard.tried.operation,
                 heard.occasion >= Occasion::WithoutQuorum,
@@ -90,18 +95,21 @@ impl Answers {
 
     fn rule_for(&self, heard: &Heard) -> Answer {
         let mut found = self
-            .0
+            .heard
             .iter()
             .filter(|other| other.occasion == Occasion::Found);
         let pointer = found.find_map(|other| other.response.pointer_to(&other.value));
-        let mut rule = heard.response.rule_for(match heard.occasion {
-            Occasion::Refused | Occasion::WithoutQuorum | Occasion::Unclear => Meant::Refused,
-            Occasion::Absent => Meant::Absent(pointer.as_deref()),
-            Occasion::NotSwapped => Meant::Swapped(false),
-            Occasion::Swapped => Meant::Swapped(true),
-            Occasion::Written => Meant::Written,
-            Occasion::Found => Meant::Found(&heard.value),
-        });
+        let mut rule = heard.response.rule_among(
+            match heard.occasion {
+                Occasion::Refused | Occasion::WithoutQuorum | Occasion::Unclear => Meant::Refused,
+                Occasion::Absent => Meant::Absent(pointer.as_deref()),
+                Occasion::NotSwapped => Meant::Swapped(false),
+                Occasion::Swapped => Meant::Swapped(true),
+                Occasion::Written => Meant::Written,
+                Occasion::Found => Meant::Found(&heard.value),
+            },
+            &self.names,
+        );
         if heard.occasion >= Occasion::WithoutQuorum {
             (rule.is, rule.to) = (Some(Meaning::Info), None);
         }
@@ -110,7 +118,7 @@ impl Answers {
 
     /// Returns whether the rule would give a wrong outcome to another answer.
     fn is_ambiguous(&self, heard: &Heard, rule: &Answer) -> bool {
-        let mut fitting = self.0.iter().filter(|other| {
+        let mut fitting = self.heard.iter().filter(|other| {
             other.tried.operation == heard.tried.operation && other.response.fits(rule)
         });
         fitting.any(|other| match (heard.occasion, other.occasion) {
@@ -127,7 +135,7 @@ impl Answers {
 
     /// Returns whether a rule that is suggested before that of `heard` takes only the other answer.
     fn is_caught_before(&self, heard: &Heard, other: &Heard) -> bool {
-        let earlier = self.0.iter().filter(|earlier| {
+        let earlier = self.heard.iter().filter(|earlier| {
             earlier.tried.operation == heard.tried.operation
                 && earlier.occasion < heard.occasion
                 && earlier.tried.lacks_rule()

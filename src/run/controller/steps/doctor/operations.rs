@@ -118,7 +118,48 @@ impl Doctor<'_> {
                 .find(|round| round.has_taken_effect())
                 .and_then(|round| swaps(session, round)),
         );
+        // If keys collide, the other findings follow from that.
+        findings.insert(0, self.distinct_keys(session, &server));
         findings
+    }
+
+    /// Writes several keys, and then looks for a value under the wrong one.
+    fn distinct_keys(&self, session: &mut Session<'_>, server: &Name) -> Finding {
+        const STATEMENT: &str = "different keys hold different values";
+        // They look like a run's keys, and share prefixes, suffixes, digits or sums of bytes.
+        const KEYS: [&str; 8] = [
+            "k1-0", "k1-1", "k1-2", "k2-1", "k1-11", "k11-1", "k11-10", "k11-11",
+        ];
+        let entries = KEYS.map(|key| session.under(key));
+        for entry in &entries {
+            session.write(server, entry);
+        }
+        let collisions = self.within(SETTLE_LIMIT, || {
+            let mut collisions = Vec::new();
+            for entry in entries.iter().rev() {
+                let read = session.read(server, entry);
+                if !read.shows(entry) {
+                    let other = entries
+                        .iter()
+                        .find(|other| read.shows(other))
+                        .ok_or(read.to_string())?;
+                    collisions.push(format!(
+                        "a read of {} returns the value of {}",
+                        entry.key, other.key
+                    ));
+                }
+            }
+            Ok::<_, String>(collisions)
+        });
+        match collisions {
+            Ok(mut collisions) => {
+                let hint = "the requests or the server drop a part of the key; if its keys are integers, send {key.number}";
+                collisions.truncate(2);
+                collisions.extend((!collisions.is_empty()).then(|| hint.to_owned()));
+                Finding::unless(STATEMENT, collisions)
+            }
+            Err(read) => Finding::open(STATEMENT, format!("not shown: after a write, {read}")),
+        }
     }
 
     fn rounds(&self, session: &mut Session<'_>) -> Vec<Round> {

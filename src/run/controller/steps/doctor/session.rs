@@ -38,7 +38,7 @@ pub(super) struct Session<'a> {
 /// A key with the only value that is written to it.
 #[derive(Clone)]
 pub(super) struct Entry {
-    key: Value,
+    pub key: Value,
     pub value: Value,
     pub text: String,
 }
@@ -84,10 +84,12 @@ impl<'a> Session<'a> {
     /// Returns a key that is not written yet. Runs use the same keys, so what they have left outside
     /// the nodes' folders shows here.
     pub fn fresh(&mut self) -> Entry {
-        let (key, number) = (
-            format!("k0-{}", self.entries).into(),
-            VALUES_FROM + self.entries,
-        );
+        self.under(&format!("k0-{}", self.entries))
+    }
+
+    /// Returns this key with a value that is not written yet.
+    pub fn under(&mut self, key: &str) -> Entry {
+        let (key, number) = (key.into(), VALUES_FROM + self.entries);
         self.entries += 1;
         // The texts of `kv` have a dot and end in a space, which rules and servers must keep.
         let text = format!("{number}{}", if self.is_kv { ".1 " } else { "" });
