@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Measures how campaigns group, follow and explain bugs. docs/problems.md has the method and the results.
+"""Fixes servers with four bugs each, one campaign at a time. docs/problems.md has the method and the results.
 
-Each night is a folder under OUT, so the same command resumes where it was stopped.
+Each campaign is a folder under OUT, so the same command resumes where it was stopped.
 """
 
 import argparse
@@ -12,71 +12,108 @@ import shutil
 import statistics
 import subprocess
 import sys
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "examples/rafts/mutants"))
-import mutant
-import servers
-
 Json = dict[str, Any]
 
-LOT_SEED = 2
+LOT_SEED = 3
+BUGS_PER_SERVER = 4
+ROUNDS_MAX = 7
+# How often a problem's plan is run with each single bug, at most.
+ATTRIBUTIONS_MAX = 4
+OPEN = ("NEW", "KNOWN", "REGRESSED")
 # What a campaign needs to exercise the code of a bug at all.
-TOPICS = {
-    "--workload kv": "apply-twice-on-retry replay-after-snapshot snapshot-forgets-sessions",
-    "--workload set": "position-of-batch",
-    "--profile clock --system-option reads=lease": "lease-by-wall-clock",
-    "--profile clock": "last-write-wins-clock",
-    "--profile disk": "fsync-after-reply rename-without-dir-sync skip-fsync",
-    "--faults kill,partition,member-change": "non-voter-counted removed-leader-counts-itself",
+CELLS = {
+    'workload = "kv"': "apply-twice-on-retry replay-after-snapshot snapshot-forgets-sessions"
+    " session-expiry-by-local-clock",
+    'workload = "set"': "position-of-batch snapshot-before-apply",
+    'workload = "list-append"': "write-skew fractured-read aborted-read stale-snapshot",
+    'workload = "rw-register"': "lost-update",
+    'faults = "kill,partition,bit-flip"': "ignore-crc truncate-on-bad-crc",
 }
 
 
-@dataclass(frozen=True)
-class Bug:
-    name: str
-    system: str
-    with_bug: list[str]
-    without_bug: list[str]
+@dataclass
+class Server:
+    """The campaigns on one server, each with the bugs that it had."""
 
-
-@dataclass(frozen=True)
-class Bench:
     whitewater: str
-    out: Path
+    folder: Path
+    bugs: list[str]
+    rounds: list[tuple[list[str], Json]] = field(default_factory=list)
+    # The bug behind each problem, by its id.
+    culprits: dict[str, str | None] = field(default_factory=dict)
 
-    def night(self, bug: Bug, name: str, limits: str, options: list[str], against: Bug | None = None) -> Json:
-        store = self.out / bug.name / name
-        if not (summary := finished(store)):
+    def campaign(self, present: list[str], time: str) -> Json:
+        number = len(self.rounds) + 1
+        store = self.folder / str(number)
+        if not finished(store):
             shutil.rmtree(store, ignore_errors=True)
             store.mkdir(parents=True)
-            command = [self.whitewater, "campaign", "--jobs", "1", "--rate", "200", "--store", str(store)]
-            earlier = ["--against", str(self.out / against.name / "first")] if against else []
+            needed = [cell for cell, bugs in CELLS.items() if set(bugs.split()) & set(self.bugs)]
+            file = self.folder / "campaign.toml"
+            file.write_text("".join(f"[[cell]]\n{cell}\n" for cell in ["weight = 2", *needed]))
+            options = [f"--time={time}", f"--seed={number}", f"--store={store}", "--undecided=10%"]
+            options += [f"--against={self.folder / str(number - 1)}", *(f"--bug={bug}" for bug in present)]
             with (store / "output.txt").open("w") as output:
-                subprocess.run(command + limits.split() + options + earlier, stdout=output, stderr=output, check=False)
-            summary = finished(store)
-        if not summary:
-            sys.exit(f"the campaign did not end: see {store}/output.txt")
-        return summary
+                subprocess.run([self.whitewater, "campaign", file, *options], stdout=output, stderr=output, check=False)
+        return finished(store) or sys.exit(f"the campaign did not end: see {store}/output.txt")
 
-    def first(self, bug: Bug) -> Json:
-        return self.night(bug, "first", "--seed 1 --runs 10 --time 10m", bug.with_bug)
+    def culprit(self, problem: Json, present: list[str]) -> str | None:
+        """Stands in for the author's debugging: finds the single bug with which the problem's plan fails alike."""
+        if len(present) == 1:
+            return present[0]
+        file = self.folder / f"{problem['id']}.json"
+        if not file.exists():
+            explanation = problem["explanation"]
+            plan = explanation["plan"] if explanation else Path(problem["folder"], "plan.toml").read_text()
+            kinds = [found["kind"] for found in problem["fingerprints"]]
+            scores = dict.fromkeys(present, 0)
+            for _ in range(ATTRIBUTIONS_MAX):
+                with ThreadPoolExecutor(len(present)) as pool:
+                    for bug, kind in zip(present, pool.map(lambda bug: self.symptom(plan, bug), present), strict=True):
+                        scores[bug] += 2 * (kind == kinds[0]) + (kind in [*kinds, "missed-write", "inconsistent"])
+                second, best = sorted(scores.values())[-2:]
+                if best >= second + 2:
+                    break
+            file.write_text(json.dumps(scores))
+        stored: dict[str, int] = json.loads(file.read_text())
+        return max(stored, key=stored.__getitem__) if any(stored.values()) else None
 
-    def second(self, bug: Bug) -> Json:
-        return self.night(bug, "second", "--seed 2000 --runs 6 --explain 0%", bug.with_bug, bug)
+    def symptom(self, plan: str, bug: str) -> str | None:
+        store = self.folder / f"with-{bug}"
+        store.mkdir(exist_ok=True)
+        (store / "plan.toml").write_text(re.sub(r"(?ms)^bugs = \[.*?\]", f'bugs = ["{bug}"]', plan))
+        command = [self.whitewater, "run", f"--plan={store}/plan.toml", f"--store={store}", "--json"]
+        diagnosis = json.loads(output_of(*command)).get("diagnosis")
+        shutil.rmtree(store)
+        return str(diagnosis["symptom"]["kind"]) if diagnosis else None
 
-    def mended(self, bug: Bug) -> Json:
-        return self.night(bug, "mended", "--seed 3000 --runs 1 --run-time 5s --explain 0%", bug.without_bug, bug)
+    def fix(self, time: str, rounds_max: int) -> None:
+        present = self.bugs
+        while len(self.rounds) < rounds_max:
+            summary = self.campaign(present, time)
+            self.rounds.append((present, summary))
+            for problem in problems(summary, OPEN):
+                if present and problem["id"] not in self.culprits:
+                    self.culprits[problem["id"]] = self.culprit(problem, present)
+            listed = (f"{problem['status']} {self.culprits.get(problem['id'])}" for problem in summary["groups"])
+            print(f"{self.folder.name}, with {present}: {summary['verdict']}; {', '.join(listed)}", flush=True)
+            if summary["verdict"] != "invalid" or not present:
+                return
+            first = next((bug for bug in self.behind(summary, OPEN) if bug in present), None)
+            present = [bug for bug in present if bug != first]
 
-    def swapped(self, pair: tuple[Bug, Bug]) -> Json:
-        """Puts a new bug in place of the old one, and repeats the runs that found it."""
-        old, new = pair
-        runs = 1 + min(run["number"] for run in self.first(new)["runs"] if run["signature"])
-        return self.night(new, "swapped", f"--seed 1 --runs {runs} --time 4m --explain 0%", new.with_bug, old)
+    def behind(self, summary: Json, statuses: Iterable[str]) -> list[str]:
+        return [bug for problem in problems(summary, statuses) if (bug := self.culprits.get(problem["id"]))]
+
+
+def problems(summary: Json, statuses: Iterable[str]) -> list[Json]:
+    return [problem for problem in summary["groups"] if problem["status"] in statuses]
 
 
 def finished(store: Path) -> Json | None:
@@ -88,113 +125,47 @@ def output_of(*command: str) -> str:
     return subprocess.run(command, capture_output=True, text=True, check=False).stdout
 
 
-def lot(whitewater: str) -> list[str]:
-    draw = random.Random(LOT_SEED)
-    zoo = sorted(re.findall(r"^[a-z-]+$", output_of(whitewater, "raft-kv", "--list-bugs"), re.MULTILINE))
-    mutants = sorted(found.name for found in mutant.select(["judging", "tuning"]))
-    return draw.sample(zoo, 20) + draw.sample(mutants, 10)
+def share(results: list[bool]) -> str:
+    return f"{sum(results)} of {len(results)}"
 
 
-def prepare(name: str) -> Bug:
-    if "/" not in name:
-        topic = next((options.split() for options, bugs in TOPICS.items() if name in bugs.split()), [])
-        return Bug(name, "raft-kv", [*topic, "--bug", name], topic)
-    (found,) = mutant.select([name])
-    built = (
-        servers.build(name, found.library, found.edits),
-        servers.build(f"original/{found.library}", found.library, ()),
-    )
-    return Bug(name, found.library, *(["--system", str(server.folder / "system.toml")] for server in built))
-
-
-def pairs(bugs: list[Bug]) -> list[tuple[Bug, Bug]]:
-    """Pairs each bug with the next of its system, in the order of the lot."""
-    rings = [[bug for bug in bugs if bug.system == system] for system in sorted({bug.system for bug in bugs})]
-    return [(ring[place - 1], bug) for ring in rings if len(ring) > 1 for place, bug in enumerate(ring)]
-
-
-def statuses(night: Json) -> list[str]:
-    return [problem["status"] for problem in night["groups"]]
-
-
-def has_failed(night: Json) -> bool:
-    return bool(night["verdict"] == "invalid")
-
-
-def share(results: Iterable[bool]) -> str:
-    listed = list(results)
-    return f"{sum(listed)} of {len(listed)}"
-
-
-def report_grouping(bench: Bench, bugs: list[Bug], entries: Callable[[Json], set[str]]) -> None:
-    """`entries` names what a night has seen. A night that saw nothing is left out, since it would pass for nothing."""
-    first = {bug.name: entries(bench.first(bug)) for bug in bugs}
-    counts = [len(seen) for seen in first.values()]
-    second = [(entries(bench.second(bug)), first[bug.name]) for bug in bugs]
-    swapped = [(entries(bench.swapped(pair)), first[pair[0].name]) for pair in pairs(bugs)]
-    print(f"  entries for one bug: median {statistics.median(counts)}, at most {max(counts)}")
-    print("  at most 2 entries:", share(count <= 2 for count in counts))
-    print("  nothing NEW on the second night:", share(seen <= known for seen, known in second if seen))
-    print("  a different bug is NEW:", share(not seen <= known for seen, known in swapped if seen))
-    print("  and none of it is KNOWN:", share(not seen & known for seen, known in swapped if seen))
-
-
-def problems(night: Json) -> set[str]:
-    return {problem["id"] for problem in night["groups"] if problem["rate"]["failed"]}
-
-
-def signatures(night: Json, baseline: str) -> set[str]:
-    """Lets an earlier build name the causes of the same runs, without those of the known problems' plans."""
-    found = set()
-    for run in night["runs"]:
-        if run["signature"] and run["number"]:
-            (history,) = Path(run["folder"]).glob("history.*")
-            causes = json.loads(output_of(baseline, "check", str(history), "--json"))["causes"]
-            found.add(str(run["signature"] | {"cause": causes[0]["name"]}))
-    return found
-
-
-def plans(night: Json) -> dict[str, Json]:
-    return {problem["id"]: problem["explanation"] for problem in night["groups"] if problem["explanation"]}
-
-
-def report_plans(bench: Bench, bugs: list[Bug]) -> None:
-    planned = [bug for bug in bugs if plans(bench.first(bug))]
-    for title, night in ("without", bench.mended), ("with", bench.second):
-        followed = [problem for bug in planned for problem in night(bug)["groups"] if problem["explanation"]]
-        print(f"  FIXED {title} the bug:", share(problem["status"] == "FIXED" for problem in followed))
-    sizes = [[len(plan["faults"]) for plan in plans(bench.first(bug)).values()] for bug in bugs]
-    print("  explained with at most 3 faults:", share(min(faults, default=4) <= 3 for faults in sizes))
+def report(servers: list[Server]) -> None:
+    listed = [len(set(server.behind(server.rounds[0][1], OPEN))) for server in servers]
+    wrongly_known, wrongly_fixed = 0, 0
+    fixed, known, green = list[bool](), list[bool](), list[bool]()
+    for server in servers:
+        seen: set[str] = set()
+        for present, summary in server.rounds:
+            as_known = set(server.behind(summary, ["KNOWN", "REGRESSED"]))
+            wrongly_known += len(as_known - set(present))
+            wrongly_fixed += len(set(server.behind(summary, ["FIXED"])) & set(present))
+            known += [bug in as_known for bug in seen & set(server.behind(summary, OPEN)) & set(present)]
+            seen.update(server.behind(summary, OPEN))
+        left, last = server.rounds[-1]
+        fixed += [bug in server.behind(last, ["FIXED"]) for bug in server.bugs if bug not in left]
+        green.append(not left and last["verdict"] == "valid")
+    print(f"bugs with a problem of their own in the first campaign: median {statistics.median(listed)} of {listed}")
+    print(f"removed but KNOWN: {wrongly_known}; present but FIXED: {wrongly_fixed}")
+    print(f"removed and FIXED in the end: {share(fixed)}; seen again and KNOWN: {share(known)}")
+    print(f"green with no bug left: {share(green)}")
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("out", type=Path, metavar="OUT")
-    parser.add_argument("bugs", nargs="*", help="bugs of the zoo and mutants (default: 20 and 10, drawn by lot)")
-    parser.add_argument("--whitewater", default="whitewater", metavar="FILE")
-    parser.add_argument("--baseline", metavar="FILE", help="an earlier build, whose signatures are counted too")
-    parser.add_argument("--jobs", type=int, default=6, help="campaigns at once")
-    args = parser.parse_args()
-    bench = Bench(args.whitewater, args.out.resolve())
-    drawn = [prepare(name) for name in args.bugs or lot(args.whitewater)]
-
-    def follow(bug: Bug) -> bool:
-        nights = [first := bench.first(bug)]
-        nights += [bench.second(bug)] if has_failed(first) else []
-        nights += [bench.mended(bug)] if plans(first) else []
-        print(f"{bug.name}:", ", then ".join(" ".join(statuses(night)) for night in nights) or "not found", flush=True)
-        return has_failed(first)
-
-    with ThreadPoolExecutor(args.jobs) as pool:
-        bugs = [bug for bug, is_found in zip(drawn, pool.map(follow, drawn), strict=True) if is_found]
-        list(pool.map(bench.swapped, pairs(bugs)))
-    print(f"found: {len(bugs)} of {len(drawn)}")
-    if bugs:
-        report_grouping(bench, bugs, problems)
-        report_plans(bench, bugs)
-    if bugs and args.baseline:
-        print("baseline:")
-        report_grouping(bench, bugs, lambda night: signatures(night, args.baseline))
+    add = parser.add_argument
+    add("out", type=Path, metavar="OUT")
+    add("--whitewater", default="whitewater", metavar="FILE")
+    add("--servers", type=int, nargs="+", default=range(1, 11), metavar="N", help="their numbers in the lot")
+    add("--time", default="5m", help="of each campaign")
+    add("--rounds", type=int, default=ROUNDS_MAX, help="the most campaigns for one server")
+    arguments = parser.parse_args()
+    zoo = sorted(re.findall(r"^[a-z-]+$", output_of(arguments.whitewater, "raft-kv", "--list-bugs"), re.MULTILINE))
+    servers = []
+    for number in arguments.servers:
+        bugs = random.Random(f"{LOT_SEED} {number}").sample(zoo, BUGS_PER_SERVER)
+        servers.append(Server(arguments.whitewater, arguments.out.resolve() / f"server-{number}", bugs))
+        servers[-1].fix(arguments.time, arguments.rounds)
+    report(servers)
 
 
 if __name__ == "__main__":

@@ -104,6 +104,11 @@ impl SymptomKind {
         )
     }
 
+    /// Whether only an answer was wrong, so that no further symptom follows from it.
+    pub fn leaves_data_intact(self) -> bool {
+        matches!(self, SymptomKind::StaleRead | SymptomKind::WrongPositions)
+    }
+
     /// Whether it leaves open what became of the data.
     pub fn is_vague(self) -> bool {
         self.may_be(SymptomKind::LostWrite)
@@ -123,7 +128,7 @@ impl SymptomKind {
 impl Symptom {
     /// Whether `other` is the same failure, and says more about it. Such a symptom also matches
     /// failures that `other` does not.
-    pub fn is_refined_by(&self, other: &Symptom) -> bool {
+    fn is_refined_by(&self, other: &Symptom) -> bool {
         let is_bare = *self == self.kind.into();
         let is_related = self.kind == other.kind || self.kind == SymptomKind::NoProgress;
         is_bare && is_related && self != other && self.covers(other)
@@ -154,6 +159,13 @@ impl Symptom {
             (graver, lesser) => lesser.may_be(graver),
         }
     }
+}
+
+/// Leaves out times, ids and addresses, which differ from run to run.
+pub(crate) fn constant_words(text: &str) -> String {
+    let words = text.split([' ', ',']);
+    Vec::from_iter(words.filter(|word| !word.is_empty() && !word.contains(char::is_numeric)))
+        .join(" ")
 }
 
 impl fmt::Display for Symptom {
@@ -212,16 +224,57 @@ impl From<Symptom> for Fingerprint {
     }
 }
 
+/// How well a run shows a failure again, the weakest evidence first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Likeness {
+    Different,
+    /// One bug can cause both, such as a lost write and replicas that differ.
+    Related,
+    /// It has the same symptom or broken invariant. Many bugs share one.
+    SameSymptom,
+    /// It names the same place in the program, as a crash does.
+    SameSite,
+}
+
 impl Fingerprint {
-    /// Returns whether a run with the `other` fingerprint has shown this failure again.
+    /// Compares a run's fingerprint with this failure. Every decision on "the same failure" rests on this.
     ///
     /// A broken invariant is closer to the bug than its symptom, so it decides if both have one.
-    pub fn covers(&self, other: &Fingerprint) -> bool {
-        match self.root().zip(other.root()) {
-            Some((own, other)) => own == other,
-            None => {
-                self.symptom.covers(&other.symptom) || self.has_diverged() && other.has_diverged()
+    pub fn likeness(&self, other: &Fingerprint) -> Likeness {
+        use SymptomKind::{Crash, FailedAssertion, LoggedFailure};
+        let is_equal = self.symptom == other.symptom;
+        match (self.root(), other.root()) {
+            (Some(own), Some(other)) if own != other => Likeness::Different,
+            _ if is_equal
+                && matches!(self.symptom.kind, Crash | FailedAssertion | LoggedFailure) =>
+            {
+                Likeness::SameSite
             }
+            (Some(_), Some(_)) => Likeness::SameSymptom,
+            (None, None) if is_equal => Likeness::SameSymptom,
+            _ if self.symptom.covers(&other.symptom)
+                || self.has_diverged() && other.has_diverged() =>
+            {
+                Likeness::Related
+            }
+            _ => Likeness::Different,
+        }
+    }
+
+    /// Returns whether a run with the `other` fingerprint may have shown this failure again.
+    pub fn covers(&self, other: &Fingerprint) -> bool {
+        self.likeness(other) > Likeness::Different
+    }
+
+    /// Returns whether it leaves open what went wrong, and so covers the failures of many bugs.
+    pub fn is_vague(&self) -> bool {
+        self.symptom.kind.is_vague() && self.root().is_none()
+    }
+
+    pub fn is_vaguer_than(&self, other: &Fingerprint) -> bool {
+        match self.is_vague() {
+            true => !other.is_vague(),
+            false => self.root().is_none() && self.symptom.is_refined_by(&other.symptom),
         }
     }
 
@@ -235,6 +288,8 @@ impl Fingerprint {
     /// Returns the invariant, as far as it tells bugs apart.
     pub fn root(&self) -> Option<&Invariant> {
         match self.invariant.as_ref()? {
+            // A follower that answers from its own state needs no other mistake to be stale.
+            _ if self.symptom.at == Some(Responder::Follower) => None,
             // Nearly every safety bug breaks it.
             Invariant::OneStatePerPosition => None,
             // The second vote behind a second leader is not always seen.

@@ -8,6 +8,7 @@ mod tests;
 
 use std::fmt;
 
+pub use formats::without_variables;
 use histories::envelope;
 use serde::{Deserialize, Serialize};
 
@@ -109,7 +110,7 @@ impl Crash {
     /// Returns the message and the frame, without what differs between two occurrences of one
     /// crash. Each number, address, id and absolute path of the message becomes `N`.
     pub fn identity(&self) -> String {
-        let message = formats::without_variables(&self.message);
+        let message = without_variables(&self.message);
         Crash {
             message,
             ..self.clone()

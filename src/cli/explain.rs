@@ -96,6 +96,7 @@ pub fn explain(args: &ExplainArgs) -> Result<Exit> {
         return not_reproduced(bench);
     };
     let saved = save(&out, &explanation.plan);
+    let minimal_run = bench.keep_example(&args.run);
     if args.output.json {
         print_json(&json!({
             "diagnosis": original.diagnosis,
@@ -117,6 +118,13 @@ pub fn explain(args: &ExplainArgs) -> Result<Exit> {
                 )),
             )
         }));
+        if let Some((story, folder)) = explanation.diagnosis.as_ref().zip(minimal_run) {
+            let folder = one_line(&folder.to_string_lossy());
+            text += &format!(
+                "\nA run of the minimal plan, in {folder}:\n{}",
+                diagnosis::text(story)
+            );
+        }
         text += &format!(
             "\n{}plan: {}\n",
             hanging("", &one_line(&format!("{goal}: {}.", explanation.sentence))),

@@ -33,6 +33,9 @@ const FORMER_NAMES: &[(&str, &str)] = &[
 pub struct DocsArgs {
     /// The page, e.g. raft, faults or glossary [default: list them]
     page: Option<String>,
+    /// Print only this section of the page, e.g. lost-write
+    #[arg(long, value_name = "NAME", requires = "page")]
+    section: Option<String>,
 }
 
 /// `completions`.
@@ -69,8 +72,33 @@ pub fn docs(args: &DocsArgs) -> Result<Exit> {
     let place = names.iter().position(|known| *known == name);
     let place =
         place.ok_or_else(|| Error::unknown("page", &name, names.iter().map(String::as_str)))?;
-    print(PAGES[place].1);
+    match &args.section {
+        Some(name) => print(&section(PAGES[place].1, name)?),
+        None => print(PAGES[place].1),
+    }
     Ok(Exit::Valid)
+}
+
+/// Returns the section whose heading has this anchor.
+fn section(page: &str, name: &str) -> Result<String> {
+    let sections = Vec::from_iter(page.split("\n## ").skip(1).map(|text| {
+        let mut anchor = text
+            .lines()
+            .next()
+            .unwrap_or_default()
+            .to_lowercase()
+            .replace(' ', "-");
+        anchor.retain(|letter| letter.is_alphanumeric() || letter == '-');
+        (anchor, text)
+    }));
+    match sections.iter().find(|(anchor, _)| anchor == name) {
+        Some((_, text)) => Ok(format!("## {text}")),
+        None => Err(Error::unknown(
+            "section",
+            name,
+            sections.iter().map(|(anchor, _)| &**anchor),
+        )),
+    }
 }
 
 /// Returns `faults` for `docs/faults.md#targets`, and `rafts` for `../examples/rafts/README.md`.

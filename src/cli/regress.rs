@@ -1,6 +1,5 @@
 //! `whitewater regress`: runs the minimal plans of known problems, as regression tests.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
@@ -20,7 +19,7 @@ use crate::search::campaign::PLANS_FOLDER;
 use crate::search::campaign::options::JobsArgs;
 use crate::search::goal::Goal;
 use crate::search::rate::Rate;
-use crate::search::retest::Retest;
+use crate::search::retest::{Past, Retest};
 use crate::search::runner::Runner;
 use crate::search::trials::Bench;
 use crate::terminal::one_line;
@@ -144,6 +143,8 @@ fn files(path: &Path) -> Result<Vec<PathBuf>> {
 
 fn read(file: &Path, args: &RegressArgs) -> Result<Plan> {
     let mut plan = Plan::read(file).map_err(Error::usage)?;
+    // No campaign is there to fail for them.
+    plan.check.set_aside.clear();
     if let Some(system) = &args.system {
         plan.system
             .choose(system, Path::new(""))
@@ -177,7 +178,7 @@ fn test(file: &Path, plan: &Plan, runner: Runner<Plan>, time_ms: u64) -> Row {
         measured,
         ..Retest::default()
     }
-    .run(plan, &BTreeSet::new(), &mut bench);
+    .run(plan, &Past::default(), &mut bench);
     let worst = bench
         .evidence
         .take()

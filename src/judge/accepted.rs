@@ -86,6 +86,21 @@ pub(super) fn apply(
             shown.extend(entry);
         }
         shown.extend(excuse_checks(history, report, &entries));
+        // An entry with the symptom of a remaining violation was probably meant for it.
+        let findings = Scene::new(history, report).findings;
+        for entry in entries.iter().filter(|entry| !shown.contains(entry)) {
+            let alike = findings
+                .iter()
+                .find(|finding| finding.symptom.kind == entry.symptom);
+            let is_its_check = |check: &&mut Check| {
+                alike.is_some_and(|finding| {
+                    finding.check == check.name && !entry.may_name(&finding.symptom)
+                })
+            };
+            if let Some(check) = report.checks.iter_mut().find(is_its_check) {
+                check.details.push(entry.unmatched());
+            }
+        }
     }
     let mut checks = std::mem::take(&mut report.checks);
     checks.splice(0..0, result(&shown));

@@ -12,7 +12,7 @@ use systems::parse;
 
 use super::PlanError;
 use super::format::Plan;
-use crate::symptom::{Fingerprint, Invariant, Responder, Symptom, SymptomKind};
+use crate::symptom::{Fingerprint, Invariant, Responder, Symptom, SymptomKind, constant_words};
 
 /// A problem that is counted, and does not fail a run. Every field that is set must match.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -68,6 +68,43 @@ impl Accepted {
         }
     }
 
+    /// Returns the narrowest entry that accepts a failure, if one can.
+    pub fn of(found: &Fingerprint, reason: &str) -> Option<Self> {
+        let is_invariant = found.symptom.kind == SymptomKind::BrokenInvariant;
+        let entry = Accepted {
+            symptom: found.symptom.kind,
+            // One bug serves stale reads in several roles.
+            at: None,
+            site: found.symptom.site.clone(),
+            invariant: found.invariant.clone().filter(|_| is_invariant),
+            after: None,
+            versions: Vec::new(),
+            reason: reason.to_owned(),
+        };
+        entry.flaw().is_none().then_some(entry)
+    }
+
+    /// Returns the entry by which a campaign's further runs pass over a failure.
+    pub fn set_aside(found: &Fingerprint) -> Option<Self> {
+        Accepted::of(found, "the campaign has found it already, and fails for it")
+    }
+
+    /// Says that it has matched nothing.
+    pub fn unmatched(&self) -> String {
+        format!(
+            "the accepted problem \"{}\" matched nothing",
+            self.fingerprint()
+        )
+    }
+
+    /// Writes it as it stands in a file.
+    pub fn to_toml(&self) -> String {
+        format!(
+            "[[accepted]]\n{}",
+            toml::to_string(self).unwrap_or_default()
+        )
+    }
+
     /// Returns what qualifies a valid verdict, if any accepted problem showed.
     pub fn caveat(shown: &BTreeSet<Accepted>) -> Option<String> {
         let names = Vec::from_iter(shown.iter().map(|entry| entry.fingerprint().to_string()));
@@ -93,10 +130,12 @@ impl Accepted {
             (self.symptom, symptom.kind) == (SymptomKind::LostWrite, SymptomKind::MissedWrite);
         (self.symptom == symptom.kind || is_at_worst)
             && self.at.is_none_or(|node| symptom.at == Some(node))
-            && self
-                .site
-                .as_ref()
-                .is_none_or(|part| symptom.site.iter().any(|site| site.contains(part)))
+            && self.site.as_ref().is_none_or(|part| {
+                symptom
+                    .site
+                    .iter()
+                    .any(|site| has_part(symptom.kind, site, part))
+            })
     }
 
     /// Returns the rule of Raft whose every violation it accepts.
@@ -152,6 +191,23 @@ impl Accepted {
     }
 }
 
+/// A site has lost its numbers and addresses, which a message that was pasted from a log still has.
+fn has_part(kind: SymptomKind, site: &str, part: &str) -> bool {
+    let pasted = Vec::from_iter(part.split_whitespace()).join(" ");
+    let general = match kind {
+        SymptomKind::Crash | SymptomKind::NodeDown => {
+            // A frame keeps its line number, since that tells two crashes apart.
+            let (message, frame) = pasted.split_at(pasted.rfind(", at ").unwrap_or(pasted.len()));
+            cluster::crash::without_variables(message) + frame
+        }
+        SymptomKind::LoggedFailure | SymptomKind::NoProgress => constant_words(&pasted),
+        _ => pasted,
+    };
+    // A bare number would otherwise match every site.
+    let has_words = general.contains(|letter: char| letter.is_alphabetic() && letter != 'N');
+    site.contains(part) || has_words && site.contains(&general)
+}
+
 fn validate(entries: &[Accepted]) -> Result<(), PlanError> {
     (1..)
         .zip(entries)
@@ -175,8 +231,15 @@ impl Plan {
             .accepted
             .iter()
             .filter(applies)
+            .chain(&self.check.set_aside)
             .cloned()
             .collect()
+    }
+
+    pub(crate) fn accepts_stale_reads(&self) -> bool {
+        self.accepted()
+            .iter()
+            .any(|entry| entry.symptom == SymptomKind::StaleRead)
     }
 
     /// Returns the names of this run's versions. A program from `--binary FILE` has none.
@@ -240,6 +303,45 @@ impl Plan {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_pasted_message_matches_whatever_its_numbers() {
+        let message = cluster::crash::without_variables("index out of range [7] with length 3");
+        let site = format!("{message}, at main.step (log.go:7)");
+        for (part, expected) in [
+            ("index out of range [12]", true),
+            ("range [5]  with length 2", true),
+            ("with length 2, at main.step (log.go:7)", true),
+            ("with length 2, at main.step (log.go:8)", false),
+            ("log.go:8", false),
+            ("[12]", false),
+            ("slice out of range [7]", false),
+        ] {
+            assert_eq!(
+                has_part(SymptomKind::Crash, &site, part),
+                expected,
+                "{part}"
+            );
+        }
+    }
+
+    #[test]
+    fn an_offered_entry_can_be_read_and_names_its_failure() {
+        for text in [
+            "stale-read at=follower",
+            "crash site=\"a\"\\b'",
+            "lost-write invariant=monotonic-terms",
+            "broken-invariant invariant=monotonic-terms",
+        ] {
+            let found = crate::symptom::tests::fingerprint(text);
+            let offered = Accepted::of(&found, "why").unwrap().to_toml();
+            let File { accepted } = parse::toml(&offered).unwrap();
+            assert!(
+                validate(&accepted).is_ok() && accepted[0].may_name(&found.symptom),
+                "{offered}"
+            );
+        }
+    }
 
     #[test]
     fn a_rule_is_accepted_only_in_the_versions_that_break_it() {

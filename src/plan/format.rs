@@ -232,6 +232,9 @@ pub struct WorkloadPlan {
     /// A few values a second are sent with a padding of up to this many bytes.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) large_value_bytes: u64,
+    /// The optional operations that are not generated, such as `cas`.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) left_out: BTreeSet<String>,
 }
 
 fn is_default<T: Default + PartialEq>(options: &T) -> bool {
@@ -348,6 +351,9 @@ pub struct CheckPlan {
     /// The problems that are counted, and do not fail the run.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) accepted: Vec<Accepted>,
+    /// Likewise, those that its campaign has already found. They still fail the campaign.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) set_aside: BTreeSet<Accepted>,
 }
 
 impl Default for Plan {
@@ -390,6 +396,7 @@ impl Default for WorkloadPlan {
             transactions: TransactionOptions::default(),
             mix: Mix::default(),
             large_value_bytes: 0,
+            left_out: BTreeSet::new(),
         }
     }
 }
@@ -419,6 +426,7 @@ impl Default for CheckPlan {
             keep_going: false,
             program: None,
             accepted: Vec::new(),
+            set_aside: BTreeSet::new(),
         }
     }
 }

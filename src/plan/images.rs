@@ -119,6 +119,9 @@ pub(crate) struct Booted {
     pub alone: Classes,
     /// Those booted with peers and clients. A single node needs no peers for that.
     pub served: Classes,
+    /// Whether one of those, that of a power loss, has passed.
+    #[serde(skip)]
+    pub has_lost_power: bool,
     /// How many images failed.
     pub failed: u64,
     /// The kinds of files whose unsynced data a failed image needed to lose.

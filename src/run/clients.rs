@@ -425,7 +425,9 @@ impl ClientLoop {
     /// Draws the next supported operation. Gives up after `DRAWS_MAX` draws.
     fn draw(&mut self, all: &Clients<'_>) -> Option<workloads::Invocation> {
         let drawn = (0..DRAWS_MAX).map(|_| self.generator.next(&self.context));
-        let has = |f: &str| !all.load.lacking.contains(&f) && self.client.has(f);
+        let left_out = &all.plan.workload.left_out;
+        let has =
+            |f: &str| !all.load.lacking.contains(&f) && !left_out.contains(f) && self.client.has(f);
         let mut drawn = drawn.filter(|drawn| has(&drawn.f));
         drawn.next()
     }

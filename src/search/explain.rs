@@ -17,7 +17,7 @@ use super::shrink::{Original, Search, plan_file, steps};
 use super::trials::{Tally, Trials};
 use crate::plan::format::Plan;
 use controls::Control;
-use explanation::{Effect, Experiment};
+use explanation::{Change, Effect, Experiment};
 pub(crate) use explanation::{Explanation, Need};
 
 /// The runs that measure a plan, unless the user asks for another number.
@@ -66,7 +66,10 @@ pub(crate) fn explain(
         }
     });
     let experiments = Vec::from_iter(experiments);
+    let example = search.trials.example();
     let mut explanation = Explanation {
+        diagnosis: example.and_then(|run| run.diagnosis.clone()),
+        stage: example.and_then(|run| run.stages.last().copied()),
         faults: words::faults(&plan),
         rate: own.rate,
         has: Need::of_plan(&plan),
@@ -152,8 +155,12 @@ fn needs(plan: &Plan, controls: &[Control], experiments: &[Experiment]) -> BTree
             .iter()
             .zip(experiments)
             .filter(|(control, _)| !Need::of_plan(&control.plan).contains(need));
-        let mut effects = lacking.map(|(_, experiment)| experiment.effect).peekable();
-        effects.peek().is_some() && effects.all(|effect| effect == Effect::Gone)
+        let lacking = Vec::from_iter(lacking.map(|(_, experiment)| experiment));
+        // A kill may only have caused an election. It takes a pause in its place to tell.
+        let is_telling = |tried: &&Experiment| {
+            *need != Need::Restart || matches!(tried.change, Change::Weaker { .. })
+        };
+        lacking.iter().any(is_telling) && lacking.iter().all(|tried| tried.effect == Effect::Gone)
     });
     needs
 }

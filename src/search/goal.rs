@@ -24,6 +24,28 @@ pub(crate) enum Shown {
 }
 
 impl Goal {
+    /// Like [`Goal::shown_by`], for a system that is known to have these failures too.
+    pub fn shown_among(&self, run: &RunSummary, rivals: &[Fingerprint]) -> Shown {
+        match (self.shown_by(run), &self.0) {
+            (Shown::Failure(found), Some(own)) => {
+                let best = run
+                    .also
+                    .iter()
+                    .chain([&found])
+                    .map(|sign| own.likeness(sign))
+                    .max();
+                let is_closer =
+                    |rival: &Fingerprint| !rival.is_vague() && Some(rival.likeness(&found)) > best;
+                if rivals.iter().any(is_closer) {
+                    Shown::Other(found)
+                } else {
+                    Shown::Failure(found)
+                }
+            }
+            (shown, _) => shown,
+        }
+    }
+
     pub fn shown_by(&self, run: &RunSummary) -> Shown {
         let is_wanted = |other: &Fingerprint| self.0.as_ref().is_none_or(|own| own.covers(other));
         let is_accepted = self.0.iter().any(|own| {

@@ -1,6 +1,6 @@
 //! Runs a plan, and then boots the crash images that it asks for. Each boot is a run of its own.
 //!
-//! `pool` derives the images from the recording and chooses among them, with the labels of `activity`.
+//! `source` derives the images from the recording, with the labels of `activity`, and `pool` chooses among them.
 //! `trial` decides what one image shows, and `batch` tries many side by side.
 
 #[cfg(target_os = "linux")]
@@ -9,6 +9,8 @@ mod activity;
 mod batch;
 #[cfg(target_os = "linux")]
 mod pool;
+#[cfg(target_os = "linux")]
+mod source;
 #[cfg(target_os = "linux")]
 mod trial;
 
@@ -19,8 +21,10 @@ use checkers::Verdict;
 use checkers::results::Check;
 
 use crate::interrupt::Interrupt;
+use crate::judge::diagnosis::{Diagnosis, other_violations};
 use crate::judge::outcome::Outcome;
 use crate::notice::Notice;
+use crate::plan::accepted::Accepted;
 use crate::plan::format::Plan;
 use crate::plan::images::Booted;
 use crate::store::{self, StoreError};
@@ -32,7 +36,7 @@ pub(super) const CHECK: &str = "crash-images";
 /// A run, and what became of its images.
 pub(crate) struct Imaged {
     pub run: Outcome,
-    /// `None` unless the run asked for images and was valid.
+    /// `None` unless the run asked for images and left its data intact.
     pub booted: Option<Booted>,
     /// A run for each way in which an image was not valid, the violations first.
     pub failures: Vec<Outcome>,
@@ -63,10 +67,11 @@ pub(crate) fn run(
         return Ok(imaged);
     };
     // A fault without effect takes nothing from the images.
-    if holds_but_for_exercise(&imaged.run) {
+    let set_aside = harmless_violation(&imaged.run).filter(|_| images.keeps_going);
+    if holds_but_for_exercise(&imaged.run) || set_aside.is_some() {
         let begun = Instant::now();
         #[cfg(target_os = "linux")]
-        batch::boot(&mut imaged, images, store, interrupt, watch);
+        batch::boot(&mut imaged, images, set_aside, store, interrupt, watch);
         imaged.booting_ms = ms(begun.elapsed());
         report(&mut imaged, images.required, watch);
     }
@@ -84,6 +89,17 @@ fn holds_but_for_exercise(run: &Outcome) -> bool {
     };
     run.failure.is_none()
         && (run.judged.as_ref()).is_some_and(|(_, judged)| judged.report.checks.iter().all(holds))
+}
+
+/// Returns what the boots must pass over, if a run's violation says nothing against its files. A system
+/// with frequent stale reads would otherwise never have its recovery tested.
+fn harmless_violation(run: &Outcome) -> Option<Accepted> {
+    let (history, judged) = run.judged.as_ref().filter(|_| run.failure.is_none())?;
+    let found = Diagnosis::of(history, &judged.report)?.fingerprint();
+    let is_only_one = other_violations(history, &judged.report)
+        .iter()
+        .all(|other| found.covers(other) || other.covers(&found));
+    Accepted::set_aside(&found).filter(|_| is_only_one && found.symptom.kind.leaves_data_intact())
 }
 
 /// Adds the images to the reports of the recorded run.

@@ -14,7 +14,7 @@ use basics::{Error, Result};
 use crate::search::campaign::night::gaps;
 use crate::search::campaign::{Part, RUNS_UNLIMITED, SUMMARY_FILE, Summary};
 use crate::store::{self, StoreError};
-pub(crate) use evidence::collect_evidence;
+pub(crate) use evidence::{collect_evidence, copy_run};
 pub(crate) use sources::Sources;
 
 /// Joins the campaigns in folders, archives and URLs. Their run folders last as long as the sources.

@@ -9,7 +9,7 @@ use super::goal::Shown;
 use super::rate::Rate;
 use super::trials::{Tally, Trials};
 use crate::plan::format::Plan;
-use crate::symptom::Fingerprint;
+use crate::symptom::{Fingerprint, Likeness};
 
 /// A failure counts as fixed once its plan would have shown it with this probability.
 const FIXED_CONFIDENCE: f64 = 0.99;
@@ -26,6 +26,21 @@ const INCONCLUSIVE_MAX: u64 = 3;
 /// A plan has changed after this many unfamiliar failures, if at least this many others are on record.
 const UNFAMILIAR_MAX: u64 = 3;
 const FAMILIAR_MIN: u64 = 4;
+/// A changed program must fail so often, and no more rarely than this chance explains.
+const CONFIRMATIONS: u64 = 2;
+const RARER_CHANCE_MAX: f64 = 0.01;
+/// The most runs for a problem that is fixed already.
+const SPOT_CHECKS_MAX: u64 = 3;
+
+/// What is known of a failure before its plan is run again.
+#[derive(Debug, Default)]
+pub(crate) struct Past {
+    /// The ways in which the plan has failed.
+    pub showed: BTreeSet<Fingerprint>,
+    /// Whether the program has changed since. A failure may then be that of another bug.
+    pub has_changed: bool,
+    pub was_fixed: bool,
+}
 
 /// The runs of a minimal plan on today's system.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,29 +60,32 @@ pub(crate) struct Retest {
 
 impl Retest {
     /// Runs the plan until it fails, or has passed often enough with the passes of `self`. Returns
-    /// only the new runs. `familiar` has the ways in which it failed before, if they are known.
-    pub fn run(
-        self,
-        plan: &Plan,
-        familiar: &BTreeSet<Fingerprint>,
-        trials: &mut impl Trials,
-    ) -> Retest {
-        let needed = self.passes_needed().saturating_sub(self.passed).max(1);
-        let is_familiar = |found: &Fingerprint| {
-            familiar.is_empty()
-                || self.measured.failed < FAMILIAR_MIN
-                || familiar.iter().any(|old| {
-                    old.root() == found.root()
-                        && (old.root().is_some() || old.symptom == found.symptom)
-                })
-        };
-        let (mut tally, mut is_confirmed) = (Tally::default(), false);
+    /// only the new runs.
+    pub fn run(self, plan: &Plan, past: &Past, trials: &mut impl Trials) -> Retest {
+        let (mut tally, mut familiar, mut has_same_site) = (Tally::default(), 0, false);
+        let is_any_familiar = past.showed.is_empty() || self.measured.failed < FAMILIAR_MIN;
         loop {
             let Rate { failed, runs } = tally.conclusive();
             let passed = runs - failed;
-            let changed =
-                !is_confirmed && (failed >= UNFAMILIAR_MAX || failed > 0 && passed >= needed);
-            let is_over = is_confirmed || changed || tally.inconclusive >= INCONCLUSIVE_MAX + runs;
+            let needed = match past.was_fixed && failed == 0 {
+                true => self
+                    .measured
+                    .runs
+                    .div_ceil(self.measured.failed.max(1))
+                    .clamp(1, SPOT_CHECKS_MAX),
+                false => self.passes_needed().saturating_sub(self.passed).max(1),
+            };
+            let is_doubted = past.has_changed && !has_same_site;
+            let is_rarer = is_doubted
+                && failed > 0
+                && self.measured.chance_of(Rate { failed, runs }) <= RARER_CHANCE_MAX;
+            let is_confirmed = familiar >= if is_doubted { CONFIRMATIONS } else { 1 };
+            let changed = is_rarer
+                || familiar == 0 && (failed >= UNFAMILIAR_MAX || failed > 0 && passed >= needed);
+            let is_over = is_confirmed
+                || changed
+                || failed > UNFAMILIAR_MAX
+                || tally.inconclusive >= INCONCLUSIVE_MAX + runs;
             // If the failure is still there, the first runs usually show it.
             let wanted = if is_over {
                 0
@@ -89,7 +107,11 @@ impl Retest {
                     retest
                 };
             };
-            is_confirmed |= matches!(&shown, Shown::Failure(found) if is_familiar(found));
+            if let Shown::Failure(found) = &shown {
+                let likeness = past.showed.iter().map(|old| old.likeness(found)).max();
+                familiar += u64::from(is_any_familiar || likeness >= Some(Likeness::SameSymptom));
+                has_same_site |= likeness == Some(Likeness::SameSite);
+            }
             tally.add(shown);
         }
     }
@@ -115,29 +137,43 @@ impl Retest {
         }
     }
 
-    fn is_measured(self) -> bool {
-        (1..=self.measured.runs).contains(&self.measured.failed)
+    /// Returns the measured runs that had no part in choosing the plan, if any of them failed. A plan
+    /// is kept only if one run fails, so that one says nothing about its rate.
+    fn unbiased(self) -> Option<Rate> {
+        let Rate { failed, runs } = self.measured;
+        (2..=runs).contains(&failed).then(|| Rate {
+            failed: failed - 1,
+            runs: runs - 1,
+        })
+    }
+
+    /// Returns the measured rate with these runs, if they have shown that the failure is still there.
+    pub fn pooled(self) -> Rate {
+        match self.failed {
+            0 => self.measured,
+            failed => Rate {
+                failed: self.measured.failed.saturating_add(failed),
+                runs: self
+                    .measured
+                    .runs
+                    .saturating_add(failed)
+                    .saturating_add(self.passed),
+            },
+        }
     }
 
     fn passes_needed(self) -> u64 {
-        match self.is_measured() {
-            true => self
-                .measured
-                .runs_to_rule_out()
-                .clamp(PASSES_MIN, PASSES_MAX),
-            false => UNMEASURED_PASSES,
-        }
+        self.unbiased().map_or(UNMEASURED_PASSES, |rate| {
+            rate.runs_to_rule_out().clamp(PASSES_MIN, PASSES_MAX)
+        })
     }
 
     /// Returns the probability with which the passes would have shown the failure, were it still there.
     pub fn confidence(self) -> f64 {
-        let is_evidence =
-            self.is_measured() && !self.changed && self.failed == 0 && self.exercised > 0;
-        if is_evidence {
-            self.measured.confidence_after(self.passed)
-        } else {
-            0.0
-        }
+        let is_evidence = !self.changed && self.failed == 0 && self.exercised > 0;
+        self.unbiased()
+            .filter(|_| is_evidence)
+            .map_or(0.0, |rate| rate.confidence_after(self.passed))
     }
 
     pub fn has_passed(self) -> bool {
@@ -177,6 +213,8 @@ impl fmt::Display for Retest {
             write!(f, ", and {} before (confidence {percent} %)", self.measured)?;
         } else if self.failed == 0 && self.passed > 0 && self.exercised == 0 {
             f.write_str(", but one of its faults had no effect")?;
+        } else if self.failed == 0 && self.measured.failed == 1 {
+            f.write_str(", but it had failed only once before, which gives no confidence")?;
         }
         match self.inconclusive {
             0 => Ok(()),
@@ -191,6 +229,79 @@ mod tests {
 
     use super::*;
 
+    fn showing(symptom: &str) -> Past {
+        Past {
+            showed: [crate::symptom::tests::fingerprint(symptom)].into(),
+            ..Past::default()
+        }
+    }
+
+    /// Retests a plan that had always failed, and now fails in the runs with these numbers.
+    fn retest(measured: u64, past: &Past, failing: &[u64]) -> Retest {
+        let before = Retest {
+            measured: Rate {
+                failed: measured,
+                runs: measured,
+            },
+            ..Retest::default()
+        };
+        let mut numbers = 1..;
+        before.run(&Plan::default(), past, &mut |_: &Plan| {
+            Some(failing.contains(&numbers.next()?))
+        })
+    }
+
+    #[test]
+    fn the_failure_that_chose_a_plan_gives_no_confidence() {
+        let passed = retest(1, &Past::default(), &[]);
+        assert!(passed.has_passed() && !passed.is_fixed() && passed.confidence() == 0.0);
+        assert_eq!(
+            retest(1, &Past::default(), &[12]).pooled(),
+            Rate {
+                failed: 2,
+                runs: 13
+            }
+        );
+    }
+
+    #[test]
+    fn a_changed_program_must_fail_about_as_often_as_before() {
+        for (has_changed, failing, is_confirmed) in [
+            (false, &[1][..], true),
+            (true, &[1], false),
+            (true, &[1, 3], true),
+        ] {
+            let now = retest(
+                10,
+                &Past {
+                    has_changed,
+                    ..showing("lost-write")
+                },
+                failing,
+            );
+            assert_eq!(
+                (now.failed > 0, now.is_fixed()),
+                (is_confirmed, false),
+                "{now}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_fixed_problem_gets_only_a_spot_check() {
+        let past = Past {
+            was_fixed: true,
+            ..Past::default()
+        };
+        assert_eq!(
+            (
+                retest(10, &past, &[]).passed,
+                retest(10, &past, &[1]).failed
+            ),
+            (1, 1)
+        );
+    }
+
     #[test]
     fn a_failure_that_remains_is_rarely_called_fixed_and_one_that_is_gone_always() {
         let (mut stream, plan) = (Stream::new(1, Purpose::Campaign, 0), Plan::default());
@@ -204,16 +315,16 @@ mod tests {
                 };
                 wrong += u64::from(
                     before
-                        .run(&plan, &BTreeSet::new(), &mut |_: &Plan| {
+                        .run(&plan, &Past::default(), &mut |_: &Plan| {
                             Some(stream.chance(percent, 100))
                         })
                         .is_fixed(),
                 );
                 assert_eq!(
                     before
-                        .run(&plan, &BTreeSet::new(), &mut |_: &Plan| Some(false))
+                        .run(&plan, &Past::default(), &mut |_: &Plan| Some(false))
                         .is_fixed(),
-                    failed > 1
+                    failed > 2
                 );
             }
             assert!(wrong <= 10, "{wrong} at {percent} %");
@@ -230,7 +341,7 @@ mod tests {
             ..Retest::default()
         };
         for (familiar, expected) in [("lost-write", (1, false)), ("replicas-differ", (0, true))] {
-            let familiar = [crate::symptom::tests::fingerprint(familiar)].into();
+            let familiar = showing(familiar);
             let now = before.run(&Plan::default(), &familiar, &mut |_: &Plan| Some(true));
             assert_eq!((now.failed, now.is_likely_gone()), expected);
             assert!(!now.is_fixed());
@@ -246,10 +357,7 @@ mod tests {
             },
             ..Retest::default()
         };
-        let (familiar, mut is_first) = (
-            [crate::symptom::tests::fingerprint("replicas-differ")].into(),
-            true,
-        );
+        let (familiar, mut is_first) = (showing("replicas-differ"), true);
         let now = before.run(&Plan::default(), &familiar, &mut |_: &Plan| {
             Some(std::mem::take(&mut is_first))
         });

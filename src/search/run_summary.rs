@@ -26,10 +26,13 @@ use crate::plan::format::Plan;
 use crate::plan::images::Booted;
 use crate::plan::lacks::checks::OffCheck;
 use crate::report::text::not_tried;
+use crate::search::campaign::Detour;
 use crate::search::explain::{Explanation, Need};
 use crate::search::inside::Inside;
 use crate::search::rate::Rate;
+use crate::search::shrink::original::optional_operations;
 use crate::search::signature::Signature;
+use crate::search::stage::Stage;
 use crate::symptom::Fingerprint;
 
 /// The result of one run.
@@ -143,6 +146,18 @@ pub struct RunSummary {
     /// The classes of faults that such a run had.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) had: BTreeSet<Need>,
+    /// The operations that such a run made, and that its workload can do without.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) optional_operations: BTreeSet<String>,
+    /// The conditions that it went through, unless an earlier release made the run.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) stages: BTreeSet<Stage>,
+    /// What it went without, to get past its campaign's frequent problems.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) detours: BTreeSet<Detour>,
+    /// Whether it showed a problem whose check it went without.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) showed_set_aside: bool,
     /// The campaign's experiments on its failure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) study: Option<Study>,
@@ -170,6 +185,8 @@ pub(crate) struct Study {
     /// The other violations that they showed.
     pub others: Vec<Fingerprint>,
     pub error: Option<String>,
+    /// Whether it was taken up again, from the run of its first minimal plan.
+    pub was_resumed: bool,
     pub elapsed_ms: u64,
 }
 
@@ -223,6 +240,10 @@ impl Default for RunSummary {
             diagnosis: None,
             also: BTreeSet::new(),
             had: BTreeSet::new(),
+            optional_operations: BTreeSet::new(),
+            stages: BTreeSet::new(),
+            detours: BTreeSet::new(),
+            showed_set_aside: false,
             study: None,
             reproduces: None,
             accepted: BTreeSet::new(),
@@ -360,7 +381,18 @@ impl RunSummary {
         obligations.retain(|account| {
             account.status != Status::Discharged && outcome.verdict() != Verdict::Invalid
         });
+        let shown = judged
+            .iter()
+            .flat_map(|(_, judged)| judged.accepted.clone());
+        let (set_aside, accepted): (BTreeSet<_>, _) =
+            shown.partition(|entry| outcome.plan.check.set_aside.contains(entry));
+        let invalid = judged.filter(|_| outcome.verdict() == Verdict::Invalid);
         RunSummary {
+            stages: Stage::of_run(outcome, &aims),
+            optional_operations: invalid.map_or_else(BTreeSet::new, |(history, _)| {
+                optional_operations(&outcome.plan, history)
+            }),
+            showed_set_aside: !set_aside.is_empty(),
             obligations,
             checks_off: judged.map_or_else(Vec::new, |(history, judged)| {
                 OffChecks::besides(&judged.report.checks, history)
@@ -372,7 +404,7 @@ impl RunSummary {
                 other_violations(history, &judged.report)
             }),
             had: had(outcome),
-            accepted: judged.map_or_else(BTreeSet::new, |(_, judged)| judged.accepted.clone()),
+            accepted,
             interrupted: outcome.stopped
                 && !outcome.live.stopped
                 && outcome.verdict() != Verdict::Invalid,

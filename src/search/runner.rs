@@ -8,9 +8,12 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread::{self, ThreadId};
 use std::time::{Duration, Instant};
 
+use checkers::Verdict;
+
 use super::images;
 use super::load::{self, Demand, Pace, Ticks};
 use super::run_summary::RunSummary;
+use super::stage::Stage;
 use crate::interrupt::{Interrupt, STOP_FILE};
 use crate::judge::outcome::Outcome;
 use crate::notice::Notice;
@@ -289,6 +292,10 @@ fn make(
         watch(notice);
     })?;
     let mut summary = RunSummary::new(&imaged.run, ms(begun.elapsed()));
+    let has_lost_power = imaged.booted.iter().any(|booted| booted.has_lost_power);
+    (summary.stages).extend(
+        (has_lost_power && summary.verdict != Verdict::Invalid).then_some(Stage::PowerLoss),
+    );
     summary.images = imaged.booted;
     tracing::debug!(seed = plan.seed, verdict = %summary.verdict, "a run of the search ended");
     let end_ms = ms(played.elapsed()).saturating_sub(imaged.booting_ms);

@@ -235,6 +235,7 @@ impl<'a, T: Trials> Search<'a, T> {
         }
         loop {
             let plan = self.plan.clone();
+            self.trials.seek_example(&plan);
             self.tried.retain(|(tried, _)| *tried != plan);
             loop {
                 let rate = self.tally(&plan).rate;

@@ -1,6 +1,7 @@
 //! Makes the runs that an experiment asks for, while its time lasts, and counts what they show.
 
 use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -12,11 +13,13 @@ use super::run_summary::RunSummary;
 use super::runner::{Finished, Runner};
 use crate::exit::Exit;
 use crate::plan::format::Plan;
-use crate::symptom::Fingerprint;
+use crate::symptom::{Fingerprint, Likeness};
 use crate::units::ms;
 
 /// How often the clock and the machine's room are looked at.
 const TICK: Duration = Duration::from_millis(100);
+/// Where a run that was explained has a failed run of its minimal plan.
+pub(crate) const MINIMAL_RUN: &str = "minimal-run";
 /// About how many election timeouts each fault of a scenario takes.
 const ELECTIONS_PER_FAULT: u64 = 3;
 
@@ -40,6 +43,13 @@ pub(crate) trait Trials {
     /// Returns a deterministic plan with a seed that has made it fail, and any other as it is.
     fn failing(&self, plan: &Plan) -> Plan {
         plan.clone()
+    }
+
+    /// From now on, keeps the most telling failed run of this plan, and of no other.
+    fn seek_example(&mut self, _: &Plan) {}
+
+    fn example(&self) -> Option<&RunSummary> {
+        None
     }
 }
 
@@ -88,6 +98,11 @@ pub(crate) struct Bench {
     pub repeats_seeds: bool,
     /// If set, it gets the runs that are not valid, and their folders stay.
     pub evidence: Option<Vec<RunSummary>>,
+    /// The failures of other problems. A run that is more like one of them does not count as the goal.
+    pub rivals: Vec<Fingerprint>,
+    /// The plan whose example is sought. The example's folder goes with the bench.
+    sought: Option<Plan>,
+    example: Option<RunSummary>,
     pub all: Rate,
     /// The violations that did not count as the failure.
     pub others: BTreeMap<Fingerprint, u64>,
@@ -113,6 +128,9 @@ impl Bench {
             overhead_ms: 0,
             repeats_seeds: false,
             evidence: None,
+            rivals: Vec::new(),
+            sought: None,
+            example: None,
             all: Rate::default(),
             others: BTreeMap::new(),
             error: None,
@@ -123,8 +141,36 @@ impl Bench {
         ms(self.start.elapsed())
     }
 
+    /// Copies the example into the folder of the run that was explained. Returns where it now is.
+    pub fn keep_example(&self, explained: &Path) -> Option<PathBuf> {
+        let (from, to) = (
+            self.example.as_ref()?.folder.as_ref()?,
+            explained.join(MINIMAL_RUN),
+        );
+        // That of an earlier explanation belongs to another plan.
+        let _ = std::fs::remove_dir_all(&to);
+        let copied = super::merge::copy_run(from, &to);
+        copied
+            .inspect_err(|error| tracing::warn!(%error, "failed to keep the minimal run"))
+            .ok()?;
+        Some(to)
+    }
+
+    fn set_example(&mut self, run: Option<RunSummary>) {
+        let earlier = std::mem::replace(&mut self.example, run).and_then(|run| run.folder);
+        if let Some(Err(error)) = earlier.map(std::fs::remove_dir_all) {
+            tracing::warn!(%error, "failed to remove the run of an experiment");
+        }
+    }
+
     /// Explains a search that found no failing plan.
     pub fn why_not_reached(&self) -> String {
+        if 2 * self.all.failed > self.all.runs {
+            return format!(
+                "the failure showed in {} runs, but the time ended before a plan was measured (hint: a longer --time)",
+                self.all
+            );
+        }
         let hint = match self.others.iter().max_by_key(|(_, count)| **count) {
             Some((commonest, _)) => format!(
                 "; {} failed in other ways, mostly as \"{commonest}\" (hint: --any counts those too)",
@@ -178,12 +224,28 @@ impl Bench {
 
     /// Returns what a run has shown, unless it was stopped before it could.
     fn count(&mut self, plan: &Plan, run: Finished) -> Result<Option<Shown>> {
-        let shown = self.goal.shown_by(&run.summary);
+        let shown = self.goal.shown_among(&run.summary, &self.rivals);
         let is_stopped = run.summary.interrupted;
         let is_evidence = self.evidence.is_some()
             && !is_stopped
             && !matches!(shown, Shown::Pass | Shown::IdlePass);
-        let run = run.close(is_evidence)?;
+        // It should have the failure's own name, or else say what a vague one leaves open.
+        let merit = |run: &RunSummary| {
+            let found = run.fingerprint()?;
+            let likeness = self.goal.0.as_ref().map(|wanted| wanted.likeness(&found));
+            Some((
+                likeness != Some(Likeness::Different),
+                !found.is_vague(),
+                likeness,
+            ))
+        };
+        let is_example = self.sought.as_ref() == Some(plan)
+            && matches!(shown, Shown::Failure(_))
+            && merit(&run.summary) > self.example.as_ref().and_then(merit);
+        let run = run.close(is_evidence || is_example)?;
+        if is_example {
+            self.set_example(Some(run.clone()));
+        }
         if is_stopped {
             return Ok(None);
         }
@@ -254,6 +316,15 @@ impl Trials for Bench {
         }
     }
 
+    fn seek_example(&mut self, plan: &Plan) {
+        self.sought = Some(plan.clone());
+        self.set_example(None);
+    }
+
+    fn example(&self) -> Option<&RunSummary> {
+        self.example.as_ref()
+    }
+
     fn failing(&self, plan: &Plan) -> Plan {
         let seeds = self.seeds.iter().find(|seeds| seeds.plan == *plan);
         Plan {
@@ -268,6 +339,7 @@ impl Drop for Bench {
     fn drop(&mut self) {
         self.evidence = None;
         self.next(&[], 0);
+        self.set_example(None);
     }
 }
 

@@ -29,6 +29,8 @@ pub(crate) struct Boot {
     pub is_brief: bool,
     /// Whether the run is recorded in turn, so that its recovery can be crashed.
     pub is_recorded: bool,
+    /// Whether the final reads do not wait for stale replicas. A wrong answer then proves nothing.
+    pub is_hasty: bool,
 }
 
 impl Boot {

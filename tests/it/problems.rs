@@ -77,6 +77,9 @@ fn a_minimal_plan_fails_until_the_bug_is_mended() {
         "plan: crash.toml",
     ]);
     store
+        .whitewater(&format!("check {}/minimal-run", text(&run)))
+        .expect(1);
+    store
         .whitewater("regress crash.toml")
         .expect(1)
         .says(&["FAILED   crash.toml", "IndexError"]);
@@ -173,4 +176,28 @@ fn a_mistake_in_the_accepted_problems_is_refused() {
             .expect(2)
             .says(&["flawed.accepted.toml", expected]);
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_campaign_gets_past_two_bugs_that_end_every_run_and_still_fails() {
+    if !has_namespaces() {
+        return;
+    }
+    let store = FlawedStore::new(DEFINITION, KILL);
+    let line = "campaign --bug follower-read --bug cas-at-propose --faults none --nodes 3 --keys 1 --clients 8 \
+                --rate 400 --reads 45 --values unique --run-time 2s --runs 10 --jobs 1 --explain 0% --seed 1";
+    store
+        .whitewater(line)
+        .expect(1)
+        .says(&["without the check for \"stale read\"", "without cas"]);
+    let summary = read_json(&store.campaign_in("runs").join("campaign.json"));
+    let runs = summary["runs"].as_array().unwrap();
+    let passed = runs
+        .iter()
+        .find(|run| run["verdict"] == "valid" && run["showed_set_aside"] == true);
+    assert!(
+        passed.is_some() && !statuses(summary["groups"].as_array().unwrap()).contains(&"ACCEPTED"),
+        "{summary:#}"
+    );
 }

@@ -337,7 +337,8 @@ pub(super) fn is_sequel(message: &str) -> bool {
     SEQUELS.is_in(message)
 }
 
-pub(super) fn without_variables(message: &str) -> String {
+/// Replaces each number, address, id and absolute path of a message by `N`.
+pub fn without_variables(message: &str) -> String {
     static VARIABLES: Pattern = pattern(r#"\B/[^\s:'",)]+|-?\b\w*\d\w*"#);
     // The length of a list varies too.
     static LISTS: Pattern = pattern(r"\bN(?:[ ,.:-]*N)+\b");

@@ -17,7 +17,7 @@ use crate::notes::events::Step;
 use crate::notes::groups::Within;
 use crate::notes::incidents::{LogFailures, LoggedCrash, NodeExit};
 use crate::notes::inside::FailedAssertion;
-use crate::symptom::{Invariant, SymptomKind};
+use crate::symptom::{Invariant, SymptomKind, constant_words};
 
 /// A cluster at rest has no reason to send one node this many snapshots.
 const ENDLESS_SNAPSHOTS_MIN: usize = 3;
@@ -99,13 +99,6 @@ pub(super) fn logged_failures(scene: &Scene<'_>) -> Vec<Finding> {
             ..Finding::of_line(scene, symptom, line)
         }
     }))
-}
-
-/// Leaves out times, ids and addresses, which differ from run to run.
-pub(super) fn constant_words(text: &str) -> String {
-    let words = text.split([' ', ',']);
-    Vec::from_iter(words.filter(|word| !word.is_empty() && !word.contains(char::is_numeric)))
-        .join(" ")
 }
 
 /// The final comparison concerns the nodes that differ from a majority, or else all that it compared.

@@ -7,7 +7,6 @@ use checkers::results::Check;
 use faults::schedule::Event;
 use histories::{Operation, Outcome};
 
-use super::cluster::constant_words;
 use super::finding::Finding;
 use super::line::Line;
 use super::scene::{Scene, end_ns};
@@ -18,6 +17,7 @@ use crate::notes::ending::Recovery;
 use crate::notes::roles::Leader;
 use crate::notes::watch::Outage;
 use crate::symptom::SymptomKind;
+use crate::symptom::constant_words;
 use crate::terminal::shortened;
 use crate::units::span;
 

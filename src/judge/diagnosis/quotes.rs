@@ -2,12 +2,12 @@
 
 use std::cmp::Reverse;
 
-use super::cluster::constant_words;
 use super::finding::Finding;
 use super::line::{Citation, Line};
 use super::scene::Scene;
 use crate::notes::Note;
 use crate::notes::incidents::{LogErrors, LoggedError, Severity};
+use crate::symptom::constant_words;
 
 /// Logs are polled, so a line about the violation may be read this much after it.
 const LOG_LAG_NS: u64 = 250_000_000;

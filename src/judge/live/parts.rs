@@ -31,7 +31,7 @@ impl PartsCheck {
         let criteria = Criteria::of_plan(plan).ok().filter(Criteria::is_by_key);
         // A part that is decided early leaves only its counts, and no accepted problems.
         let thread = criteria
-            .filter(|_| plan.check.accepted.is_empty())
+            .filter(|_| plan.check.accepted.is_empty() && plan.check.set_aside.is_empty())
             .and_then(|criteria| {
                 let cancel = cancel.clone();
                 let follow = move || {

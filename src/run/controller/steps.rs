@@ -175,6 +175,7 @@ fn start_run_and_stop(
         pace: Pace::of(plan),
         recorder: &recorder,
         start_took_ms: after_ms,
+        awaits_stale_replicas: plan.accepts_stale_reads() && !boot.iter().any(|boot| boot.is_hasty),
         clock: &clock,
         notifier,
     };
@@ -285,6 +286,7 @@ struct Run<'a> {
     recorder: &'a Recorder,
     /// How long the cluster took to start.
     start_took_ms: u64,
+    awaits_stale_replicas: bool,
     clock: &'a Clock,
     notifier: &'a Notifier,
 }

@@ -72,9 +72,17 @@ impl Accounts {
         self.charge(topic, None, booting_ms as f64 / 1e3);
     }
 
-    /// Corrects that by the milliseconds that its scenes took.
-    pub fn settle(&mut self, plan: &Plan, scenes: impl Iterator<Item = (Scene, u64)>) {
+    /// Corrects that by the milliseconds that its scenes took, and for boots that never began.
+    pub fn settle(
+        &mut self,
+        plan: &Plan,
+        scenes: impl Iterator<Item = (Scene, u64)>,
+        has_booted: bool,
+    ) {
         if let Some(topic) = self.open.remove(&plan.seed) {
+            if let Some(images) = plan.images.as_ref().filter(|_| !has_booted) {
+                self.charge(topic, None, -(images.time_ms as f64) / 1e3);
+            }
             for (scene, took_ms) in scenes {
                 self.charge(topic, Some(&scene), took_ms as f64 / 1e3 - planned_s(plan));
             }

@@ -2,9 +2,10 @@
 
 mod version;
 
-use version::version;
+pub(crate) use version::Build;
 
 use super::budget::OVERHEAD_MS;
+use super::experiments::Drawn;
 use super::measure::Measurement;
 use super::{CellSummary, Experiments};
 use crate::plan::PlanError;
@@ -22,15 +23,20 @@ pub(crate) struct Cell {
 }
 
 impl Cell {
-    pub fn new(plan: Plan, experiments: Option<Experiments>) -> Self {
+    pub fn new(mut plan: Plan, experiments: Option<Experiments>) -> Self {
+        // A plan from another campaign may have some, and this one has not found them.
+        plan.check.set_aside.clear();
         let faults = match plan.faults.required {
             true => "custom".to_owned(),
             false => plan.faults.profile.to_string(),
         };
+        let Build { version, checksum } = Build::of(&plan);
         let summary = CellSummary {
             name: format!("{}/{}/{faults}", plan.system.name, plan.workload.name),
             system: plan.system.name.clone(),
-            version: version(&plan).unwrap_or_else(|| "unknown".to_owned()),
+            version,
+            checksum,
+            accepted: plan.accepted(),
             weight: 1,
             options: Vec::new(),
         };
@@ -79,12 +85,15 @@ impl Cell {
     }
 
     /// Returns the next run's plan. `left_ms` is the longest workload that fits the time.
-    pub fn next(&mut self, seed: u64, left_ms: u64) -> Result<Plan, PlanError> {
-        let mut plan = match &mut self.experiments {
-            Some(experiments) => experiments.next(seed, left_ms),
-            None => self.plan.reseed(seed),
-        }?;
-        plan.system.label = Some(self.summary.version.clone());
-        Ok(plan)
+    pub fn next(&mut self, seed: u64, left_ms: u64) -> Result<Drawn, PlanError> {
+        let mut drawn = match &mut self.experiments {
+            Some(experiments) => experiments.next(seed, left_ms)?,
+            None => Drawn {
+                plan: self.plan.reseed(seed)?,
+                ..Drawn::default()
+            },
+        };
+        drawn.plan.system.label = Some(self.summary.version.clone());
+        Ok(drawn)
     }
 }

@@ -2,9 +2,10 @@
 
 mod images;
 mod kinds;
+mod opening;
 mod topics;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use faults::kinds::Kind;
@@ -18,7 +19,7 @@ use super::decks::Decks;
 use super::efforts::Efforts;
 use super::rare::Rare;
 use super::untried::THIN_PERCENT;
-use super::{Untried, measure, settings};
+use super::{Detour, Untried, measure, settings};
 use crate::plan::format::Plan;
 use crate::plan::options::PlanArgs;
 use crate::plan::scenarios::{self, ScenarioPlan};
@@ -68,6 +69,18 @@ pub struct Experiments {
     /// The election timeout and the start-up time, in milliseconds.
     measured: Option<(u64, u64)>,
     remarks: Vec<String>,
+    /// The only kind of fault of each opening run that is still to come.
+    opening: VecDeque<Option<Kind>>,
+    /// The ways around the cell's frequent problems, each with the percentage of runs that take it.
+    pub(super) detours: Vec<(Detour, u64)>,
+}
+
+/// A run's plan, and how it differs from the usual search.
+#[derive(Debug, Default)]
+pub(crate) struct Drawn {
+    pub plan: Plan,
+    pub detours: BTreeSet<Detour>,
+    pub is_opening: bool,
 }
 
 impl Experiments {
@@ -175,6 +188,8 @@ impl Experiments {
             runs_with: BTreeMap::new(),
             measured: None,
             remarks,
+            opening: VecDeque::new(),
+            detours: Vec::new(),
         })
     }
 
@@ -253,31 +268,52 @@ impl Experiments {
     }
 
     /// Returns the next run's plan. Its workload is shortened to `left_ms` if it can be.
-    pub(super) fn next(&mut self, seed: u64, left_ms: u64) -> Result<Plan, PlanError> {
-        let mut plan = Plan {
-            seed,
-            ..self.base.clone()
-        };
+    pub(super) fn next(&mut self, seed: u64, left_ms: u64) -> Result<Drawn, PlanError> {
         if self.is_untimed() {
-            // An option with one listed value has it in every later run, and may set the timeout.
-            let (mut usual, mut definition) = (
-                plan.clone(),
-                Arc::unwrap_or_clone(plan.system.definition()?),
-            );
-            definition
-                .vary
-                .options
-                .retain(|_, values| values.len() == 1);
-            settings::vary_options(&mut usual, &definition, &mut self.decks, |_, _| 0);
-            match measure::plan(usual, self.typed.rate.is_some())? {
-                Some(mut measuring) => {
-                    self.drop_unused_disks(&mut measuring);
-                    return Ok(measuring);
+            match measure::plan(self.usual_plan(seed)?, self.typed.rate.is_some())? {
+                Some(mut plan) => {
+                    self.drop_unused_disks(&mut plan);
+                    return Ok(Drawn {
+                        plan,
+                        ..Drawn::default()
+                    });
                 }
                 None => self.set_timing(None),
             }
         }
+        let dealt = self
+            .detours
+            .iter()
+            .filter(|(_, percent)| self.decks.stream.chance(*percent, 100));
+        let mut detours = BTreeSet::from_iter(dealt.map(|(detour, _)| detour.clone()));
+        let (mut plan, is_opening) = match self.opening_plan(seed, left_ms)? {
+            Some(plan) => (plan, true),
+            None => (self.search_plan(seed, left_ms, &detours)?, false),
+        };
+        detours.retain(|detour| {
+            let mut kinds = plan.faults.kinds.keys();
+            !matches!(detour, Detour::Faults(stage) if kinds.any(|kind| stage.comes_with(*kind)))
+        });
+        detours.iter().for_each(|detour| detour.relax(&mut plan));
+        Ok(Drawn {
+            plan,
+            detours,
+            is_opening,
+        })
+    }
+
+    fn search_plan(
+        &mut self,
+        seed: u64,
+        left_ms: u64,
+        detours: &BTreeSet<Detour>,
+    ) -> Result<Plan, PlanError> {
+        let mut plan = Plan {
+            seed,
+            ..self.base.clone()
+        };
         self.vary_size(&mut plan);
+        self.avoid_kinds(&mut plan, detours);
         let mut ranked = self.rank(&plan, left_ms)?;
         let topic = ranked[0];
         if topic == Topic::Images {
@@ -397,7 +433,8 @@ impl Experiments {
                 unplayed.map(|scene| (*scene, 0)).collect()
             }
         };
-        self.accounts.settle(plan, took_ms.into_iter());
+        self.accounts
+            .settle(plan, took_ms.into_iter(), run.images.is_some());
     }
 
     /// Returns whether scenarios are wanted, and the election timeout is still to be measured.
@@ -561,6 +598,7 @@ fn crashes_a_node(kind: Kind) -> bool {
 fn redrawn(other: &Plan, seed: u64) -> Plan {
     let mut plan = other.clone();
     (plan.seed, plan.schedule, plan.images) = (seed, Schedule::default(), None);
+    (plan.workload.left_out, plan.check.set_aside) = Default::default();
     if let Some(scenarios) = &mut plan.faults.scenarios {
         scenarios.among = scenarios.scenes.iter().map(|it| it.scenario).collect();
     }

@@ -1,4 +1,4 @@
-//! A failure: all invalid runs with one signature, followed from night to night.
+//! A failure: all invalid runs with one signature. It is the released view of a problem.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
 
-use super::Untried;
+use super::{Status, Untried};
 use crate::search::rate::Rate;
 use crate::search::run_summary::RunSummary;
 use crate::search::signature::Signature;
@@ -42,6 +42,9 @@ pub struct Failure {
     /// Those that this campaign did not try, if the failure did not show.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) untried: BTreeSet<String>,
+    /// The status of its problem, once a summary has grouped its runs.
+    #[serde(skip)]
+    pub(crate) of_problem: Option<Status>,
 }
 
 impl Failure {
@@ -50,6 +53,7 @@ impl Failure {
         Some(Failure {
             signature: run.signature.clone()?,
             known: false,
+            of_problem: None,
             since: day(seen),
             last_seen: day(seen),
             cells: BTreeSet::new(),
@@ -145,10 +149,16 @@ impl Failure {
     /// Returns `NEW`, `KNOWN`, or `QUIET` for a known failure that did not show. That is `NOTRUN`
     /// instead if its faults were not tried.
     pub fn status(&self) -> &'static str {
-        match (self.is_seen(), self.known) {
+        let is_known = self
+            .of_problem
+            .map_or(self.known, |status| status != Status::New);
+        let was_tried = self
+            .of_problem
+            .map_or(self.untried.is_empty(), |status| status != Status::NotRun);
+        match (self.is_seen(), is_known) {
             (true, false) => "NEW",
             (true, true) => "KNOWN",
-            (false, _) if self.untried.is_empty() => "QUIET",
+            (false, _) if was_tried => "QUIET",
             (false, _) => "NOTRUN",
         }
     }

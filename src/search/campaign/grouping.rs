@@ -10,11 +10,11 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::problem::{Inherited, Problem, Status};
-use super::{Failure, Summary};
+use super::{Detour, Failure, Summary};
 use crate::search::explain::{Explanation, Need};
 use crate::search::rate::Rate;
 use crate::search::run_summary::RunSummary;
-use crate::symptom::Fingerprint;
+use crate::symptom::{Fingerprint, Likeness, SymptomKind};
 
 /// Returns the problems, the most urgent first.
 pub(super) fn problems(summary: &Summary) -> Vec<Problem> {
@@ -23,12 +23,13 @@ pub(super) fn problems(summary: &Summary) -> Vec<Problem> {
         .runs
         .iter()
         .enumerate()
-        .filter_map(|(place, run)| Some((place, run, run.fingerprint()?)));
+        .filter_map(|(place, run)| Some((place, run, best_fingerprint(run)?)));
     let mut invalid = Vec::from_iter(invalid);
     // The runs that say the most found the problems, and the vaguer ones join them.
     invalid.sort_by_cached_key(|(_, run, found)| {
         (
             run.reproduces.is_none(),
+            run.explanation().is_none() || found.is_vague(),
             found.symptom.kind,
             found.symptom.at.is_none(),
             found.symptom.at,
@@ -39,9 +40,23 @@ pub(super) fn problems(summary: &Summary) -> Vec<Problem> {
     for (place, run, found) in invalid {
         let admitting = problems
             .iter_mut()
-            .filter(|problem| admits(problem, run, &found));
-        match admitting.min_by_key(|problem| (problem.retest.failed == 0, problem.runs.is_empty()))
-        {
+            .filter(|problem| admits(problem, run, &found, summary));
+        let (proven, unproven): (Vec<_>, Vec<_>) =
+            admitting.partition(|problem| has_evidence(problem, run, &found, summary));
+        // Of several, one that this run has given all that it needs is likelier than one that needs less.
+        let best = proven.into_iter().min_by_key(|problem| {
+            let needs = problem
+                .explanation
+                .as_ref()
+                .map_or(0, |explanation| explanation.needs.len());
+            (
+                problem.retest.failed == 0,
+                problem.runs.is_empty(),
+                Reverse(likeness(problem, &found)),
+                Reverse(needs),
+            )
+        });
+        match best {
             Some(problem) => join(problem, place, summary),
             None => {
                 let mut problem = founded(
@@ -49,11 +64,13 @@ pub(super) fn problems(summary: &Summary) -> Vec<Problem> {
                     &run.system,
                     &format!("{} {:?}", run.seed, run.began),
                 );
+                problem.resembles = unproven.first().map(|earlier| earlier.id.clone());
                 join(&mut problem, place, summary);
                 problems.push(problem);
             }
         }
     }
+    supersede(&mut problems);
     let accepted = BTreeSet::from_iter(
         summary
             .runs
@@ -84,7 +101,7 @@ pub(super) fn problems(summary: &Summary) -> Vec<Problem> {
     problems
         .iter_mut()
         .for_each(|problem| conclude(problem, summary));
-    problems.sort_by_key(|problem| (problem.status, Reverse(problem.rate.failed)));
+    problems.sort_by_key(|problem| (problem.status, problem.stage, Reverse(problem.rate.failed)));
     problems
 }
 
@@ -140,52 +157,122 @@ fn founded(found: &Fingerprint, system: &str, occasion: &str) -> Problem {
     }
 }
 
-/// Returns whether a run is one of this problem: it looks alike, and no experiment says otherwise.
-fn admits(problem: &Problem, run: &RunSummary, found: &Fingerprint) -> bool {
+/// Returns a run's fingerprint. If that is vague, the run of its minimal plan may say more.
+fn best_fingerprint(run: &RunSummary) -> Option<Fingerprint> {
+    let own = run.fingerprint()?;
+    let minimal = run
+        .explanation()
+        .and_then(|explanation| Some(explanation.diagnosis.as_ref()?.fingerprint()));
+    Some(
+        minimal
+            .filter(|minimal| own.is_vague() && own.covers(minimal))
+            .unwrap_or(own),
+    )
+}
+
+fn likeness(problem: &Problem, found: &Fingerprint) -> Likeness {
+    let all = &problem.fingerprints;
+    // Through a vague symptom, it would take in every other.
+    let precise = all
+        .iter()
+        .filter(|own| !all.iter().any(|other| own.is_vaguer_than(other)));
+    precise
+        .map(|own| own.likeness(found))
+        .max()
+        .unwrap_or(Likeness::Different)
+}
+
+/// Returns whether a run can be one of this problem: it looks alike, and no experiment says otherwise.
+fn admits(problem: &Problem, run: &RunSummary, found: &Fingerprint, summary: &Summary) -> bool {
     if let Some(id) = &run.reproduces {
         return *id == problem.id;
     }
-    let fits_experiments = problem
-        .explanation
-        .as_ref()
-        .is_none_or(|own| match run.explanation() {
-            Some(other) => !own.contradicts(other),
-            None => {
-                // An earlier night's problem that its plan has not confirmed gets no benefit of the doubt.
-                let is_doubted = problem.status != Status::New && problem.retest.failed == 0;
-                let needs = if is_doubted { &own.has } else { &own.needs };
-                // A loaded machine can cause an election too, so a run without faults proves little.
-                run.diagnosis.is_none()
-                    || needs
-                        .iter()
-                        .all(|need| *need == Need::AnyFault || run.had.contains(need))
-            }
-        });
-    // Through a vague symptom, it would take in every other.
-    let mut own = problem.fingerprints.iter().filter(|own| {
-        let mut others = problem.fingerprints.iter();
-        !others.any(|other| is_vaguer(own, other))
+    // An earlier night's problem that its plan has not confirmed gets no benefit of the doubt.
+    let is_doubted = problem.status != Status::New && problem.retest.failed == 0;
+    let fits_experiments = match (&problem.explanation, run.explanation()) {
+        (Some(own), Some(other)) => {
+            !own.contradicts(other) && own.needed_operations().eq(other.needed_operations())
+        }
+        (Some(own), None) => could_show(run, own, is_doubted),
+        (None, Some(other)) => problem
+            .runs_in(summary)
+            .all(|own| could_show(own, other, false)),
+        (None, None) => true,
+    };
+    let was_unchecked = run.detours.iter().any(|detour| {
+        matches!((detour, problem.fingerprints.first()), (Detour::Check(entry), Some(own)) if entry.may_name(&own.symptom) && own.symptom.kind != found.symptom.kind)
     });
-    // Without its plan's word for it, a problem does not answer for an invariant that it never broke.
-    let is_unconfirmed = problem.retest.has_runs() && problem.retest.failed == 0;
-    let is_new_breach = found.root().is_some()
-        && problem
-            .fingerprints
-            .iter()
-            .all(|own| own.root() != found.root());
     problem.system == run.system
-        && !(is_unconfirmed && is_new_breach)
+        && breaks_the_same(problem, run, found)
         && problem.status != Status::Fixed
         && !problem.retest.is_likely_gone()
         && fits_experiments
-        && own.any(|own| own.covers(found))
+        && !was_unchecked
+        && likeness(problem, found) > Likeness::Different
 }
 
-fn is_vaguer(own: &Fingerprint, other: &Fingerprint) -> bool {
-    let is_vague = |found: &Fingerprint| found.symptom.kind.is_vague() && found.root().is_none();
-    match is_vague(own) {
-        true => !is_vague(other),
-        false => own.root().is_none() && own.symptom.is_refined_by(&other.symptom),
+/// A broken invariant comes with all sorts of symptoms. If runs with and without it could share a
+/// problem, it would tie every bug of a young server to every other.
+fn breaks_the_same(problem: &Problem, run: &RunSummary, found: &Fingerprint) -> bool {
+    let roots = BTreeSet::from_iter(problem.fingerprints.iter().filter_map(Fingerprint::root));
+    let mut also = run.also.iter().filter_map(Fingerprint::root);
+    match found.root() {
+        Some(root) => roots.contains(root),
+        None => {
+            let is_about_data = found.symptom.kind < SymptomKind::MissedWrite;
+            roots.is_empty() || !is_about_data || also.any(|root| roots.contains(root))
+        }
+    }
+}
+
+/// Returns whether a run had what a failure needs, or with `is_doubted` all that its plan has.
+fn could_show(run: &RunSummary, explanation: &Explanation, is_doubted: bool) -> bool {
+    // A loaded machine can cause an election too, so a run without faults proves little.
+    let unproven = explanation
+        .has
+        .iter()
+        .filter(|need| is_doubted && **need != Need::Restart);
+    let mut needs = explanation.needs.iter().chain(unproven);
+    run.diagnosis.is_none()
+        || needs.all(|need| *need == Need::AnyFault || run.had.contains(need))
+            && explanation
+                .needed_operations()
+                .all(|name| run.optional_operations.contains(name))
+}
+
+/// After a fix, the next bug often has the same symptom. So a changed program has an earlier problem
+/// only if that problem's plan fails again, or the failure names the same place in the code.
+fn has_evidence(
+    problem: &Problem,
+    run: &RunSummary,
+    found: &Fingerprint,
+    summary: &Summary,
+) -> bool {
+    let mut cells = summary.cells.iter().filter(|cell| cell.name == run.cell);
+    problem.retest.failed > 0
+        || !problem.runs.is_empty()
+        || likeness(problem, found) == Likeness::SameSite
+        || !cells.any(|cell| problem.is_of_other_builds(cell))
+}
+
+/// Lets a new problem take the place of one that it resembles, if no plan could ever tell them apart.
+/// Each nightly build would otherwise leave one more entry behind.
+fn supersede(problems: &mut Vec<Problem>) {
+    let resembled = BTreeSet::from_iter(
+        problems
+            .iter()
+            .filter_map(|problem| problem.resembles.clone()),
+    );
+    let is_superseded = |old: &mut Problem| {
+        resembled.contains(&old.id) && old.explanation.is_none() && old.runs.is_empty()
+    };
+    for old in Vec::from_iter(problems.extract_if(.., is_superseded)) {
+        for new in problems
+            .iter_mut()
+            .filter(|new| new.resembles.as_ref() == Some(&old.id))
+        {
+            new.signatures.extend(old.signatures.clone());
+        }
     }
 }
 
@@ -193,34 +280,37 @@ fn join(problem: &mut Problem, place: usize, summary: &Summary) {
     let run = &summary.runs[place];
     problem.runs.push(place);
     problem.signatures.extend(run.signature.clone());
-    let quality = |explanation: &Explanation| {
-        (
-            explanation.complete,
-            Reverse(explanation.faults.len()),
-            explanation.rate.failed,
-        )
-    };
     // A plan with passes keeps its place, since they count towards its fix.
-    if run.explanation().map(quality) > problem.explanation.as_ref().map(quality)
+    if run.explanation().map(Explanation::merit)
+        > problem.explanation.as_ref().map(Explanation::merit)
         && (problem.retest.failed > 0 || !problem.retest.has_runs())
     {
         (problem.explanation, problem.explained_in) =
             (run.explanation().cloned(), run.cell.clone());
+        problem.explained_run = Some(place);
     }
     // A lesser symptom that came with it is taken for another sign of it. A graver one, or a crash,
-    // must never hide behind it.
+    // must never hide behind it. Nor must a stale read, which is nearly always a bug of its own.
     let showed = run
         .explanation()
         .into_iter()
         .flat_map(|explanation| explanation.showed.clone());
-    let own = run.fingerprint();
+    let own = best_fingerprint(run);
     let lesser = run.also.iter().cloned().chain(showed).filter(|other| {
         own.iter().any(|own| {
-            own.covers(other)
-                || own.symptom.kind < other.symptom.kind && !other.symptom.kind.is_known_by_site()
+            let kind = other.symptom.kind;
+            own.covers(other) && !own.is_vague()
+                || own.symptom.kind < kind
+                    && !kind.is_known_by_site()
+                    && kind != SymptomKind::StaleRead
         })
     });
-    for found in own.clone().into_iter().chain(lesser) {
+    let has_root = problem
+        .fingerprints
+        .iter()
+        .any(|known| known.root().is_some());
+    let signs = own.clone().into_iter().chain(lesser);
+    for found in signs.filter(|found| has_root || found.root().is_none()) {
         if !problem.fingerprints.contains(&found) {
             problem.fingerprints.push(found);
         }
@@ -250,7 +340,22 @@ fn conclude(problem: &mut Problem, summary: &Summary) {
         failed: runs.len() as u64,
         runs: of_cells.count() as u64,
     };
-    let Some(example) = runs.iter().min_by_key(|run| run.folder.is_none()) else {
+    let examples = problem
+        .explained_run
+        .map(|place| &summary.runs[place])
+        .into_iter()
+        .chain(runs.clone());
+    let Some(example) = examples.min_by_key(|run| {
+        (
+            run.folder.is_none(),
+            problem.explanation.is_none().then(|| {
+                (
+                    run.fingerprint().is_none_or(|found| found.is_vague()),
+                    run.stages.last(),
+                )
+            }),
+        )
+    }) else {
         let failures = summary
             .failures
             .iter()
@@ -273,6 +378,23 @@ fn conclude(problem: &mut Problem, summary: &Summary) {
         return;
     }
     problem.diagnosis.clone_from(&example.diagnosis);
+    let cells = summary
+        .cells
+        .iter()
+        .filter(|cell| problem.cells.contains(&cell.name));
+    problem.builds = cells.map(|cell| cell.build()).collect();
+    // A run with a vague symptom may be another problem's.
+    let stage = problem
+        .explanation
+        .as_ref()
+        .and_then(|explanation| explanation.stage);
+    let precise = runs
+        .iter()
+        .filter(|run| run.fingerprint().is_some_and(|found| !found.is_vague()));
+    let hardest = precise
+        .chain([&example])
+        .filter_map(|run| run.stages.last().copied());
+    problem.stage = hardest.chain(stage).min();
     if problem.status == Status::Quiet {
         problem.status = Status::Known;
     }

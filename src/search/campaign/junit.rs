@@ -5,13 +5,14 @@ use std::time::Duration;
 use checkers::Verdict;
 use quick_junit::{NonSuccessKind, SerializeError, TestCase, TestCaseStatus, TestSuite};
 
-use super::Summary;
 use super::reservations::Reservation;
+use super::{Status, Summary};
 use crate::search::junit::document;
 
 /// Renders one test case per cell, one per failure, and one more if the campaign is incomplete.
 ///
-/// A failure is named by its signature, so one bug can appear under several names.
+/// A failure is named by its signature, so one bug can appear under several names. Each has the
+/// status of its problem, and none passes while that problem is open.
 pub(crate) fn render(summary: &Summary) -> Result<String, SerializeError> {
     let mut suite = TestSuite::new("whitewater");
     let error = |message: String| {
@@ -47,13 +48,21 @@ pub(crate) fn render(summary: &Summary) -> Result<String, SerializeError> {
         suite.add_test_case(case);
     }
     for failure in &summary.failures {
+        let problem = summary.problem_of(failure);
+        let is_unsettled = problem.map_or(!failure.untried.is_empty(), |problem| {
+            problem.is_open() || problem.status == Status::NotRun
+        });
         let mut status = if failure.is_seen() {
             TestCaseStatus::non_success(NonSuccessKind::Failure)
-        } else if !failure.untried.is_empty() {
+        } else if is_unsettled {
             TestCaseStatus::skipped()
         } else {
             TestCaseStatus::success()
         };
+        let renamed = problem.filter(|problem| problem.is_open() && !failure.is_seen());
+        let other_name = String::from_iter(
+            renamed.map(|problem| format!("; its problem {} fails under another name", problem.id)),
+        );
         let folder = failure
             .folder
             .as_ref()
@@ -61,8 +70,8 @@ pub(crate) fn render(summary: &Summary) -> Result<String, SerializeError> {
             .unwrap_or_default();
         status
             .set_message(format!(
-                "{}: {}{folder}",
-                failure.status(),
+                "{}: {}{other_name}{folder}",
+                problem.map_or(failure.status(), |problem| problem.status.into()),
                 failure.describe()
             ))
             .set_type("invalid");

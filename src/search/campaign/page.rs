@@ -8,11 +8,13 @@ use std::path::Path;
 use checkers::Verdict;
 use maud::{Markup, html};
 
+use super::mistakes::Mistakes;
 use super::report::{accepted_runs, counts, example_report, experiments};
 use super::reservations::Reservation;
-use super::{PLANS_FOLDER, Problem, SUMMARY_FILE, Summary};
+use super::{PLANS_FOLDER, Problem, SUMMARY_FILE, Status, Summary, standing};
 use crate::report::diagnosis;
 use crate::report::html::{badge, document, fact, href};
+use crate::search::trials::MINIMAL_RUN;
 use crate::terminal::shortened;
 
 /// The most rows of a table.
@@ -49,6 +51,7 @@ pub(crate) fn render(summary: &Summary, link: Link<'_>) -> String {
             (facts(summary))
         }
         main {
+            (standing(summary))
             (problems(summary, link))
             (reservations(summary))
             (coverage::section(summary))
@@ -111,6 +114,45 @@ fn took(time_ms: u64) -> String {
     humantime::format_duration(std::time::Duration::from_secs(time_ms / 1_000)).to_string()
 }
 
+fn standing(summary: &Summary) -> Markup {
+    let rows = standing::Row::all(summary);
+    html! {
+        @if !rows.is_empty() {
+            section #standing .wide {
+                h2 { "What works" }
+                table.narrow {
+                    thead { tr { @for name in standing::HEADER { th { (name) } } } }
+                    @for row in rows {
+                        @let [stage, passed, outcome] = row.cells();
+                        tr {
+                            td.nowrap { (stage) }
+                            td.nowrap { (passed) }
+                            td { @if row.problems.is_empty() { span.muted { (outcome) } } @else { strong.bad { (outcome) } } }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn candidates(mistakes: Mistakes) -> Markup {
+    let mut rows = mistakes.table();
+    html! {
+        details {
+            summary { "candidate causes: mistakes that commonly look like this in Raft" }
+            table {
+                thead { tr { @for name in rows.next().unwrap_or_default() { th { (name) } } } }
+                @for row in rows { tr { @for cell in row { td {
+                    @for (place, piece) in cell.split('`').enumerate() {
+                        @if place % 2 == 1 { code { (piece) } } @else { (piece) }
+                    }
+                } } } }
+            }
+        }
+    }
+}
+
 fn problems(summary: &Summary, link: Link<'_>) -> Markup {
     html! {
         @if !summary.groups.is_empty() {
@@ -159,6 +201,10 @@ fn problem_rows(summary: &Summary, problem: &Problem, link: Link<'_>) -> Markup 
     });
     let report =
         example_report(summary, problem).map(|text| ("the example's verdict".to_owned(), text));
+    let entry = problem.entry_to_accept();
+    let entry = entry
+        .as_deref()
+        .map(|text| ("to accept it".to_owned(), text));
     html! {
         tbody {
             tr {
@@ -166,7 +212,8 @@ fn problem_rows(summary: &Summary, problem: &Problem, link: Link<'_>) -> Markup 
                 td {
                     strong { (problem.title) }
                     @for cell in &problem.cells { div.muted { (cell) } }
-                    @if !problem.is_seen() { div.muted { (problem.system) } }
+                    @if problem.status == Status::Fixed { " " span.muted { (problem.describe()) } }
+                    @else if !problem.is_seen() { div.muted { (problem.system) } }
                 }
                 td.nowrap { @if problem.is_seen() { (problem.rate) " runs" } @else { "last seen " (problem.last_seen) } }
                 td.nowrap { (problem.since) }
@@ -177,18 +224,20 @@ fn problem_rows(summary: &Summary, problem: &Problem, link: Link<'_>) -> Markup 
                     }
                 }
             }
-            tr.continued {
+            @if problem.status != Status::Fixed { tr.continued {
                 td {}
                 td colspan="4" {
                     @for detail in problem.details() { div { (detail) } }
-                    @if let Some(story) = problem.diagnosis.as_ref().filter(|_| problem.is_seen()) {
+                    @if let Some(story) = problem.story() {
+                        @if problem.minimal_story().is_some() { div.muted { "A run of the minimal plan, kept as " (MINIMAL_RUN) " in the example's directory:" } }
                         div.warning.caveat { (diagnosis::markup(story)) }
                     }
-                    @for (title, text) in plan.into_iter().chain(report) {
+                    @if let Some(mistakes) = Mistakes::behind(problem) { (candidates(mistakes)) }
+                    @for (title, text) in plan.into_iter().chain(report).chain(entry) {
                         details { summary { (title) } pre.text { (String::from_iter(text.chars().take(REPORT_CHARS_MAX))) } }
                     }
                 }
-            }
+            } }
         }
     }
 }

@@ -5,13 +5,19 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
+use super::cell::Build;
 use super::failure::is_recent;
+use super::{CellSummary, Summary};
 use crate::judge::diagnosis::Diagnosis;
+use crate::plan::accepted::Accepted;
 use crate::search::explain::Explanation;
 use crate::search::rate::Rate;
 use crate::search::retest::Retest;
+use crate::search::run_summary::RunSummary;
 use crate::search::signature::Signature;
+use crate::search::stage::Stage;
 use crate::symptom::Fingerprint;
+use crate::units::amount;
 
 /// Where a campaign's folder has the minimal plans.
 pub(crate) const PLANS_FOLDER: &str = "plans";
@@ -75,6 +81,15 @@ pub(crate) struct Problem {
     pub retest: Retest,
     /// Why it is accepted, or was not explained or tried.
     pub reason: Option<String>,
+    /// The simplest conditions under which it has shown.
+    pub stage: Option<Stage>,
+    /// The programs that had it when it was last seen.
+    pub builds: BTreeSet<Build>,
+    /// The id of an earlier program's problem with the same symptom. Nothing shows whether they are one bug.
+    pub resembles: Option<String>,
+    /// The place of the run whose study gave the explanation, unless that is inherited.
+    #[serde(skip)]
+    pub explained_run: Option<usize>,
     /// The places of its runs in the summary.
     #[serde(skip)]
     pub runs: Vec<usize>,
@@ -95,12 +110,52 @@ impl Problem {
         self.rate.failed > 0
     }
 
+    /// Returns whether it fails this campaign.
+    pub fn is_open(&self) -> bool {
+        self.status < Status::Accepted
+    }
+
+    pub fn runs_in<'a>(
+        &'a self,
+        summary: &'a Summary,
+    ) -> impl Iterator<Item = &'a RunSummary> + Clone {
+        self.runs.iter().map(|place| &summary.runs[*place])
+    }
+
+    /// Returns whether a cell's program or arguments have changed since it was last seen.
+    pub fn is_of_other_builds(&self, cell: &CellSummary) -> bool {
+        !self.builds.is_empty()
+            && self
+                .builds
+                .iter()
+                .all(|build| build.differs_from(&cell.build()))
+    }
+
+    /// Returns the diagnosis of the minimal run, if this campaign's experiments have made one.
+    pub fn minimal_story(&self) -> Option<&Diagnosis> {
+        self.explained_run
+            .and(self.explanation.as_ref()?.diagnosis.as_ref())
+    }
+
+    /// Returns what to tell of it in this campaign.
+    pub fn story(&self) -> Option<&Diagnosis> {
+        self.minimal_story()
+            .or(self.diagnosis.as_ref())
+            .filter(|_| self.is_seen())
+    }
+
+    /// Returns the entry that would accept it, as TOML.
+    pub fn entry_to_accept(&self) -> Option<String> {
+        let found = self.fingerprints.first().filter(|_| self.is_open())?;
+        Some(Accepted::of(found, &format!("see problem {}", self.id))?.to_toml())
+    }
+
     /// Returns what a later night keeps of it.
     pub(super) fn bequeathed(&self) -> Option<Inherited> {
-        let measured = self
-            .explanation
-            .as_ref()
-            .map_or_else(Rate::default, |explanation| explanation.rate);
+        let measured = match (&self.explanation, self.explained_run) {
+            (Some(explanation), Some(_)) => explanation.rate,
+            _ => self.retest.pooled(),
+        };
         // Passes add up over the nights until they suffice.
         let retest = match self.status {
             Status::Quiet | Status::NotRun if !self.retest.changed => self.retest,
@@ -116,6 +171,8 @@ impl Problem {
             seed: None,
             folder: None,
             reason: None,
+            resembles: None,
+            explained_run: None,
             runs: Vec::new(),
             ..self.clone()
         };
@@ -135,7 +192,16 @@ impl Problem {
 
     /// Says how often, where and since when it shows.
     pub fn describe(&self) -> String {
-        if !self.is_seen() {
+        if self.status == Status::Fixed {
+            return match self.retest.is_fixed() {
+                true => self.retest.to_string(),
+                false => format!(
+                    "last seen {}; fixed in an earlier campaign, and passed {} in this one",
+                    self.last_seen,
+                    amount(self.retest.passed, "run")
+                ),
+            };
+        } else if !self.is_seen() {
             return format!("last seen {} in {}", self.last_seen, self.system);
         }
         let mut text = format!(
@@ -150,9 +216,15 @@ impl Problem {
         text
     }
 
-    /// Returns its cause and the evidence for its status, a line each.
+    /// Returns its cause and the evidence for its status, a line each. A fixed one needs none.
     pub fn details(&self) -> Vec<String> {
-        let mut lines = Vec::from_iter(
+        if self.status == Status::Fixed {
+            return Vec::new();
+        }
+        let mut lines = Vec::from_iter(self.resembles.iter().map(|id| {
+            format!("it looks like {id}, but may be another bug: the program has changed, and no earlier plan has reproduced it")
+        }));
+        lines.extend(
             self.explanation
                 .iter()
                 .map(|explanation| explanation.sentence.clone()),
@@ -163,9 +235,6 @@ impl Problem {
                 "known by its symptom only: no plan of an earlier campaign has reproduced it"
                     .to_owned(),
             );
-        }
-        if self.status == Status::Fixed && !self.retest.is_fixed() {
-            lines.push("fixed in an earlier campaign, and not confirmed in this one".to_owned());
         }
         lines.extend(self.reason.clone());
         if let (true, [first, others @ ..]) = (self.is_seen(), &self.fingerprints[..]) {

@@ -9,7 +9,9 @@ use basics::{Context, Error};
 use checkers::Verdict;
 
 use super::crash_points::CrashPoints;
+use super::mistakes::Mistakes;
 use super::reservations::Reservation;
+use super::{Detour, standing};
 use crate::plan::images::Booted;
 use crate::report::diagnosis;
 use crate::report::markdown::{escaped, fenced};
@@ -37,15 +39,22 @@ pub(super) fn counts<'a>(runs: impl Iterator<Item = &'a RunSummary> + Clone) -> 
 
 /// Qualifies a count of valid runs.
 pub(super) fn accepted_runs(summary: &Summary) -> String {
-    match summary
-        .runs
-        .iter()
-        .filter(|run| run.is_valid() && !run.accepted.is_empty())
-        .count()
-    {
-        0 => String::new(),
-        count => format!("; {count} valid only because their problems are accepted"),
-    }
+    let count = |is_excused: fn(&&RunSummary) -> bool| {
+        summary
+            .runs
+            .iter()
+            .filter(|run| run.is_valid())
+            .filter(is_excused)
+            .count()
+    };
+    let counts = [
+        (count(|run| !run.accepted.is_empty()), "accepted"),
+        (count(|run| run.showed_set_aside), "listed already"),
+    ];
+    let counts = counts.into_iter().filter(|(count, _)| *count > 0);
+    counts
+        .map(|(count, why)| format!("; {count} valid only because their problems are {why}"))
+        .collect()
 }
 
 fn headlines(summary: &Summary) -> [String; 2] {
@@ -185,6 +194,15 @@ pub(crate) fn markdown(summary: &Summary) -> String {
             cells.join(" | ")
         ));
     }
+    let rows = standing::Row::all(summary);
+    lines.extend(
+        rows.first()
+            .map(|_| format!("\n| {} |\n|---|--:|---|", standing::HEADER.join(" | "))),
+    );
+    lines.extend(
+        rows.iter()
+            .map(|row| format!("| {} |", row.cells().map(|cell| escaped(&cell)).join(" | "))),
+    );
     lines.push("\n| cell | valid | undecided | invalid |\n|---|--:|--:|--:|".to_owned());
     for (cell, runs) in summary.by_cell() {
         let [valid, unknown, invalid] = counts(runs.into_iter());
@@ -193,7 +211,12 @@ pub(crate) fn markdown(summary: &Summary) -> String {
             escaped(cell)
         ));
     }
-    for problem in summary.groups.iter().take(LISTED_MAX) {
+    for problem in summary
+        .groups
+        .iter()
+        .filter(|problem| problem.status != Status::Fixed)
+        .take(LISTED_MAX)
+    {
         lines.push(format!(
             "\n### {}\n",
             escaped(&format!("{}: {}", problem.system, problem.title))
@@ -202,17 +225,21 @@ pub(crate) fn markdown(summary: &Summary) -> String {
             problem
                 .details()
                 .iter()
+                .chain(&Mistakes::behind(problem).map(Mistakes::line))
                 .map(|detail| format!("- {}", escaped(detail))),
         );
-        let story = problem
-            .diagnosis
-            .as_ref()
-            .filter(|_| problem.is_seen())
-            .map(diagnosis::text);
-        if let Some(text) = example_report(summary, problem).or(story.as_deref()) {
+        let report = example_report(summary, problem).filter(|_| problem.minimal_story().is_none());
+        let example = report
+            .map(String::from)
+            .or(problem.story().map(diagnosis::text));
+        for (title, text) in [
+            ("Example", example),
+            ("To accept it", problem.entry_to_accept()),
+        ] {
+            let Some(text) = &text else { continue };
             let text: String = harmless(text).chars().take(REPORT_CHARS_MAX).collect();
             lines.push(format!(
-                "\n<details><summary>Example</summary>\n\n{}\n\n</details>",
+                "\n<details><summary>{title}</summary>\n\n{}\n\n</details>",
                 fenced("text", &text)
             ));
         }
@@ -263,6 +290,7 @@ pub(super) fn experiments(summary: &Summary) -> Vec<String> {
             summary.explain_percent
         )
     }));
+    lines.extend(Detour::line(summary));
     let listed = summary
         .groups
         .iter()

@@ -1,7 +1,7 @@
 //! What a campaign's counts of verdicts leave out: obligations that were not discharged, checks that
 //! were off, and crashes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::Summary;
 use crate::judge::crashes::{CrashCount, Standing};
@@ -28,7 +28,23 @@ impl Reservation {
                     ..reservation
                 })
         });
-        all.collect()
+        all.chain(Reservation::of_idle_entries(summary)).collect()
+    }
+
+    /// Names the accepted problems that no run has shown. Each is fixed, rare or misspelt.
+    fn of_idle_entries(summary: &Summary) -> impl Iterator<Item = Self> {
+        let mut idle = BTreeSet::from_iter(summary.cells.iter().flat_map(|cell| &cell.accepted));
+        idle.retain(|entry| summary.runs.iter().all(|run| !run.accepted.contains(entry)));
+        idle.into_iter().map(|entry| {
+            let open = summary.groups.iter().filter(|problem| problem.is_open());
+            Reservation {
+                text: entry.unmatched(),
+                // It may have been meant for that problem.
+                is_warning: open
+                    .flat_map(|problem| &problem.fingerprints)
+                    .any(|found| found.symptom.kind == entry.symptom),
+            }
+        })
     }
 
     pub fn of_runs(runs: &[&RunSummary]) -> Vec<Self> {

@@ -12,7 +12,8 @@ use checkers::Verdict;
 
 use super::budget::{Overheads, still_fits};
 use super::sequence::Sequence;
-use super::{CampaignError, Cell, Summary, Untried};
+use super::{CampaignError, Cell, Detour, Summary, Untried};
+use crate::exit::Exit;
 use crate::interrupt::Interrupt;
 use crate::judge::checks::{assumptions, drivers, failover};
 use crate::judge::outcome::Outcome;
@@ -86,6 +87,8 @@ pub(crate) struct Job {
     number: u64,
     cell: usize,
     is_measuring: bool,
+    is_opening: bool,
+    detours: BTreeSet<Detour>,
     replay_of: Option<Signature>,
 }
 
@@ -98,7 +101,11 @@ impl Campaign {
 
     /// Prepares to make the runs that `summary` lacks.
     pub fn new(mut cells: Vec<Cell>, rules: Rules, summary: Summary) -> Self {
+        let runs_per_cell = summary.runs_asked / cells.len().max(1) as u64;
         for cell in &mut cells {
+            cell.experiments
+                .iter_mut()
+                .for_each(|experiments| experiments.open_simply(runs_per_cell));
             for run in summary
                 .runs
                 .iter()
@@ -216,11 +223,17 @@ impl Campaign {
         let (mut plan, cell) = (job.plan.clone(), &self.cells[job.cell].summary.name);
         if plan.images.is_some()
             && job.replay_of.is_none()
-            && let Some(images) = &mut Arc::make_mut(&mut plan).images
+            && let Plan {
+                images: Some(images),
+                check,
+                ..
+            } = Arc::make_mut(&mut plan)
         {
             let runs = self.summary.runs.iter().filter(|run| run.cell == *cell);
             images.earlier = Booted::of_all(runs.flat_map(|run| &run.images));
             images.keeps_going = !self.rules.fail_fast;
+            // A stale read must not cut the tour short.
+            check.keep_going |= images.keeps_going;
         }
         plan
     }
@@ -270,13 +283,19 @@ impl Campaign {
     }
 
     fn next_run(&mut self, left_ms: u64) -> Option<Job> {
+        for cell in &mut self.cells {
+            if let Some(experiments) = &mut cell.experiments {
+                let due = Detour::due(&self.summary, &cell.summary.name);
+                experiments.detours = due.map(|(_, detour, percent)| (detour, percent)).collect();
+            }
+        }
         loop {
             let turn = self.sequence.next(&mut self.cells, left_ms)?;
             if self.summary.shard.is_none_or(|it| it.owns(turn.number))
                 && !self.finished.contains(&turn.number)
             {
-                let plan = turn
-                    .plan
+                let drawn = turn
+                    .drawn
                     .map_err(|error| self.abort(turn.cell, turn.seed, error.into()))
                     .ok()?;
                 let cell = &mut self.cells[turn.cell];
@@ -287,7 +306,9 @@ impl Campaign {
                     is_measuring: cell.is_measuring(),
                     number: turn.number,
                     cell: turn.cell,
-                    plan: plan.into(),
+                    plan: drawn.plan.into(),
+                    is_opening: drawn.is_opening,
+                    detours: drawn.detours,
                     replay_of: None,
                 });
             }
@@ -346,10 +367,19 @@ impl Campaign {
         let showed_too_little = only_showed_too_little(&finished.outcome);
         let run = &mut finished.summary;
         (run.number, run.cell) = (job.number, cell.summary.name.clone());
-        run.load_percent = finished.load_percent;
+        (run.load_percent, run.detours) = (finished.load_percent, job.detours.clone());
         run.excuse(&self.summary.exercised(&run.cell));
         if cell.experiments.is_some() {
             run.excuse_optional(&finished.outcome.plan);
+        }
+        // It is brief and mild by our choice. If the system shows too little anyway, later runs say so.
+        if job.is_opening && run.exit() == Exit::Undecided && showed_too_little && !run.interrupted
+        {
+            let remark = format!("not counted: an opening run, since {}", run.why());
+            self.summary
+                .remarks
+                .push(self.summary.about(&run.cell, &remark));
+            return finished.close(self.rules.keep_all).map(drop);
         }
         if run.interrupted && self.is_ending {
             // That it was stopped before it showed enough says nothing about the system.

@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use seeds::{Purpose, Stream};
 
 use super::Cell;
+use super::experiments::Drawn;
 use crate::plan::PlanError;
-use crate::plan::format::Plan;
 
 /// How many runs of a cell may measure its timing side by side, and the share of the campaign's runs
 /// that they may be.
@@ -32,7 +32,7 @@ pub(super) struct Turn {
     pub number: u64,
     pub cell: usize,
     pub seed: u64,
-    pub plan: Result<Plan, PlanError>,
+    pub drawn: Result<Drawn, PlanError>,
 }
 
 impl Sequence {
@@ -94,13 +94,13 @@ impl Sequence {
                 continue;
             }
             match cells[cell].next(seed, left_ms) {
-                Ok(plan) if plan.duration_ms > left_ms => self.closed.insert(cell),
-                plan => {
+                Ok(drawn) if drawn.plan.duration_ms > left_ms => self.closed.insert(cell),
+                drawn => {
                     return Some(Turn {
                         number: self.number,
                         cell,
                         seed,
-                        plan,
+                        drawn,
                     });
                 }
             };
@@ -112,6 +112,7 @@ impl Sequence {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::plan::format::Plan;
 
     #[test]
     fn cells_come_by_weight_while_they_fit() {

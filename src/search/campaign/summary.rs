@@ -10,6 +10,7 @@ use checkers::Verdict;
 use faults::scenario::State;
 use serde::{Deserialize, Serialize};
 
+use super::cell::Build;
 use super::cluster_states::ClusterStates;
 use super::problem::{Inherited, Problem};
 use super::{Failure, Reach, Shard, Untried, grouping};
@@ -123,6 +124,21 @@ pub struct CellSummary {
     pub weight: u64,
     /// The options of `campaign` that make this cell.
     pub options: Vec<String>,
+    /// Of its program, with the arguments.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) checksum: Option<u32>,
+    /// The problems that its runs accept.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) accepted: Vec<Accepted>,
+}
+
+impl CellSummary {
+    pub(crate) fn build(&self) -> Build {
+        Build {
+            version: self.version.clone(),
+            checksum: self.checksum,
+        }
+    }
 }
 
 /// A campaign in a merge.
@@ -232,8 +248,29 @@ impl Summary {
         if self.groups.is_empty() {
             self.inherited = grouping::migrated(&self.failures);
         }
-        self.groups = grouping::problems(&self);
+        self.group();
         self
+    }
+
+    /// Only problems are tracked. A failure has the status of the problem that it is a name for.
+    fn group(&mut self) {
+        self.groups = grouping::problems(self);
+        let owners = self
+            .failures
+            .iter()
+            .map(|failure| self.problem_of(failure).map(|problem| problem.status));
+        for (status, failure) in Vec::from_iter(owners).into_iter().zip(&mut self.failures) {
+            failure.of_problem = status;
+        }
+    }
+
+    /// Returns the most urgent problem with a run of this failure, or else that once had one.
+    pub(crate) fn problem_of(&self, failure: &Failure) -> Option<&Problem> {
+        let is_own = |run: &RunSummary| run.signature.as_ref() == Some(&failure.signature);
+        self.groups.iter().find(|problem| {
+            problem.signatures.contains(&failure.signature)
+                && (!failure.is_seen() || problem.runs_in(self).any(is_own))
+        })
     }
 
     /// Adds the cells and signatures that release 0.1.0 did not record.
@@ -475,7 +512,7 @@ impl Summary {
             .iter_mut()
             .for_each(|it| it.count(&self.runs, &self.untried));
         self.recognise_renamed_failures();
-        self.groups = grouping::problems(self);
+        self.group();
         self.failures
             .sort_by_key(|it| (it.known, Reverse(it.rate.failed), it.signature.clone()));
 

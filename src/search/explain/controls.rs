@@ -28,6 +28,22 @@ pub(super) fn all(plan: &Plan, original: &Original) -> Vec<Control> {
             change: Change::NoFaults,
         });
     }
+    // Only a failure without faults is likely to lie in one operation.
+    let operations = original
+        .optional_operations
+        .difference(&plan.workload.left_out);
+    controls.extend(
+        operations
+            .filter(|_| faults.is_empty())
+            .map(|operation| Control {
+                plan: changed(plan, |plan| {
+                    plan.workload.left_out.insert(operation.clone());
+                }),
+                change: Change::WithoutOperation {
+                    operation: operation.clone(),
+                },
+            }),
+    );
     if faults.len() <= FAULTS_MAX {
         let removed = faults.iter().enumerate().filter(|_| faults.len() > 1);
         controls.extend(removed.map(|(place, fault)| Control {

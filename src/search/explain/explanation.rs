@@ -1,14 +1,17 @@
 //! What the experiments on a failure have shown.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use faults::kinds::{Action, CrashKind, Family, Kind};
 use serde::{Deserialize, Serialize};
 
+use crate::judge::diagnosis::Diagnosis;
 use crate::plan::format::Plan;
 use crate::plan::images::ImageCrash;
 use crate::search::goal::Shown;
 use crate::search::rate::Rate;
+use crate::search::stage::Stage;
 use crate::search::trials::{Tally, Trials};
 use crate::symptom::Fingerprint;
 use crate::units::listed;
@@ -36,6 +39,9 @@ pub(crate) struct Explanation {
     pub needs: BTreeSet<Need>,
     /// The violations that the plan showed.
     pub showed: BTreeSet<Fingerprint>,
+    /// What a failed run of the plan shows, and the hardest conditions that it had.
+    pub diagnosis: Option<Diagnosis>,
+    pub stage: Option<Stage>,
     /// Whether the time sufficed for every step and comparison.
     pub complete: bool,
     /// The plan, as TOML.
@@ -76,6 +82,7 @@ impl Experiment {
 pub(crate) enum Change {
     NoFaults,
     Without { fault: usize },
+    WithoutOperation { operation: String },
     Weaker { fault: usize, instead: String },
     Default { option: String, value: String },
 }
@@ -104,12 +111,13 @@ impl Effect {
     }
 }
 
-/// A class of faults that no other can stand in for. Kills, pauses and partitions have none of their
-/// own, since a bug that one of them triggers is often triggered by the others too.
+/// A class of faults that no other can stand in for. Pauses and partitions have none of their
+/// own, since a bug that one of them triggers is often triggered by the other, or by a kill.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Need {
     AnyFault,
+    Restart,
     PowerLoss,
     DiskError,
     Damage,
@@ -133,7 +141,7 @@ impl Need {
         let windows = plan.images.iter().flat_map(|images| &images.windows);
         windows.flat_map(|window| {
             let own = (window.crash != ImageCrash::Kill).then_some(Need::PowerLoss);
-            own.into_iter().chain([Need::AnyFault])
+            own.into_iter().chain([Need::Restart, Need::AnyFault])
         })
     }
 
@@ -149,7 +157,8 @@ impl Need {
             kind if kind.needs_membership() => Some(Need::Membership),
             kind => kind.needs_versions().then_some(Need::Upgrade),
         };
-        own.into_iter().chain([Need::AnyFault])
+        let restart = action.kind().ends_nodes().then_some(Need::Restart);
+        own.into_iter().chain(restart).chain([Need::AnyFault])
     }
 }
 
@@ -159,6 +168,28 @@ impl Explanation {
         !self.needs.is_subset(&other.has) || !other.needs.is_subset(&self.has)
     }
 
+    /// Orders two explanations of one failure. A plan that has hardly been measured cannot show a fix.
+    pub fn merit(&self) -> impl Ord + use<> {
+        (
+            self.complete,
+            self.rate.failed.min(RUNS_MIN),
+            Reverse(self.faults.len()),
+            self.rate.failed,
+        )
+    }
+
+    /// Returns the operations without which the failure was gone.
+    pub fn needed_operations(&self) -> impl Iterator<Item = &String> {
+        self.experiments
+            .iter()
+            .filter_map(|tried| match &tried.change {
+                Change::WithoutOperation { operation } if tried.effect == Effect::Gone => {
+                    Some(operation)
+                }
+                _ => None,
+            })
+    }
+
     /// Says "needs" only if the failure was gone without each of the faults.
     pub(super) fn describe(&self) -> String {
         let is_gone = |change: Change| {
@@ -166,10 +197,13 @@ impl Explanation {
                 .iter()
                 .any(|tried| tried.change == change && tried.effect == Effect::Gone)
         };
-        let fails_with_less = self
-            .experiments
-            .iter()
-            .any(|tried| tried.rate.failed > 0 && !matches!(tried.change, Change::Default { .. }));
+        let fails_with_less = self.experiments.iter().any(|tried| {
+            tried.rate.failed > 0
+                && !matches!(
+                    tried.change,
+                    Change::Default { .. } | Change::WithoutOperation { .. }
+                )
+        });
         let is_weaker_open = self.experiments.iter().any(|tried| {
             tried.effect == Effect::Open && matches!(tried.change, Change::Weaker { .. })
         });
@@ -224,7 +258,10 @@ impl Explanation {
     fn clause(&self, tried: &Experiment) -> Option<String> {
         let how = self.how(&tried.change);
         let claim = match (tried.effect, &tried.change) {
-            (Effect::Open, _) | (Effect::Remains, Change::Default { .. }) => return None,
+            (Effect::Open, _)
+            | (Effect::Remains, Change::Default { .. } | Change::WithoutOperation { .. }) => {
+                return None;
+            }
             (Effect::Gone, Change::Weaker { instead, .. }) if self.faults.len() == 1 => {
                 format!("{instead} is not enough")
             }
@@ -239,6 +276,7 @@ impl Explanation {
     pub fn how(&self, change: &Change) -> String {
         match change {
             Change::NoFaults => "without faults".to_owned(),
+            Change::WithoutOperation { operation } => format!("without the operation {operation}"),
             Change::Without { fault } => format!("without ({})", fault + 1),
             Change::Weaker { instead, .. } if self.faults.len() == 1 => format!("with {instead}"),
             Change::Weaker { fault, instead } => format!("with {instead} as ({})", fault + 1),

@@ -1,7 +1,7 @@
 //! Boots the images of a recorded run, as many at a time as the machine has room for.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::Path;
 use std::thread::{self, ScopedJoinHandle};
 use std::time::{Duration, Instant};
@@ -10,11 +10,13 @@ use basics::Result;
 use checkers::Verdict;
 
 use super::Imaged;
-use super::pool::{Image, Pool};
+use super::pool::Pool;
+use super::source::Image;
 use super::trial::{Company, Shown, Trials, discard, fingerprint, preserve};
 use crate::interrupt::{Interrupt, STOP_FILE};
 use crate::judge::outcome::Outcome;
 use crate::notice::Notice;
+use crate::plan::accepted::Accepted;
 use crate::plan::images::{Booted, ImageCrash, ImagePlan};
 use crate::search::load::{Demand, Pace};
 use crate::units::{amount, ms};
@@ -24,8 +26,9 @@ const TICK: Duration = Duration::from_millis(20);
 const RECORDED_ONE_IN: u64 = 4;
 const RECORDED_MAX: usize = 8;
 
-/// The number of the boot without peers. Such boots are brief, and follow each other beside the slow ones.
-const ALONE: u64 = 0;
+/// The numbers of the boots without peers. Such boots are brief, and follow each other beside the slow
+/// ones. The second is used until each kind of operation has had one.
+const ALONE: [u64; 2] = [0, u64::MAX];
 
 struct Batch<'a> {
     images: &'a ImagePlan,
@@ -38,12 +41,17 @@ struct Batch<'a> {
     /// The boots that were recorded. Their folders stay while their images may be booted.
     recorded: Vec<Outcome>,
     failures: Vec<Outcome>,
+    /// The errors that nodes have logged alone, and the images on which each was first logged. Such a
+    /// node may have stayed up without its data, so these go ahead of all others that wait for clients.
+    complaints: BTreeSet<String>,
+    suspects: VecDeque<Image>,
 }
 
-/// Fills in what became of the images of a valid run.
+/// Fills in what became of the images of a run.
 pub(super) fn boot(
     imaged: &mut Imaged,
     images: &ImagePlan,
+    set_aside: Option<Accepted>,
     store: &Path,
     interrupt: &Interrupt,
     watch: &mut dyn FnMut(&Notice),
@@ -54,6 +62,8 @@ pub(super) fn boot(
         booted: Booted::default(),
         known: images.earlier.clone(),
         begun: 0,
+        complaints: BTreeSet::new(),
+        suspects: VecDeque::new(),
         recorded: Vec::new(),
         failures: Vec::new(),
     };
@@ -73,10 +83,19 @@ pub(super) fn boot(
                 store,
                 interrupt,
                 controls,
+                set_aside,
                 objections: Default::default(),
             };
             batch.run(&trials);
             batch.note_companies(&trials);
+            if trials.allows(Company::Alone)
+                && batch.suspects.iter().any(|image| image.window.alone)
+            {
+                batch.booted.remarks.insert(
+                    "a node exited alone on some, and the boots ended before they were judged"
+                        .to_owned(),
+                );
+            }
             imaged.run.stopped |= trials.is_stopped();
         }
         Err(error) => batch.booted.obstacle = Some(error.to_string()),
@@ -117,13 +136,16 @@ impl Batch<'_> {
                         let thread = scope.spawn(move || trials.with_clients(own, is_recorded));
                         under_way.insert(self.begun, (image, thread));
                     }
-                    if !under_way.contains_key(&ALONE)
+                    let lacks_kinds = self.pool.has_unbooted_kinds();
+                    let mut lanes = ALONE.into_iter().take(1 + usize::from(lacks_kinds));
+                    if let Some(lane) = lanes.find(|lane| !under_way.contains_key(lane))
+                        && ms(begun.elapsed()) < self.images.time_ms
                         && self.images.windows.is_empty()
                         && trials.allows(Company::Alone)
                         && let Some(image) = self.pool.take(true, &self.known)
                     {
                         let own = image.clone();
-                        under_way.insert(ALONE, (image, scope.spawn(move || trials.alone(own))));
+                        under_way.insert(lane, (image, scope.spawn(move || trials.alone(&own))));
                     }
                 }
                 if under_way.is_empty() {
@@ -148,7 +170,10 @@ impl Batch<'_> {
 
     fn goes_on(&self, elapsed_ms: u64) -> bool {
         let images = self.images;
-        let has_time = self.begun == 0 || elapsed_ms < images.time_ms || !images.windows.is_empty();
+        let has_time = self.begun == 0
+            || elapsed_ms < images.time_ms
+            || !self.suspects.is_empty() && elapsed_ms < 2 * images.time_ms
+            || !images.windows.is_empty();
         let has_violation = self
             .failures
             .iter()
@@ -158,9 +183,13 @@ impl Batch<'_> {
 
     /// Returns the next image to boot with clients, and whether to record that.
     fn next(&mut self) -> Option<(Image, bool)> {
+        self.suspects
+            .retain(|image| !image.would_fail_alike(image.classes()[0], &self.known));
         let (image, is_due) = match &self.images.windows[..] {
             [] => (
-                self.pool.take(false, &self.known)?,
+                self.suspects
+                    .pop_front()
+                    .or_else(|| self.pool.take(false, &self.known))?,
                 self.begun.is_multiple_of(RECORDED_ONE_IN) && self.recorded.len() < RECORDED_MAX,
             ),
             windows => (self.pool.take_like(windows)?, windows.len() > 1),
@@ -172,9 +201,27 @@ impl Batch<'_> {
 
     fn count(&mut self, image: &Image, shown: Shown) {
         match shown {
-            Shown::StayedUp => image.count_in(&mut self.booted.alone),
+            Shown::StayedUp(complaints) => {
+                // The first boot shows what any node says without its peers.
+                if self.booted.alone.images > 0
+                    && !complaints.is_subset(&self.complaints)
+                    && self.pool.claim(image)
+                {
+                    self.suspects.push_back(image.clone());
+                }
+                self.complaints.extend(complaints);
+                image.count_in(&mut self.booted.alone);
+            }
+            Shown::Exited => {
+                image.count_in(&mut self.booted.alone);
+                self.pool.claim(image);
+                let mut suspect = image.clone();
+                suspect.window.alone = true;
+                self.suspects.push_front(suspect);
+            }
             Shown::Served(recorded) => {
                 image.count_in(&mut self.booted.served);
+                self.booted.has_lost_power |= image.window.crash != ImageCrash::Kill;
                 if let Some(run) = recorded {
                     if let Err(error) = self.pool.add(&run, Some(image), &mut self.booted) {
                         (self.booted.remarks)

@@ -1,5 +1,6 @@
 //! Boots one image, and decides whether the system is to blame for what it shows.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 use std::sync::OnceLock;
@@ -8,16 +9,19 @@ use basics::{Context, Error, Result};
 use checkers::Verdict;
 
 use super::holds_but_for_exercise;
-use super::pool::Image;
+use super::source::Image;
 use crate::interrupt::{Interrupt, STOP_FILE};
 use crate::judge::crashes::CrashCount;
 use crate::judge::diagnosis::Diagnosis;
 use crate::judge::outcome::Outcome;
 use crate::notes::images::{CrashImage, IMAGES};
+use crate::notes::incidents::LogErrors;
+use crate::notes::{Note, Noted};
+use crate::plan::accepted::Accepted;
 use crate::plan::format::Plan;
 use crate::plan::images::{Activity, ImageCrash, ImagePlan};
 use crate::store::{self, boot::Boot};
-use crate::symptom::{Fingerprint, SymptomKind};
+use crate::symptom::{Fingerprint, SymptomKind, constant_words};
 
 /// How many file operations before and after the crash a report shows.
 const SHOWN_STEPS: (usize, usize) = (6, 3);
@@ -32,7 +36,10 @@ pub(super) enum Company {
 
 /// What an image has shown.
 pub(super) enum Shown {
-    StayedUp,
+    /// Has the wordings of the errors that the node has logged.
+    StayedUp(BTreeSet<String>),
+    /// It did not stay up alone. A run with clients must give the verdict.
+    Exited,
     /// Has the run if that was recorded.
     Served(Option<Box<Outcome>>),
     /// It is not valid, although a control is. The image may be a milder one than was tried.
@@ -77,6 +84,8 @@ pub(super) struct Trials<'a> {
     pub store: &'a Path,
     pub interrupt: &'a Interrupt,
     pub controls: Vec<Image>,
+    /// The violation of the recorded run, which each boot copies with its history.
+    pub set_aside: Option<Accepted>,
     /// For each company, why no control works in it. A control is only booted once an image fails.
     pub objections: [OnceLock<Option<String>>; 3],
 }
@@ -106,13 +115,12 @@ impl Trials<'_> {
             .is_none_or(Option::is_none)
     }
 
-    /// Boots an image alone. If the node exits, a run with clients gives the verdict.
-    pub fn alone(&self, mut image: Image) -> Result<Shown> {
-        if self.boot(&image, Company::Alone, false)?.is(has_stayed_up) {
-            return Ok(self.unless_stopped(Shown::StayedUp));
-        }
-        image.window.alone = true;
-        self.with_clients(image, false)
+    pub fn alone(&self, image: &Image) -> Result<Shown> {
+        let attempt = self.boot(image, Company::Alone)?;
+        Ok(self.unless_stopped(match attempt.is(has_stayed_up) {
+            true => Shown::StayedUp(attempt.0.iter().flat_map(complaints).collect()),
+            false => Shown::Exited,
+        }))
     }
 
     /// # Errors
@@ -126,7 +134,12 @@ impl Trials<'_> {
             true => Company::Majority,
             false => Company::All,
         };
-        let mut attempt = self.boot(&image, company, is_recorded)?;
+        let first = Boot {
+            is_recorded,
+            is_hasty: true,
+            ..order(&image, company)
+        };
+        let mut attempt = self.carry_out(&image, &first)?;
         // A boot that is stopped cuts its waits short, so its pass says nothing.
         if attempt.is(holds_but_for_exercise) && !self.is_stopped() {
             let recorded = is_recorded.then(|| attempt.keep()).transpose()?;
@@ -148,9 +161,9 @@ impl Trials<'_> {
             (Some(why), _) => return Err(Error::failed(why)),
             (None, _) => {}
         }
-        // Many clusters start at once here, so a missed deadline must be missed twice.
+        // Many clusters start at once here, and the first boot is hasty, so a slow one gets a second try.
         if attempt.is(may_be_slowness) {
-            attempt = self.boot(&image, company, false)?;
+            attempt = self.boot(&image, company)?;
             if attempt.is(holds_but_for_exercise) || self.is_stopped() {
                 return Ok(self.unless_stopped(Shown::Served(None)));
             }
@@ -158,7 +171,7 @@ impl Trials<'_> {
         if image.window.crash != ImageCrash::Kill {
             let mut killed = image.clone();
             killed.window.crash = ImageCrash::Kill;
-            let milder = self.boot(&killed, company, false)?;
+            let milder = self.boot(&killed, company)?;
             let is_alike =
                 |run: &Outcome| attempt.is(|first| fingerprint(first) == fingerprint(run));
             if milder.is(|run| !holds_but_for_exercise(run) && is_alike(run)) && !self.is_stopped()
@@ -175,7 +188,7 @@ impl Trials<'_> {
 
     /// Returns why a system is not to blame for failing in this company: it fails on the controls too.
     fn objection(&self, company: Company) -> Option<&String> {
-        let failure = |control: &Image| match self.boot(control, company, false) {
+        let failure = |control: &Image| match self.boot(control, company) {
             Ok(attempt) if company == Company::Alone && attempt.is(has_stayed_up) => None,
             Ok(attempt) if attempt.is(holds_but_for_exercise) => None,
             Ok(attempt) => Some(attempt.0.as_ref().map_or_else(String::new, reason)),
@@ -196,29 +209,35 @@ impl Trials<'_> {
             .as_ref()
     }
 
-    fn boot(&self, image: &Image, company: Company, is_recorded: bool) -> Result<Attempt> {
-        let (plan, boot) = (self.plan_of(image), order(image, company, is_recorded));
-        let run = crate::run::run_on_images(&plan, &boot, self.store, self.interrupt)?;
+    fn boot(&self, image: &Image, company: Company) -> Result<Attempt> {
+        self.carry_out(image, &order(image, company))
+    }
+
+    fn carry_out(&self, image: &Image, boot: &Boot) -> Result<Attempt> {
+        let run =
+            crate::run::run_on_images(&self.plan_of(image), boot, self.store, self.interrupt)?;
         Ok(Attempt(Some(run)))
     }
 
     /// Returns the plan that records anew, and boots images like this one.
     fn plan_of(&self, image: &Image) -> Plan {
         let windows = image.source.windows.iter().chain([&image.window]);
+        let mut plan = self.recorded.plan.clone();
+        plan.check.set_aside.extend(self.set_aside.clone());
         Plan {
             images: Some(ImagePlan {
                 required: true,
                 windows: windows.cloned().collect(),
                 ..ImagePlan::default()
             }),
-            ..self.recorded.plan.clone()
+            ..plan
         }
     }
 }
 
 const STOPPED: Shown = Shown::Nothing("the time ended before some had a verdict");
 
-fn order(image: &Image, company: Company, is_recorded: bool) -> Boot {
+fn order(image: &Image, company: Company) -> Boot {
     let (steps, mut peers) = (image.steps(), image.peers());
     peers.truncate(match company {
         Company::Alone => 0,
@@ -242,13 +261,14 @@ fn order(image: &Image, company: Company, is_recorded: bool) -> Boot {
             peers: peers.into_iter().map(ToString::to_string).collect(),
         },
         is_brief: company == Company::Alone,
-        is_recorded,
+        is_recorded: false,
+        is_hasty: false,
     }
 }
 
 /// Writes the reports of a failed run, and the images as they were before the nodes changed them.
 pub(super) fn preserve(image: &Image, run: &mut Outcome) {
-    let boot = order(image, Company::All, false);
+    let boot = order(image, Company::All);
     let written = run.plan.system.nodes.iter().try_for_each(|node| {
         let (log, crash) = boot.origin_of(node);
         let _ = fs::remove_file(store::recording_in(run.folder.path(), node));
@@ -271,7 +291,21 @@ fn has_stayed_up(run: &Outcome) -> bool {
 }
 
 fn may_be_slowness(run: &Outcome) -> bool {
-    fingerprint(run).is_none_or(|found| found.symptom.kind == SymptomKind::NoProgress)
+    fingerprint(run).is_none_or(|found| {
+        let is_about_answers = found.symptom.kind <= SymptomKind::Inconsistent;
+        found.symptom.kind == SymptomKind::NoProgress
+            || is_about_answers && run.plan.accepts_stale_reads()
+    })
+}
+
+fn complaints(run: &Outcome) -> impl Iterator<Item = String> {
+    let notes = run
+        .judged
+        .iter()
+        .filter_map(|(history, _)| LogErrors::last(history.events.nemesis()).and_then(Noted::ok));
+    notes
+        .flat_map(|LogErrors(errors)| errors)
+        .map(|error| constant_words(&error.text))
 }
 
 fn reason(run: &Outcome) -> String {

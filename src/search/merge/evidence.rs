@@ -10,6 +10,7 @@ use serde_json::Value as Json;
 use super::{Sources, archives};
 use crate::report::replay_command;
 use crate::search::campaign::Summary;
+use crate::search::trials::MINIMAL_RUN;
 use crate::terminal::one_line;
 
 /// Copies each example to `F1`, `F2` and so on, and the first undecided runs to `U1` and
@@ -39,7 +40,7 @@ pub(crate) fn collect_evidence(summary: &mut Summary, sources: &Sources, out: &P
     for (from, name) in examples.chain(undecided.zip((1..=UNDECIDED_MAX).map(|n| format!("U{n}"))))
     {
         let to = out.join(name);
-        match archives::copy(&from, &to).and_then(|()| readdress_reports(&to)) {
+        match copy_run(&from, &to) {
             Ok(()) => drop(copies.insert(from, to)),
             Err(error) => summary
                 .problems
@@ -58,6 +59,12 @@ pub(crate) fn collect_evidence(summary: &mut Summary, sources: &Sources, out: &P
             .filter(|it| !sources.is_temporary(it));
     }
     summary.conclude();
+}
+
+/// Copies a run's folder, with reports that name the copy.
+pub(crate) fn copy_run(from: &Path, to: &Path) -> io::Result<()> {
+    archives::copy(from, to)?;
+    readdress_reports(to).and(readdress_reports(&to.join(MINIMAL_RUN)))
 }
 
 /// Points the last lines of a stored text report at the copy, or drops them if there is none.

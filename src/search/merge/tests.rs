@@ -17,6 +17,8 @@ fn shard(name: &str, runs: &str) -> Summary {
         system: "db".to_owned(),
         version: "1".to_owned(),
         weight: 1,
+        checksum: None,
+        accepted: Vec::new(),
         options: Vec::new(),
     };
     let mut summary = Summary::new(1, 10, vec![cell("a"), cell("b")]);

@@ -1,6 +1,6 @@
 //! What the failing run says about its faults.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use basics::{Error, Result};
@@ -8,6 +8,7 @@ use checkers::Verdict;
 use checkers::results::Report;
 use faults::kinds::Kind;
 use histories::History;
+use workloads::Workload;
 
 use crate::judge::diagnosis::{Diagnosis, Scene};
 use crate::judge::judgement::judge_file;
@@ -26,6 +27,7 @@ pub(crate) struct Original {
     pub plan: Plan,
     pub signature: Signature,
     pub diagnosis: Option<Diagnosis>,
+    pub optional_operations: BTreeSet<String>,
     /// The faults that began before the violation, by id.
     pub(super) played: BTreeMap<u64, Played>,
     /// When the violation showed. All times count from the first operation.
@@ -124,12 +126,29 @@ impl Original {
             latency_ms: medians_ns.max().unwrap_or(0).div_ceil(1_000_000),
             signature: Signature::new(&plan, history, report),
             diagnosis: Diagnosis::of(history, report),
+            optional_operations: optional_operations(&plan, history),
             plan,
             played,
             violated_ms: shown_ns / 1_000_000 + 1,
             shown_ms: shown_ns.saturating_sub(start_ns) / 1_000_000,
         }
     }
+}
+
+/// Returns the operations of a history that its workload can do without.
+pub(crate) fn optional_operations(plan: &Plan, history: &History) -> BTreeSet<String> {
+    let optional =
+        workloads::kinds::find(&plan.workload.name).map_or(&[][..], |workload| workload.optional());
+    let operations = history.operations();
+    let was_made = |name: &&&str| {
+        (0..operations.len())
+            .any(|number| operations.symbol_name(operations.packed(number).f) == **name)
+    };
+    optional
+        .iter()
+        .filter(was_made)
+        .map(ToString::to_string)
+        .collect()
 }
 
 /// Returns whether a kind of fault is one of the plan's, or a milder one that the system takes.

@@ -20,6 +20,7 @@ pub fn original(options: &[&str], seed: u64) -> Original {
         )
     });
     Original {
+        optional_operations: Default::default(),
         was_paced: false,
         played: played.collect(),
         shown_ms: plan.duration_ms,

@@ -16,7 +16,6 @@ use super::Run;
 use super::read_back::Wait;
 use crate::run::clients::final_reads::{FinalRead, Sample};
 use crate::run::monitors::replicas::{CATCH_UP_LIMIT_MS, Probes};
-use crate::symptom::SymptomKind;
 use crate::units::ms;
 
 /// How many retired keys are watched. A node that is far behind changes only those.
@@ -34,11 +33,9 @@ impl Run<'_> {
         probes: &[Probes<'_>],
         wait: Wait<'_>,
     ) -> bool {
-        let (load, mut accepted) = (&self.clients.load, self.plan.accepted().into_iter());
+        let load = &self.clients.load;
         let is_pure = |read: &Invocation| load.workload.has_pure_reads() || read.is_read_only_txn();
-        if !accepted.any(|entry| entry.symptom == SymptomKind::StaleRead)
-            || !reads.first().is_some_and(is_pure)
-        {
+        if !self.awaits_stale_replicas || !reads.first().is_some_and(is_pure) {
             return true;
         }
         self.notifier.phase("waiting for the nodes to catch up");

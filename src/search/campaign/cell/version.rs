@@ -4,15 +4,59 @@ use std::fs::{self, File};
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
+use serde::{Deserialize, Serialize};
+
 use crate::plan::format::Plan;
 use crate::plan::programs;
 
 /// A larger file is no wrapper script.
 const SCRIPT_BYTES_MAX: u64 = 1 << 16;
 
+/// A program as a cell runs it.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Build {
+    /// The version, or the user's label.
+    pub version: String,
+    /// Of the program, its arguments and its configuration. Earlier releases did not record it.
+    pub checksum: Option<u32>,
+}
+
+impl Build {
+    pub(super) fn of(plan: &Plan) -> Self {
+        let (system, version) = (
+            &plan.system,
+            version(plan).unwrap_or_else(|| "unknown".to_owned()),
+        );
+        let definition = system.definition().ok();
+        let start = definition.as_ref().map(|definition| {
+            let defaults =
+                Vec::from_iter(definition.options.values().map(|option| &option.default));
+            (
+                &definition.node.args,
+                &definition.node.env,
+                &definition.files,
+                defaults,
+            )
+        });
+        let facts = serde_json::json!([version, system.bugs, system.options, start]);
+        Build {
+            checksum: Some(crc32fast::hash(facts.to_string().as_bytes())),
+            version,
+        }
+    }
+
+    pub fn differs_from(&self, other: &Build) -> bool {
+        self.version != other.version
+            || self
+                .checksum
+                .zip(other.checksum)
+                .is_some_and(|(own, other)| own != other)
+    }
+}
+
 /// Returns the version that the program reports and a checksum of its files, since nightly builds
 /// often report the same version.
-pub(super) fn version(plan: &Plan) -> Option<String> {
+fn version(plan: &Plan) -> Option<String> {
     let system = Some(&plan.system).filter(|system| system.is_here())?;
     let definition = system.definition().ok()?;
     let found = programs::find(&definition, system.binary.as_deref(), system.here()).ok()?;

@@ -57,6 +57,8 @@ impl Experiments {
             || self.may_draw_images()
                 && self.images.searched_ms >= DUE_AFTER_MS
                 && !self.images.has_obstacle
+                // A detour may have removed it.
+                && plan.faults.kinds.contains_key(&Kind::CrashPoint)
                 && plan.why_no_images().is_none()
     }
 
@@ -117,7 +119,8 @@ impl Experiments {
     pub(super) fn add_images(&self, plan: &mut Plan, left_ms: u64) {
         let most_ms = match self.named().len() {
             1 => ONLY_BOOTING_MS_MAX,
-            _ => BOOTING_MS_MAX,
+            // Experiments on a new problem wait until the boots are over.
+            _ => BOOTING_MS_MAX.min(left_ms / 5),
         };
         // Scenarios can take twice as long as planned.
         let fitting_ms = left_ms.saturating_sub(2 * plan.duration_ms).min(most_ms);

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use faults::kinds::Kind;
 use faults::scenario::Scenario;
 
-use super::{Experiments, Topic};
+use super::{Detour, Experiments, Topic};
 use crate::plan::format::Plan;
 
 /// The maximum number of optional fault kinds in a run with timed faults.
@@ -25,6 +25,23 @@ impl Experiments {
         for kind in self.optional_kinds(plan) {
             if !among.iter().any(|it| it.uses(kind)) && self.decks.stream.chance(1, 4) {
                 plan.faults.kinds.remove(&kind);
+            }
+        }
+    }
+
+    /// Removes the kinds that detours go without, as long as some remain. Named scenarios need theirs.
+    pub(super) fn avoid_kinds(&self, plan: &mut Plan, detours: &BTreeSet<Detour>) {
+        for detour in detours
+            .iter()
+            .filter(|_| self.named().is_empty() && self.files.is_empty())
+        {
+            if let Detour::Faults(stage) = detour {
+                let (optional, mut rest) = (self.optional_kinds(plan), plan.faults.kinds.clone());
+                rest.retain(|kind, _| !(stage.comes_with(*kind) && optional.contains(kind)));
+                // Lasting damage is fair only within a scenario, which needs other faults.
+                if rest.keys().any(|kind| !kind.damage_lasts()) {
+                    plan.faults.kinds = rest;
+                }
             }
         }
     }

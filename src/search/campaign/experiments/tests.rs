@@ -13,7 +13,7 @@ fn experiments(options: &str) -> Result<Experiments, PlanError> {
 fn plans(options: &str, count: u64) -> Vec<Plan> {
     let mut experiments = experiments(options).expect(options);
     let run = |seed| {
-        let plan = experiments.next(seed, u64::MAX).expect(options);
+        let plan = experiments.next(seed, u64::MAX).expect(options).plan;
         if experiments.is_untimed() {
             experiments.set_timing(None);
         }
@@ -121,7 +121,7 @@ fn scenarios_get_equal_seconds_however_long_each_takes() {
         experiments("--scenarios paused-leader,lost-replies").expect("experiments");
     let mut sums_ms = [0, 0];
     for seed in 0..90 {
-        let plan = Arc::new(experiments.next(seed, u64::MAX).expect("a plan"));
+        let plan = Arc::new(experiments.next(seed, u64::MAX).expect("a plan").plan);
         let which = usize::from(plan.scenes()[0].scenario == Scenario::LostReplies);
         let took_ms = [1_000, 5_000][which];
         let run = RunSummary {
@@ -149,7 +149,7 @@ fn a_scenario_that_a_failure_kept_from_beginning_comes_next() {
     let mut experiments = experiments(&format!("--nodes 3 --scenarios {names}")).unwrap();
     let mut begun = BTreeSet::new();
     for seed in 0..6 {
-        let plan = Arc::new(experiments.next(seed, u64::MAX).unwrap());
+        let plan = Arc::new(experiments.next(seed, u64::MAX).unwrap().plan);
         let run = RunSummary {
             verdict: checkers::Verdict::Invalid,
             played: vec![played(&plan.scenes()[0], 100)],
@@ -205,6 +205,7 @@ fn a_timed_run_has_the_kinds_that_have_not_taken_effect() {
         let kinds = experiments
             .next(seed, u64::MAX)
             .expect("a plan")
+            .plan
             .faults
             .kinds;
         assert!(
@@ -246,7 +247,12 @@ fn generated_scenarios_and_rounds_are_among_the_first_runs() {
 fn a_kind_that_never_takes_effect_is_not_added_for_ever() {
     let mut experiments = experiments("").unwrap();
     let added = (0..80).map(|seed| {
-        let scenarios = experiments.next(seed, u64::MAX).unwrap().faults.scenarios;
+        let scenarios = experiments
+            .next(seed, u64::MAX)
+            .unwrap()
+            .plan
+            .faults
+            .scenarios;
         scenarios.map_or(0, |scenarios| scenarios.extra_kinds.len())
     });
     let added = Vec::from_iter(added);
@@ -322,12 +328,15 @@ fn every_system_workload_and_profile_makes_plans() {
 #[test]
 fn a_failed_timing_measurement_falls_back_to_single_faults() {
     let mut experiments = experiments("--system zookeeper").expect("experiments");
-    let measuring = experiments.next(1, u64::MAX).expect("a plan");
+    let measuring = experiments.next(1, u64::MAX).expect("a plan").plan;
     let scenes = measuring.scenes().iter().map(|it| it.scenario);
     assert_eq!(Vec::from_iter(scenes), [Scenario::Failover]);
     assert_eq!(Plan::parse(&measuring.to_toml()), Ok(measuring));
     experiments.set_timing(None);
-    assert_eq!(experiments.next(1, u64::MAX).expect("a plan").scenes(), []);
+    assert_eq!(
+        experiments.next(1, u64::MAX).expect("a plan").plan.scenes(),
+        []
+    );
     assert!(experiments.remarks()[0].contains("no failover was seen"));
 }
 
@@ -364,7 +373,7 @@ fn the_last_runs_are_shortened_to_the_time_that_is_left() {
     let mut experiments = experiments("--system etcd").expect("experiments");
     for (left_ms, expected) in [(9_000, 9_000), (100, 6_000)] {
         for seed in 0..10 {
-            let plan = experiments.next(seed, left_ms).expect("a plan");
+            let plan = experiments.next(seed, left_ms).expect("a plan").plan;
             assert!(plan.duration_ms <= expected, "{left_ms}");
         }
     }
@@ -392,7 +401,7 @@ fn failpoints_get_half_of_the_time_until_each_was_tried() {
                 let tries = experiments.inside.failpoints.entry(point.into());
                 tries.or_default().fired = fired;
             }
-            let plans = (0..40).map(|seed| experiments.next(seed, u64::MAX).expect("a plan"));
+            let plans = (0..40).map(|seed| experiments.next(seed, u64::MAX).expect("a plan").plan);
             let is_own = |plan: &Plan| match plan.scenes() {
                 [] => kinds(plan) == [Kind::Failpoint].into(),
                 scenes => (scenes.iter()).all(|it| it.scenario.aim() == State::FailpointFired),
@@ -429,7 +438,7 @@ fn a_missed_state_gets_more_writes_until_it_is_reached_or_given_up() {
             experiments("--scenarios cut-snapshot,failover --nodes 3").expect("options");
         let mut tried = Vec::new();
         for seed in 0..40 {
-            let plan = Arc::new(experiments.next(seed, u64::MAX).expect("a plan"));
+            let plan = Arc::new(experiments.next(seed, u64::MAX).expect("a plan").plan);
             let drawn = plan.faults.scenarios.as_ref().expect("scenarios");
             let scenario = drawn.scenes[0].scenario;
             let patience = *drawn.patience.values().next().unwrap_or(&1);
@@ -507,8 +516,9 @@ fn a_scenario_is_not_repeated_while_one_of_its_weight_waits() {
     let mut experiments = experiments(typed).unwrap();
     experiments.run_time_ms = Some(500);
     for round in 0..5 {
-        let made =
-            Vec::from_iter((0..4).map(|run| experiments.next(4 * round + run, u64::MAX).unwrap()));
+        let made = Vec::from_iter(
+            (0..4).map(|run| experiments.next(4 * round + run, u64::MAX).unwrap().plan),
+        );
         assert_eq!(values(&made, |plan| plan.scenes()[0].scenario).len(), 4);
     }
 }
@@ -576,7 +586,7 @@ fn watches_meet_a_compaction_only_if_commands_are_asked_for() {
 fn no_long_run_takes_a_large_part_of_the_time_left() {
     let mut experiments = experiments("--workload kv").unwrap();
     for seed in 0..32 {
-        assert!(experiments.next(seed, 200_000).unwrap().duration_ms <= 20_000);
+        assert!(experiments.next(seed, 200_000).unwrap().plan.duration_ms <= 20_000);
     }
 }
 
@@ -607,7 +617,7 @@ fn a_long_campaign_records_tours_and_other_runs_until_a_control_fails() {
         experiments.learn(&run);
         let plans = (&mut seeds)
             .take(60)
-            .map(|seed| experiments.next(seed, u64::MAX).expect("a plan"));
+            .map(|seed| experiments.next(seed, u64::MAX).expect("a plan").plan);
         let recorded = plans.filter(|plan| plan.images.is_some());
         Vec::from_iter(recorded.map(|plan| {
             plan.scenes()

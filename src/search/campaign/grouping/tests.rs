@@ -1,3 +1,5 @@
+mod many_bugs;
+
 use checkers::Verdict;
 
 use super::*;
@@ -11,7 +13,10 @@ fn run(symptom: &str) -> RunSummary {
     let diagnosis = Diagnosis {
         symptom: fingerprint(symptom).symptom,
         title: String::new(),
-        invariant: None,
+        invariant: fingerprint(symptom).invariant.map(|name| {
+            serde_json::from_value(serde_json::json!({ "name": name, "at_ns": 0, "text": "" }))
+                .unwrap()
+        }),
         story: Vec::new(),
         log_errors: Vec::new(),
         remarks: Vec::new(),

@@ -4,12 +4,15 @@ use std::path::Path;
 
 use checkers::Verdict;
 
-use super::{LISTED_MAX, Reservation, headlines, more, notes, unavailable_faults};
+use super::{
+    LISTED_MAX, Mistakes, Reservation, headlines, more, notes, standing, unavailable_faults,
+};
 use crate::report::screen::{Extent, Rank};
 use crate::report::{diagnosis, replay_command};
-use crate::search::campaign::{PLANS_FOLDER, Problem, Summary};
+use crate::search::campaign::{PLANS_FOLDER, Problem, Status, Summary};
 use crate::search::run_summary::RunSummary;
-use crate::terminal::{COLUMNS, hanging, one_line, width};
+use crate::search::trials::MINIMAL_RUN;
+use crate::terminal::{COLUMNS, hanging, one_line, shortened, width};
 
 const INDENT: &str = "       ";
 /// The problems beyond these get only their row on the screen.
@@ -25,7 +28,13 @@ pub(crate) fn render(summary: &Summary) -> String {
     for problem in &summary.groups {
         text += &problem_row(problem, summary);
         text.extend(problem_details(problem));
+        if let Some(entry) = problem.entry_to_accept() {
+            text += &format!("{INDENT}to accept it, add this to the accepted problems:\n");
+            text += &joined(entry.lines().map(|line| format!("{INDENT}  {line}")));
+        }
+        text.extend(story(problem));
     }
+    text += &joined(standing_table(summary));
     text.extend(notes(summary).into_iter().map(note_lines));
     text
 }
@@ -41,18 +50,18 @@ fn note_lines(note: String) -> String {
 /// Renders the problems of the campaign in `folder` on one screen, which ends with `paths`.
 pub(crate) fn ending(summary: &Summary, folder: &Path, paths: String) -> String {
     let mut passages = vec![Rank::Essential.text(joined(headlines(summary)))];
-    let (described, listed) = summary
-        .groups
-        .split_at(summary.groups.len().min(DESCRIBED_MAX));
-    for problem in described {
+    let open = summary.groups.partition_point(Problem::is_open);
+    let (described, listed) = summary.groups.split_at(open.min(DESCRIBED_MAX));
+    for (place, problem) in described.iter().enumerate() {
+        // The first is the one to fix next.
+        let rank = if place == 0 { Rank::Proof } else { Rank::Aside };
         passages.push(Rank::Essential.text(problem_row(problem, summary)));
-        passages.push(Rank::Proof.entries(problem_details(problem)));
-        let story = problem.diagnosis.iter().filter(|_| problem.is_seen());
-        passages.push(
-            Rank::Aside.entries(story.map(|story| format!("\n{}\n", diagnosis::text(story)))),
-        );
+        passages.push(rank.entries(problem_details(problem)));
+        passages.push(rank.entries(story(problem)));
     }
     passages.push(Rank::Proof.entries(listed.iter().map(|problem| problem_row(problem, summary))));
+    let table = standing_table(summary).map(|row| joined([shortened(&row, COLUMNS).into_owned()]));
+    passages.push(Rank::Support.entries(table));
 
     let warnings = Reservation::all(summary)
         .into_iter()
@@ -74,6 +83,22 @@ pub(crate) fn ending(summary: &Summary, folder: &Path, paths: String) -> String 
     let details = format!("details:  {}", folder.join("summary.txt").display());
     passages.push(Rank::Essential.text(joined(next.into_iter().chain([details])) + &paths));
     Extent::Screen.render(passages)
+}
+
+fn story(problem: &Problem) -> Option<String> {
+    problem
+        .story()
+        .map(|story| format!("\n{}\n", diagnosis::text(story)))
+}
+
+/// Renders what works already.
+fn standing_table(summary: &Summary) -> impl Iterator<Item = String> {
+    let rows = standing::Row::all(summary);
+    let header = rows.first().map(|_| standing::HEADER.map(String::from));
+    let cells = header
+        .into_iter()
+        .chain(rows.into_iter().map(|row| row.cells()));
+    cells.map(|[stage, passed, outcome]| format!("{stage:<11} {passed:>10}  {outcome}"))
 }
 
 /// Lists all runs of a short campaign, and the undecided ones of a long one.
@@ -117,19 +142,25 @@ fn problem_row(problem: &Problem, summary: &Summary) -> String {
 }
 
 fn problem_details(problem: &Problem) -> impl Iterator<Item = String> {
-    let example = problem
-        .folder
-        .iter()
-        .map(|folder| joined([format!("{INDENT}{}", folder.display())]));
+    let example = problem.folder.iter().map(|folder| {
+        let minimal = problem.minimal_story().map(|_| folder.join(MINIMAL_RUN));
+        let shown = minimal
+            .as_ref()
+            .filter(|minimal| minimal.is_dir())
+            .unwrap_or(folder);
+        joined([format!("{INDENT}{}", shown.display())])
+    });
     let plan = problem
         .explanation
         .as_ref()
+        .filter(|_| problem.status != Status::Fixed)
         .map(|_| format!("minimal plan: {PLANS_FOLDER}/{}", problem.plan_name()));
     example.chain(
         problem
             .details()
             .into_iter()
             .chain(plan)
+            .chain(Mistakes::behind(problem).map(Mistakes::line))
             .map(|detail| hanging(INDENT, &detail)),
     )
 }
@@ -188,6 +219,8 @@ mod tests {
             system: "hashicorp-raft".into(),
             version: "09a8496c".into(),
             weight: 1,
+            checksum: None,
+            accepted: Vec::new(),
             options: Vec::new(),
         };
         let mut summary = Summary::new(1, RUNS_UNLIMITED, vec![cell]);
@@ -211,6 +244,7 @@ mod tests {
             ),
         ];
         let problem = json!({
+            "fingerprints": [{"kind": "replicas-differ"}],
             "title": "replicas differ", "cells": [name], "rate": {"failed": 2, "runs": 3}, "folder": "merged/F1",
             "reason": "not explained: the campaign made no experiments (hint: whitewater explain RUN-DIR)",
             "diagnosis": {

@@ -9,15 +9,17 @@ use super::{Campaign, Progress};
 use crate::interrupt::Interrupt;
 use crate::plan::format::Plan;
 use crate::search::campaign::problem::Inherited;
-use crate::search::campaign::{Cell, Problem};
+use crate::search::campaign::{Cell, Detour, Problem, Status};
 use crate::search::explain::Explanation;
 use crate::search::goal::{Goal, Shown};
+use crate::search::retest::Past;
 use crate::search::run_summary::RunSummary;
 use crate::search::shrink::original::allows;
 use crate::search::trials::Bench;
 
-/// The share of the time that the plans of known problems may take.
+/// The share of the time that the plans of known problems may take, and those of the fixed ones among them.
 const RETEST_PERCENT: u64 = 50;
+const FIXED_PERCENT: u64 = 10;
 
 impl Campaign {
     pub(super) fn retest(
@@ -34,21 +36,39 @@ impl Campaign {
                 Err(why) => inherited.obstacle = Some(format!("its plan was not run: {why}")),
             }
         }
-        for (done, (place, cell, plan)) in due.iter().enumerate() {
+        let standing = |place: usize| {
+            let problem = &self.summary.inherited[place].problem;
+            (problem.status == Status::Fixed, problem.stage)
+        };
+        // A simple problem comes first, since the plans of others may have to get past it.
+        due.sort_by_key(|(place, ..)| standing(*place));
+        let open = due.partition_point(|(place, ..)| !standing(*place).0);
+        let mut end_ms = self.rules.time_ms / 100 * RETEST_PERCENT;
+        for (done, (place, cell, plan)) in due.iter_mut().enumerate() {
             if self.has_failed_fast() || interrupt.asked() {
                 break;
             }
             let title = &self.summary.inherited[*place].problem.title;
             on_progress(Progress::Studying(&format!(
-                "running the plan of the known problem: {title}"
+                "running the plan of the earlier problem: {title}"
             )));
-            let left_ms =
-                (self.rules.time_ms / 100 * RETEST_PERCENT).saturating_sub(self.elapsed_ms());
-            let bench = Bench::new(
-                self.runner(folder, interrupt),
-                goal(plan),
-                left_ms / (due.len() - done) as u64,
-            );
+            if done == open {
+                end_ms = end_ms.min(self.elapsed_ms() + self.rules.time_ms / 100 * FIXED_PERCENT);
+            }
+            // Only a problem that fails this campaign anyway may be passed over.
+            let found = self
+                .summary
+                .groups
+                .iter()
+                .filter(|problem| problem.is_open());
+            let detours =
+                Vec::from_iter(found.flat_map(|problem| Detour::around(problem, &self.summary)));
+            plan.check
+                .set_aside
+                .retain(|entry| detours.contains(&Detour::Check(entry.clone())));
+            let time_ms =
+                end_ms.saturating_sub(self.elapsed_ms()) / open.saturating_sub(done).max(1) as u64;
+            let bench = Bench::new(self.runner(folder, interrupt), goal(plan), time_ms);
             for run in retest(
                 &mut self.summary.inherited[*place],
                 plan,
@@ -81,7 +101,12 @@ fn retest(
     } = inherited;
     let explanation = problem.explanation.clone().unwrap_or_default();
     bench.evidence = Some(Vec::new());
-    *retest = problem.retest.run(plan, &explanation.showed, &mut bench);
+    let past = Past {
+        showed: explanation.showed.clone(),
+        has_changed: problem.is_of_other_builds(&cell.summary),
+        was_fixed: problem.status == Status::Fixed,
+    };
+    *retest = problem.retest.run(plan, &past, &mut bench);
     let why = bench
         .error
         .take()
@@ -90,7 +115,7 @@ fn retest(
         });
     *obstacle = (!retest.has_runs()).then(|| format!("its plan was not run: {why}"));
     if retest.failed > 0
-        && let Some(difference) = refutation(&explanation, cell, &mut bench)
+        && let Some(difference) = refutation(&explanation, plan, cell, &mut bench)
     {
         (*retest, *obstacle) = (retest.of_another_bug(), Some(difference));
     }
@@ -108,9 +133,15 @@ fn retest(
 
 /// Another bug with the same symptom may fail the plan too. It gives itself away if it also fails a
 /// control, in which the known one was gone.
-fn refutation(explanation: &Explanation, cell: &Cell, bench: &mut Bench) -> Option<String> {
+fn refutation(
+    explanation: &Explanation,
+    failed: &Plan,
+    cell: &Cell,
+    bench: &mut Bench,
+) -> Option<String> {
     explanation.experiments.iter().find_map(|control| {
-        let plan = control_for_cell(Plan::parse(control.plan.as_ref()?).ok()?, cell)?;
+        let mut plan = control_for_cell(Plan::parse(control.plan.as_ref()?).ok()?, cell)?;
+        plan.check.set_aside.clone_from(&failed.check.set_aside);
         let rate = control.refutation(&plan, bench)?;
         Some(format!(
             "another problem may hide it: its symptom now shows {} too ({rate} runs, and {} before)",
@@ -180,7 +211,8 @@ fn for_cell(old: Plan, cell: &Cell) -> Result<Plan> {
         (plan.check.model, plan.check.consistency) =
             (old.check.model.clone(), old.check.consistency.clone());
     }
-    (plan.faults, plan.images) = (old.faults, old.images);
+    (plan.faults, plan.images, plan.check.set_aside) =
+        (old.faults, old.images, old.check.set_aside);
     (plan.faults.kinds, plan.faults.required) = (kinds.map(|kind| (kind, 1)).collect(), true);
     (plan.seed, plan.duration_ms, plan.disk_faults, plan.disk) =
         (old.seed, old.duration_ms, old.disk_faults, old.disk);

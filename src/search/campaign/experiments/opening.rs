@@ -1,0 +1,151 @@
+//! A campaign's first runs, under the simplest conditions. A bug that shows there is the easiest to read.
+
+use faults::kinds::Kind;
+
+use super::{DEFAULT_ELECTION_MS, Experiments, SHORT_MS, settings};
+use crate::plan::format::Plan;
+use crate::plan::{self, PlanError};
+
+/// The only kind of fault in each.
+const KINDS: [Option<Kind>; 4] = [
+    None,
+    Some(Kind::Pause),
+    Some(Kind::Partition),
+    Some(Kind::Kill),
+];
+/// The campaign must have room for this many such runs. Otherwise they would crowd out the search.
+const RUNS_MIN: u64 = 20;
+const CALM_MS: u64 = 3_000;
+/// Without faults, only a brisk load makes operations overlap.
+const RATE_PER_S: u64 = 200;
+
+impl Experiments {
+    /// Plans the opening, unless the user has said what the runs must contain.
+    pub fn open_simply(&mut self, runs_max: u64) {
+        let faults = &self.base.faults;
+        let is_free = self.typed.scenarios.scenarios.is_none()
+            && !faults.required
+            && faults.must_have.is_empty()
+            && !faults.kinds.keys().any(|kind| kind.needs_versions())
+            && self.base.tests.is_none();
+        if is_free && runs_max >= RUNS_MIN {
+            self.opening = KINDS.into();
+        }
+    }
+
+    pub(super) fn opening_plan(
+        &mut self,
+        seed: u64,
+        left_ms: u64,
+    ) -> Result<Option<Plan>, PlanError> {
+        while let Some(only) = self.opening.pop_front() {
+            let mut plan = self.usual_plan(seed)?;
+            plan.faults.kinds.retain(|kind, _| Some(*kind) == only);
+            if let Some(nodes) = self.sizes.iter().filter(|nodes| **nodes >= 3).min() {
+                plan.system.set_nodes(Some(*nodes as u64));
+            }
+            plan.duration_ms = only.map_or(CALM_MS, |_| SHORT_MS.0);
+            if !self.typed.has_rhythm() {
+                let timing = self.timing(&plan)?;
+                plan.follow_election(
+                    timing.map_or(DEFAULT_ELECTION_MS, |timing| timing.election_ms),
+                );
+            }
+            plan.duration_ms = self.run_time_ms.unwrap_or(plan.duration_ms);
+            if self.typed.rate.is_none() && plan.workload.rate_per_s == 0 {
+                plan.workload.rate_per_s = RATE_PER_S;
+            }
+            let has_its_kind = only.is_none_or(|kind| plan.faults.kinds.contains_key(&kind));
+            if has_its_kind && plan.duration_ms.saturating_mul(RUNS_MIN) <= left_ms {
+                plan::draw(&mut plan)?;
+                self.drop_unused_disks(&mut plan);
+                return Ok(Some(plan));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Returns a plan in which nothing is varied. An option with one listed value has that in every
+    /// run, and may set the election timeout.
+    pub(super) fn usual_plan(&mut self, seed: u64) -> Result<Plan, PlanError> {
+        let mut plan = Plan {
+            seed,
+            ..self.base.clone()
+        };
+        let mut definition = std::sync::Arc::unwrap_or_clone(plan.system.definition()?);
+        definition
+            .vary
+            .options
+            .retain(|_, values| values.len() == 1);
+        settings::vary_options(&mut plan, &definition, &mut self.decks, |_, _| 0);
+        Ok(plan)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+    use crate::search::campaign::Detour;
+    use crate::search::stage::Stage;
+
+    fn experiments(options: &str) -> Experiments {
+        let args = plan::parse_options(&Vec::from_iter(options.split_whitespace())).unwrap();
+        Experiments::new(&args.plan, None, 1).unwrap()
+    }
+
+    fn kinds(plan: &Plan) -> BTreeSet<Kind> {
+        plan.schedule
+            .faults
+            .iter()
+            .map(|fault| fault.action.kind())
+            .collect()
+    }
+
+    #[test]
+    fn only_a_free_campaign_with_room_opens_simply() {
+        for (options, runs, left_ms, expected) in [
+            ("", 20, 300_000, 4),
+            ("", 20, 60_000, 1),
+            ("", 5, 300_000, 0),
+            ("--faults kill", 20, 300_000, 0),
+            ("--scenarios rounds", 20, 300_000, 0),
+        ] {
+            let mut experiments = experiments(options);
+            experiments.open_simply(runs);
+            let drawn = (0..6).map(|seed| experiments.next(seed, left_ms).unwrap());
+            let opening = Vec::from_iter(
+                drawn
+                    .filter(|drawn| drawn.is_opening)
+                    .map(|drawn| kinds(&drawn.plan)),
+            );
+            assert_eq!(
+                opening,
+                KINDS.map(BTreeSet::from_iter)[..expected],
+                "{options}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_run_lacks_what_its_detours_go_without() {
+        for stage in [Stage::Partitions, Stage::Restarts, Stage::PowerLoss] {
+            let mut experiments = experiments("");
+            experiments.detours = vec![
+                (Detour::Faults(stage), 100),
+                (Detour::Operation("cas".into()), 100),
+            ];
+            for seed in 0..20 {
+                let drawn = experiments.next(seed, u64::MAX).unwrap();
+                assert!(
+                    !kinds(&drawn.plan)
+                        .iter()
+                        .any(|kind| stage.comes_with(*kind)),
+                    "{stage}"
+                );
+                assert!(drawn.detours.len() == 2 && drawn.plan.workload.left_out.contains("cas"));
+            }
+        }
+    }
+}

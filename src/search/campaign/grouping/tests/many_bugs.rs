@@ -1,0 +1,245 @@
+//! A young server: several bugs at once, and a program that changes between campaigns.
+
+use super::*;
+use crate::plan::accepted::Accepted;
+use crate::search::campaign::{CellSummary, junit, report, standing};
+use crate::search::stage::Stage;
+
+/// A campaign on the program with this checksum, in which no earlier plan was run.
+fn campaign(checksum: u32, earlier: Option<&Summary>, runs: Vec<RunSummary>) -> Summary {
+    let cell = CellSummary {
+        name: String::new(),
+        system: "db".to_owned(),
+        version: "1".to_owned(),
+        weight: 1,
+        options: Vec::new(),
+        checksum: Some(checksum),
+        accepted: Vec::new(),
+    };
+    let mut summary = Summary::new(1, 99, vec![cell]);
+    summary.unfinished = false;
+    earlier
+        .into_iter()
+        .for_each(|earlier| summary.compare(earlier));
+    for (number, run) in (1..).zip(runs) {
+        summary.add(RunSummary {
+            number,
+            seed: checksum.into(),
+            ..run
+        });
+    }
+    summary
+}
+
+/// A run through these stages. Without a symptom it is valid.
+fn through(stages: &[Stage], symptom: &str) -> RunSummary {
+    let base = match symptom {
+        "" => RunSummary {
+            verdict: Verdict::Valid,
+            ..RunSummary::default()
+        },
+        _ => run(symptom),
+    };
+    RunSummary {
+        stages: stages.iter().copied().collect(),
+        optional_operations: ["cas".to_owned()].into(),
+        ..base
+    }
+}
+
+fn detours(runs: Vec<RunSummary>) -> String {
+    let summary = campaign(1, None, runs);
+    Vec::from_iter(Detour::due(&summary, "").map(|(_, detour, _)| detour.to_string())).join(", ")
+}
+
+#[test]
+fn a_symptom_alone_is_known_only_in_the_same_program() {
+    for (earlier, checksum, symptom, expected) in [
+        (run("lost-write"), 1, "lost-write", "KNOWN lost write x1"),
+        (run("lost-write"), 2, "lost-write", "NEW lost write x1"),
+        (
+            explained("lost-write", &[]),
+            2,
+            "lost-write",
+            "NEW lost write x1, QUIET lost write x0",
+        ),
+        (run("crash site=a"), 2, "crash site=a", "KNOWN a x1"),
+    ] {
+        let later = campaign(
+            checksum,
+            Some(&campaign(1, None, vec![earlier])),
+            vec![run(symptom)],
+        );
+        assert_eq!(listed(&later), expected);
+        assert_eq!(
+            report::render(&later).contains("may be another bug"),
+            expected.starts_with("NEW")
+        );
+        assert!(later.failures[0].known && expected.starts_with(later.failures[0].status()));
+    }
+}
+
+#[test]
+fn junit_has_the_status_of_the_problem_under_each_of_its_names() {
+    let earlier = campaign(1, None, vec![run("lost-write")]);
+    let later = campaign(1, Some(&earlier), vec![run("replicas-differ")]);
+    let xml = junit::render(&later).unwrap();
+    assert!(
+        xml.contains("<failure message=\"KNOWN") && xml.contains("<skipped message=\"KNOWN"),
+        "{xml}"
+    );
+    assert!(later.failures[0].is_seen() && !later.failures[0].known);
+}
+
+#[test]
+fn a_run_with_several_bugs_does_not_tie_their_problems_together() {
+    let mixed = RunSummary {
+        also: [
+            "stale-read at=follower",
+            "broken-invariant invariant=one-vote-per-term",
+        ]
+        .map(fingerprint)
+        .into(),
+        ..run("lost-write")
+    };
+    let mut runs = Vec::from(
+        [
+            "lost-write",
+            "lost-write invariant=one-vote-per-term",
+            "stale-read at=leader invariant=one-vote-per-term",
+            "stale-read at=follower invariant=one-vote-per-term",
+            "stale-read at=follower",
+        ]
+        .map(run),
+    );
+    runs.push(mixed);
+    for _ in 0..runs.len() {
+        runs.rotate_left(1);
+        let summary = first(runs.clone());
+        assert_eq!(summary.groups.len(), 3, "{}", listed(&summary));
+    }
+}
+
+#[test]
+fn the_search_goes_without_what_a_frequent_problem_needs() {
+    use Stage::*;
+    for (stages, symptom, failures, expected) in [
+        (
+            &[NoFaults][..],
+            "stale-read at=follower",
+            1,
+            "the check for \"stale read\"",
+        ),
+        (&[NoFaults], "lost-write", 1, "cas"),
+        (&[NoFaults], "crash site=a", 1, "the check for \"a\""),
+        (
+            &[Elections, Restarts, Snapshots],
+            "crash site=a",
+            2,
+            "restarts",
+        ),
+        (&[Partitions, PowerLoss], "lost-write", 2, "power loss"),
+        (&[PowerLoss], "lost-write", 1, ""),
+    ] {
+        let runs = |passes| {
+            [
+                vec![through(stages, symptom); failures],
+                vec![through(stages, ""); passes],
+            ]
+            .concat()
+        };
+        assert_eq!(
+            [detours(runs(3)), detours(runs(30))],
+            [expected, ""],
+            "{symptom}"
+        );
+    }
+}
+
+#[test]
+fn a_detour_that_does_not_help_is_given_up() {
+    let usual = through(&[Stage::NoFaults], "lost-write");
+    let around = RunSummary {
+        detours: [Detour::Operation("cas".to_owned())].into(),
+        ..usual.clone()
+    };
+    assert_eq!(detours([vec![usual], vec![around; 3]].concat()), "");
+}
+
+#[test]
+fn what_fails_although_stale_reads_are_set_aside_is_another_problem() {
+    let check = Detour::Check(Accepted::set_aside(&fingerprint("stale-read")).unwrap());
+    for (detours, expected) in [([].into(), 1), ([check].into(), 2)] {
+        let vague = RunSummary {
+            detours,
+            ..run("inconsistent")
+        };
+        assert_eq!(first(vec![run("stale-read"), vague]).groups.len(), expected);
+    }
+}
+
+#[test]
+fn a_problem_stands_at_the_simplest_conditions_that_showed_it() {
+    use Stage::*;
+    let summary = campaign(
+        1,
+        None,
+        vec![
+            through(&[NoFaults], ""),
+            through(&[Restarts, PowerLoss], "lost-write"),
+            through(&[Restarts], "lost-write"),
+            through(&[Restarts], ""),
+        ],
+    );
+    let rows = Vec::from_iter(
+        standing::Row::all(&summary)
+            .iter()
+            .map(|row| row.cells().join(": ")),
+    );
+    assert_eq!(
+        [0, 3, 5, 7].map(|place| &*rows[place]),
+        [
+            "no faults: 1 of 1: none",
+            "restarts: 1 of 3: lost write",
+            "power loss: 0 of 1: not shown to work: its runs had other problems",
+            "membership: -: not tested: the options or the definition leave out its faults",
+        ]
+    );
+}
+
+#[test]
+fn the_story_is_that_of_the_minimal_run() {
+    let mut studied = explained("lost-write", &[]);
+    let mut minimal = studied.diagnosis.clone().unwrap();
+    minimal.title = "Without any fault".to_owned();
+    studied.diagnosis.as_mut().unwrap().title = "After a partition".to_owned();
+    studied
+        .study
+        .as_mut()
+        .unwrap()
+        .explanation
+        .as_mut()
+        .unwrap()
+        .diagnosis = Some(minimal);
+    let summary = first(vec![studied]);
+    for text in [
+        report::render(&summary),
+        report::markdown(&summary),
+        crate::search::campaign::page::render(&summary, &|_| None),
+    ] {
+        assert!(
+            text.contains("Without any fault") && !text.contains("After a partition"),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn an_accepted_problem_that_matched_nothing_is_named() {
+    let mut summary = campaign(1, None, vec![run("crash site=overflow")]);
+    summary.cells[0]
+        .accepted
+        .extend(Accepted::of(&fingerprint("crash site=overflwo"), "known"));
+    let text = report::ending(&summary, "runs".as_ref(), String::new());
+    assert!(text.contains("\"overflwo\" matched nothing"), "{text}");
+}
