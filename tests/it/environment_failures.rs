@@ -26,7 +26,7 @@ fn a_missing_program_is_named() {
         let args = [&["--binary", "/nonexistent/node", "--time", "3s"], mode].concat();
         run_in(store.path(), &args)
             .expect(4)
-            .says(&["/nonexistent/node", "No such file or directory"]);
+            .says(&["there is no program /nonexistent/node", "--binary"]);
     }
 }
 

@@ -248,7 +248,11 @@ fn has_evidence(
     found: &Fingerprint,
     summary: &Summary,
 ) -> bool {
-    let mut cells = summary.cells.iter().filter(|cell| cell.name == run.cell);
+    // A campaign that an earlier release has stored has no checksums, and keeps its statuses.
+    let mut cells = summary
+        .cells
+        .iter()
+        .filter(|cell| cell.name == run.cell && cell.checksum.is_some());
     problem.retest.failed > 0
         || !problem.runs.is_empty()
         || likeness(problem, found) == Likeness::SameSite
@@ -267,11 +271,10 @@ fn supersede(problems: &mut Vec<Problem>) {
         resembled.contains(&old.id) && old.explanation.is_none() && old.runs.is_empty()
     };
     for old in Vec::from_iter(problems.extract_if(.., is_superseded)) {
-        for new in problems
-            .iter_mut()
-            .filter(|new| new.resembles.as_ref() == Some(&old.id))
-        {
-            new.signatures.extend(old.signatures.clone());
+        let is_heir = |new: &&mut Problem| new.resembles.as_ref() == Some(&old.id);
+        if let Some(new) = problems.iter_mut().find(is_heir) {
+            (new.id, new.since) = (old.id, old.since);
+            new.signatures.extend(old.signatures);
         }
     }
 }

@@ -222,7 +222,8 @@ impl Problem {
             return Vec::new();
         }
         let mut lines = Vec::from_iter(self.resembles.iter().map(|id| {
-            format!("it looks like {id}, but may be another bug: the program has changed, and no earlier plan has reproduced it")
+            let earlier = if *id == self.id { "an earlier problem" } else { id };
+            format!("it looks like {earlier}, but may be another bug: the program has changed, and no earlier plan has reproduced it")
         }));
         lines.extend(
             self.explanation

@@ -86,6 +86,27 @@ impl Row {
     }
 }
 
+/// Returns the table as up to three lines, for a screen that the first problem's story nearly fills.
+pub(super) fn in_brief(summary: &Summary) -> impl Iterator<Item = String> {
+    let mut lines = [
+        "no problem begins at:",
+        "problems begin at:",
+        "not shown to work:",
+    ]
+    .map(|label| (label, Vec::new()));
+    for row in Row::all(summary) {
+        let [passes, fails, open] = &mut lines;
+        let (_, stages) = match row.passed {
+            _ if !row.problems.is_empty() => fails,
+            0 => open,
+            _ => passes,
+        };
+        stages.push(row.stage.to_string());
+    }
+    let lines = lines.into_iter().filter(|(_, stages)| !stages.is_empty());
+    lines.map(|(label, stages)| format!("{label} {}", stages.join(", ")))
+}
+
 fn why_untested(stage: Stage, summary: &Summary) -> String {
     let is_own = |kind: &String| kind.parse().is_ok_and(|kind| Stage::of_kind(kind) == stage);
     let mut refused = summary.runs.iter().flat_map(|run| &run.unavailable);

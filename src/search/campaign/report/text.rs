@@ -12,7 +12,7 @@ use crate::report::{diagnosis, replay_command};
 use crate::search::campaign::{PLANS_FOLDER, Problem, Status, Summary};
 use crate::search::run_summary::RunSummary;
 use crate::search::trials::MINIMAL_RUN;
-use crate::terminal::{COLUMNS, hanging, one_line, shortened, width};
+use crate::terminal::{COLUMNS, hanging, one_line, width};
 
 const INDENT: &str = "       ";
 /// The problems beyond these get only their row on the screen.
@@ -60,8 +60,7 @@ pub(crate) fn ending(summary: &Summary, folder: &Path, paths: String) -> String 
         passages.push(rank.entries(story(problem)));
     }
     passages.push(Rank::Proof.entries(listed.iter().map(|problem| problem_row(problem, summary))));
-    let table = standing_table(summary).map(|row| joined([shortened(&row, COLUMNS).into_owned()]));
-    passages.push(Rank::Support.entries(table));
+    passages.push(Rank::Proof.text(joined(standing::in_brief(summary))));
 
     let warnings = Reservation::all(summary)
         .into_iter()

@@ -191,6 +191,11 @@ fn a_problem_stands_at_the_simplest_conditions_that_showed_it() {
             through(&[Restarts], ""),
         ],
     );
+    let screen = report::ending(&summary, "runs".as_ref(), String::new());
+    assert!(
+        screen.contains("begins at: no faults\nproblems begin at: restarts\n"),
+        "{screen}"
+    );
     let rows = Vec::from_iter(
         standing::Row::all(&summary)
             .iter()
