@@ -26,9 +26,8 @@ const TICK: Duration = Duration::from_millis(20);
 const RECORDED_ONE_IN: u64 = 4;
 const RECORDED_MAX: usize = 8;
 
-/// The numbers of the boots without peers. Such boots are brief, and follow each other beside the slow
-/// ones. The second is used until each kind of operation has had one.
-const ALONE: [u64; 2] = [0, u64::MAX];
+/// The number of the boot without peers. Such boots are brief, and follow each other beside the slow ones.
+const ALONE: u64 = 0;
 
 struct Batch<'a> {
     images: &'a ImagePlan,
@@ -136,16 +135,14 @@ impl Batch<'_> {
                         let thread = scope.spawn(move || trials.with_clients(own, is_recorded));
                         under_way.insert(self.begun, (image, thread));
                     }
-                    let lacks_kinds = self.pool.has_unbooted_kinds();
-                    let mut lanes = ALONE.into_iter().take(1 + usize::from(lacks_kinds));
-                    if let Some(lane) = lanes.find(|lane| !under_way.contains_key(lane))
+                    if !under_way.contains_key(&ALONE)
                         && ms(begun.elapsed()) < self.images.time_ms
                         && self.images.windows.is_empty()
                         && trials.allows(Company::Alone)
                         && let Some(image) = self.pool.take(true, &self.known)
                     {
                         let own = image.clone();
-                        under_way.insert(lane, (image, scope.spawn(move || trials.alone(&own))));
+                        under_way.insert(ALONE, (image, scope.spawn(move || trials.alone(&own))));
                     }
                 }
                 if under_way.is_empty() {

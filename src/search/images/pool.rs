@@ -1,7 +1,7 @@
 //! The order in which crash images are booted.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use basics::{Error, Result};
@@ -43,7 +43,6 @@ impl Candidate {
 }
 
 pub(super) struct Pool {
-    kinds: BTreeSet<u32>,
     candidates: Vec<Candidate>,
     /// How often each kind and class was taken, likewise.
     turns: [HashMap<u32, u32>; 2],
@@ -61,7 +60,6 @@ impl Pool {
                 .collect()
         });
         Pool {
-            kinds: BTreeSet::new(),
             candidates: Vec::new(),
             turns,
             stream: Stream::new(seed, Purpose::Campaign, 4),
@@ -134,7 +132,6 @@ impl Pool {
         }
         for (window, (count, kept)) in samples {
             let (kind, classes) = (kept[0].kind(), kept[0].classes());
-            self.kinds.insert(kind);
             kept[0].count_in(recorded);
             recorded.images += count - 1;
             self.candidates
@@ -195,13 +192,6 @@ impl Pool {
         });
         own.map(|candidate| candidate.take(0, &mut self.turns[0]))
             .is_some()
-    }
-
-    /// Returns whether some kind of operation has not been booted alone.
-    pub fn has_unbooted_kinds(&self) -> bool {
-        self.kinds
-            .iter()
-            .any(|kind| !self.turns[1].contains_key(kind))
     }
 
     /// Takes the image that is most like one of a plan's windows, the later window first. After a fix
