@@ -165,7 +165,11 @@ impl Model for AppendList {
                 Some(_) => Step::Append(&elements[span]),
                 None => Step::Find(Some(&elements[span])),
             };
-            (step, interval.ends.is_none())
+            Interval {
+                op: step,
+                begins: interval.begins,
+                ends: interval.ends,
+            }
         });
         reveal::view(Some(&start), steps)
     }

@@ -253,9 +253,11 @@ impl Model for Kv {
             interval.op == KvOp::DeleteFound && interval.ends.is_some() && !finds
         };
         let mut view = if history.iter().any(|call| appends(&call.op).is_some()) {
-            let steps = history
-                .iter()
-                .map(|call| (step_of(&call.op), call.ends.is_none()));
+            let steps = history.iter().map(|call| Interval {
+                op: step_of(&call.op),
+                begins: call.begins,
+                ends: call.ends,
+            });
             reveal::view(bytes(initial), steps)?
         } else {
             RegisterView::of(initial.as_deref(), history, |interval| {

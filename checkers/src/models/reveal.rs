@@ -31,15 +31,21 @@
 //! value that never occurs. Both changes only relax the operation. A linearization of the history
 //! is still one of the view, but the view may have others ([`RegisterView::allows_more`]).
 //!
+//! If the same text was appended more than once, [`timing`] rules out further sources.
+//!
 //! The view looks ahead ([`RegisterView::looks_ahead`]). A prefix or a weakened history requires
 //! fewer states, so its view must be rebuilt. The new view is exact again, unless a state that an
 //! open swap or a mismatch names is no longer required.
 
+mod timing;
+
+use std::collections::BinaryHeap;
 use std::hash::{Hash, Hasher};
 
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
-use crate::model::{Access, RegisterView};
+use crate::model::{Access, Interval, RegisterView};
+use timing::Span;
 
 #[cfg(test)]
 mod tests;
@@ -72,14 +78,13 @@ pub(crate) enum Step<'a, T> {
 pub(crate) trait Symbol: Copy + Eq + Hash + Into<u64> {}
 impl<T: Copy + Eq + Hash + Into<u64>> Symbol for T {}
 
-/// Builds the register view of a sequence that starts as `start`. Each step is paired with whether
-/// its operation is open.
+/// Builds the register view of a sequence that starts as `start`.
 ///
 /// Returns `None` if a required state has ambiguous sources (see the module docs), if an append is
 /// empty, or if the work limit is reached.
 pub(crate) fn view<'a, T: Symbol>(
     start: State<'a, T>,
-    steps: impl Iterator<Item = (Step<'a, T>, bool)>,
+    steps: impl Iterator<Item = Interval<Step<'a, T>>>,
 ) -> Option<RegisterView> {
     let mut sources = Sources::of(start, steps)?;
     sources.require_all()?;
@@ -144,12 +149,16 @@ struct Named<'a, T> {
     plain: u32,
     /// The expected state of the last such source, if it is an open swap.
     swapped: Option<u32>,
+    /// When the first such source began.
+    written_from: u64,
+    /// When the last operation ended that is known to have found the state.
+    found_until: u64,
 }
 
 /// The appends of one sequence of symbols.
 #[derive(Debug, Clone, Copy)]
 struct Token {
-    /// The index of one of these appends among the steps.
+    /// The index of the last of these appends among the steps.
     step: u32,
     count: u32,
 }
@@ -158,8 +167,14 @@ struct Token {
 struct Sources<'a, T> {
     numbers: FxHashMap<Name<'a, T>, u32>,
     named: Vec<Named<'a, T>>,
-    /// The access of each step, and whether it is open. An append has none until it is needed.
-    steps: Vec<(Option<Access<u32>>, bool)>,
+    /// The access of each step, and its time. An append has none until it is needed.
+    steps: Vec<(Option<Access<u32>>, Span)>,
+    /// For each append whose text was appended before, the index of that earlier step.
+    twins: FxHashMap<u32, u32>,
+    /// When the first append ended.
+    appended_by: u64,
+    /// Whether there is a mismatch or an open swap. Neither tells which state it found.
+    has_vague_steps: bool,
     tokens: FxHashMap<&'a [T], Token>,
     /// The distinct token lengths.
     lengths: Vec<usize>,
@@ -170,7 +185,7 @@ struct Sources<'a, T> {
 }
 
 impl<'a, T: Symbol> Sources<'a, T> {
-    fn of(start: State<'a, T>, steps: impl Iterator<Item = (Step<'a, T>, bool)>) -> Option<Self> {
+    fn of(start: State<'a, T>, steps: impl Iterator<Item = Interval<Step<'a, T>>>) -> Option<Self> {
         // About half of the operations name a new state.
         let (count, _) = steps.size_hint();
         let mut sources = Sources {
@@ -178,49 +193,61 @@ impl<'a, T: Symbol> Sources<'a, T> {
             named: Vec::with_capacity(count / 2),
             steps: Vec::with_capacity(count),
             tokens: FxHashMap::with_capacity_and_hasher(count / 2, FxBuildHasher),
+            twins: FxHashMap::default(),
+            appended_by: u64::MAX,
+            has_vague_steps: false,
             lengths: Vec::new(),
             possible: FxHashMap::default(),
             symbols: 0,
         };
         // The start is numbered first, so it is value 0.
-        sources.add_access(Access::Write(start), false);
-        for (step, is_open) in steps {
-            let access = match step {
+        sources.add_access(Access::Write(start), Span::new(0, Some(0)));
+        for step in steps {
+            let span = Span::new(step.begins, step.ends);
+            let access = match step.op {
                 Step::Find(state) => Some(Access::Read(state)),
                 Step::Leave(state) => Some(Access::Write(state)),
                 Step::Swap(old, new) => Some(Access::Cas(old, new)),
                 Step::Miss(state) => Some(Access::Not(state)),
                 Step::Append([]) => return None,
                 Step::Append(token) => {
-                    sources.add_append(token);
+                    sources.add_append(token, span);
                     None
                 }
             };
-            let access = access.map(|access| sources.add_access(access, is_open));
-            sources.steps.push((access, is_open));
+            let access = access.map(|access| sources.add_access(access, span));
+            sources.steps.push((access, span));
             sources.check_limit()?;
         }
         Some(sources)
     }
 
     /// Numbers the states of an access, and records it as an observer and as a source.
-    fn add_access(&mut self, access: Access<State<'a, T>>, is_open: bool) -> Access<u32> {
+    fn add_access(&mut self, access: Access<State<'a, T>>, span: Span) -> Access<u32> {
         let access = access.map(|state| self.number(Name::of(state))).plain();
         if let Access::Read(seen) | Access::Cas(seen, _) | Access::Not(seen) = access {
-            self.named[seen as usize].seen = true;
+            let named = &mut self.named[seen as usize];
+            (named.seen, named.found_until) = (true, named.found_until.max(span.ends));
+            self.has_vague_steps |= span.is_open() || matches!(access, Access::Not(_));
         }
         if let Some(left) = access.leaves() {
-            self.named[left as usize].plain += 1;
-            self.named[left as usize].swapped = access.finds().filter(|_| is_open);
+            let named = &mut self.named[left as usize];
+            named.plain += 1;
+            named.swapped = access.finds().filter(|_| span.is_open());
+            named.written_from = named.written_from.min(span.begins);
         }
         access
     }
 
-    fn add_append(&mut self, token: &'a [T]) {
+    fn add_append(&mut self, token: &'a [T], span: Span) {
         self.charge(token.len());
+        self.appended_by = self.appended_by.min(span.ends);
         let step = self.steps.len() as u32;
         let known = self.tokens.entry(token).or_insert(Token { step, count: 0 });
-        known.count += 1;
+        if known.count > 0 {
+            self.twins.insert(step, known.step);
+        }
+        (known.step, known.count) = (step, known.count + 1);
         if known.count == 1 && !self.lengths.contains(&token.len()) {
             self.lengths.push(token.len());
         }
@@ -243,6 +270,8 @@ impl<'a, T: Symbol> Sources<'a, T> {
                 seen: false,
                 plain: 0,
                 swapped: None,
+                written_from: u64::MAX,
+                found_until: 0,
             });
             known
         });
@@ -253,16 +282,29 @@ impl<'a, T: Symbol> Sources<'a, T> {
 
     /// Finds the required states and the appends that produced them.
     fn require_all(&mut self) -> Option<()> {
-        let completed = self.steps.iter().filter(|(_, is_open)| !is_open);
+        let completed = self.steps.iter().filter(|(_, span)| !span.is_open());
         let mut open: Vec<u32> = completed
             .filter_map(|(access, _)| (*access)?.finds())
             .collect();
         open.retain(|&number| self.require(number));
-        while let Some(number) = open.pop() {
-            open.extend(self.before(number)?.filter(|&before| self.require(before)));
+        // These wait for all longer states, whose appends may have found them.
+        let mut ambiguous = BinaryHeap::new();
+        loop {
+            let before = if let Some(number) = open.pop() {
+                let Named { name, plain, .. } = self.named[number as usize];
+                let appends = self.possible_appends(number);
+                self.before(number, plain, &appends).unwrap_or_else(|| {
+                    ambiguous.push((name.symbols().len(), number));
+                    None
+                })
+            } else if let Some((_, number)) = ambiguous.pop() {
+                self.before_in_time(number)?
+            } else {
+                return Some(());
+            };
+            open.extend(before.filter(|&before| self.require(before)));
             self.check_limit()?;
         }
-        Some(())
     }
 
     /// Marks a state as required. Returns `false` if it already was.
@@ -272,9 +314,8 @@ impl<'a, T: Symbol> Sources<'a, T> {
         !std::mem::replace(&mut named.required, true)
     }
 
-    /// Returns the state that must precede this required state, or `Some(None)` if it is unknown.
-    /// Returns `None` if the state has several possible sources and one of them is an append.
-    fn before(&mut self, number: u32) -> Option<Option<u32>> {
+    /// Returns the appends that may have produced a state, as far as their texts tell.
+    fn possible_appends(&mut self, number: u32) -> Vec<(Name<'a, T>, Token)> {
         let named = self.named[number as usize];
         let mut appends = self.appends_to(named.name);
         // The cheap test goes first. It removes most impossible prefixes.
@@ -283,8 +324,19 @@ impl<'a, T: Symbol> Sources<'a, T> {
                 appends.retain(|&(rest, _)| may_occur(self, rest));
             }
         }
-        match (named.plain, appends.as_slice()) {
-            (1, []) => Some(named.swapped),
+        appends
+    }
+
+    /// Returns the state that must precede a required state with these sources, or `Some(None)` if it
+    /// is unknown. Returns `None` if there are several sources and one of them is an append.
+    fn before(
+        &mut self,
+        number: u32,
+        plain: u32,
+        appends: &[(Name<'a, T>, Token)],
+    ) -> Option<Option<u32>> {
+        match (plain, appends) {
+            (1, []) => Some(self.named[number as usize].swapped),
             (_, []) => Some(None),
             (0, &[(mut rest, Token { step, count: 1 })]) => {
                 if rest.symbols().is_empty() && self.is_written(Name::of(None)) {
@@ -295,7 +347,9 @@ impl<'a, T: Symbol> Sources<'a, T> {
                     rest = Name::of(None);
                 }
                 let before = self.number(rest);
-                let (access, _) = &mut self.steps[step as usize];
+                let (access, span) = &mut self.steps[step as usize];
+                let found_until = &mut self.named[before as usize].found_until;
+                *found_until = span.ends.max(*found_until);
                 access.get_or_insert(Access::Cas(before, number));
                 Some(Some(before))
             }
@@ -380,8 +434,8 @@ impl<'a, T: Symbol> Sources<'a, T> {
         };
         let mut allows_more = false;
         let mut accesses = Vec::with_capacity(self.steps.len());
-        for (access, is_open) in std::mem::take(&mut self.steps) {
-            let relaxed = match (access, is_open) {
+        for (access, span) in std::mem::take(&mut self.steps) {
+            let relaxed = match (access, span.is_open()) {
                 (Some(Access::Not(old)), false) if self.is_ambiguous(old) => {
                     Some(Access::Not(fresh()))
                 }

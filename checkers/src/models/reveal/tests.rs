@@ -228,6 +228,18 @@ fn compare_random(rounds: u32) {
     }
 }
 
+#[test]
+fn histories_with_equal_appends_have_the_verdicts_of_their_views() {
+    let (mut chance, mut seen) = (chance(2), Seen::default());
+    for _ in 0..4_000 {
+        let mut intervals = random_history(&mut chance, false);
+        // With a mismatch, time is not used.
+        intervals.retain(|call| !matches!(call.op, KvOp::Mismatch(_)));
+        seen.compare(&store(["-", "", "a"][chance.below(3) as usize]), &intervals);
+    }
+    assert!(seen.valid.min(seen.invalid) > 400, "{seen:?}");
+}
+
 /// The kind of view that a history has.
 #[derive(Debug, PartialEq)]
 enum ViewKind {
@@ -250,6 +262,13 @@ fn a_view_exists_only_if_reads_identify_their_appends() {
         ("-", "aa aa gaa", Nothing),
         ("-", "aa pa ga", Nothing),
         ("-", "ab pa cab:c", Exact),
+        // Real time leaves one source: the other is too late, too early, or cannot find the start.
+        ("-", "pa ab gab ab", Exact),
+        ("-", "ab pa ab gab", Exact),
+        ("-", "ab aa pa ga", Exact),
+        ("-", "ab d aa pa ga", Nothing),
+        ("-", "pa ab ab gab", Nothing),
+        ("-", "pa ab gab pa ab mab", Nothing),
         ("-", "a ga", Nothing),
         // No read observed the duplicate append.
         ("-", "aa aa g-", Exact),
