@@ -341,16 +341,24 @@ pub trait Model: Send + Sync {
     }
 
     /// Returns whether the steps are taken elsewhere, as by a program. Such a model is told of steps
-    /// in advance (`foresee`), and its `leaves` need hold only for the history at hand.
+    /// in advance (`foresee_steps`), and its `leaves` need hold only for the history at hand.
     #[doc(hidden)]
     fn is_external(&self) -> bool {
         false
     }
 
     /// Tells an external model that `ops` are about to be tried in the first of `states`, and
-    /// probably in the others.
+    /// probably in the others. [`Model::foresee_steps`] replaces it.
     #[doc(hidden)]
     fn foresee(&self, _states: &[&Self::State], _ops: &[&Self::Op]) {}
+
+    /// Tells an external model that exactly these steps are about to be tried.
+    #[doc(hidden)]
+    fn foresee_steps(&self, steps: &[(&Self::State, &Self::Op)]) {
+        for (state, op) in steps {
+            self.foresee(&[state], &[op]);
+        }
+    }
 
     /// Lets an external model search the histories of all parts by itself. The checker verifies
     /// what it proposes for each, so any answer is correct.

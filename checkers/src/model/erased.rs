@@ -257,9 +257,9 @@ methods! {
     fn is_external(&self) -> bool {
         self.0.is_external()
     }
-    fn foresee(&self, states: &[&State], these: &[&Op]) {
-        let states: Vec<&M::State> = states.iter().map(|state| state.typed()).collect();
-        self.0.foresee(&states, &ops(these));
+    fn foresee_steps(&self, steps: &[(&State, &Op)]) {
+        let steps = steps.iter().map(|(state, op)| (state.typed(), op.typed()));
+        self.0.foresee_steps(&Vec::from_iter(steps));
     }
     fn propose(&self, parts: &[Vec<Interval<Op>>]) -> Vec<Proposal> {
         self.0.propose(&Vec::from_iter(parts.iter().map(|part| intervals(part))))

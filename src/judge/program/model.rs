@@ -16,17 +16,6 @@ use crate::plan::model_program::MODEL_NAME;
 /// The model of a session. It knows only the operations that the session has described.
 pub(super) struct Asked(pub Arc<Session>);
 
-/// Returns the questions that these steps need, and that were never asked.
-fn unasked(answers: &Answers, states: &[usize], calls: &[&CallId]) -> Vec<Question> {
-    let mut questions = Vec::new();
-    for &&call in calls {
-        let known = &answers.call(call).steps;
-        let unknown = states.iter().filter(|state| !known.contains_key(state));
-        questions.extend(unknown.map(|&state| Question::Step(state, call)));
-    }
-    questions
-}
-
 /// Returns the states after a call, or `None` if an answer is missing.
 fn after(answers: &Answers, states: &[usize], call: CallId) -> Option<States> {
     let known = &answers.call(call).steps;
@@ -71,7 +60,7 @@ impl Model for Asked {
         }
         let known = after(&self.0.answers(), states, *call);
         let next = known.or_else(|| {
-            self.foresee(&[states], &[call]);
+            self.foresee_steps(&[(states, call)]);
             after(&self.0.answers(), states, *call)
         });
         next.filter(|next| !next.is_empty())
@@ -117,19 +106,25 @@ impl Model for Asked {
         true
     }
 
-    fn foresee(&self, states: &[&States], calls: &[&CallId]) {
-        let Some(first) = states.first().filter(|_| self.0.goes_on()) else {
-            return;
-        };
+    fn foresee_steps(&self, steps: &[(&States, &CallId)]) {
         let answers = self.0.answers();
-        // The other states alone are not worth a round trip.
-        if unasked(&answers, first, calls).is_empty() {
-            return;
-        }
-        let all = sorted(states.iter().flat_map(|it| it.iter().copied()).collect());
-        let questions = unasked(&answers, &all, calls);
+        let steps = steps
+            .iter()
+            .flat_map(|&(states, &call)| states.iter().map(move |&state| (state, call)));
+        let mut unasked = Vec::from_iter(
+            steps.filter(|(state, call)| !answers.call(*call).steps.contains_key(state)),
+        );
         drop(answers);
-        self.0.ask(questions);
+        unasked.sort_unstable();
+        unasked.dedup();
+        if self.0.goes_on() && !unasked.is_empty() {
+            self.0.ask(
+                unasked
+                    .into_iter()
+                    .map(|(state, call)| Question::Step(state, call))
+                    .collect(),
+            );
+        }
     }
 
     fn propose(&self, parts: &[Vec<Interval<CallId>>]) -> Vec<Proposal> {

@@ -97,18 +97,20 @@ impl Process {
         !self.stdout.buffer().is_empty() || self.written < self.questions.len()
     }
 
+    /// Returns the next line if it has arrived with an earlier one, as most lines of a batch have.
+    pub fn buffered_line(&mut self) -> Option<Vec<u8>> {
+        let buffered = self.stdout.buffer();
+        let end = memchr::memchr(b'\n', buffered)?;
+        self.line.extend_from_slice(&buffered[..=end]);
+        self.stdout.consume(end + 1);
+        Some(std::mem::take(&mut self.line))
+    }
+
     /// Returns the next line, or `None` if it has not come within `wait`.
     ///
     /// # Errors
     /// Fails if the program has ended, or the line is too long.
     pub fn next_line(&mut self, wait: Duration) -> Result<Option<Vec<u8>>> {
-        // Most lines of a batch have arrived with an earlier one, and need no runtime.
-        let buffered = self.stdout.buffer();
-        if let Some(end) = buffered.iter().position(|byte| *byte == b'\n') {
-            self.line.extend_from_slice(&buffered[..=end]);
-            self.stdout.consume(end + 1);
-            return Ok(Some(std::mem::take(&mut self.line)));
-        }
         // The answer to a search grows with its question.
         let bytes_max = LINE_BYTES_MAX.max(2 * self.questions.len());
         self.runtime.block_on(async {

@@ -236,6 +236,11 @@ impl Session {
 
     /// Returns the next line, or `None` if the session has stopped.
     fn await_line(&self, process: &mut Process, question: Question) -> Result<Option<Vec<u8>>> {
+        if self.stopped().is_none()
+            && let Some(line) = process.buffered_line()
+        {
+            return Ok(Some(line));
+        }
         let parts = match self.answers().initial.is_empty() || matches!(question, Question::Search)
         {
             true => SLOW_ANSWER_PARTS,

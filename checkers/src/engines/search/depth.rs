@@ -138,6 +138,8 @@ struct DepthSearch<'p, K> {
     /// For each position, including the end, the first return at or after it.
     next_returns: Vec<u32>,
     stack: Vec<Step<K>>,
+    /// The visits that an external model has been told of. They come before the stack.
+    batch: Vec<Step<K>>,
     /// The parked steps. The last is the furthest, and among those the first to be parked.
     parked: BTreeMap<(u32, Reverse<u64>), Step<K>>,
     /// The spare calls of the best node so far with this position, placed calls and state.
@@ -228,6 +230,7 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
             window,
             next_returns,
             stack: Vec::new(),
+            batch: Vec::new(),
             parked: BTreeMap::new(),
             best: FxHashMap::default(),
             others: FxHashSet::default(),
@@ -255,20 +258,23 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
 
     /// Takes the furthest step. Parked ones wait until the search is stuck.
     fn next_step(&mut self) -> Option<Step<K>> {
+        if let Some(step) = self.batch.pop() {
+            return Some(step);
+        }
         let is_stuck = self.nodes - self.nodes_at_furthest > self.window.open.len() as u64;
         if let Some(parked) = self.parked.last_entry()
             && (self.stack.last()).is_none_or(|top| is_stuck && top.node.position < parked.key().0)
         {
             return Some(parked.remove());
         }
-        self.stack.pop()
+        if self.transitions.is_external {
+            self.begin_batch();
+        }
+        self.batch.pop().or_else(|| self.stack.pop())
     }
 
     /// Pushes the node's successors, with the most promising on top.
     fn visit(&mut self, mut node: Node<K>) {
-        if self.transitions.is_external {
-            self.foresee(&node);
-        }
         let pending = self.window.updates.len() + self.window.observers.len();
         self.work += pending as u64 / OPEN_PER_NODE;
         let call = self.timeline.moments[self.position].call;
@@ -336,7 +342,8 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
         self.work += spare.len() as u64 / OPEN_PER_NODE;
         if self.transitions.is_external && task == Task::OlderOpen {
             let classes = self.classes_of(spare.iter().copied());
-            self.transitions.foresee(&[node.state], &classes);
+            let steps = classes.into_iter().map(|class| (node.state, class));
+            self.transitions.foresee_steps(&Vec::from_iter(steps));
         }
         for (place, count) in spare.into_iter().rev() {
             let open = &self.window.open[place as usize];

@@ -33,8 +33,8 @@ trait Steps {
     /// Returns the state after an operation of `class`, or [`ILLEGAL`].
     fn step(&mut self, state: StateId, class: u32) -> u32;
 
-    /// As [`Model::foresee`].
-    fn foresee(&self, states: &[StateId], classes: &[u32]);
+    /// As [`Model::foresee_steps`].
+    fn foresee_steps(&self, steps: &[(StateId, u32)]);
 
     /// Estimates the memory in use.
     fn bytes(&self) -> usize;
@@ -90,9 +90,9 @@ impl<'p> Transitions<'p> {
         self.step(state, class).is_some()
     }
 
-    /// As [`Model::foresee`].
-    pub(crate) fn foresee(&self, states: &[StateId], classes: &[u32]) {
-        self.steps.foresee(states, classes);
+    /// As [`Model::foresee_steps`].
+    pub(crate) fn foresee_steps(&self, steps: &[(StateId, u32)]) {
+        self.steps.foresee_steps(steps);
     }
 
     /// Estimates the memory of the states so far.
@@ -134,10 +134,11 @@ impl<M: Model> Steps for Numbered<'_, M> {
         next.map_or(ILLEGAL, |next| self.intern(next))
     }
 
-    fn foresee(&self, states: &[StateId], classes: &[u32]) {
-        let states = Vec::from_iter(states.iter().map(|&it| &self.states[it as usize]));
-        let ops = Vec::from_iter(classes.iter().map(|&it| &self.classes[it as usize]));
-        self.model.foresee(&states, &ops);
+    fn foresee_steps(&self, steps: &[(StateId, u32)]) {
+        let steps = steps
+            .iter()
+            .map(|&(state, class)| (&self.states[state as usize], &self.classes[class as usize]));
+        self.model.foresee_steps(&Vec::from_iter(steps));
     }
 
     fn bytes(&self) -> usize {

@@ -103,6 +103,16 @@ impl<M: Model, A: Fn(&M::Op) -> Option<Access<u32>>> Search<'_, M, A> {
 
     /// Applies all enabled observations. They change no state, so delaying them cannot help.
     fn observe(&self, mut places: Box<[u32]>, state: M::State) -> Rc<Node<M::State>> {
+        if self.model.is_external() {
+            let heads = self
+                .processes
+                .iter()
+                .zip(&places)
+                .filter_map(|(calls, &place)| calls.get(place as usize));
+            let observers = heads.filter(|call| self.model.is_observer(&call.op));
+            self.model
+                .foresee_steps(&Vec::from_iter(observers.map(|call| (&state, &call.op))));
+        }
         for (calls, place) in self.processes.iter().zip(&mut places) {
             while let Some(call) = calls.get(*place as usize)
                 && self.model.is_observer(&call.op)
