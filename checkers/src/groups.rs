@@ -60,6 +60,13 @@ impl<T: Copy> Groups<T> {
         &mut self.items[self.starts[group as usize]..self.starts[group as usize + 1]]
     }
 
+    pub fn map<U>(&self, convert: impl Fn(&T) -> U) -> Groups<U> {
+        Groups {
+            starts: self.starts.clone(),
+            items: self.items.iter().map(convert).collect(),
+        }
+    }
+
     /// Sorts each group.
     pub fn sorted_by_key<K: Ord>(mut self, key: impl Fn(&T) -> K) -> Self {
         for group in 0..self.len() {

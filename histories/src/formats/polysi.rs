@@ -9,8 +9,10 @@
 //! the transaction -1 stands for any that aborted. A session's transactions are in the order of
 //! their first lines. Between sessions, the file has no order.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::ops::Range;
+
+use rustc_hash::FxHashMap;
 
 use super::error::{ReadError, ReadErrorKind};
 use super::records::Origin;
@@ -54,7 +56,7 @@ type Steps = [Vec<Packed>; 2];
 struct Places {
     /// Most numbers are higher than all before them, and need no lookup.
     rising: Vec<(i64, usize)>,
-    others: HashMap<i64, usize>,
+    others: FxHashMap<i64, usize>,
 }
 
 impl Places {
@@ -144,8 +146,14 @@ fn batches(text: &str) -> impl Iterator<Item = Result<Vec<Line>, ReadError>> + C
     })
 }
 
-/// Appends the steps of these lines.
-fn pack(lines: &[Line], keeps_zeros: bool, table: &mut Values, [asked, answered]: &mut Steps) {
+/// Appends the steps of these lines. `unanswered` has the read without a result of each key so far.
+fn pack(
+    lines: &[Line],
+    keeps_zeros: bool,
+    table: &mut Values,
+    unanswered: &mut FxHashMap<Packed, Packed>,
+    [asked, answered]: &mut Steps,
+) {
     let [read, write] = ["r", "w"].map(|name| table.pack_text(name));
     let mut pack_number = |number: i128| match i64::try_from(number) {
         Ok(number) => table.pack_int(number),
@@ -161,12 +169,17 @@ fn pack(lines: &[Line], keeps_zeros: bool, table: &mut Values, [asked, answered]
     }));
     let begin = answered.len();
     answered.extend(table.pack_lists(&steps));
-    asked.extend(&answered[begin..]);
-    let reads = Vec::from_iter((0..lines.len()).filter(|at| !lines[*at].is_write));
-    let unanswered = Vec::from_iter(reads.iter().map(|at| [read, steps[*at][1], Packed::NIL]));
-    for (at, step) in reads.into_iter().zip(table.pack_lists(&unanswered)) {
-        asked[begin + at] = step;
-    }
+    asked.extend(
+        steps
+            .iter()
+            .zip(&answered[begin..])
+            .map(|(&[f, key, _], whole)| match f == read {
+                true => *unanswered
+                    .entry(key)
+                    .or_insert_with(|| table.pack_lists(&[[read, key, Packed::NIL]])[0]),
+                false => *whole,
+            }),
+    );
 }
 
 fn transactions(
@@ -180,9 +193,10 @@ fn transactions(
     let (mut all, mut owners) = (Vec::<Transaction>::new(), Vec::with_capacity(count));
     let (mut steps, mut places) = ([count; 2].map(Vec::with_capacity), Places::default());
     let (mut last_id, mut at) = (ABORTED, 0);
+    let mut unanswered = FxHashMap::default();
     threads::pipeline(batches(text), |lines| {
         let lines = lines?;
-        pack(&lines, keeps_zeros, table, &mut steps);
+        pack(&lines, keeps_zeros, table, &mut unanswered, &mut steps);
         for line in &lines {
             let (id, session) = (line.txn, line.session);
             at = match id {

@@ -1,8 +1,9 @@
 //! Decides which consistency models hold.
 
+use super::LONG_TXNS;
 use super::commit_order::{self, Ordered};
 use super::cycles::{self, Broken};
-use super::demands::{Demand, Level, Order, Ruling};
+use super::demands::{Demand, Guarantee, Level, Order, Ruling};
 use super::evidence::Evidence;
 use super::graph::{Derived, Graph, View};
 use super::guarantees::{self, Rows};
@@ -199,6 +200,10 @@ impl<'d, 'a> Decisions<'d, 'a> {
         if self.ruling(demand) == Ruling::Broken {
             return Ok(());
         }
+        if guarantee == Guarantee::Causal && self.proves_convergence(budget)? {
+            self.holding.push(Demand::guaranteed(Guarantee::Convergent));
+            return Ok(());
+        }
         let (txns, graph, objects) = (self.txns, self.graph, self.objects);
         let found = match Sight::of(guarantee) {
             Some(sight) => {
@@ -226,6 +231,24 @@ impl<'d, 'a> Decisions<'d, 'a> {
             }
         }
         Ok(())
+    }
+
+    /// One causal order for all processes is much cheaper to find than one for each, and usually exists.
+    fn proves_convergence(&self, budget: &Budget) -> Result<bool, Exhausted> {
+        let (demand, none) = (
+            Demand::guaranteed(Guarantee::Convergent),
+            Derived::default(),
+        );
+        let is_worthwhile = self.txns.len() > LONG_TXNS && self.objects == Objects::Registers;
+        let Some(sight) = Sight::of(Guarantee::Convergent).filter(|_| is_worthwhile) else {
+            return Ok(false);
+        };
+        let facts = Facts::new(self.txns, self.graph, self.versions, self.objects);
+        Ok(visibility::has_clocks(&facts, sight)
+            && View::new(self.graph, &none, demand)
+                .cyclic_components(budget)?
+                .is_empty()
+            && visibility::find(&facts, sight, demand, budget)?.is_none())
     }
 
     fn take_reads_from(&mut self, budget: &Budget) -> Result<ReadsFrom, Exhausted> {

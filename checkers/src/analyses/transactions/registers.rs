@@ -280,7 +280,7 @@ fn source(
         return None;
     }
     let by = [reader, write.txn];
-    if txns.get(write.txn).is_aborted() {
+    if write.is_aborted {
         report.aborted(txns, (key, value), by);
         return None;
     }

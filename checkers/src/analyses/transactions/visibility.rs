@@ -2,11 +2,13 @@
 //!
 //! They have one rule: if a read found the value of *w*, every other writer of that key that it must
 //! see commits before *w* (Biswas and Enea, "On the complexity of checking transactional
-//! consistency", 2019). They differ in what a read must see, its [`Sight`], which [`walk`] collects.
+//! consistency", 2019). They differ in what a read must see, its [`Sight`], which [`walk`] or
+//! [`clocks`] collects.
 //!
 //! If that follows from reads and process order alone, [`forced`] decides in polynomial time. If it
 //! depends on the commit order itself, [`searched`] looks for an order.
 
+mod clocks;
 mod forced;
 mod placement;
 mod searched;
@@ -111,6 +113,11 @@ impl<'f> Facts<'f> {
     fn is_read_only(&self, txn: u32) -> bool {
         txn < self.written.len() && self.written.get(txn).is_empty()
     }
+}
+
+/// Returns whether [`find`] is quick for this sight in any order of the transactions.
+pub(super) fn has_clocks(facts: &Facts<'_>, sight: Sight) -> bool {
+    clocks::Clocks::new(facts, sight).is_some()
 }
 
 /// Returns the evidence if no commit order fits. The view of `demand` must have no cycle.

@@ -11,6 +11,8 @@ use crate::words::amount;
 
 /// How many writes a lookup scans before it bisects.
 const NEARBY: usize = 6;
+/// A scan of this many values waits for memory once, and a bisection at each step.
+const SCANNED_MAX: usize = 64;
 
 /// A write of a value to a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,6 +23,7 @@ pub(super) struct Write {
     pub place: u32,
     /// Whether its transaction wrote no other value to the key later.
     pub is_last: bool,
+    pub is_aborted: bool,
     /// Whether a read has found it.
     pub is_found: bool,
     source: Source,
@@ -41,6 +44,8 @@ enum Source {
 /// the processor's cache, unlike one in a hash table of all writes.
 pub(super) struct Writes {
     by_key: Groups<Write>,
+    /// Their values alone, which take a third of the space to search.
+    values: Groups<Packed>,
     /// For each key, the place of the value that was last found.
     last_found: Vec<u32>,
 }
@@ -61,7 +66,7 @@ impl Writes {
         // A client that retries an aborted transaction writes its values again. If a read of the
         // aborted write is forbidden anyway, the retry is the only source that can be right.
         let forbids_aborted = wanted.iter().any(|model| model.forbids("G1a"));
-        let is_void = |write: &Write| forbids_aborted && txns.get(write.txn).is_aborted();
+        let is_void = |write: &Write| forbids_aborted && write.is_aborted;
         let mut by_key = Groups::new(txns.keys().len(), |add| {
             for txn in 0..txns.len() as u32 {
                 for step in txns.steps_of(txn, StepKind::Write) {
@@ -70,6 +75,7 @@ impl Writes {
                         txn,
                         place: 0,
                         is_last: false,
+                        is_aborted: txns.get(txn).is_aborted(),
                         is_found: false,
                         source: Source::Only,
                     };
@@ -98,6 +104,7 @@ impl Writes {
             }
         }
         Writes {
+            values: by_key.map(|write| write.value),
             by_key,
             last_found: vec![0; txns.keys().len()],
         }
@@ -106,11 +113,15 @@ impl Writes {
     /// Returns the writer of a value that was read, and marks the value as found.
     pub fn find(&mut self, key: u32, value: Packed) -> Writer {
         let writes = self.by_key.get_mut(key);
-        // Values mostly grow, so the next read finds a neighbour. A bisection misses the cache more.
-        let last = &mut self.last_found[key as usize];
-        let mut nearby = (*last as usize..writes.len()).take(NEARBY);
-        let at = nearby.find(|at| writes[*at].value == value);
-        let at = at.unwrap_or_else(|| writes.partition_point(|write| write.value < value));
+        let (values, last) = (self.values.get(key), &mut self.last_found[key as usize]);
+        let at = if values.len() <= SCANNED_MAX {
+            values.iter().filter(|other| **other < value).count()
+        } else {
+            // Values mostly grow, so the next read finds a neighbour.
+            let mut nearby = (*last as usize..values.len()).take(NEARBY);
+            let at = nearby.find(|at| values[*at] == value);
+            at.unwrap_or_else(|| values.partition_point(|other| *other < value))
+        };
         *last = at as u32;
         let Some(first) = writes.get_mut(at).filter(|write| write.value == value) else {
             return Writer::Missing;

@@ -450,6 +450,7 @@ fn a_few_random_histories_agree_with_the_oracle() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn partly_visible_histories_agree_with_the_oracle() {
     for objects in [Objects::Lists, Objects::Registers] {
         let compare = |seed| {

@@ -152,3 +152,75 @@ fn a_long_serial_history_is_judged_to_its_last_read() {
         assert_eq!(check.verdict, verdict, "{found}");
     }
 }
+
+/// Returns the steps of a store with these sessions, whose reads are stale `stale_reads` times on average.
+fn sometimes_stale(seed: u64, txns: u64, sessions: u64, stale_reads: u64) -> String {
+    let mut chance = crate::testing::chance(seed);
+    let mut written = [vec![0], vec![0]];
+    let mut steps = Vec::new();
+    for txn in 1..=txns {
+        let (session, key) = (chance.below(sessions), chance.below(2) as usize);
+        let age = if chance.below(txns) < stale_reads {
+            chance.below(sessions / 3 + 3)
+        } else {
+            0
+        };
+        let found = written[key].iter().nth_back(age as usize).unwrap_or(&0);
+        steps.push((session, format!("r({key},{found},{session},{txn})\n")));
+        let key = chance.below(2) as usize;
+        written[key].push(txn);
+        steps.push((session, format!("w({key},{txn},{session},{txn})\n")));
+    }
+    steps.sort_by_key(|(session, _)| *session);
+    steps.into_iter().map(|(_, step)| step).collect()
+}
+
+fn verdict_of(steps: &str, model: IsolationModel) -> Verdict {
+    let history = histories::read("h", steps.as_bytes(), None).expect("steps");
+    judge_history(&history, Objects::Registers, &[model]).verdict
+}
+
+/// Returns transactions that constrain nothing, in these many sessions.
+fn idle(txns: usize, sessions: usize) -> String {
+    (0..txns)
+        .map(|txn| format!("r(9,0,{},{})\n", 1_000 + txn % sessions, 100_000 + txn))
+        .collect()
+}
+
+/// Method: idle sessions change no verdict, but too many of them rule out the clocks. The sizes
+/// reach a second pass, and keys with many writers.
+#[test]
+fn vector_clocks_agree_with_the_walk() {
+    for (txns, sessions) in [(20, 3), (200, 100), (600, 5)] {
+        let verdicts = Vec::from_iter((0..8).map(|seed| {
+            let steps = sometimes_stale(seed, txns, sessions, seed * seed / 2);
+            let by_clocks = verdict_of(&steps, AwditCausal);
+            assert_eq!(
+                by_clocks,
+                verdict_of(&(steps + &idle(513, 513)), AwditCausal),
+                "{txns} {seed}"
+            );
+            by_clocks
+        }));
+        assert!(
+            verdicts.contains(&Verdict::Valid) && verdicts.contains(&Verdict::Invalid),
+            "{txns} {verdicts:?}"
+        );
+    }
+}
+
+#[test]
+fn a_long_history_is_causal_with_or_without_one_order() {
+    let writes = "w(1,1,0,0)\nw(1,2,1,1)\nr(1,1,2,2)\nr(1,2,2,3)\n";
+    for (reads, verdict) in [
+        ("r(1,1,3,4)\n", Verdict::Valid),
+        ("r(1,2,3,4)\nr(1,1,3,5)\n", Verdict::Valid),
+        ("r(1,1,2,4)\n", Verdict::Invalid),
+    ] {
+        assert_eq!(
+            verdict_of(&[writes, reads, &idle(LONG_TXNS, 1)].concat(), Causal),
+            verdict,
+            "{reads}"
+        );
+    }
+}

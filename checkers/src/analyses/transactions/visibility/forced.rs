@@ -3,10 +3,12 @@
 //! With a transitive sight, a read must see nearly all earlier writes, and few of them are in doubt.
 //! So a round takes one order of the transactions and collects only the pairs that it breaks or
 //! nearly breaks. If it breaks none, it is a witness. Otherwise the pairs give the next order, and
-//! "nearly" widens. After a logarithmic number of rounds it includes all pairs.
+//! "nearly" widens. After a logarithmic number of rounds it includes all pairs. Where [`Clocks`]
+//! apply, one round collects all pairs that are in doubt.
 
 use rustc_hash::FxHashSet;
 
+use super::clocks::Clocks;
 use super::placement::Placement;
 use super::walk::Walk;
 use super::{Facts, Sight};
@@ -16,6 +18,7 @@ use crate::analyses::transactions::evidence::{Evidence, SHOWN_MAX};
 use crate::analyses::transactions::graph::{Derived, View};
 use crate::analyses::transactions::objects::Objects;
 use crate::analyses::transactions::parse::NEVER;
+use crate::analyses::transactions::versions::ObservedRead;
 use crate::engines::components::each_component;
 use crate::groups::Groups;
 use crate::limits::{Account, Budget, Exhausted};
@@ -41,7 +44,9 @@ pub(super) fn find(
 ) -> Result<Option<Evidence>, Exhausted> {
     let none = Derived::default();
     let view = View::new(facts.graph, &none, demand);
-    let has_few_pairs = facts.objects == Objects::Registers && !sight.is_transitive;
+    let clocks = Clocks::new(facts, sight);
+    let has_few_pairs =
+        clocks.is_some() || facts.objects == Objects::Registers && !sight.is_transitive;
     let mut positions = (!has_few_pairs)
         .then(|| view.positions(budget))
         .transpose()?;
@@ -49,7 +54,11 @@ pub(super) fn find(
     loop {
         let placement = (positions.as_ref())
             .map(|positions| Placement::new(facts, sight.through, positions, slack));
-        let (pairs, missed) = collect(facts, Walk::new(facts, sight, placement.as_ref()), budget)?;
+        let (pairs, missed) = collect(facts, budget, |visit| match &clocks {
+            Some(clocks) => clocks.run(&view, budget, visit),
+            None => Walk::new(facts, sight, placement.as_ref())
+                .run(budget, &mut |_, read, writers| visit(read, writers)),
+        })?;
         if !missed.is_empty() {
             return Ok(Some(Evidence::Missed(missed)));
         }
@@ -73,12 +82,12 @@ pub(super) fn find(
 /// Returns the pairs, and the reads that missed a write in any order.
 fn collect(
     facts: &Facts<'_>,
-    walk: Walk<'_>,
     budget: &Budget,
+    each_read: impl FnOnce(&mut dyn FnMut(&ObservedRead, &[u32]) -> bool) -> Result<(), Exhausted>,
 ) -> Result<(Vec<Pair>, Vec<Link>), Exhausted> {
     let (mut pairs, mut missed) = (Vec::new(), Vec::new());
     let mut account = Account::new(budget);
-    walk.run(budget, &mut |_, read, writers| {
+    each_read(&mut |read, writers| {
         let (later, key, reader) = (read.source, read.key, read.txn);
         if later == NEVER || facts.objects == Objects::Lists {
             missed.push(Link::new(reader, writers[0], EdgeKind::Rw, key));
