@@ -4,6 +4,8 @@
 //! order of object members. A map with non-string keys, which EDN allows, is encoded as
 //! `{"$map":[[key,value],…]}`.
 
+pub(crate) mod rows;
+
 use std::borrow::Cow;
 use std::fmt::{self, Display};
 use std::io::Write;
@@ -56,7 +58,9 @@ pub(crate) fn next_object(
     if scanner.peek() != Some(b'{') {
         return Err(scanner.error("a JSON object, `{`"));
     }
-    members(scanner, 0, |name, value| member(&name, value))
+    members(scanner, |name, scanner| {
+        value(scanner, 1).map(|value| member(&name, value))
+    })
 }
 
 /// Writes a value, on one line.
@@ -320,8 +324,9 @@ fn list(scanner: &mut Scanner<'_>, depth: usize) -> Result<Value, SyntaxError> {
 
 fn object(scanner: &mut Scanner<'_>, depth: usize) -> Result<Value, SyntaxError> {
     let mut entries = Vec::new();
-    members(scanner, depth, |name, value| {
-        entries.push((Value::Text(name.into()), value))
+    members(scanner, |name, scanner| {
+        entries.push((Value::Text(name.into()), value(scanner, depth + 1)?));
+        Ok(())
     })?;
     Ok(map_of(entries))
 }
@@ -345,10 +350,10 @@ fn pairs_of(pairs: &[Value]) -> Option<Vec<(Value, Value)>> {
     pairs.iter().map(pair).collect()
 }
 
+/// Parses an object. `member` gets each name, and must parse its value.
 fn members(
     scanner: &mut Scanner<'_>,
-    depth: usize,
-    mut member: impl FnMut(Cow<'_, str>, Value),
+    mut member: impl FnMut(Cow<'_, str>, &mut Scanner<'_>) -> Result<(), SyntaxError>,
 ) -> Result<(), SyntaxError> {
     scanner.take(b'{');
     skip_space(scanner);
@@ -368,7 +373,7 @@ fn members(
         if !scanner.take(b':') {
             return Err(scanner.error("`:`"));
         }
-        member(name, value(scanner, depth + 1)?);
+        member(name, scanner)?;
         skip_space(scanner);
         if scanner.take(b'}') {
             return Ok(());
@@ -379,21 +384,29 @@ fn members(
     }
 }
 
+fn is_plain(byte: u8) -> bool {
+    byte != b'"' && byte != b'\\' && byte >= 0x20
+}
+
+#[inline(always)]
 fn string<'a>(scanner: &mut Scanner<'a>) -> Result<Cow<'a, str>, SyntaxError> {
     scanner.take(b'"');
-    let plain = |byte: u8| byte != b'"' && byte != b'\\' && byte >= 0x20;
-    let mut text = Cow::Borrowed(scanner.take_while(plain));
-    loop {
-        if scanner.take(b'"') {
-            return Ok(text);
-        }
+    let text = scanner.take_while(is_plain);
+    match scanner.take(b'"') {
+        true => Ok(text.into()),
+        false => rest_of_string(scanner, text.to_owned()).map(Cow::Owned),
+    }
+}
+
+fn rest_of_string(scanner: &mut Scanner<'_>, mut text: String) -> Result<String, SyntaxError> {
+    while !scanner.take(b'"') {
         if !scanner.take(b'\\') {
             return Err(scanner.error("the closing `\"` of a string"));
         }
-        let text = text.to_mut();
         text.push(escape(scanner)?);
-        text.push_str(scanner.take_while(plain));
+        text.push_str(scanner.take_while(is_plain));
     }
+    Ok(text)
 }
 
 fn escape(scanner: &mut Scanner<'_>) -> Result<char, SyntaxError> {
@@ -419,8 +432,9 @@ fn end(scanner: &mut Scanner<'_>) -> Result<(), SyntaxError> {
 }
 
 /// Skips whitespace, and comments if the scanner is lenient.
+#[inline]
 pub(crate) fn skip_space(scanner: &mut Scanner<'_>) {
-    loop {
+    while matches!(scanner.peek(), Some(..=b' ' | b'#')) {
         scanner.take_while(|byte| matches!(byte, b' ' | b'\t' | b'\r' | b'\n'));
         if !scanner.take_hash_comment() {
             return;

@@ -8,6 +8,7 @@
 //! `roles` finds what each field stands for. `pairs` matches events, which then count as one record.
 //! `table` makes an operation of each record, and `timeline` sorts their calls and returns.
 
+mod batches;
 mod calls;
 mod csv;
 mod edn;
@@ -223,7 +224,7 @@ pub fn open(
             }
         }
     }
-    let mut history = read_texts(&texts, mapping)?;
+    let mut history = read_texts(&mut texts, mapping)?;
     history.events.notes.extend(notes);
     Ok((history, None))
 }
@@ -263,7 +264,7 @@ pub fn read(
         false => Ok(Cow::Borrowed(bytes)),
     };
     match bytes.and_then(|bytes| decode(bytes, layout)) {
-        Ok(text) => read_texts(&[Text { name, text, layout }], mapping),
+        Ok(text) => read_texts(&mut [Text { name, text, layout }], mapping),
         Err(error) => Err(ReadError {
             file: name,
             ..error
@@ -304,7 +305,7 @@ fn decode(bytes: Cow<'_, [u8]>, layout: Layout) -> Result<Cow<'_, str>, ReadErro
     }
 }
 
-fn read_texts(texts: &[Text<'_>], mapping: &Mapping) -> Result<History, ReadError> {
+fn read_texts(texts: &mut [Text<'_>], mapping: &Mapping) -> Result<History, ReadError> {
     let steps = texts.iter().find(|it| it.layout == Layout::Polysi);
     let (mut history, mut origin) = match steps {
         None => Table::read(texts, mapping)?,
@@ -356,7 +357,7 @@ impl<'a> Lines<'a> {
 
     fn at(&mut self, offset: usize) -> u32 {
         let passed = self.bytes.get(self.offset..offset).unwrap_or_default();
-        let newlines = passed.iter().filter(|byte| **byte == b'\n').count();
+        let newlines = memchr::memchr_iter(b'\n', passed).count();
         self.offset = self.offset.max(offset);
         self.line = self.line.saturating_add(newlines as u32);
         self.line

@@ -1,9 +1,9 @@
 //! Makes the name, argument and result of an operation from the fields of its record.
 
 use std::borrow::Cow;
-use std::collections::HashSet;
 
 use basics::{Error, Result};
+use rustc_hash::FxHashSet;
 
 use super::mapping::Mapping;
 use super::names::{Role, Scope, is_in, plain};
@@ -30,7 +30,7 @@ const NAMES: [(&str, &str); 12] = [
 ];
 
 /// The updates that store their argument and return nothing.
-const WRITES: &str = "put write append enqueue push insert";
+const WRITES: [&str; 6] = ["put", "write", "append", "enqueue", "push", "insert"];
 
 const CODES: &str = "operations are numbered as in Porcupine's models: 0 reads, 1 writes, and 2 \
                      appends, or is a cas if it has two arguments (--op names them otherwise)";
@@ -47,6 +47,9 @@ pub(super) fn is_name(text: &str) -> bool {
 }
 
 fn usual_name(text: &str) -> Option<&'static str> {
+    if let Some((own, _)) = NAMES.iter().find(|(own, _)| *own == text) {
+        return Some(own);
+    }
     let text = String::from_iter(plain(text));
     let mut names = NAMES.iter();
     names.find(|it| is_in(it.1, &text)).map(|it| it.0)
@@ -87,17 +90,17 @@ pub(super) enum Sign {
 pub(super) struct Calls<'m> {
     mapping: &'m Mapping,
     /// What an earlier pass over the same records showed.
-    earlier: HashSet<Sign>,
-    pub signs: HashSet<Sign>,
+    earlier: FxHashSet<Sign>,
+    pub signs: FxHashSet<Sign>,
     pub assumptions: Vec<&'static str>,
 }
 
 impl<'m> Calls<'m> {
-    pub fn new(mapping: &'m Mapping, earlier: HashSet<Sign>) -> Self {
+    pub fn new(mapping: &'m Mapping, earlier: FxHashSet<Sign>) -> Self {
         Calls {
             mapping,
             earlier,
-            signs: HashSet::new(),
+            signs: FxHashSet::default(),
             assumptions: Vec::new(),
         }
     }
@@ -213,7 +216,7 @@ impl<'m> Calls<'m> {
             );
         }
         Ok(match argument.or(value).or(to).or(amount) {
-            zero if is_in(WRITES, f) => self.written(record, zero),
+            zero if WRITES.contains(&f) => self.written(record, zero),
             Some(zero) if !is_query && !is_in("delete acquire release", f) => zero.clone(),
             _ => argument.cloned().unwrap_or_default(),
         })
@@ -283,7 +286,7 @@ impl<'m> Calls<'m> {
             }
             ("txn", _) => result.unwrap_or(argument).clone(),
             _ => {
-                let is_void = is_in(WRITES, f) || is_in("delete release", f);
+                let is_void = WRITES.contains(&f) || is_in("delete release", f);
                 let is_void = is_void || (f == "cas" && has_ok_in_output(record));
                 let is_unset = |it: &&Value| is_void && is_zero(it) && **it != false.into();
                 result

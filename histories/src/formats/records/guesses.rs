@@ -3,6 +3,8 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use rustc_hash::FxHashMap;
+
 use super::calls::is_zero;
 use super::mapping::Mapping;
 use super::names::Role;
@@ -31,7 +33,7 @@ pub(super) type Guessed = BTreeMap<Guess, Vec<u64>>;
 pub(super) struct Guesses {
     echoes: Guessed,
     /// How many operations of each name count as successes without saying so.
-    successes: HashMap<Symbol, usize>,
+    successes: FxHashMap<Symbol, usize>,
     /// The unread fields of those, by their paths.
     fields: HashMap<String, Usage>,
 }
@@ -39,7 +41,7 @@ pub(super) struct Guesses {
 #[derive(Default)]
 struct Usage {
     /// The operations that have the field and no result, by their name.
-    silent: HashMap<Symbol, Vec<(u64, Look)>>,
+    silent: FxHashMap<Symbol, Vec<(u64, Look)>>,
     /// The worst value beside a result. That much is no sign of an error.
     with_result: Option<Look>,
     /// Whether a value was a number, and neither a status of HTTP nor a return code of C.
@@ -54,7 +56,13 @@ enum Look {
 
 impl Guesses {
     /// Notes a success that no status confirms. A result is as good as a status.
-    pub fn note_success(&mut self, number: u64, f: Symbol, record: &Record<'_>, has_result: bool) {
+    pub fn note_success(
+        &mut self,
+        number: u64,
+        f: Symbol,
+        record: &Record<'_>,
+        has_result: impl Fn() -> bool,
+    ) {
         *self.successes.entry(f).or_default() += 1;
         for field in record.unread() {
             let is_unknown = record
@@ -76,7 +84,7 @@ impl Guesses {
             }
             let usage = self.fields.entry(path).or_default();
             usage.has_other_numbers |= matches!(field.value, Value::Int(1..200 | 205..400 | 600..));
-            match has_result {
+            match has_result() {
                 true => usage.with_result = usage.with_result.max(Some(look)),
                 false => usage.silent.entry(f).or_default().push((number, look)),
             }

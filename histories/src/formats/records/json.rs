@@ -2,6 +2,7 @@
 
 use basics::{Error, Result};
 
+use super::batches::{Batch, Flush, each_row};
 use super::mapping::Mapping;
 use super::names::{self, Role};
 use super::table::Row;
@@ -13,6 +14,8 @@ use crate::value::Value;
 
 /// Arrays may be nested this deep, as with one for each client.
 const DEPTH_MAX: usize = 3;
+/// A longer text is worth a second thread.
+const SHORT_BYTES_MAX: usize = 256 << 10;
 
 /// Returns true if the text begins with records, and not with the events of another format.
 pub(super) fn has_records(text: &str, mapping: &Mapping) -> bool {
@@ -121,12 +124,31 @@ pub(super) fn read(
     mapping: &Mapping,
     add: &mut dyn FnMut(Row<'_>) -> Result<()>,
 ) -> Result<Surroundings, ReadError> {
+    each_row(
+        text.len() > SHORT_BYTES_MAX,
+        |batch, flush| parse_rows(text, mapping, batch, flush),
+        |record, (line, count)| {
+            add(Row::new(record, count.unwrap_or(line))).map_err(|what| match count {
+                Some(count @ 2..) => malformed_at(line, what.within(format!("record {count}"))),
+                _ => malformed_at(line, what),
+            })
+        },
+    )
+}
+
+fn parse_rows(
+    text: &str,
+    mapping: &Mapping,
+    batch: &mut Batch,
+    flush: &mut Flush<'_>,
+) -> Result<Surroundings, ReadError> {
     let mut reader = Reader {
         scanner: Scanner::lenient(text),
         lines: Lines::new(text.as_bytes()),
         count: is_one_line(text).then_some(0),
         lists: 0,
-        add,
+        batch,
+        flush,
     };
     let mut around = Surroundings::default();
     if is_wrapper(text, mapping) {
@@ -181,7 +203,8 @@ struct Reader<'a, 'f> {
     count: Option<u32>,
     /// The number of arrays of rows so far.
     lists: usize,
-    add: &'f mut dyn FnMut(Row<'_>) -> Result<()>,
+    batch: &'f mut Batch,
+    flush: &'f mut Flush<'f>,
 }
 
 impl Reader<'_, '_> {
@@ -197,13 +220,12 @@ impl Reader<'_, '_> {
             return Err(self.failed(&self.scanner.error("a record, `{`")));
         }
         let line = self.lines.at(self.scanner.offset());
-        let record = &next_value(&mut self.scanner).map_err(|it| self.failed(&it))?;
         self.count = self.count.map(|count| count.saturating_add(1));
-        let row = Row::new(record, self.count.unwrap_or(line));
-        (self.add)(row).map_err(|what| match self.count {
-            Some(count @ 2..) => malformed_at(line, what.within(format!("record {count}"))),
-            _ => malformed_at(line, what),
-        })
+        match self.batch.parse(&mut self.scanner, (line, self.count)) {
+            Ok(true) => (self.flush)(self.batch),
+            Ok(false) => Ok(()),
+            Err(error) => Err(self.failed(&error)),
+        }
     }
 
     /// Reads items between commas, and the bracket that closes them.

@@ -51,10 +51,10 @@ pub(super) fn find(
     if bare.is_empty() {
         return Ok(HashMap::new());
     }
-    let marked = Vec::from_iter(texts.iter().map(|file| with_marks(file, &bare)));
+    let mut marked = Vec::from_iter(texts.iter().map(|file| with_marks(file, &bare)));
     let has_marks = marked.iter().any(|file| file.text.contains(MARK));
     let again = has_marks
-        .then(|| Table::read(&marked, mapping))
+        .then(|| Table::read(&mut marked, mapping))
         .transpose()?;
     let events = &again.as_ref().map_or(history, |(again, _)| again).events;
     let literals = events.iter().filter_map(|event| {

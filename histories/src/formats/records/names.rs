@@ -74,7 +74,7 @@ impl Role {
 }
 
 /// The part of a record that a field is in.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::EnumCount)]
 pub(super) enum Scope {
     Top,
     /// The top of an event. It has more names, but its fields are then at the `Top`.

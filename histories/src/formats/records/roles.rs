@@ -3,11 +3,12 @@
 mod join;
 
 use std::borrow::Cow;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::{fmt, ptr};
 
 use basics::{Error, Result};
+use rustc_hash::FxHashMap;
 use strum::{EnumCount, VariantArray};
 
 use super::mapping::Mapping;
@@ -64,7 +65,16 @@ pub(super) struct Record<'a> {
 
 impl<'a> Record<'a> {
     /// Returns the field with this role. Fails if two could have it.
+    #[inline]
     pub fn get(&self, role: Role) -> Result<Option<Field<'a>>> {
+        if !self.rivals.is_empty() {
+            self.refuse_rival(role)?;
+        }
+        Ok(self.first(role))
+    }
+
+    #[cold]
+    fn refuse_rival(&self, role: Role) -> Result<()> {
         let field = self.fields[role as usize];
         match (field, self.rivals.iter().find(|it| it.0 == role)) {
             (Some(one), Some((_, other))) => Err(Error::usage(format!(
@@ -74,11 +84,12 @@ impl<'a> Record<'a> {
                 "--field {role}={one} or --field {role}={other}; --field status=NAME for one \
                  that tells the outcome"
             ))),
-            _ => Ok(field),
+            _ => Ok(()),
         }
     }
 
     /// Returns the value with this role, unless it is absent or nil.
+    #[inline]
     pub fn value(&self, role: Role) -> Result<Option<&'a Value>> {
         let value = self.get(role)?.map(|field| field.value);
         Ok(value.filter(|value| !value.is_nil()))
@@ -135,7 +146,7 @@ impl<'a> Record<'a> {
 /// Assigns roles, and remembers what was left over.
 pub(super) struct Roles<'m> {
     mapping: &'m Mapping,
-    known: HashMap<(Arc<str>, Scope), Known>,
+    known: [FxHashMap<Arc<str>, Known>; Scope::COUNT],
     /// For each field of the mapping, whether a record had it.
     are_found: Vec<bool>,
     /// The names at the top that have no role.
@@ -146,7 +157,7 @@ impl<'m> Roles<'m> {
     pub fn new(mapping: &'m Mapping) -> Self {
         Roles {
             mapping,
-            known: HashMap::new(),
+            known: Default::default(),
             are_found: vec![false; mapping.fields.len()],
             unknown: BTreeSet::new(),
         }
@@ -289,11 +300,15 @@ impl<'m> Roles<'m> {
     }
 
     fn look_up(&mut self, name: &Arc<str>, scope: Scope) -> Known {
-        if self.known.len() >= NAMES_MAX {
-            self.known.clear();
-        }
-        let entry = self.known.entry((name.clone(), scope));
-        *entry.or_insert_with(|| names::known(name, scope))
+        let known = &mut self.known[scope as usize];
+        known.get(name).copied().unwrap_or_else(|| {
+            if known.len() >= NAMES_MAX {
+                known.clear();
+            }
+            *known
+                .entry(name.clone())
+                .or_insert(names::known(name, scope))
+        })
     }
 
     fn pass_over(&mut self, field: Field<'_>) {

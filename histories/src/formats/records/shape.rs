@@ -13,12 +13,16 @@ use crate::value::Value;
 
 /// The first operation must be among this many rows.
 const ROWS_MAX: usize = 1_000;
+const PHASES_MAX: usize = 16;
 
 const INVOCATIONS: &str = "invoke call invocation invoked inv start begin request req callevent";
 /// Words for a completion that do not tell its outcome.
 const RETURNS: &str = "return returned ret response resp reply end complete completed completion \
                        finish done result returnevent";
-const METADATA: &str = "nemesis fault meta metadata header footer config summary history manifest";
+const METADATA: [&str; 10] = [
+    "nemesis", "fault", "meta", "metadata", "header", "footer", "config", "summary", "history",
+    "manifest",
+];
 
 /// A row that has one of these names or carries an operation.
 const CONTENTS: [Role; 3] = [Role::Op, Role::Input, Role::Value];
@@ -39,10 +43,10 @@ pub(super) enum Phase {
 }
 
 /// What a row is.
-pub(super) enum Content {
+pub(super) enum Content<'s> {
     Record,
     /// An event, with the path of its type.
-    Event(Phase, Arc<str>),
+    Event(Phase, &'s Arc<str>),
     Metadata,
 }
 
@@ -56,6 +60,8 @@ pub(super) struct Shape {
     /// The name of its client or id.
     owner: Option<String>,
     pub has_events: bool,
+    /// The first few types of events.
+    phases: Vec<(Value, Phase)>,
 }
 
 impl Shape {
@@ -83,6 +89,7 @@ impl Shape {
                     marker: marker.into(),
                     owner: owner.map(str::to_owned),
                     has_events: event.is_some(),
+                    phases: Vec::new(),
                 });
                 best = score;
             }
@@ -106,7 +113,12 @@ impl Shape {
     }
 
     /// Classifies the row with this number, which counts from 0.
-    pub fn content(&self, row: &Value, number: usize, mapping: &Mapping) -> Result<Content> {
+    pub fn content(
+        &mut self,
+        row: &Value,
+        number: usize,
+        mapping: &Mapping,
+    ) -> Result<Content<'_>> {
         let marker = follow(row, &self.marker, &mut Vec::new());
         let has = |role| mapping.name_in(row, role).is_some();
         let is_metadata = match marker {
@@ -137,13 +149,23 @@ impl Shape {
             }
             _ if is_metadata => Ok(Content::Metadata),
             _ if !self.has_events => Ok(Content::Record),
-            Some(word) => Ok(Content::Event(phase(word, mapping), self.marker.clone())),
+            Some(word) => Ok(Content::Event(self.phase(word, mapping), &self.marker)),
             None => Err(
                 Error::usage(format!("the event has no {}", self.marker)).with_hint(
                     "--field event=NAME for the field that tells invocations from completions",
                 ),
             ),
         }
+    }
+
+    fn phase(&mut self, word: &Value, mapping: &Mapping) -> Phase {
+        if let Some((_, phase)) = self.phases.iter().find(|(known, _)| known == word) {
+            return *phase;
+        }
+        let phase = phase(word, mapping);
+        self.phases.truncate(PHASES_MAX - 1);
+        self.phases.push((word.clone(), phase));
+        phase
     }
 
     /// Returns true if the row has a field in which the first operation has its content.
@@ -187,13 +209,12 @@ fn name_beside<'a>(
 
 /// Returns true if the row says that it is no operation of a client.
 fn is_labelled(row: &Value, mapping: &Mapping) -> bool {
-    metadata::is_about_start(row, mapping)
-        || names::members(row).any(|(name, value)| match value.as_text() {
-            Some("nemesis") if mapping.role_in_event(name) == Some(Role::Client) => true,
-            word => {
-                word.is_some_and(|word| is_in("type kind event", name) && is_in(METADATA, word))
-            }
-        })
+    names::members(row).any(|(name, value)| match (name, value.as_text()) {
+        (_, Some("nemesis")) if mapping.role_in_event(name) == Some(Role::Client) => true,
+        (_, Some("init" | "initial")) => metadata::is_about_start(row, mapping),
+        ("type" | "kind" | "event", Some(word)) => METADATA.contains(&word),
+        _ => false,
+    })
 }
 
 /// Returns the path of the row's type, if it is an event of an operation.

@@ -29,7 +29,7 @@ pub(in crate::formats) fn review<'a>(
     read: Read,
     (name, beginning): (&str, &[u8]),
     named: Option<Format>,
-    load: impl FnOnce() -> Result<Cow<'a, [u8]>, ReadError>,
+    load: impl Fn() -> Result<Cow<'a, [u8]>, ReadError>,
     mapping: &Mapping,
 ) -> Read {
     let is_unordered = |error: &ReadError| matches!(error.kind, ReadErrorKind::Unordered { .. });
@@ -55,11 +55,11 @@ pub(in crate::formats) fn review<'a>(
     if (is_settled && !may_have_numbers) || jsonl::has_header(beginning) {
         return read;
     }
-    let (bytes, was_parsed) = (load()?, read.as_ref().err().is_none_or(is_unordered));
-    let mut mapped = map(name, &bytes, was_parsed, mapping);
+    let was_parsed = read.as_ref().err().is_none_or(is_unordered);
+    let mut mapped = map(name, load()?, was_parsed, mapping);
     if !matches!(mapped, Some(Ok(_)))
-        && let Some(plain) = pasted::plain(&bytes)
-        && let Some(again) = map(name, plain.as_bytes(), was_parsed, mapping)
+        && let Some(plain) = pasted::plain(&load()?)
+        && let Some(again) = map(name, plain.as_bytes().into(), was_parsed, mapping)
     {
         mapped = Some(again.map(|(mut history, format)| {
             history.events.notes.push(pasted::NOTE.to_owned());
@@ -75,12 +75,12 @@ pub(in crate::formats) fn review<'a>(
 }
 
 /// Maps the fields. Returns `None` if the error of the fast reader says best what is wrong.
-fn map(name: &str, bytes: &[u8], was_parsed: bool, mapping: &Mapping) -> Option<Read> {
-    let (format, layout) = (mappable(bytes)?, Layout::JsonRecords);
-    let (name, text) = (name.to_owned(), decode(bytes.into(), layout).ok()?);
+fn map(name: &str, bytes: Cow<'_, [u8]>, was_parsed: bool, mapping: &Mapping) -> Option<Read> {
+    let (format, layout) = (mappable(&bytes)?, Layout::JsonRecords);
+    let (name, text) = (name.to_owned(), decode(bytes, layout).ok()?);
     let text = Text { name, text, layout };
     let shape = Shape::of(&text, mapping)?;
-    let read = read_texts(&[text], mapping).map(|history| (history, format));
+    let read = read_texts(&mut [text], mapping).map(|history| (history, format));
     (read.is_ok() || was_parsed || !shape.is_standard()).then_some(read)
 }
 

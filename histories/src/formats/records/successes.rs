@@ -1,7 +1,7 @@
 //! Finds operations that only seem to have succeeded. Go can leave out a flag that is false, so if
 //! some records of an operation have one, those without it are in doubt.
 
-use std::collections::HashMap;
+use rustc_hash::FxHashMap;
 
 use super::names::{Role, Scope};
 use super::roles::{Field, Record};
@@ -13,7 +13,7 @@ const ROLES: [Role; 3] = [Role::Ok, Role::Status, Role::Swapped];
 
 /// How the successes of each name of an operation use each of the [`ROLES`].
 #[derive(Default)]
-pub(super) struct Successes(HashMap<String, [Usage; ROLES.len()]>);
+pub(super) struct Successes(FxHashMap<String, [Usage; ROLES.len()]>);
 
 #[derive(Default)]
 struct Usage {
@@ -26,7 +26,10 @@ struct Usage {
 impl Successes {
     /// Notes an operation that counts as a success. It `is_silent` if it has no status or result.
     pub fn note(&mut self, record: &Record<'_>, f: &str, place: Place, is_silent: bool) {
-        let usages = self.0.entry(f.to_owned()).or_default();
+        let usages = match self.0.get_mut(f) {
+            Some(usages) => usages,
+            None => self.0.entry(f.to_owned()).or_default(),
+        };
         for (role, usage) in ROLES.into_iter().zip(usages) {
             if let Some(field) = field_of(record, role) {
                 usage.demand.get_or_insert_with(|| {

@@ -2,10 +2,12 @@
 
 mod events;
 mod finish;
+mod in_order;
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::BTreeSet;
 
 use basics::{Error, Result};
+use rustc_hash::FxHashSet;
 
 use super::calls::{Calls, Sign, is_placeholder, is_zero};
 use super::mapping::Mapping;
@@ -28,6 +30,7 @@ use crate::formats::fields::ABRIDGED;
 use crate::history::History;
 use crate::tuples::QUERIES;
 use crate::value::Value;
+use in_order::InOrder;
 
 /// The verdict lists the fields of this many operations.
 const SAMPLES_MAX: usize = 200;
@@ -71,6 +74,8 @@ pub(super) struct Table<'m> {
     metadata: Metadata,
     /// The roles and paths of the fields that were read.
     used: BTreeSet<(Role, String)>,
+    /// Set if events are paired as they come. Otherwise they wait in `halves`.
+    in_order: Option<Box<InOrder>>,
     /// The events, and the table of their values.
     halves: Vec<Half>,
     waiting: Events,
@@ -83,9 +88,12 @@ pub(super) struct Table<'m> {
 }
 
 impl<'m> Table<'m> {
-    /// Reads the files as one history.
-    pub fn read(texts: &[Text<'_>], mapping: &'m Mapping) -> Result<(History, Origin), ReadError> {
-        let mut table = Table::pass(texts, mapping, HashSet::new())?;
+    /// Reads the files as one history. Unless the mapping is whole, their texts are then freed.
+    pub fn read(
+        texts: &mut [Text<'_>],
+        mapping: &'m Mapping,
+    ) -> Result<(History, Origin), ReadError> {
+        let mut table = Table::pass(texts, mapping, FxHashSet::default())?;
         if let (None, Some(initial)) = (&mapping.initial, &table.metadata.initial) {
             // It decides what empty values mean, and may stand after the operations.
             let initial = Some(initial.clone());
@@ -109,7 +117,23 @@ impl<'m> Table<'m> {
     fn pass(
         texts: &[Text<'_>],
         mapping: &'m Mapping,
-        earlier: HashSet<Sign>,
+        earlier: FxHashSet<Sign>,
+    ) -> Result<Self, ReadError> {
+        // Most logs of events are one file in order. The general way knows what is wrong with the others.
+        if let [text] = texts
+            && Shape::of(text, mapping).is_some_and(|shape| shape.has_events)
+            && let Ok(table) = Table::pass_as(texts, mapping, earlier.clone(), true)
+        {
+            return Ok(table);
+        }
+        Table::pass_as(texts, mapping, earlier, false)
+    }
+
+    fn pass_as(
+        texts: &[Text<'_>],
+        mapping: &'m Mapping,
+        earlier: FxHashSet<Sign>,
+        is_in_order: bool,
     ) -> Result<Self, ReadError> {
         let mut table = Table {
             mapping,
@@ -126,6 +150,7 @@ impl<'m> Table<'m> {
             is_torn: false,
             metadata: Metadata::default(),
             used: BTreeSet::new(),
+            in_order: is_in_order.then(Box::default),
             halves: Vec::new(),
             waiting: Events::new(),
             lists: 0,
@@ -138,12 +163,15 @@ impl<'m> Table<'m> {
                 .add_file(text, file)
                 .map_err(|error| text.blame(error))?;
         }
-        table.pair_events().map_err(|doubt| locate(doubt, texts))?;
+        match table.in_order.take() {
+            Some(log) => table.end_in_order(*log).map_err(malformed)?,
+            None => table.pair_events().map_err(|doubt| locate(doubt, texts))?,
+        }
         Ok(table)
     }
 
     fn add_file(&mut self, text: &Text<'_>, file: u32) -> Result<(), ReadError> {
-        let (mapping, shape) = (self.mapping, Shape::of(text, self.mapping));
+        let (mapping, mut shape) = (self.mapping, Shape::of(text, self.mapping));
         let has_events = shape.as_ref().is_some_and(|shape| shape.has_events);
         // Unlike a record, an event is logged before its operation can take effect.
         let intact = json::without_torn_line(text).filter(|_| has_events);
@@ -151,7 +179,7 @@ impl<'m> Table<'m> {
         let mut number = 0;
         let around = intact.as_ref().unwrap_or(text).rows(mapping, &mut |row| {
             let content = shape
-                .as_ref()
+                .as_mut()
                 .map(|shape| shape.content(row.record, number, mapping));
             number += 1;
             self.add_row(&row, file, content.unwrap_or(Ok(Content::Record))?)
@@ -178,11 +206,11 @@ impl<'m> Table<'m> {
             .map_err(|(line, what)| malformed_at(line, what))
     }
 
-    fn add_row(&mut self, row: &Row<'_>, file: u32, content: Content) -> Result<()> {
+    fn add_row(&mut self, row: &Row<'_>, file: u32, content: Content<'_>) -> Result<()> {
         match content {
             Content::Metadata => return self.metadata.add_row(row.record, self.mapping),
             _ if row.marks.is_abridged => return Err(Error::usage(ABRIDGED)),
-            Content::Event(phase, marker) => self.add_event(row, file, phase, &marker)?,
+            Content::Event(phase, marker) => self.add_event(row, file, phase, marker)?,
             Content::Record => self.add_record(row, file)?,
         }
         self.timeline.events.has_sets |= row.marks.has_set;
@@ -401,7 +429,7 @@ impl<'m> Table<'m> {
             );
             if meaning.is_none() {
                 let has_result =
-                    !is_zero(&result) && !is_placeholder(&result) && result != argument;
+                    || !is_zero(&result) && !is_placeholder(&result) && result != argument;
                 guesses.note_success(
                     number,
                     self.timeline.events.symbols.intern(f),

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 
 use basics::{Error, Result};
+use rustc_hash::FxHashMap;
 
 use super::Origin;
 use super::guesses::Guesses;
@@ -22,7 +23,11 @@ pub(super) const CONCURRENT: [u32; 2] = [0, u32::MAX];
 /// A file's number, and a line.
 pub(super) type Place = (u32, u32);
 
+/// Whether an event is a return, and the number of its entry.
+type Turn = (bool, u32);
+
 /// An operation. Its names and values are in the tables of [`Timeline::events`].
+#[derive(Clone, Copy)]
 pub(super) struct Entry {
     pub call: Time,
     pub end: Time,
@@ -56,7 +61,7 @@ pub(super) struct Timeline {
     pub guesses: Guesses,
     clients: Vec<Client>,
     /// Finds a client by its id. Without one, each file is a client.
-    places: HashMap<Result<Packed, u32>, u32>,
+    places: FxHashMap<Result<Packed, u32>, u32>,
 }
 
 /// A client needs one process for each operation that it has open.
@@ -136,29 +141,23 @@ impl Timeline {
         unit_ns: u64,
         clock: &Clock,
     ) -> Result<(History, Origin), (Option<Place>, String)> {
-        let turns = (0_u32..).zip(&self.entries);
-        let turns = turns.flat_map(|(at, entry)| {
-            [
-                (entry.call, entry.ranks[0], false, at),
-                (entry.end, entry.ranks[1], true, at),
-            ]
-        });
-        let mut turns = Vec::from_iter(turns);
-        turns.sort();
+        let turns = self.turns();
         let (processes, overlaps) = self.assign_processes(&turns);
         let is_unnamed = files == 1 && self.clients.iter().any(|it| it.id.is_nil());
         self.name_owners(is_unnamed, overlaps > 0)?;
 
         let mut origin = Origin::default();
-        let first = turns.first().map_or(0, |it| it.0);
+        let first = turns.first().map_or(0, |turn| self.moment(*turn).0);
         let (mut last, mut time_ns, mut ties, mut calls) = (first, 0_u64, 0, 0);
+        let nanosecond = UNIT / Time::from(unit_ns);
         self.events.reserve(turns.len());
         let mut invoked = vec![0; self.entries.len()];
-        for (index, &(time, _, ends, at)) in (0..).zip(&turns) {
+        for (index, &(ends, at)) in (0..).zip(&turns) {
+            let (time, _) = self.moment((ends, at));
             let entry = &self.entries[at as usize];
             if time != last {
                 let scaled = time.checked_sub(first).filter(|_| time != Time::MAX);
-                let scaled = scaled.map_or(0, |it| it / (UNIT / Time::from(unit_ns)));
+                let scaled = scaled.map_or(0, |it| it / nanosecond);
                 // Times that differ by less than a nanosecond must stay different.
                 time_ns = (scaled.min(TIME_NS_MAX.into()) as u64).max(time_ns + 1);
                 (last, calls) = (time, 0);
@@ -196,6 +195,10 @@ impl Timeline {
         for number in origin.guesses.values_mut().flatten() {
             *number = invoked[*number as usize];
         }
+        origin
+            .guesses
+            .values_mut()
+            .for_each(|indexes| indexes.sort_unstable());
         origin.lacks_sessions = is_unnamed || overlaps > 0;
         let counted = [
             (
@@ -222,11 +225,29 @@ impl Timeline {
         Ok((history, origin))
     }
 
+    /// Returns the calls and returns in order.
+    fn turns(&self) -> Vec<Turn> {
+        let all = |ends: bool| (0..self.entries.len() as u32).map(move |at| (ends, at));
+        let mut turns = Vec::from_iter(all(false).chain(all(true)));
+        // A log is mostly in the order of its calls or its returns, and this sort makes use of that.
+        turns.sort_by_key(|turn| self.moment(*turn));
+        turns
+    }
+
+    /// Returns the time and the rank of a call or return.
+    fn moment(&self, (ends, at): Turn) -> (Time, u32) {
+        let entry = &self.entries[at as usize];
+        (
+            if ends { entry.end } else { entry.call },
+            entry.ranks[usize::from(ends)],
+        )
+    }
+
     /// Returns the process of each operation, and how many could not have their client's first.
-    fn assign_processes(&mut self, turns: &[(Time, u32, bool, u32)]) -> (Vec<u64>, usize) {
+    fn assign_processes(&mut self, turns: &[Turn]) -> (Vec<u64>, usize) {
         let (mut free, mut overlaps) = (self.number_clients(), 0);
         let mut processes = vec![0; self.entries.len()];
-        for &(.., ends, at) in turns {
+        for &(ends, at) in turns {
             let process = &mut processes[at as usize];
             let client = &mut self.clients[self.entries[at as usize].client as usize];
             match ends {

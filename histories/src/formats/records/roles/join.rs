@@ -1,5 +1,7 @@
 //! Makes one record of an invocation and its completion.
 
+use std::mem::take;
+
 use basics::{Error, Result};
 
 use super::{Field, Record, Roles, follow};
@@ -50,20 +52,15 @@ impl<'m> Roles<'m> {
         record
     }
 
-    /// Takes the request from the invocation, and the reply from the completion.
-    pub fn join<'a>(
-        &mut self,
-        mut call: Record<'a>,
-        end: Option<Record<'a>>,
-    ) -> Result<Record<'a>> {
-        let is_wrapped = self.place_argument(&mut call);
-        let mut end = end.unwrap_or_default();
-        self.place_result(&mut end, call.value(Role::Argument)?, is_wrapped);
-        require_agreement(&call, &end)?;
+    /// Moves the reply from the completion, which may be empty, into the record of the invocation.
+    pub fn join<'a>(&mut self, call: &mut Record<'a>, end: &mut Record<'a>) -> Result<()> {
+        let is_wrapped = self.place_argument(call);
+        self.place_result(end, call.value(Role::Argument)?, is_wrapped);
+        require_agreement(call, end)?;
         call.stranger = call
             .stranger
-            .or(end.stranger.filter(|_| !is_unanswered(&end)))
-            .or(late_argument(&call, &end));
+            .or(end.stranger.filter(|_| !is_unanswered(end)))
+            .or(late_argument(call, end));
         // Go writes all fields of a struct, so those of the reply are noise in an invocation.
         call.rivals.retain(|(role, _)| !ANSWERS.contains(role));
         for role in ANSWERS {
@@ -71,9 +68,9 @@ impl<'m> Roles<'m> {
         }
         call.fields[Role::Node as usize] = end.first(Role::Node).or(call.first(Role::Node));
         call.has_unknown_arguments = !call.others.is_empty();
-        (call.others, call.bystanders) = (end.others, end.bystanders);
-        (call.outcomes, call.inner) = (end.outcomes, end.inner);
-        Ok(call)
+        (call.others, call.bystanders) = (take(&mut end.others), take(&mut end.bystanders));
+        (call.outcomes, call.inner) = (take(&mut end.outcomes), take(&mut end.inner));
+        Ok(())
     }
 
     /// Returns true if the values are the whole input and output, as in Porcupine's events.

@@ -19,6 +19,9 @@ use crate::formats::records::{times, whole};
 use crate::position::Annotation;
 use crate::value::Value;
 
+/// An event, and its fields by role.
+pub(super) type Assigned<'r, 'a> = (&'r Row<'r>, &'r mut Record<'a>);
+
 impl Table<'_> {
     pub(super) fn add_event(
         &mut self,
@@ -30,6 +33,11 @@ impl Table<'_> {
         refuse_repeats(row.record)?;
         let event = self.roles.assign_event(row.record, marker, phase);
         let time = self.time_of_event(&event, row, phase)?;
+        if let Some(mut log) = self.in_order.take() {
+            self.add_in_order(&mut log, row, event, (phase, marker), time)?;
+            self.in_order = Some(log);
+            return Ok(());
+        }
         let mut pack = |value: Option<&Value>| self.waiting.pack(value.unwrap_or(&Value::Nil));
         // If two fields could be the id or the index, the client and the file still tell.
         let sole = |role| event.value(role).ok().flatten();
@@ -137,33 +145,53 @@ impl Table<'_> {
                 members.map(|member| member.map(|part| self.waiting.value_of(part)).into());
             Value::Map(members.collect())
         });
-        let asked = self.roles.assign_event(&request, &call.marker, call.phase);
-        let answered = end.map(|end| self.roles.assign_event(&reply, &end.marker, end.phase));
-        self.suspects.note(&asked, answered.as_ref());
-        if self.order == Some(Order::File) {
-            self.suspects.note_untimed(&asked, answered.as_ref());
-        }
-        let record = self.roles.join(asked, answered)?;
+        let mut asked = self.roles.assign_event(&request, &call.marker, call.phase);
+        let mut answered = end.map(|end| self.roles.assign_event(&reply, &end.marker, end.phase));
         let (file, line) = call.place;
-        let row = Row {
+        let request = Row {
             trimmed: call.trimmed.as_deref(),
             ..Row::new(&request, line)
         };
         let mut entry = self
             .timeline
-            .entry(record.value(Role::Client)?, file, line)?;
-        let is_flat = record.has(Role::Op) || record.has(Role::Key) || !record.has(Role::Input);
-        match self.mapping.is_whole {
-            true if is_flat => self.take_verbatim(&record, end.is_some(), &mut entry)?,
-            true => self.take_whole(&row, &record, end.is_some(), &mut entry)?,
-            false => self.interpret(&row, &record, end.is_some(), &mut entry)?,
-        }
+            .entry(asked.value(Role::Client)?, file, line)?;
         entry.call = call.time.unwrap_or_default();
         entry.end = end.and_then(|end| end.time).unwrap_or(entry.call);
         entry.ranks = ranks;
+        let reply = Row::new(&reply, line);
+        self.add_operation(
+            entry,
+            (&request, &mut asked),
+            Some(&reply).zip(answered.as_mut()),
+        )
+    }
+
+    /// Completes an entry that has its client and its times, and adds it.
+    pub(super) fn add_operation<'a>(
+        &mut self,
+        mut entry: Entry,
+        (row, record): Assigned<'_, 'a>,
+        end: Option<Assigned<'_, 'a>>,
+    ) -> Result<()> {
+        let (reply, answered) = end.unzip();
+        self.suspects.note(record, answered.as_deref());
+        if self.order == Some(Order::File) {
+            self.suspects.note_untimed(record, answered.as_deref());
+        }
+        match answered {
+            Some(answered) => self.roles.join(record, answered)?,
+            None => self.roles.join(record, &mut Record::default())?,
+        }
+        let is_flat = record.has(Role::Op) || record.has(Role::Key) || !record.has(Role::Input);
+        match self.mapping.is_whole {
+            true if is_flat => self.take_verbatim(record, reply.is_some(), &mut entry)?,
+            true => self.take_whole(row, record, reply.is_some(), &mut entry)?,
+            false => self.interpret(row, record, reply.is_some(), &mut entry)?,
+        }
         self.has_returns = true;
-        self.timeline.annotate_next(annotation([&request, &reply]));
-        self.push(entry, &record)
+        let reply = reply.map_or(&Value::Nil, |reply| reply.record);
+        self.timeline.annotate_next(annotation([row.record, reply]));
+        self.push(entry, record)
     }
 
     /// Keeps the name, argument and result as they are, for a model that knows them.
@@ -221,6 +249,19 @@ impl Table<'_> {
 
 /// Refuses a line in which two events have run into each other.
 fn refuse_repeats(event: &Value) -> Result<()> {
+    // Names that differ in length or in their first or last byte need no sort.
+    let mut taken = [false; 256];
+    let may_repeat = names::members(event).any(|(name, _)| {
+        let [first, last] = [name.bytes().next(), name.bytes().next_back()]
+            .map(|byte| usize::from(byte.unwrap_or(0)));
+        std::mem::replace(
+            &mut taken[(first + 29 * last + 83 * name.len()) % 256],
+            true,
+        )
+    });
+    if !may_repeat {
+        return Ok(());
+    }
     let mut names = Vec::from_iter(names::members(event).map(|(name, _)| name));
     names.sort_unstable();
     match names.windows(2).find(|pair| pair[0] == pair[1]) {
@@ -231,11 +272,16 @@ fn refuse_repeats(event: &Value) -> Result<()> {
 
 /// Reads an operation's position in the system's log, and its mark as final.
 fn annotation(events: [&Value; 2]) -> Annotation {
-    let mut fields = Fields::default();
+    let mut fields: Option<Fields> = None;
     for (name, value) in events.into_iter().flat_map(names::members) {
         if names::ANNOTATIONS.contains(&name) {
-            fields.set(Style::Json, name, value.clone());
+            fields
+                .get_or_insert_default()
+                .set(Style::Json, name, value.clone());
         }
     }
-    fields.annotation()
+    fields
+        .as_mut()
+        .map(|fields| fields.annotation())
+        .unwrap_or_default()
 }

@@ -74,7 +74,7 @@ impl Table<'_> {
         doubts.into_iter().flatten().next()
     }
 
-    pub(super) fn finish(self, texts: &[Text<'_>]) -> Result<(History, Origin), Doubt> {
+    pub(super) fn finish(self, texts: &mut [Text<'_>]) -> Result<(History, Origin), Doubt> {
         if self.timeline.entries.is_empty() {
             return Err((None, "has no operations".to_owned()));
         }
@@ -95,6 +95,10 @@ impl Table<'_> {
         let named = named.filter(|_| self.clock.kind == Some(Kind::Number));
         let unit_ns = named.unwrap_or(if is_in_seconds { 1_000_000_000 } else { 1 });
         let (reading, assumptions) = (self.reading(), self.assumptions(texts));
+        // The events take about as much memory as the texts did.
+        for file in texts.iter_mut().filter(|_| !self.mapping.is_whole) {
+            file.text = "".into();
+        }
         let (mut history, mut origin) = self.timeline.finish(texts.len(), unit_ns, &self.clock)?;
         history.passed_over =
             Vec::from_iter(self.metadata.ignored.into_iter().chain(self.roles.unknown));
