@@ -75,7 +75,7 @@ pub(crate) fn explain(
         has: Need::of_plan(&plan),
         needs: needs(&plan, &controls, &experiments),
         showed: own.fingerprints.into_keys().collect(),
-        complete: search.is_complete,
+        complete: search.is_complete && own.rate.runs > 0,
         experiments,
         ..Explanation::default()
     };
@@ -105,7 +105,9 @@ pub(crate) fn explain(
         own.rate,
         &explanation.sentence,
     );
-    (own.rate.failed > 0 || plan.deterministic.is_some()).then_some(explanation)
+    // Without time to measure it, the plan has still failed in the runs that chose it.
+    (own.rate.failed > 0 || own.rate.runs == 0 || plan.deterministic.is_some())
+        .then_some(explanation)
 }
 
 /// Runs the plan and its controls in turn, until each comparison is decided or the time is over.

@@ -227,7 +227,10 @@ impl Explanation {
         } else {
             "fails with"
         };
-        let mut clauses = vec![format!("{verb} {faults} ({} runs)", self.rate)];
+        let mut clauses = vec![match self.rate.runs {
+            0 => format!("{verb} {faults} (rate not measured)"),
+            _ => format!("{verb} {faults} ({} runs)", self.rate),
+        }];
         // The removal of each fault says more than that of all.
         let told = self.experiments.iter().filter(|tried| {
             !(are_needed

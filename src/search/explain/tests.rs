@@ -153,3 +153,24 @@ fn a_control_refutes_an_explanation_only_if_it_keeps_failing() {
         );
     }
 }
+
+#[test]
+fn a_plan_that_has_failed_is_kept_whenever_the_time_ends() {
+    let original = original(&["--faults", "kill", "--time", "8s"], 1);
+    let mut unmeasured = 0;
+    for runs_max in 0..12 {
+        let (mut runs, mut has_failed) = (0..runs_max, false);
+        let found = explained(&original, |plan| {
+            runs.next()?;
+            has_failed |= !ids(plan).is_empty();
+            Some(!ids(plan).is_empty())
+        });
+        assert_eq!(found.is_some(), has_failed, "{runs_max}");
+        if let Some(found) = found.filter(|found| found.rate.runs == 0) {
+            assert!(found.sentence.contains("(rate not measured)") && found.needs.is_empty());
+            assert!(!ids(&Plan::parse(&found.plan).unwrap()).is_empty());
+            unmeasured += 1;
+        }
+    }
+    assert!(unmeasured > 0);
+}

@@ -122,8 +122,9 @@ impl Campaign {
             .filter_map(|problem| problem.fingerprints.first().cloned())
             .collect();
         let explained = run.folder.as_deref().unwrap_or(folder);
-        let source = if run.study.is_some() {
-            &explained.join(MINIMAL_RUN)
+        let minimal = explained.join(MINIMAL_RUN);
+        let source = if run.study.is_some() && minimal.exists() {
+            &minimal
         } else {
             explained
         };
