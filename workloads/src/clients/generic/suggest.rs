@@ -131,10 +131,14 @@ impl Response {
         rule
     }
 
-    /// Returns whether it has a stack trace, and its message is not about who leads.
+    /// Returns whether it has a stack trace, and its message is not a plain refusal. A node that
+    /// has lost its leadership may have appended the entry before.
     fn has_crashed(&self) -> bool {
         let message = self.lines().next_back().unwrap_or_default().to_lowercase();
-        (FRAME.is_match(&self.text) || FRAME.is_match(&self.stderr)) && !message.contains("leader")
+        let is_refusal = ["not leader", "not the leader", "not a leader", "notleader"]
+            .iter()
+            .any(|words| message.contains(words));
+        (FRAME.is_match(&self.text) || FRAME.is_match(&self.stderr)) && !is_refusal
     }
 
     /// Lets the rule require the flags, codes and messages of a JSON body.
@@ -387,6 +391,7 @@ mod tests {
                 "thread 'main' panicked at src/main.rs:41:5:\nno reply",
                 Meaning::Info,
             ),
+            ("Error: leadership lost", Meaning::Info),
             ("Error: not the leader", Meaning::Fail),
         ] {
             let with =
