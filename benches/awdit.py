@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compares `whitewater check` with AWDIT: verdicts on random histories, and wall times on long ones.
 
-docs/transactions.md and docs/performance.md have the method and the results.
+docs/evidence.md has the method and the results.
 """
 
 import argparse

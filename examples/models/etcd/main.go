@@ -1,5 +1,5 @@
-// Serves the model of etcd's robustness tests (docs/models.md). It is built inside etcd's
-// repository, beside a copy of ../porcupine/serve.go. Its argument is the output of resolve.py.
+// Serves the model of etcd's robustness tests (docs/models.md). It needs a release of
+// go.etcd.io/etcd/tests/v3, and a copy of ../porcupine/serve.go. Its argument is the output of resolve.py.
 package main
 
 import (

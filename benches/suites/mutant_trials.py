@@ -2,20 +2,17 @@
 
 import json
 import os
-import subprocess
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from enum import Enum
 from functools import partial
 from pathlib import Path
-from typing import Any
 
 from marks import has_run
 from mutant import Failure, Mutant
+from runner import Json, Runner
 from servers import Server
-
-Json = dict[str, Any]
 
 # Faults race with the system, so one run may miss its moment.
 TRIES = 3
@@ -44,7 +41,7 @@ class Result:
 
 @dataclass(frozen=True)
 class Trial:
-    whitewater: Path
+    runner: Runner
     mutant: Mutant
     server: Server
     original: Server
@@ -53,12 +50,7 @@ class Trial:
     store: Path
 
     def ask(self, *arguments: str | Path) -> Json:
-        command = [self.whitewater, *arguments, "--store", self.store, "--json", "--quiet"]
-        done = subprocess.run(command, capture_output=True, text=True)
-        answer: Json = json.loads(done.stdout) if done.stdout else {"error": done.stderr}
-        if "error" in answer:
-            raise Failure(f"{' '.join(map(str, command))} failed: {answer['error']}")
-        return answer
+        return self.runner.ask(*arguments, "--store", self.store)
 
     def prove(self) -> Result:
         schedule = self.store / "schedule.toml"
