@@ -48,7 +48,7 @@ pub struct BisectArgs {
     #[arg(long, value_name = "FILE", num_args = 2.., conflicts_with_all = ["good", "bad", "build", "binary"])]
     pub binaries: Vec<PathBuf>,
     /// Number of runs used to measure a failure rate
-    #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(long = "runs", visible_alias = "times", value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..))]
     pub times: u64,
     /// Count any invalid run as a reproduction, whatever its symptom
     #[arg(long)]
@@ -112,7 +112,7 @@ fn print_result(found: &Found, names: &[String], args: &BisectArgs) -> Result<Ex
         Found::WrongEnd(at, rate) => {
             let (what, hint) = match at {
                 0 => ("fails too", "start from an older version"),
-                _ => ("does not fail", "more --times, or `whitewater shrink`"),
+                _ => ("does not fail", "more --runs, or `whitewater shrink`"),
             };
             let why = Error::failed(format!("{} {what}: {rate}", names[at]));
             return Ok(undecided(why.with_hint(hint)));

@@ -34,7 +34,7 @@ pub struct ExplainArgs {
     #[arg(long, value_name = "TIME", value_parser = time_ms, default_value = "5m")]
     time: u64,
     /// Number of runs of the minimal plan and of each control experiment, if time allows
-    #[arg(long, value_name = "N", default_value_t = TIMES, value_parser = clap::value_parser!(u64).range(1..=1_000))]
+    #[arg(long = "runs", visible_alias = "times", value_name = "N", default_value_t = TIMES, value_parser = clap::value_parser!(u64).range(1..=1_000))]
     times: u64,
     /// Count any invalid run as a reproduction, whatever its symptom
     #[arg(long)]

@@ -3,6 +3,7 @@
 mod compose;
 mod procfile;
 
+use std::ffi::OsString;
 use std::fs::File;
 use std::io::{BufRead, ErrorKind, IsTerminal, Write};
 use std::path::{Path, PathBuf};
@@ -72,7 +73,7 @@ pub struct InitArgs {
     #[arg(long, value_name = "NAME", default_value = "register")]
     pub workload: String,
     /// The client: HTTP requests described in the definition, or your own program in any language,
-    /// starting from a generated Python skeleton [default: http]
+    /// starting from a generated Python skeleton. The names of --transport work too [default: http]
     #[arg(long, value_name = "CLIENT")]
     pub client: Option<InitClient>,
     /// The directory to write into
@@ -107,6 +108,32 @@ impl std::str::FromStr for InitClient {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         clap::ValueEnum::from_str(text, false)
     }
+}
+
+/// Rewrites `init --client grpc` as `init --transport grpc`. [`InitClient`] is released, and can get no
+/// more variants.
+pub(super) fn with_transport(args: &[OsString]) -> Vec<OsString> {
+    let word = |place: usize| {
+        args.get(place)
+            .and_then(|word| word.to_str())
+            .unwrap_or_default()
+    };
+    let is_init = (1..args.len())
+        .map(word)
+        .find(|word| !word.starts_with('-'))
+        == Some("init");
+    let rewritten = |place: usize| {
+        let (option, value) = word(place)
+            .split_once('=')
+            .unwrap_or((word(place), word(place + 1)));
+        match <InitTransport as clap::ValueEnum>::from_str(value, false) {
+            Ok(_) if is_init && option == "--client" => {
+                word(place).replace(option, "--transport").into()
+            }
+            _ => args[place].clone(),
+        }
+    };
+    (0..args.len()).map(rewritten).collect()
 }
 
 const HEAD: &str = include_str!("init/head.toml");

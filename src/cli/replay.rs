@@ -38,7 +38,7 @@ pub struct ReplayArgs {
     /// Replay this many times and report the failure rate
     ///
     /// The runs that are not valid are kept.
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(long = "runs", visible_alias = "times", value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     pub times: Option<u64>,
     /// Whether an ordinary failure is made deterministic.
     #[command(flatten)]
@@ -127,7 +127,7 @@ pub fn tell_moved(moved: &Moved) {
     remark(moved.to_string());
 }
 
-/// Replays the run in a new folder, once or `--times` times.
+/// Replays the run in a new folder, once or `--runs` times.
 pub fn replay(args: &ReplayArgs) -> Result<Exit> {
     let mut plan = stored_plan(&args.run)?;
     args.programs.apply(&mut plan, &args.run)?;
@@ -169,9 +169,7 @@ fn capture(args: &ReplayArgs, plan: Plan) -> Result<Exit> {
         let error = Error::usage(
             "--deterministic needs the directory of an invalid run, to know its failure",
         );
-        return Err(
-            error.with_hint("for a plan, use `run --plan FILE --deterministic --test-count 20`")
-        );
+        return Err(error.with_hint("for a plan, use `run --plan FILE --deterministic --runs 20`"));
     }
     let original = Original::of_plan(&args.run, plan.clone())?;
     let (goal, store) = (&original.goal(args.capture.any), &args.store.store);

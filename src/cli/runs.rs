@@ -1,5 +1,6 @@
 //! `whitewater runs`: lists the stored runs and campaigns with their verdicts.
 
+use std::collections::BTreeSet;
 use std::io::IsTerminal;
 
 use basics::{Error, Result};
@@ -8,6 +9,7 @@ use clap::Args;
 use super::print;
 use crate::exit::Exit;
 use crate::options::StoreArgs;
+use crate::report::progress::say;
 use crate::store::RunFolder;
 use crate::store::catalog::{self, Entry, FIELDS};
 use crate::terminal::{one_line, shortened, width};
@@ -32,7 +34,7 @@ pub struct RunFilter {
     /// Only runs with this verdict
     #[arg(long, value_parser = ["valid", "invalid", "unknown", "running", "none"])]
     verdict: Option<String>,
-    /// Only runs with this cause, e.g. two-leaders (see `whitewater docs report`)
+    /// Only runs with this cause or symptom, e.g. two-leaders or stale-read (see `whitewater docs report`)
     #[arg(long, value_name = "NAME")]
     cause: Option<String>,
     /// Only runs of this system
@@ -84,6 +86,17 @@ pub fn runs(args: &RunsArgs) -> Result<Exit> {
     let mut stored = catalog::below(&store.join(""));
     stored.extend(linked.filter_map(read));
     let is_empty = stored.is_empty();
+    let names = stored.iter().flat_map(|entry| entry.names("cause"));
+    let causes = BTreeSet::from_iter(names.filter(|name| *name != "-"));
+    if let Some(cause) = cause
+        .as_deref()
+        .filter(|cause| !causes.is_empty() && !causes.contains(cause))
+    {
+        let others = Vec::from_iter(causes).join(", ");
+        say(format!(
+            "no run has the cause or symptom `{cause}`; they have {others}"
+        ));
+    }
     let entries = catalog::select(stored, &filters, "time");
     if entries.is_empty() {
         print(&format!(

@@ -33,7 +33,7 @@ pub struct ShrinkArgs {
     #[arg(long, value_name = "TIME", value_parser = time_ms, default_value = "10m")]
     pub time: u64,
     /// Number of runs used to measure the smaller plan's failure rate, if time allows
-    #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(long = "runs", visible_alias = "times", value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..))]
     pub times: u64,
     /// Count any invalid run as a reproduction, whatever its symptom
     #[arg(long)]

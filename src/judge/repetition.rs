@@ -78,7 +78,7 @@ fn explain(original: &Record, replay: &Record) -> (String, &'static str) {
             "replay it with that binary of Whitewater, and keep one beside the runs that it made",
         )
     } else if !named.is_empty() {
-        let remedy = "a seed belongs to one build; try another on many seeds, with `run --plan FILE --test-count N`";
+        let remedy = "a seed belongs to one build; try another on many seeds, with `run --plan FILE --runs N`";
         (format!("{} changed", named.join(", ")), remedy)
     } else if let Some((old, new)) = moved_input(original, replay) {
         let cause = format!("{} has moved to {}", old.display(), new.display());

@@ -26,7 +26,7 @@ pub struct RunArgs {
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub time: Option<u64>,
     /// Number of runs, with consecutive seeds; stops at the first that is not valid
-    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(long = "runs", visible_alias = "test-count", value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
     pub test_count: u64,
     /// The run.
     #[command(flatten)]

@@ -39,6 +39,8 @@ pub(crate) struct Entry {
     pub reason: Option<String>,
     /// Whether it is a campaign or a merge.
     pub is_campaign: bool,
+    /// What went wrong in it, such as `stale-read`.
+    pub symptoms: Vec<String>,
 }
 
 /// Returns the runs and campaigns in and below a folder, with the runs that each campaign has kept.
@@ -143,8 +145,21 @@ impl Entry {
             ],
             reason,
             is_campaign,
+            symptoms: symptoms(&stored),
         };
         Some((entry, stored))
+    }
+
+    /// Returns the names that select it in a filter on this field. A symptom counts as a cause.
+    pub fn names(&self, field: &str) -> impl Iterator<Item = &str> {
+        let symptoms = if field == "cause" {
+            &self.symptoms[..]
+        } else {
+            &[]
+        };
+        self.field(field)
+            .split(',')
+            .chain(symptoms.iter().map(String::as_str))
     }
 
     pub fn field(&self, name: &str) -> &str {
@@ -153,6 +168,18 @@ impl Entry {
             .position(|it| *it == name)
             .map_or("", |at| &self.fields[at])
     }
+}
+
+/// Returns the symptom of a run's verdict, or those of a campaign's problems.
+fn symptoms(stored: &Json) -> Vec<String> {
+    let problems = stored["groups"].as_array().into_iter().flatten();
+    let fingerprints = problems
+        .filter_map(|problem| problem["fingerprints"].as_array())
+        .flatten();
+    let symptoms = fingerprints.chain([&stored["diagnosis"]["symptom"]]);
+    symptoms
+        .filter_map(|symptom| Some(symptom["kind"].as_str()?.to_owned()))
+        .collect()
 }
 
 /// Returns a run's faults, system, workload, bug, seed and cause.
@@ -225,12 +252,10 @@ fn describe_campaign(summary: &Json, reason: Option<String>) -> String {
 
 /// Returns the entries that match all filters, sorted by `sort` and then newest first.
 pub(crate) fn select(mut entries: Vec<Entry>, filters: &[(&str, &str)], sort: &str) -> Vec<Entry> {
-    let has =
-        |field: &str, wanted: &str| field == wanted || field.split(',').any(|it| it == wanted);
     entries.retain(|entry| {
-        filters
-            .iter()
-            .all(|(name, wanted)| has(entry.field(name), wanted))
+        filters.iter().all(|(name, wanted)| {
+            entry.field(name) == *wanted || entry.names(name).any(|own| own == *wanted)
+        })
     });
     entries.sort_by_cached_key(|entry| {
         let value = if sort == "time" {

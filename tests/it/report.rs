@@ -80,7 +80,13 @@ fn a_failing_run_shows_its_cause_its_logs_and_its_capture() {
     output.says(&[title, "found in violation: "]);
     let listed = |cause| whitewater(&["runs", "--store", text(store.path()), "--cause", cause]);
     listed(name).says(&["invalid", "raft-kv"]);
-    listed("restart").says(&["no such runs"]);
+    let symptom = verdict["diagnosis"]["symptom"]["kind"].as_str().unwrap();
+    listed(symptom).says(&["invalid", "raft-kv"]);
+    listed("restart").says(&[
+        "no such runs",
+        "no run has the cause or symptom `restart`",
+        symptom,
+    ]);
     let found = &verdict["counterexample"];
     let culprit = &found["operations"][found["culprit"].as_u64().unwrap() as usize]["index"];
     let Some(mut browser) = Browser::start() else {

@@ -58,7 +58,7 @@ fn options(command: &Command, seen: &mut Vec<String>) -> String {
     }
     let mut text = format!("\n{rows}");
     if is_campaign {
-        text += "\nIt also accepts the options of [`run`](#run), except `--test-count`. Unless you \
+        text += "\nIt also accepts the other options of [`run`](#run). Unless you \
                  pass `--fixed`, these defaults differ:\n\n";
         for (names, default) in CAMPAIGN_DEFAULTS {
             text += &format!("- `--{}`: {default}\n", names.replace(' ', "`, `--"));
@@ -92,6 +92,9 @@ fn row(option: &Arg) -> String {
     }
     if let ([default], true) = (option.get_default_values(), takes_values) {
         help += &format!(" [default: {}]", default.display());
+    }
+    for alias in option.get_visible_aliases().unwrap_or_default() {
+        help += &format!(" [also `--{alias}`]");
     }
     format!("- `{names}`: {help}\n")
 }

@@ -61,7 +61,7 @@ pub struct MaelstromArgs {
     #[arg(long, value_name = "TIME", value_parser = seconds, default_value = "60")]
     pub time_limit: u64,
     /// Number of runs, with consecutive seeds; stops at the first that is not valid
-    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(long, visible_alias = "runs", value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
     pub test_count: u64,
     /// Operations per second [default: 5]
     ///

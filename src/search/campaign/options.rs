@@ -45,12 +45,14 @@ pub struct CampaignArgs {
     /// Write JUnit XML here [default: in the campaign's directory]
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
-    /// Maximum percentage of the time to spend on experiments that explain new problems; 0% if you
-    /// pass --replays 0
+    /// Maximum percentage of the time to spend on experiments that explain new problems; 0% for
+    /// none
     #[arg(long, value_name = "SHARE", value_parser = percent, default_value = "50%", default_value_if("replays", "0", "0%"))]
     pub explain: f64,
     /// Replay the first run with each failure signature this many times, using at most a quarter of
-    /// the time
+    /// the time [default: none]
+    ///
+    /// An explicit 0 also means --explain 0%.
     #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true, value_parser = value_parser!(u64).range(..=1_000))]
     pub replays: u64,
     /// The system's version in summaries, e.g. its commit [default: its version and a checksum]
