@@ -270,6 +270,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow, in CI"]
     fn stalled_downloads_give_way() {
         let store = tempfile::tempdir().expect("a temporary folder");
         let ask = start(store.path(), Duration::from_secs(3));

@@ -1,7 +1,7 @@
 //! The cluster on real processes, namespaces and packets.
 //!
 //! This binary is the test runner, the program of every node, and every hidden stage of the
-//! sandbox. Root's second pass, as an ordinary user, counts as slow: it needs `--include-ignored`.
+//! sandbox. Root's second pass, as an ordinary user, and the tests in [`SLOW`] need `--include-ignored`.
 //! Where a machine refuses namespaces the tests that need them are skipped with the reason, unless
 //! `WHITEWATER_NO_SKIPS` is set: then they fail.
 
@@ -35,6 +35,17 @@ use support::Test;
 /// Any user that is not root and owns nothing.
 const ORDINARY_USER: u32 = 54_321;
 
+/// What `#[ignore = "slow, in CI"]` would mark.
+const SLOW: &[&str] = &[
+    "a_controller_that_dies_amid_a_change_of_clocks_leaves_nothing",
+    "a_node_gets_its_part_of_a_processor",
+    "a_parent_that_dies_at_any_moment_leaves_nothing",
+    "a_slow_start_is_slow_from_the_first_instruction",
+    "calls_and_signals_are_not_disturbed",
+    "processes_that_share_memory_are_changed_together",
+    "programs_of_every_kind_see_another_time",
+];
+
 fn main() -> ExitCode {
     if let Some(code) = cluster::hidden::run(std::env::args_os()) {
         return code;
@@ -54,25 +65,13 @@ fn main() -> ExitCode {
 
 /// Runs all tests as the current user, as an ordinary user, or as both.
 fn run_suites(args: &[&str]) -> ExitCode {
-    let filters: Vec<&str> = args
-        .iter()
-        .copied()
-        .filter(|arg| !arg.starts_with('-'))
-        .collect();
     let own = nix::unistd::geteuid().as_raw();
-    let is_only_slow = args.contains(&"--ignored");
-    let mut users = Vec::from_iter((!is_only_slow).then_some(own));
-    if own == 0 && (is_only_slow || args.contains(&"--include-ignored")) {
-        users.push(ORDINARY_USER);
+    let mut has_passed = run_suite_as(own, args);
+    let has_slow = args.contains(&"--ignored") || args.contains(&"--include-ignored");
+    if own == 0 && has_slow && !args.contains(&"--exact") {
+        has_passed &= run_suite_as(ORDINARY_USER, &[args, &["--include-ignored"]].concat());
     }
-    let failed: Vec<u32> = users
-        .into_iter()
-        .filter(|user| !run_suite_as(*user, &filters))
-        .collect();
-    match failed[..] {
-        [] => ExitCode::SUCCESS,
-        _ => ExitCode::FAILURE,
-    }
+    ExitCode::from(u8::from(!has_passed))
 }
 
 /// Runs a world-readable copy of this binary as this user. Temporary files go into the same folder,
@@ -151,11 +150,19 @@ fn run_suite(filters: &[&str]) -> ExitCode {
     ExitCode::FAILURE
 }
 
-fn run_tests(group: &str, user: &str, tests: &[Test], filters: &[&str]) -> usize {
+fn run_tests(group: &str, user: &str, tests: &[Test], args: &[&str]) -> usize {
+    let filters = Vec::from_iter(args.iter().filter(|arg| !arg.starts_with('-')));
     let mut failed = 0;
     for (name, test) in tests {
+        let is_slow = SLOW.contains(name);
         let name = format!("{group}::{name}");
-        if !filters.is_empty() && !filters.iter().any(|filter| name.contains(filter)) {
+        if !filters.is_empty() && !filters.iter().any(|filter| name.contains(*filter)) {
+            continue;
+        }
+        if is_slow != args.contains(&"--ignored") && !args.contains(&"--include-ignored") {
+            if is_slow {
+                println!("test {name} ... ignored, slow, in CI");
+            }
             continue;
         }
         let outcome = panic::catch_unwind(test);

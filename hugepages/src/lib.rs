@@ -148,20 +148,13 @@ mod tests {
             .chain([LARGE_BYTES + 1, 5 * HUGE_BYTES + 7])
         {
             let mut block: Vec<u8> = vec![0; size];
-            assert!(block.iter().all(|byte| *byte == 0), "{size}");
-            block
-                .iter_mut()
-                .zip((0..=250).cycle())
-                .for_each(|(byte, n)| *byte = n);
+            assert!(block == [0].repeat(size), "{size}");
+            let pattern = Vec::from_iter(0..=250).repeat(size.div_ceil(251));
+            block.copy_from_slice(&pattern[..size]);
             for next in [2 * size, 3 * size, size] {
                 block.resize(next, 255);
                 block.shrink_to_fit();
-                let is_kept = block
-                    .iter()
-                    .zip((0..=250).cycle())
-                    .take(size)
-                    .all(|(byte, n)| *byte == n);
-                assert!(is_kept, "{size} to {next}");
+                assert!(block[..size] == pattern[..size], "{size} to {next}");
             }
         }
     }

@@ -72,6 +72,7 @@ fn numbers(event: &Value, list: &str, name: &str) -> Vec<i64> {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn every_clock_fault_takes_effect_and_records_evidence() {
     let (_lock, store) = (cluster_lock(), store());
     let file = store.path().join("schedule.toml");

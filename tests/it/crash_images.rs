@@ -86,6 +86,7 @@ fn read_json(file: &Path) -> Value {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_failed_image_names_its_window_and_keeps_its_directory() {
     let Some(engine) = FileStore::new("") else {
         return;
@@ -139,6 +140,7 @@ fn a_recovery_is_crashed_too() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn state_outside_the_data_directory_is_not_blamed() {
     let Some(engine) = FileStore::new("") else {
         return;

@@ -7,6 +7,7 @@ use crate::support::{only_run, text, there_is};
 const CRASH: &str = "IndexError: no entry N, at load";
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_crash_is_known_by_its_message_and_its_frame() {
     if !there_is("python3", "--version") {
         return;
@@ -30,6 +31,7 @@ fn a_crash_is_known_by_its_message_and_its_frame() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_node_that_cannot_start_ends_the_run() {
     if !there_is("python3", "--version") {
         return;
@@ -50,6 +52,7 @@ fn a_node_that_cannot_start_ends_the_run() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn what_is_tolerated_or_outlived_is_counted() {
     if !there_is("python3", "--version") {
         return;
@@ -83,6 +86,7 @@ fn what_is_tolerated_or_outlived_is_counted() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_disk_fault_justifies_a_panic_but_no_memory_error() {
     if !there_is("python3", "--version") || !has_disks() {
         return;

@@ -79,6 +79,7 @@ fn assert_shows_in_order(output: Output, texts: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn gdb_goes_forward_through_threads_signals_and_children_and_changes_nothing() {
     if !can_debug() {
         return;
@@ -109,6 +110,7 @@ fn gdb_goes_forward_through_threads_signals_and_children_and_changes_nothing() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn gdb_goes_backward_to_writes_breakpoints_and_the_beginning() {
     if !can_debug() {
         return;
@@ -138,6 +140,7 @@ fn gdb_goes_backward_to_writes_breakpoints_and_the_beginning() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_moment_that_cannot_be_reached_is_an_error_with_its_reason() {
     if !can_debug() {
         return;
@@ -211,6 +214,7 @@ fn an_ordinary_failure_leads_to_the_function_that_breaks_a_rule() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_replay_stops_at_the_reply_to_an_operation() {
     if !can_debug() {
         return;
@@ -250,6 +254,7 @@ fn a_replay_stops_at_the_reply_to_an_operation() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_breakpoint_of_a_remote_gdb_holds_on_all_nodes_and_across_restarts() {
     if !can_debug() {
         return;
@@ -287,6 +292,7 @@ fn a_breakpoint_of_a_remote_gdb_holds_on_all_nodes_and_across_restarts() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_busy_wait_can_be_stepped_over_and_a_bad_watchpoint_is_refused() {
     if !can_debug() {
         return;

@@ -115,6 +115,7 @@ fn a_failed_start_says_why_and_leaves_nothing() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_port_in_use_is_named() {
     let _lock = exclusive_lock();
     let taken = TcpListener::bind("127.77.0.1:8123");

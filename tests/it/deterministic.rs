@@ -86,6 +86,7 @@ fn a_replay_of_raft_kv_has_the_same_history_and_logs() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn stalls_slow_the_nodes_down_and_repeat() {
     if !is_possible() {
         return;
@@ -157,12 +158,14 @@ fn the_seed_decides_the_history_and_the_user_does_not() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn the_emulation_answers_as_the_kernel_does() {
     assert_answers_agree("kernel_cases.py", "");
 }
 
 /// `SEQUENCES` sets their number.
 #[test]
+#[ignore = "slow, in CI"]
 fn random_calls_are_answered_as_by_the_kernel() {
     let count = std::env::var("SEQUENCES").unwrap_or("300".to_owned());
     assert_answers_agree("random_calls.py", &format!("0 {count}"));
@@ -195,6 +198,7 @@ fn assert_answers_agree(script: &str, args: &str) {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn ss_sees_a_port_and_a_replay_of_that_is_the_same() {
     if !is_possible() || !there_is("python3", "--version") || !there_is("ss", "--version") {
         return;
@@ -210,6 +214,7 @@ fn ss_sees_a_port_and_a_replay_of_that_is_the_same() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn waiting_clients_cost_few_steps() {
     if !is_possible() {
         return;

@@ -134,6 +134,7 @@ fn each_kind_of_fault_shows_its_effect() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_node_that_refuses_its_damaged_log_is_not_awaited() {
     if !has_disks() {
         return;

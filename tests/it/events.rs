@@ -7,6 +7,7 @@ use serde_json::Value;
 use crate::support::{cluster_lock, has_namespaces, only_run, run_in, store, text};
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_fault_hits_the_node_that_logged_a_vote() {
     if !has_namespaces() {
         return;

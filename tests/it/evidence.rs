@@ -23,6 +23,7 @@ fn changed(folder: &Path, from: &str, to: &str) -> PathBuf {
 const QUIET: [&str; 6] = ["--time", "3s", "--seed", "3", "--faults", "none"];
 
 #[test]
+#[ignore = "slow, in CI"]
 fn answers_that_no_rule_understands_are_undecided() {
     if !there_is("python3", "--version") {
         return;
@@ -227,6 +228,7 @@ fn a_stall_that_ends_does_not_excuse_a_hung_node() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn unavailable_faults_are_listed_below_the_verdict() {
     let (_lock, store) = (cluster_lock(), store());
     let args = ["--plain", "--nodes", "3", "--time", "3s", "--seed", "3"];

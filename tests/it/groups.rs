@@ -44,6 +44,7 @@ fn healings(run: &Path) -> Vec<Value> {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn faults_hit_one_group_or_one_program_and_each_group_is_checked() {
     if !has_namespaces() {
         return;

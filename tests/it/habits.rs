@@ -168,6 +168,7 @@ fn a_server_with_all_habits_is_not_blamed_under_any_definition() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn the_final_reads_wait_for_a_replica_that_lags_but_not_for_ever() {
     expect(&[
         ("lagging-replica", "http", 0, "ACCEPTED"),
@@ -177,6 +178,7 @@ fn the_final_reads_wait_for_a_replica_that_lags_but_not_for_ever() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn each_raft_group_has_its_own_leaders_and_terms() {
     let (three, broken) = ("second-group+younger-group", "second-group+TWO-LEADERS");
     expect(&[
@@ -194,6 +196,7 @@ fn each_raft_group_has_its_own_leaders_and_terms() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_caught_error_is_no_crash() {
     expect(&[
         (
@@ -207,6 +210,7 @@ fn a_caught_error_is_no_crash() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn zero_may_stand_for_a_missing_key() {
     if there_is("python3", "--version") {
         // New keys are read before their first write, and every other write is of 0.

@@ -118,6 +118,7 @@ fn fails_after_a_restart(lab: Option<&Lab>, statement: &str, place: &str) {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn an_assertion_that_fails_after_a_restart_ends_the_run() {
     if has_namespaces() {
         fails_after_a_restart(None, &without_sdk(), "a.py:7");

@@ -226,6 +226,7 @@ enum Victim {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn whichever_process_is_killed_nothing_is_left_and_the_history_can_be_judged() {
     let sandboxed = has_namespaces();
     for victim in [
@@ -356,6 +357,7 @@ fn nothing_is_left_when_a_command_of_the_system_hangs_and_the_run_is_killed() {
 
 /// As in `whitewater run 2>&1 | head -1`, and when a terminal is gone.
 #[test]
+#[ignore = "slow, in CI"]
 fn a_run_continues_when_its_output_is_not_read() {
     let (_lock, store) = (cluster_lock(), store());
     let args = [

@@ -107,6 +107,7 @@ fn a_plain_run_leaves_only_what_its_definition_names() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn leftovers_do_not_break_an_exact_replay() {
     if there_is("/usr/bin/python3", "--version") && deterministic::is_possible() {
         let (_lock, litterer) = (cluster_lock(), Litterer::new());

@@ -80,6 +80,7 @@ fn a_check_goes_on_without_threads() {
 /// Goal: a thread that gets its stack but no signal stack does not abort the check. Method: try every
 /// third page around the limit at which the watchdog's stack of 2 MiB starts to fit.
 #[test]
+#[ignore = "slow, in CI"]
 fn a_thread_that_barely_fits_is_no_panic() {
     let folder = store();
     let file = history(

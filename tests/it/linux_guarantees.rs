@@ -69,6 +69,7 @@ fn can_run() -> bool {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn mapped_pages_survive_a_kill_and_a_crash_point() {
     if can_run() && has_disks() {
         let (_lock, store) = (cluster_lock(), store());
@@ -192,6 +193,7 @@ fn under_a_seccomp_filter_the_reason_and_the_fix_are_given() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_power_loss_keeps_what_was_prepared() {
     if !can_run() || !has_disks() {
         return;

@@ -122,6 +122,7 @@ fn fail_over(mode: &str) {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn faults_between_peers_on_localhost_hit_the_inferred_leader() {
     fail_over("");
 }
@@ -134,6 +135,7 @@ fn localhost_and_inference_work_in_a_deterministic_run() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn without_a_switch_the_logs_or_the_writes_tell_the_leader() {
     let _lock = cluster_lock();
     for (removed, clue) in [(&["roles"][..], "log"), (&["roles", "events"], "writes")] {
@@ -158,6 +160,7 @@ fn without_a_switch_the_logs_or_the_writes_tell_the_leader() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn the_generated_client_answers_probes_and_asks_a_chosen_node() {
     let Some(project) = Project::runnable() else {
         return;
@@ -183,6 +186,7 @@ fn the_generated_client_answers_probes_and_asks_a_chosen_node() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn resp_and_a_command_line_client_serve_a_run() {
     let Some(project) = Project::runnable() else {
         return;
@@ -194,6 +198,7 @@ fn resp_and_a_command_line_client_serve_a_run() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn grpc_works_by_file_and_by_reflection() {
     let Some(project) = Project::runnable() else {
         return;
@@ -295,6 +300,7 @@ fn a_mistake_in_the_requests_exits_with_its_place() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_node_that_listens_elsewhere_is_named_with_its_address() {
     let Some(project) = Project::runnable() else {
         return;
@@ -316,6 +322,7 @@ fn a_node_that_listens_elsewhere_is_named_with_its_address() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn the_version_behind_a_wrapper_is_recorded_and_nodes_may_share_a_port() {
     let Some(project) = Project::runnable() else {
         return;

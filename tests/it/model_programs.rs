@@ -261,6 +261,7 @@ for q in map(json.loads, sys.stdin):
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_program_that_misbehaves_gives_an_error_and_no_verdict() {
     if !has_python() {
         return;

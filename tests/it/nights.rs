@@ -51,6 +51,7 @@ fn plans(summary: &Value) -> BTreeSet<String> {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn any_number_of_shards_makes_the_same_runs() {
     let store = store();
     let here = store.path();

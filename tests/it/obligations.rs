@@ -48,6 +48,7 @@ fn no_broken_server_is_valid_under_any_incomplete_definition() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_client_that_cannot_see_a_missing_key_is_named_in_each_output() {
     if !there_is("python3", "--version") {
         return;
@@ -63,6 +64,7 @@ fn a_client_that_cannot_see_a_missing_key_is_named_in_each_output() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_cluster_that_answers_no_read_has_not_recovered() {
     if there_is("python3", "--version") {
         let output = run(&[], "answers-no-reads").says(&["keys could not be read", "cannot read"]);
@@ -71,6 +73,7 @@ fn a_cluster_that_answers_no_read_has_not_recovered() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_loss_shows_even_if_the_clients_overwrite_each_key_before_they_read_it() {
     if there_is("python3", "--version") {
         let store = FlawedStore::new(&without(&["replicas"]), KILL);
@@ -82,6 +85,7 @@ fn a_loss_shows_even_if_the_clients_overwrite_each_key_before_they_read_it() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_node_must_have_joined_unless_the_definition_cannot_tell() {
     if there_is("python3", "--version") {
         run(&["replicas"], "never-joins")
@@ -94,6 +98,7 @@ fn a_node_must_have_joined_unless_the_definition_cannot_tell() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_node_that_is_loading_has_not_forgotten_its_term() {
     if there_is("python3", "--version") {
         let output = FlawedStore::new(DEFINITION, KILL).test("run --time 4s", "loads-slowly");
@@ -104,6 +109,7 @@ fn a_node_that_is_loading_has_not_forgotten_its_term() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_named_scenario_is_refused_without_its_essential_fault() {
     let store = FlawedStore::new("", "");
     for command in ["run --time 3s", "campaign --run-time 3s --runs 5 --jobs 1"] {
@@ -117,6 +123,7 @@ fn a_named_scenario_is_refused_without_its_essential_fault() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_tool_is_found_beside_the_binary_or_is_an_error_of_the_set_up() {
     if !there_is("python3", "--version") {
         return;

@@ -90,6 +90,7 @@ fn keep_going_applies_to_a_run_and_its_replay() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_correct_run_says_how_far_it_is_checked() {
     let (_lock, store) = (cluster_lock(), store());
     let args = [

@@ -103,6 +103,7 @@ fn a_minimal_plan_fails_until_the_bug_is_mended() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn accepted_problems_are_counted_and_hide_no_other() {
     if !has_namespaces() {
         return;

@@ -29,6 +29,7 @@ fn a_node_must_survive_a_crash_in_its_first_start() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn faults_are_not_blamed_for_a_cluster_that_never_forms() {
     if !has_namespaces() || !there_is("python3", "--version") {
         return;

@@ -70,6 +70,7 @@ fn check<'a>(verdict: &'a Value, name: &str) -> &'a Value {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn groups_with_their_own_leaders_are_valid_and_the_seed_chooses_whose_is_hit() {
     for (parts, group) in [(ALL, 1), (ALL, 2), (&[TRACE], 2)] {
         let Some(store) = sharded(parts, PAUSE_OF_LEADER) else {
@@ -84,6 +85,7 @@ fn groups_with_their_own_leaders_are_valid_and_the_seed_chooses_whose_is_hit() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_bug_of_the_second_group_is_found_while_faults_aim_at_the_first() {
     let impatient = "replicas.settle_ms = 1000";
     for (bug, parts, name, reason) in [
@@ -127,6 +129,7 @@ fn a_bug_of_the_second_group_is_found_while_faults_aim_at_the_first() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn the_updates_of_one_group_do_not_hide_that_another_has_no_leader() {
     let Some(store) = sharded(ALL, PAUSE_OF_LEADER) else {
         return;
@@ -149,6 +152,7 @@ fn the_updates_of_one_group_do_not_hide_that_another_has_no_leader() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn only_the_events_of_the_chosen_group_start_a_fault() {
     let fault = "fault = 'pause'\nafter = ['any node logs snapshot_taken']\nfor = '100ms'";
     let Some(store) = sharded(ALL, fault) else {
@@ -182,6 +186,7 @@ fn doctor_probes_every_group_and_names_the_checks_that_are_off() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_check_that_is_off_is_named_with_what_turns_it_on() {
     let Some(store) = sharded(&[ROLES], PAUSE_OF_LEADER) else {
         return;

@@ -55,6 +55,7 @@ fn definition(folder: &Path, replaced: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn each_level_of_the_tutorial_comes_closer_to_the_bug() {
     if !there_is("python3", "--version") {
         return;
@@ -194,6 +195,7 @@ fn the_page_steps_through_the_logs_and_keeps_names_as_text() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn the_live_check_passes_over_only_the_accepted_rule() {
     let (_lock, folder) = (cluster_lock(), store());
     let run_accepting = |rule: &str, time: &str| {

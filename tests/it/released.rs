@@ -95,6 +95,7 @@ fn stored_runs_are_listed_and_keep_their_verdicts_and_their_reports() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_stored_deterministic_run_is_replayed_with_its_plan_and_compared() {
     if !deterministic::is_possible() {
         return;

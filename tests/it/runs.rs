@@ -78,6 +78,7 @@ fn assert_whole(run: &Path, nodes: usize) {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn each_workload_ends_valid_with_everything_in_its_folder() {
     for workload in ["register", "kv"] {
         let (_lock, store) = (cluster_lock(), store());
@@ -232,6 +233,7 @@ fn replay_makes_the_same_plan_again_in_a_new_folder() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn an_ordinary_user_runs_sandboxed_and_cannot_write_elsewhere() {
     if !has_namespaces() {
         return;

@@ -22,6 +22,7 @@ fn history(store: &Path) -> History {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn an_isolated_leader_gets_only_reads_and_has_no_update_pending() {
     if !has_namespaces() {
         return;
@@ -176,6 +177,7 @@ fn a_cut_after_packets_strands_exactly_the_operations_of_its_step() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn rounds_depose_leader_after_leader_and_end_at_a_majority_that_is_stuck() {
     if !has_namespaces() {
         return;

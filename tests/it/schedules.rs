@@ -50,6 +50,7 @@ fn a_fault_says_that_it_passed_over_a_node_that_is_down() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn drawn_faults_wait_for_a_node_that_starts_slowly() {
     let options = "--faults kill --fault-interval 1s --fault-duration 500ms --fault-overlap 1";
     let said = ["so the schedule stood still", "did not fit"];
@@ -57,6 +58,7 @@ fn drawn_faults_wait_for_a_node_that_starts_slowly() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_scenario_waits_for_a_node_that_starts_slowly() {
     let options = "--scenarios twice.toml --time 1ms";
     cuts_no_start_short(100, options, &["so the schedule stood still"]);

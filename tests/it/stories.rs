@@ -8,6 +8,7 @@ use crate::support::flawed_store::{DEFINITION, FlawedStore};
 use crate::support::{only_run, stories, text, there_is};
 
 #[test]
+#[ignore = "slow, in CI"]
 fn the_stories_of_recorded_bugs_are_true_and_their_forgeries_are_not() {
     let recorded = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/causes")).unwrap();
     let files = Vec::from_iter(recorded.map(|entry| entry.unwrap().path()));

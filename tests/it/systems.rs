@@ -470,6 +470,7 @@ fn changed_definition(folder: &Path, program: (&str, &str), changes: &[(&str, &s
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn the_first_node_makes_the_cluster_at_its_first_start_only() {
     if !there_is("python3", "--version") {
         return;

@@ -128,6 +128,7 @@ fn check_all_forms(run: &Path, code: i32, words: &str) {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn every_workload_has_a_good_and_a_bad_history() {
     for row in foreign::ALL.iter().filter(|row| row.is_judged()) {
         let name = row.to_string();
@@ -155,6 +156,7 @@ fn every_workload_has_a_good_and_a_bad_history() {
 
 /// A row has the test's name, its log, its results, its operations, the exit code and some words.
 #[test]
+#[ignore = "slow, in CI"]
 fn what_a_store_says_decides_and_nothing_is_guessed() {
     let (passed, failed) = (
         "{:valid? true}",

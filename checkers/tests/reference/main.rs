@@ -167,6 +167,7 @@ fn a_variant_that_does_harm_is_invalid_at_its_faulty_step() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn the_verdict_is_the_same_in_any_order_and_any_files() {
     let verdict = |(violations, summary): &(Vec<Violation>, Summary)| match violations.is_empty() {
         true => Some((

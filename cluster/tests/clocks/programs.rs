@@ -74,7 +74,8 @@ pub fn build_go(source: &Path) -> Option<PathBuf> {
     let outcome = Command::new("go")
         .args(["build", "-o"])
         .args([&program, source])
-        .env("GOCACHE", folder.join("cache"))
+        // The user may have no home. The suite's tests share a cache, which takes long to fill.
+        .env("GOCACHE", std::env::temp_dir().join("go-cache"))
         .env("HOME", &folder)
         .current_dir(&folder)
         .output();

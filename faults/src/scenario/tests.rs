@@ -71,6 +71,7 @@ fn walk(schedule: &Schedule, kinds: &[Kind]) -> Vec<Next> {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn every_scenario_is_a_valid_schedule_that_ends_even_on_a_dead_cluster() {
     #[derive(Debug, PartialEq, Serialize, Deserialize)]
     struct File {

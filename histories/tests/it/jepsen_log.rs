@@ -186,6 +186,7 @@ fn a_log_without_operations_is_rejected() {
 
 /// A truncated log yields a prefix of its events or an error.
 #[test]
+#[ignore = "slow, in CI"]
 fn truncation_at_every_byte() {
     let whole = read(LOG, None).expect("a log").events;
     for cut in (0..LOG.len()).filter(|cut| LOG.is_char_boundary(*cut)) {

@@ -146,11 +146,13 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow, in CI"]
     fn random_bytes(bytes in vec(any::<u8>(), 0..200)) {
         never_panics(&bytes)?;
     }
 
     #[test]
+    #[ignore = "slow, in CI"]
     fn random_words(words in vec(prop::sample::select(WORDS.to_vec()), 0..40)) {
         never_panics(words.concat().as_bytes())?;
     }
@@ -185,9 +187,13 @@ fn failed(error: ReadError) -> TestCaseError {
 
 /// Reads `bytes` in every format, and checks that errors name a line within the input.
 fn never_panics(bytes: &[u8]) -> Result<(), TestCaseError> {
-    // Without newlines, carriage returns end the lines.
-    let end = if bytes.contains(&b'\n') { b'\n' } else { b'\r' };
-    let lines = 1 + bytes.iter().filter(|byte| **byte == end).count() as u32;
+    // Without newlines between them, carriage returns end the lines.
+    let ends: &[u8] = if bytes.trim_ascii().contains(&b'\n') {
+        b"\n"
+    } else {
+        b"\r\n"
+    };
+    let lines = 1 + bytes.iter().filter(|byte| ends.contains(byte)).count() as u32;
     for format in [None].into_iter().chain(Format::ALL.map(Some)) {
         match histories::read("h", bytes, format) {
             Ok(history) => {

@@ -48,6 +48,7 @@ pub fn ids(plan: &Plan) -> Vec<u64> {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn only_what_the_failure_needs_is_left() {
     let folder = tempfile::tempdir().unwrap();
     for (seed, options) in

@@ -90,6 +90,7 @@ fn a_log_can_neither_break_the_xml_nor_give_commands() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn an_error_repeats_only_the_ends_of_a_field() {
     let (store, long) = (store(), "x".repeat(1_000_000));
     for (name, text, args) in [

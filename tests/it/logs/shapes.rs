@@ -53,6 +53,7 @@ enum Syntax {
 type Row = (u64, usize, Value);
 
 #[test]
+#[ignore = "slow, in CI"]
 fn every_shape_gets_the_same_verdict() {
     use {Dialect::*, Syntax::*};
     let (folder, mut counts) = (store(), [0; 2]);

@@ -71,6 +71,7 @@ fn the_go_example_needs_few_round_trips_for_a_long_history() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_model_with_pointers_and_a_context_is_explained_in_its_own_words() {
     if !there_is("go", "version") {
         return;

@@ -144,6 +144,7 @@ fn action(here: &Path, inputs: &str) -> Output {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn the_action_fails_as_whitewater_does_and_says_why() {
     let Some(store) = published().filter(|_| has_namespaces()) else {
         return;
@@ -163,6 +164,7 @@ fn the_action_fails_as_whitewater_does_and_says_why() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn the_action_posts_a_violation_and_archives_its_run() {
     let Some(store) = published().filter(|_| has_namespaces()) else {
         return;

@@ -91,6 +91,7 @@ fn no_engine_reads_a_label_as_code() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn parallel_reads_no_label_or_store_as_code() {
     if !there_is("parallel", "--version") || !has_namespaces() {
         return;
@@ -107,6 +108,7 @@ fn parallel_reads_no_label_or_store_as_code() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_rerun_is_compared_with_the_night_before() {
     for (engine, id) in [("github", "GITHUB_RUN_ID"), ("gitlab", "CI_PIPELINE_ID")] {
         let store = store();

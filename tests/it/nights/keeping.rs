@@ -6,6 +6,7 @@ use super::{QUICK, sh};
 use crate::support::store;
 
 #[test]
+#[ignore = "slow, in CI"]
 fn only_idle_campaigns_of_earlier_nights_are_deleted() {
     let store = store();
     let here = store.path();
@@ -35,6 +36,7 @@ fn only_idle_campaigns_of_earlier_nights_are_deleted() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn tonights_other_shards_are_kept() {
     for seed in ["--seed 5", ""] {
         let store = store();

@@ -209,6 +209,7 @@ async fn an_unsent_operation_fails() {
 }
 
 #[tokio::test]
+#[ignore = "slow, in CI"]
 async fn a_pinned_client_contacts_only_its_node_until_unpinned() {
     for (options, _) in clients() {
         let name = options.name();

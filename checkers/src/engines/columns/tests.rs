@@ -116,6 +116,7 @@ fn end(chance: &mut Stream, operation: &mut Operation, at: Point) {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn random_histories_read_the_same_both_ways() {
     for seed in 0..20_000 {
         let mut chance = chance(seed);

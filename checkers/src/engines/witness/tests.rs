@@ -239,6 +239,7 @@ fn row(chance: &mut Stream) -> String {
 
 /// Goal: positions never change a verdict. Method: random positions in valid and invalid histories.
 #[test]
+#[ignore = "slow, in CI"]
 fn no_position_changes_a_verdict() {
     let mut seen = [0; 2];
     let mut explained = 0;

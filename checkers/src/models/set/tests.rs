@@ -129,6 +129,7 @@ fn set_histories() {
 /// Goal: the shortcut through the columns changes no result. Method: every history of three
 /// of these operations, of which the last two may overlap.
 #[test]
+#[ignore = "slow, in CI"]
 fn the_shortcut_agrees_with_the_engines() {
     let mut rows = vec!["add 2 -> true".to_owned(), "add true -> true".to_owned()];
     for f in ["add", "remove", "contains"] {

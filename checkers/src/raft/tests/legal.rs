@@ -75,6 +75,7 @@ pub(super) const VARIATIONS: &[(&str, &str)] = &[
 ];
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_legal_variation_breaks_no_rule_whichever_kinds_are_left_out() {
     let kinds = [
         "boot", "role", "write", "synced", "send", "receive", "commit", "apply",

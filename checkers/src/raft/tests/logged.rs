@@ -54,6 +54,7 @@ fn legal_traces() -> impl Iterator<Item = Vec<String>> {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn no_envelope_changes_a_verdict() {
     let violations = VIOLATIONS.iter().map(|(_, trace)| lines(trace));
     for (number, plain) in violations.chain(legal_traces()).enumerate() {

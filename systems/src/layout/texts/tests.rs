@@ -79,6 +79,7 @@ fn with(json: &Json, pointer: &str, more: &str) -> Option<Definition> {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn every_string_expands_its_placeholders_or_refuses_them() {
     let own = CLIENTS.map(|client| format!("{HEAD}{client}"));
     let texts = (own.iter().map(String::as_str)).chain(ALL.iter().map(|(_, text)| *text));

@@ -221,6 +221,7 @@ async fn a_timeout_on_open_raises_a_complaint() {
 
 /// If a program never answers, its timeouts are no evidence about the system.
 #[tokio::test]
+#[ignore = "slow, in CI"]
 async fn a_program_that_never_answers_raises_a_complaint() {
     let once = r#"if [ ! -e answered ]; then >answered; echo '{"type":"ok","id":'$id'}'; else sleep 1000; fi"#;
     for (script, answers) in [("sleep 1000", 0), (once, 1)] {
@@ -375,6 +376,7 @@ async fn the_example_in_python_works() {
 }
 
 #[tokio::test]
+#[ignore = "slow, in CI"]
 async fn the_example_in_go_works() {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let go = std::env::split_paths(&path)
@@ -393,7 +395,6 @@ async fn the_example_in_go_works() {
         .arg(&binary)
         .arg("client.go")
         .current_dir(examples("client-go"))
-        .env("GOCACHE", folder.path().join("cache"))
         .env("GOFLAGS", "-mod=mod")
         .status()
         .expect("go can be started");

@@ -43,6 +43,7 @@ async fn steps(client: &mut Zookeeper, steps: &[(&str, Value, &str)]) {
 }
 
 #[tokio::test]
+#[ignore = "slow, in CI"]
 async fn positions_are_zookeeper_zxids() {
     let Some((daemon, address)) = start() else {
         return;
@@ -92,6 +93,7 @@ async fn positions_are_zookeeper_zxids() {
 }
 
 #[tokio::test]
+#[ignore = "slow, in CI"]
 async fn operations_work_on_zookeeper() {
     let Some((daemon, address)) = start() else {
         return;
