@@ -14,13 +14,18 @@ fails() {
   [ "$code" = 1 ] || { echo "whitewater $* found no violation (exit code $code)" >&2; exit 1; }
 }
 
-# Saves the top of a page: shoot PAGE NAME HEIGHT.
+# Saves the top of a page with its first sections, whole: shoot PAGE NAME SECTIONS.
 shoot() {
   local options=(--headless --disable-gpu --disable-background-networking --disable-component-update)
   options+=(--hide-scrollbars --run-all-compositor-stages-before-draw --virtual-time-budget=2000)
   # Chromium's sandbox does not start as root.
   [ "$(id -u)" != 0 ] || options+=(--no-sandbox)
-  chromium "${options[@]}" --user-data-dir=profile --window-size="1180,$3" --screenshot=shot.png "file://$work/$1" 2>/dev/null
+  options+=(--user-data-dir=profile "file://$work/page.html")
+  # The page's security policy would forbid the script that measures it.
+  sed 's/Content-Security-Policy//' "$1" >page.html
+  echo "<script>onload = () => document.title = document.querySelectorAll('h2')[$3].offsetTop - 8</script>" >>page.html
+  height=$(chromium --window-size=1180,2000 --dump-dom "${options[@]}" 2>/dev/null | grep -oPm1 '(?<=<title>)\d+(?=</title>)')
+  chromium --window-size="1180,$height" --screenshot=shot.png "${options[@]}" 2>/dev/null
   pngquant --force --strip --nofs --output "$pictures/$2.png" 64 shot.png
 }
 
@@ -28,7 +33,7 @@ shoot() {
 night() {
   local label=$1 earlier=$2 cell
   shift 2
-  printf 'runs = 6\nrate = 300\nnodes = 3\nscenarios = "deposed-leader"\n' >nightly.toml
+  printf 'time = "4m"\nfaults = "partition"\nrate = 100\nnodes = 3\nscenarios = "deposed-leader"\n' >nightly.toml
   for cell; do
     printf '[[cell]]\nworkload = "%s"\n' "${cell%:*}"
     [ -z "${cell#*:}" ] || printf 'bug = "%s"\n' "${cell#*:}"
@@ -38,12 +43,12 @@ night() {
 
 "$pictures/../../examples/small-raft/raft.py" --level 3 --bug vote-by-term >trace.jsonl
 fails check --raft-trace trace.jsonl --report raft.html
-shoot raft.html raft 740
+shoot raft.html raft 1
 
 fails run --bug stale-read --scenarios deposed-leader --nodes 3 --rate 300 --seed 1
-shoot runs/*/report.html run 960
+shoot runs/*/report.html run 1
 
-night build-41 build-40 register:stale-read list-append:write-skew kv:
-night build-42 build-41 register:stale-read list-append: kv:quorum-minus-one
+night build-41 build-40 register:stale-read
+night build-42 build-41 register:stale-read set:quorum-minus-one
 fails merge build-42
-shoot merged/report.html night 1022
+shoot merged/report.html night 2

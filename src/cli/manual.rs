@@ -20,10 +20,12 @@ const FORMER_NAMES: &[(&str, &str)] = &[
     ("failed-fsync", "disk-faults"),
     ("groups", "starting"),
     ("guarantees", "checker"),
+    ("investigations", "debugging"),
     ("kafka", "jepsen"),
     ("liveness", "health"),
     ("network-faults", "faults"),
     ("object-stores", "ci"),
+    ("performance", "evidence"),
     ("replicas", "health"),
 ];
 
@@ -101,14 +103,18 @@ fn section(page: &str, name: &str) -> Result<String> {
     }
 }
 
-/// Returns `faults` for `docs/faults.md#targets`, and `rafts` for `../examples/rafts/README.md`.
+/// Returns `faults` for `docs/faults.md#targets`, and `rafts` for `../examples/rafts/README.md`. The
+/// example of a library is `rafts/jraft`, because `jraft` is its adapter.
 fn name_of(link: &str) -> String {
     let file = link.split('#').next().unwrap_or(link);
     let path = file
         .trim_start_matches("../")
         .trim_end_matches(".md")
         .trim_end_matches("/README");
-    path.rsplit('/').next().unwrap_or(path).to_lowercase()
+    match path.rsplit_once('/').unwrap_or(("", path)) {
+        (folder, name) if folder.ends_with("rafts") && name != "mutants" => format!("rafts/{name}"),
+        (_, name) => name.to_lowercase(),
+    }
 }
 
 /// Prints a shell's completion script.

@@ -124,7 +124,7 @@ fn every_released_page_name_still_prints_its_text() {
                     library limits liveness long-runs maelstrom models network-faults nightly \
                     object-stores options performance raft records replicas report run-folder \
                     sandbox scenarios schedules starting systems testing tls transactions \
-                    unknown upgrades workloads zoo";
+                    unknown upgrades workloads zoo investigations mutants";
     for name in released.split(' ') {
         whitewater(&["docs", name]).expect(0);
     }
@@ -182,4 +182,52 @@ fn the_help_of_cause_points_to_the_list_of_causes() {
     whitewater(&["docs", page])
         .expect(0)
         .says(&["two-leaders", "follower-read"]);
+}
+
+#[test]
+fn every_link_of_the_index_of_bugs_prints_its_page() {
+    let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs");
+    let links = include_str!("../../docs/findings.md").split("](").skip(1);
+    let files = links
+        .filter_map(|link| link.split([')', '#']).next())
+        .filter(|file| file.ends_with(".md"));
+    let files = std::collections::BTreeSet::from_iter(files);
+    assert!(files.len() > 5, "{files:?}");
+    for file in files {
+        assert_eq!(
+            whitewater(&["docs", file]).stdout,
+            fs::read_to_string(docs.join(file)).unwrap()
+        );
+    }
+}
+
+#[test]
+fn every_command_that_repeats_takes_runs_and_its_released_option() {
+    for (command, released) in [
+        ("run", "--test-count"),
+        ("maelstrom", "--test-count"),
+        ("replay", "--times"),
+        ("explain", "--times"),
+        ("shrink", "--times"),
+        ("bisect", "--times"),
+    ] {
+        let [new, old] =
+            ["--runs", released].map(|option| whitewater(&[command, option, "0"]).expect(2).stderr);
+        assert!(new == old && new.contains("'0'"), "{new}{old}");
+    }
+}
+
+#[test]
+fn init_takes_a_transport_as_the_client() {
+    let [expected, spaced, joined] =
+        ["--transport grpc", "--client grpc", "--client=grpc"].map(|options| {
+            let folder = tempfile::tempdir().unwrap();
+            let mut args = vec!["init", "mine", "--dir", folder.path().to_str().unwrap()];
+            args.extend(options.split(' '));
+            whitewater(&args).expect(0);
+            fs::read_to_string(folder.path().join("mine.toml"))
+                .unwrap()
+                .replace(args[3], "")
+        });
+    assert!(expected.contains("grpc") && spaced == expected && joined == expected);
 }
