@@ -193,6 +193,7 @@ impl Drop for Browser {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_wait_outlasts_a_navigation() {
     let (store, Some(mut browser)) = (store(), Browser::start()) else {
         return;

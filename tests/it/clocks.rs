@@ -206,6 +206,7 @@ fn a_clock_fault_works_on_a_node_blocked_on_its_disk() {
 
 /// The kill comes while clock faults follow each other closely.
 #[test]
+#[ignore = "slow, in CI"]
 fn a_controller_killed_during_clock_faults_leaves_nothing() {
     let (_lock, store) = (cluster_lock(), store());
     let kinds = "clock-jump,clock-drift,clock-freeze,clock-strobe";

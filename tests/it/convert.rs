@@ -39,6 +39,7 @@ fn convert(input: &Path, output: &Path, (format, ending): (&str, &str)) {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn every_pair_of_formats_round_trips() {
     let folder = store();
     for (history, cannot) in [(KV, "jepsen-log"), (REGISTER, "porcupine-kv")] {

@@ -107,6 +107,7 @@ fn a_disk_fault_justifies_a_panic_but_no_memory_error() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_requested_shutdown_justifies_no_memory_error() {
     if there_is("python3", "--version") {
         let store = FlawedStore::new(DEFINITION, &KILL.replace("kill", "restart"));

@@ -313,6 +313,7 @@ fn a_busy_wait_can_be_stepped_over_and_a_bad_watchpoint_is_refused() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_replay_stops_at_a_failed_assertion_and_at_a_crash() {
     if !can_debug() {
         return;

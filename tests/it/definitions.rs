@@ -72,6 +72,7 @@ fn check(definition: &str, args: &[&str], code: i32, said: &[&str]) -> Output {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_failed_start_says_why_and_leaves_nothing() {
     let _lock = cluster_lock();
     let missing =

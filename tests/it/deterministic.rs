@@ -77,6 +77,7 @@ fn assert_repeats(options: &str) {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_replay_of_raft_kv_has_the_same_history_and_logs() {
     if is_possible() {
         assert_repeats(
@@ -349,6 +350,7 @@ fn rdrand_is_hidden_where_the_processor_allows_that() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_loop_that_waits_without_a_call_repeats() {
     if !is_possible() {
         return;
@@ -362,6 +364,7 @@ fn a_loop_that_waits_without_a_call_repeats() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_computation_outside_the_general_registers_is_no_wait() {
     if !is_possible() {
         return;
@@ -378,6 +381,7 @@ fn a_computation_outside_the_general_registers_is_no_wait() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_write_at_an_offset_is_part_of_the_digest() {
     if !is_possible() {
         return;

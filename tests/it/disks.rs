@@ -339,6 +339,7 @@ fn nothing_is_left_of_any_kind_when_the_run_is_killed() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn where_the_device_cannot_be_opened_the_fault_is_refused_with_the_fix() {
     use std::os::unix::fs::MetadataExt;
     let is_closed = fs::metadata("/dev/fuse").is_ok_and(|facts| facts.mode() & 0o006 != 0o006);

@@ -101,6 +101,7 @@ fn good_histories_are_recognised_and_valid() {
 /// A prefix of a linearizable history is valid, undecided, or refused with the file's name. It
 /// never causes a violation or a panic.
 #[test]
+#[ignore = "slow, in CI"]
 fn truncated_histories_are_judged_or_refused() {
     let folder = store();
     let file = folder.path().join("history");
@@ -126,6 +127,7 @@ fn truncated_histories_are_judged_or_refused() {
 
 /// A history with one byte changed gets a verdict, or is refused with the file's name.
 #[test]
+#[ignore = "slow, in CI"]
 fn garbled_histories_are_judged_or_refused() {
     let folder = store();
     let file = folder.path().join("history");

@@ -175,6 +175,7 @@ fn a_campaign_survives_a_hung_controller_and_keeps_its_runs_when_killed() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn plain_runs_side_by_side_have_addresses_of_their_own() {
     let (_lock, store) = (cluster_lock(), store());
     let first = start_long_run(store.path(), &["--plain", "--rate", "50"]);

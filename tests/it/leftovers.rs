@@ -86,6 +86,7 @@ fn assert_libraries_do_not_pile_up(run: &Path) {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_sandboxed_run_leaves_only_what_its_definition_names() {
     if there_is("/usr/bin/python3", "--version") && has_namespaces() {
         let _lock = cluster_lock();
@@ -94,6 +95,7 @@ fn a_sandboxed_run_leaves_only_what_its_definition_names() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_plain_run_leaves_only_what_its_definition_names() {
     if there_is("/usr/bin/python3", "--version") {
         let _lock = cluster_lock();

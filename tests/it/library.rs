@@ -6,6 +6,7 @@ use crate::support::{BINARY, assert_nothing_left, cluster_lock, store, whitewate
 
 /// The first example of docs/library.md.
 #[test]
+#[ignore = "slow, in CI"]
 fn the_front_door_runs_a_cluster() -> whitewater::Result<()> {
     use whitewater::Plan;
     let (_lock, store) = (cluster_lock(), store());

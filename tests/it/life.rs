@@ -89,6 +89,7 @@ command = ["sh", "-c", "echo each {captured.role} >> {here}/steps"]
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn nodes_see_failed_lookups_and_new_addresses_and_clients_follow() {
     if !there_is("python3", "--version") || !there_is("getent", "--version") || !has_namespaces() {
         return;

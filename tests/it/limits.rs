@@ -123,6 +123,7 @@ fn optional_work_fits_into_the_address_space() {
 /// Goal: a violation is reported even if the memory runs out afterwards. Method: `--check` copies
 /// the long values of failed writes, which the model before it skips.
 #[test]
+#[ignore = "slow, in CI"]
 fn a_violation_outlasts_a_lack_of_memory() {
     let folder = store();
     let long = "0 ".repeat(1_000);

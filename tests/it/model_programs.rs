@@ -139,6 +139,7 @@ fn agrees(folder: &Path, program: &str, fs: [&str; 3], built_in: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn the_python_example_agrees_with_the_built_in_model() {
     let folder = store();
     if has_python() {
@@ -369,6 +370,7 @@ fn run(from: &Path, store: &Path, more: &[&str]) -> Output {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_run_is_judged_live_and_again_only_on_request() {
     if !has_python() {
         return;
@@ -391,6 +393,7 @@ fn a_run_is_judged_live_and_again_only_on_request() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_program_that_crashes_ends_the_run_and_the_history_stays() {
     if !has_python() {
         return;

@@ -96,6 +96,7 @@ fn any_number_of_shards_makes_the_same_runs() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn yesterdays_shard_does_not_stand_in_for_tonights() {
     let store = store();
     let nights = format!(

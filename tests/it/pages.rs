@@ -233,6 +233,7 @@ fn the_page_of_a_run_tells_what_happened() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn the_first_view_has_the_election_and_its_fault() {
     let (folder, Some(mut browser)) = (store(), Browser::start()) else {
         return;

@@ -139,6 +139,7 @@ fn accepted_problems_are_counted_and_hide_no_other() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_campaign_lists_an_accepted_problem_and_passes() {
     if !has_namespaces() {
         return;

@@ -98,6 +98,7 @@ fn a_promise_of_pre_vote_is_held_against_a_follower_that_returns() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn large_values_reach_the_nodes_and_not_the_history() {
     let (_lock, store) = (cluster_lock(), store());
     let options =

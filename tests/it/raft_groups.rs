@@ -163,6 +163,7 @@ fn only_the_events_of_the_chosen_group_start_a_fault() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn doctor_probes_every_group_and_names_the_checks_that_are_off() {
     // Only group 1 is at the beginning of the answer.
     let blind = r#"replicas = { ask.http.path = "/status", digest.pattern = '^\{"{raft_group}"' }"#;

@@ -282,6 +282,7 @@ fn the_trace_stands_in_for_roles_and_events() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_declared_trace_must_be_there() {
     let (_lock, folder) = (cluster_lock(), store());
     let (output, _) = run(

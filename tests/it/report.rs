@@ -65,6 +65,7 @@ fn checked(folder: &Path, writes: u64, name: &str, value: impl Fn(u64) -> Value)
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_failing_run_shows_its_cause_its_logs_and_its_capture() {
     if !has_namespaces() {
         return;

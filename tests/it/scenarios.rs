@@ -144,6 +144,7 @@ fn a_promise_of_check_quorum_is_held_against_a_leader_that_hears_nothing() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_cut_after_packets_strands_exactly_the_operations_of_its_step() {
     if !has_namespaces() {
         return;

@@ -37,6 +37,7 @@ fn a_command_to_a_paused_node_does_not_delay_its_healing() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_fault_says_that_it_passed_over_a_node_that_is_down() {
     if !there_is("python3", "--version") {
         return;

@@ -41,6 +41,7 @@ fn the_tutorials_single_server_is_valid_under_kills_and_pauses() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn the_tutorials_replication_is_invalid_and_replays_without_its_definition() {
     if !there_is("python3", "--version") {
         return;
@@ -547,6 +548,7 @@ fn a_client_program_says_which_operations_it_has() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_header_is_sent_with_its_option_and_a_mix_of_programs_is_said() {
     if !there_is("python3", "--version") {
         return;

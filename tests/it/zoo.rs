@@ -273,6 +273,7 @@ fn say(line: &str) {
 
 /// The histories were recorded by `whitewater zoo`. A new run may show its bug in another way.
 #[test]
+#[ignore = "slow, in CI"]
 fn each_cause_is_named_for_a_bug_of_the_zoo() {
     for (bug, cause) in [
         ("forget-vote", "two-leaders"),

@@ -145,6 +145,7 @@ fn miss(variant: Variant, number: usize, seed: u64) -> Option<String> {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_variant_that_does_harm_is_invalid_at_its_faulty_step() {
     let (variants, seeds) = (variants(), seeds(8));
     let (mut harmful, mut runs, mut failures) = (0, 0, Vec::new());

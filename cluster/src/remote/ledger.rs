@@ -412,6 +412,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow, in CI"]
     fn a_reused_pid_is_left_alone() {
         let mut sleep = child("nobody");
         let pid = Pid::from_raw(sleep.id().cast_signed());

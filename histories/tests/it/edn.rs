@@ -125,6 +125,7 @@ fn invalid_values_are_rejected() {
 
 /// Deep nesting of any kind gives an error, not a stack overflow.
 #[test]
+#[ignore = "slow, in CI"]
 fn deep_nesting_is_an_error() {
     let nested = |depth: usize| "[".repeat(depth) + &"]".repeat(depth);
     assert!(parse_value(&nested(DEPTH_MAX)).is_ok());

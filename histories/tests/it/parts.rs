@@ -88,6 +88,7 @@ fn rows(history: &History) -> impl Iterator<Item = (Event, Position, Option<u32>
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn every_key_is_whole_in_exactly_one_part() {
     let (text, mut binary) = (jsonl(&history(100)), Vec::new());
     // Two chunks.
@@ -158,6 +159,7 @@ fn following_a_file_gives_the_same_parts_as_reading_it_afterwards() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_damaged_line_gives_the_same_error_as_a_whole_read() {
     let text = String::from_utf8(jsonl(&history(12))).unwrap();
     let damages: [fn(&mut Vec<&str>, usize); 3] = [

@@ -39,6 +39,7 @@ proptest! {
 
     /// Columns preserve their events, and equal values have equal packed forms.
     #[test]
+    #[ignore = "slow, in CI"]
     fn columns_hold_events(events in vec(event(), 0..20)) {
         let columns = Events::from(events.clone());
         prop_assert_eq!(columns.len(), events.len());
@@ -60,6 +61,7 @@ proptest! {
 
     /// Operations round-trip through `History::from_operations`.
     #[test]
+    #[ignore = "slow, in CI"]
     fn operations_round_trip(history in history()) {
         let operations = history.operations().to_vec();
         let again = History::from_operations(&operations);
@@ -73,6 +75,7 @@ proptest! {
 
     /// A file cut off anywhere reads as the whole lines before the cut.
     #[test]
+    #[ignore = "slow, in CI"]
     fn cut_anywhere(history in history(), cut in any::<prop::sample::Index>()) {
         let mut text = Vec::new();
         write_jsonl(&history, &mut text).expect("writing to memory succeeds");
@@ -87,6 +90,7 @@ proptest! {
 
     /// A truncated binary file yields the chunks before the cut.
     #[test]
+    #[ignore = "slow, in CI"]
     fn binary_cut_anywhere(history in history(), cut in any::<prop::sample::Index>()) {
         let mut bytes = Vec::new();
         write_binary(&history, &mut bytes).expect("writing to memory succeeds");
@@ -106,6 +110,7 @@ proptest! {
 
     /// Any flipped bit is detected.
     #[test]
+    #[ignore = "slow, in CI"]
     fn binary_damaged_anywhere(history in history(), at in any::<prop::sample::Index>(), bit in 0..8) {
         let mut bytes = Vec::new();
         write_binary(&history, &mut bytes).expect("writing to memory succeeds");
@@ -159,6 +164,7 @@ proptest! {
 
     /// A slightly corrupted file is either read or rejected with a line number.
     #[test]
+    #[ignore = "slow, in CI"]
     fn garbled(
         seed in prop::sample::select(SEEDS.to_vec()),
         changes in vec((any::<prop::sample::Index>(), any::<u8>(), 0..3_u8), 1..4),

@@ -258,6 +258,7 @@ fn dropped() {
 /// Wherever the disk fills up, every later call reports the error, and the file holds a readable
 /// prefix of the history.
 #[test]
+#[ignore = "slow, in CI"]
 fn a_full_disk() {
     let whole = {
         let disk = Disk::new(usize::MAX);

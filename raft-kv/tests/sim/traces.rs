@@ -96,6 +96,7 @@ fn told(violation: &Violation) -> String {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn the_correct_server_breaks_no_rule_whatever_is_left_out() {
     let (first, count) = seeds(4);
     for seed in first..first + count {

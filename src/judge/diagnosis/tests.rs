@@ -224,6 +224,7 @@ fn the_symptom_says_what_became_of_the_data() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn irrelevant_events_change_nothing() {
     const IDLE: &str = "wait 0";
     let of_bystander = [

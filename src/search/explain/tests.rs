@@ -105,6 +105,7 @@ fn a_failure_that_ignores_the_faults_is_hardly_ever_blamed_on_one() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn whenever_the_time_ends_nothing_untested_is_claimed() {
     let (original, mut kinds) = (
         original(&["--faults", "kill", "--time", "8s"], 1),

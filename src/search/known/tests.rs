@@ -11,6 +11,7 @@ use crate::plan::criteria::Criteria;
 use crate::plan::programs::Found;
 
 #[test]
+#[ignore = "slow, in CI"]
 fn every_behaviour_has_a_valid_plan_and_known_checks() {
     let table = Table::builtin().unwrap_or_else(|error| panic!("{error}"));
     let names: BTreeSet<&str> = table.behaviours.iter().map(|one| &*one.name).collect();

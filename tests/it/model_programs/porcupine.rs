@@ -56,6 +56,7 @@ fn built(folder: &Path, more: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn the_go_example_needs_few_round_trips_for_a_long_history() {
     if !there_is("go", "version") {
         return;
@@ -183,6 +184,7 @@ fn etcds_timeouts_are_resolved_only_as_far_as_the_watches_saw() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_late_violation_is_explained_by_the_operations_around_it() {
     if !there_is("go", "version") {
         return;

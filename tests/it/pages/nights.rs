@@ -140,6 +140,7 @@ fn runs_lists_campaigns_and_their_runs_at_the_time_when_they_ran() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn serve_opens_on_the_nights_with_the_history_of_each_failure() {
     let (store, Some(mut browser)) = (store(), Browser::start()) else {
         return;

@@ -85,6 +85,7 @@ fn client_of(
 }
 
 #[tokio::test]
+#[ignore = "slow, in CI"]
 async fn a_timeout_is_unknown_and_its_connection_is_not_reused() {
     for (options, has_handshake) in clients() {
         let server = Server::start([Step::Hang]).await;

@@ -101,6 +101,7 @@ fn initial_balances_are_inferred_from_the_first_read() {
 /// Goal: the shortcuts for long histories keep the verdicts. Method: money that goes round three
 /// accounts, with reads that are current, stale by much, or of a state that never existed.
 #[test]
+#[ignore = "slow, in CI"]
 fn long_histories_of_banks() {
     let round = "transfer {from 0, to 1, amount 1} -> true; read nil -> {0 1, 1 3}; \
                  transfer {from 1, to 2, amount 2} -> true; transfer {from 2, to 0, amount 1} -> true; \

@@ -44,6 +44,7 @@ fn history(seed: u64) -> Vec<Interval<KvOp>> {
 /// Goal: a repaired order is a linearization, and repair nearly always succeeds if one exists.
 /// Method: compare with the oracle on random histories that have inexact views.
 #[test]
+#[ignore = "slow, in CI"]
 fn a_repaired_order_is_a_linearization() {
     let model = Kv::new(None, NilReads::default()).unwrap();
     let budget = Budget::new(&Limits::default(), &Cancel::new());

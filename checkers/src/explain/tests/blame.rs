@@ -136,6 +136,7 @@ fn has_order(calls: &[Call], value: u64, now: u64) -> bool {
 /// Goal: all parts name the same suspects, none is missing or innocent, and each stated ordering is
 /// forced. Method: compare the sentences about random histories with a search of all orders.
 #[test]
+#[ignore = "slow, in CI"]
 fn the_blame_agrees_with_a_search_of_all_orders() {
     let (mut violations, mut disputes) = (0, 0);
     for seed in 0..3_000 {

@@ -145,6 +145,7 @@ fn a_count_that_is_too_high_is_not_a_stale_read() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn the_terms_of_a_sum_are_counted_and_not_listed() {
     for (adds, last) in [(50, 100), (1_500, 3_000)] {
         let row = "add 2;".repeat(adds) + &format!("read nil -> {}", 2 * adds - 2);

@@ -20,6 +20,7 @@ fn swaps(count: u64, swap: fn(u64, u64) -> String) -> Vec<Operation> {
 /// Goal: a lost update is named, however many other swaps are under way. Method: leave too little
 /// memory for any search of them.
 #[test]
+#[ignore = "slow, in CI"]
 fn two_swaps_of_one_value_are_explained_among_many() {
     let cas: fn(u64, u64) -> String = |old, new| format!("cas [{old} {new}] -> true");
     let txn: fn(u64, u64) -> String = |old, new| {

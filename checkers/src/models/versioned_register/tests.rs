@@ -98,6 +98,7 @@ fn the_monitor_needs_no_value_for_a_version() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn a_fault_after_many_open_writes_has_a_short_counterexample() {
     let open = (1..=40).map(|process| format!("{process} write {process} -> ?; "));
     let writes = |versions: std::ops::Range<u64>| {

@@ -140,6 +140,7 @@ fn checking_goes_on_after_a_gap() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn no_sequence_of_events_causes_a_panic() {
     let traces = VIOLATIONS
         .iter()

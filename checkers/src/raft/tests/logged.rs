@@ -66,6 +66,7 @@ fn no_envelope_changes_a_verdict() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn no_envelope_hides_a_mistake() {
     for envelope in ENVELOPES {
         for mistake in [

@@ -51,6 +51,7 @@ fn a_rule_that_could_not_judge_a_step_is_not_listed_as_checked() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn old_terms_are_compared_or_the_summary_says_that_they_were_not() {
     let with_rival_in = |term: usize| {
         let leads = |node, term| {
@@ -69,6 +70,7 @@ fn old_terms_are_compared_or_the_summary_says_that_they_were_not() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn old_entries_are_compared_or_the_summary_says_that_they_were_not() {
     let with_rival_after = |entries: u64| {
         let applies = |node, index| {

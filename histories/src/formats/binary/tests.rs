@@ -161,6 +161,7 @@ fn torn_at_every_byte() {
 /// Corrupts every byte in several ways. Both readers must report the same error. With the checksums
 /// recomputed, they must still agree.
 #[test]
+#[ignore = "slow, in CI"]
 fn damaged_at_every_byte() {
     let history = history(24, 5, &mut SplitMix64(3));
     let bytes = in_chunks(&history, &[2, 9, 10, 17]);

@@ -53,6 +53,7 @@ const SHAPES: [(Format, [&str; 3]); 7] = [
 ];
 
 #[test]
+#[ignore = "slow, in CI"]
 fn the_result_does_not_depend_on_the_block_size() {
     for (format, around) in SHAPES {
         for operations in [0, 1, 2, 7] {
@@ -71,6 +72,7 @@ fn the_result_does_not_depend_on_the_block_size() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn errors_late_in_a_long_text_have_the_right_location() {
     for (format, around) in SHAPES {
         let good = history(format, 30_000, around);

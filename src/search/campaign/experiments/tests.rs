@@ -293,6 +293,7 @@ fn a_scenario_soon_meets_each_value_of_an_option() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn every_system_workload_and_profile_makes_plans() {
     let systems = ["etcd", "redis", "zookeeper", "postgresql", "mariadb"]
         .map(|name| format!("--system {name}"));

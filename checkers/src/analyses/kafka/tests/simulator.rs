@@ -275,6 +275,7 @@ fn hide(calls: &mut [Call], is_hidden: impl Fn(&Pair) -> bool) {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
 fn each_mutation_is_found_under_its_name() {
     type Mutation = fn(&mut [Call]);
     let mutations: [(&str, Mutation); 9] = [
