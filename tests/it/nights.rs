@@ -61,11 +61,12 @@ fn any_number_of_shards_makes_the_same_runs() {
         "runs = 7\nseed = 3\nbinary = './none'\nworkload = ['kv', 'set']",
     )
     .unwrap();
-    let whole = sh(here, "whitewater campaign c.toml --json --jobs 2")
+    // A result changes the plans that follow it, so all runs must begin at once.
+    let whole = sh(here, "whitewater campaign c.toml --json --jobs 7")
         .expect(4)
         .json();
     for index in 0..3 {
-        sh(here, &format!("JOB_COMPLETION_INDEX={index} whitewater campaign c.toml --shards 3 --store s{index}")).expect(4);
+        sh(here, &format!("JOB_COMPLETION_INDEX={index} whitewater campaign c.toml --shards 3 --jobs 7 --store s{index}")).expect(4);
     }
     sh(
         here,
