@@ -14,9 +14,11 @@ mod watchdog;
 use std::ffi::{OsStr, OsString};
 use std::path::Path;
 use std::process::ExitCode;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use basics::{Error, Result};
 use cluster::Mode;
+use faults::Unavailable;
 
 use super::execution::Execution;
 use super::{backends, leftovers};
@@ -104,7 +106,7 @@ fn execute_here(
     }
     let wants_sandbox = plan.sandbox == SandboxMode::Auto && backends::of(plan).wants_sandbox;
     let (mode, refused) = if wants_sandbox {
-        Mode::detect()
+        detect_mode()
     } else {
         (Mode::Plain, None)
     };
@@ -121,6 +123,17 @@ fn execute_here(
     };
     leftovers::free(plan, folder);
     ended
+}
+
+/// Like [`Mode::detect`], but remembers a success. Its trial builds a whole network, which is much of a short run.
+fn detect_mode() -> (Mode, Option<Unavailable>) {
+    static HAS_SANDBOX: AtomicBool = AtomicBool::new(false);
+    if HAS_SANDBOX.load(Ordering::Relaxed) {
+        return (Mode::Sandbox, None);
+    }
+    let (mode, refused) = Mode::detect();
+    HAS_SANDBOX.store(mode == Mode::Sandbox, Ordering::Relaxed);
+    (mode, refused)
 }
 
 /// In the command: executes the run that a library has [`delegate`]d, and prints notices.

@@ -1,7 +1,8 @@
 //! How often the controller polls.
 //!
 //! Under virtual time a wait is free, and each poll costs real time. So the polls of a slow system
-//! are stretched with its election timeout, or they would be most of what its run costs.
+//! are stretched with its election timeout, or they would be most of what its run costs. The same holds for
+//! a run without faults, such as the boot of a crash image, which has no moment to aim at.
 
 use std::time::Duration;
 
@@ -24,7 +25,9 @@ pub struct Pace(u32);
 
 impl Pace {
     pub fn of(plan: &Plan) -> Self {
-        let election_ms = plan.election_ms().filter(|_| exact::is_inside());
+        let election_ms = plan
+            .election_ms()
+            .filter(|_| exact::is_inside() || plan.schedule.faults.is_empty());
         let factor = election_ms.map_or(1, |it| it / USUAL_MS);
         Pace(u32::try_from(factor).unwrap_or(u32::MAX))
     }
@@ -33,4 +36,10 @@ impl Pace {
     pub fn stretch(self, usual: Duration) -> Duration {
         usual.saturating_mul(self.0).min(STRETCHED_MAX).max(usual)
     }
+}
+
+/// Returns the pause between the probes of a wait that began so long ago. A node that hangs is awaited for up to
+/// a minute, and probes at the usual interval would take the room of other runs.
+pub fn backed_off(usual: Duration, waited: Duration) -> Duration {
+    (waited / 12).min(STRETCHED_MAX).max(usual)
 }

@@ -8,12 +8,15 @@ use serde::{Deserialize, Serialize};
 
 use super::RunFolder;
 use crate::notes::images::{CrashImage, Recording};
+use crate::plan::elections::USUAL_MS;
 use crate::plan::format::Plan;
 
 /// It exists only while its run is under way, since the recordings do not stay.
 const FILE: &str = "boot.json";
-/// Enough operations a second to notice soon that the cluster serves.
+/// Enough operations a second to notice soon that the cluster serves. A slow system gets fewer, since
+/// it refuses them all until it has a leader.
 const RATE_PER_S: u64 = 40;
+const RATE_PER_S_MIN: u64 = 10;
 
 /// Where a run begins, in place of a first start.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -64,7 +67,8 @@ impl Boot {
         plan.workload.clients = plan.system.nodes.len().max(2) as u64;
         // Which values are large depends on the rate.
         if plan.workload.large_value_bytes == 0 {
-            plan.workload.rate_per_s = RATE_PER_S;
+            let election_ms = plan.election_ms().unwrap_or(0).max(USUAL_MS);
+            plan.workload.rate_per_s = (RATE_PER_S * USUAL_MS / election_ms).max(RATE_PER_S_MIN);
         }
         plan
     }

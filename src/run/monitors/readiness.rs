@@ -6,6 +6,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use crate::notes::stall;
+use crate::run::pace::backed_off;
 use crate::run::system::System;
 use crate::units::ms;
 
@@ -74,6 +75,7 @@ pub fn await_all(
         {
             return problems;
         }
-        thread::sleep(exact::probe_pause(POLL_INTERVAL, begun..end));
+        let pause = backed_off(POLL_INTERVAL, begun.elapsed());
+        thread::sleep(exact::probe_pause(pause, begun..end));
     }
 }

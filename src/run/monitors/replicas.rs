@@ -20,6 +20,7 @@ use systems::definition::Replicas;
 
 use super::leader::LeaderMonitor;
 use crate::notes::ending::States;
+use crate::run::pace::backed_off;
 use crate::run::system::System;
 use crate::run::system::probe::{NodeProbe, runtime};
 use crate::units::ms;
@@ -192,7 +193,7 @@ impl<'a> Probes<'a> {
             if let Some(result) = decide(self.ask()?, at_ms) {
                 return Ok(result);
             }
-            std::thread::sleep(Duration::from_millis(RETRY_MS));
+            std::thread::sleep(backed_off(Duration::from_millis(RETRY_MS), begun.elapsed()));
         }
     }
 

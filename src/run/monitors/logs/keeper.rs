@@ -145,10 +145,11 @@ impl Keeper {
             keeper.add_sdk(folder, node, &folder.node_path(node), is_here);
             keeper.add_trace(folder, node);
         }
-        let period = match exact::is_inside() {
-            true => Pace::of(plan).stretch(VIRTUAL_PERIOD),
-            false => PERIOD,
-        };
+        let period = Pace::of(plan).stretch(if exact::is_inside() {
+            VIRTUAL_PERIOD
+        } else {
+            PERIOD
+        });
         let watch = move || {
             let (mut changes, mut pause) = (Changes::new(), period);
             while woken.recv_timeout(pause) != Err(RecvTimeoutError::Disconnected) {
