@@ -111,12 +111,13 @@ fn nodes(record: &Record<'_>) -> Option<Check> {
     Some(check.with_details(details))
 }
 
-/// Returns whether a log line looks like an error message.
+/// Returns whether a log line looks like an error message. At a debug level, even our own probes cause some.
 fn looks_like_error(line: &str) -> bool {
-    let line = line.to_lowercase();
-    ["panic", "fatal", "error", "cannot", "failed"]
-        .iter()
-        .any(|word| line.contains(word))
+    let has_any = |text: &str, words: &[&str]| words.iter().any(|word| text.contains(word));
+    has_any(
+        &line.to_lowercase(),
+        &["panic", "fatal", "error", "cannot", "failed"],
+    ) && !has_any(line, &["DBG", "DEBUG", "level=debug", r#""level":"debug""#])
 }
 
 /// Returns the request count of each node that got at least `ASKED_MIN` and acknowledged none.
@@ -178,6 +179,22 @@ mod tests {
             let check = checks.iter().find(|check| check.name == NAME).unwrap();
             assert_eq!(check.reason.as_deref(), Some(expected));
         }
+    }
+
+    #[test]
+    fn the_reason_quotes_no_debug_line() {
+        let checks = results(
+            r#"nodes {:problems {:n1 :refused} :logs {:n1 "[DBG] read error | [WRN] load failed"}}"#,
+        );
+        let check = checks.iter().find(|check| check.name == NAME).unwrap();
+        assert!(
+            check
+                .reason
+                .as_ref()
+                .unwrap()
+                .ends_with("healed: [WRN] load failed"),
+            "{check:?}"
+        );
     }
 
     #[test]

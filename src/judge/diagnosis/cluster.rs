@@ -17,7 +17,7 @@ use crate::notes::events::Step;
 use crate::notes::groups::Within;
 use crate::notes::incidents::{LogFailures, LoggedCrash, NodeExit};
 use crate::notes::inside::FailedAssertion;
-use crate::symptom::{Invariant, SymptomKind, constant_words};
+use crate::symptom::{AFTER_DISK_ERROR, Invariant, SymptomKind, constant_words};
 
 /// A cluster at rest has no reason to send one node this many snapshots.
 const ENDLESS_SNAPSHOTS_MIN: usize = 3;
@@ -180,7 +180,7 @@ pub(super) fn nodes_down(scene: &Scene<'_>) -> Vec<Finding> {
         finding.symptom.site =
             NodeExit::error_at_start(&scene.nemesis, node).map(|error| error.identity());
         if let Some(fault) = survived_disk_error(scene, node, at_ns) {
-            finding.symptom.site = Some("not restarted since a disk error".to_owned());
+            finding.symptom.site = Some(AFTER_DISK_ERROR.to_owned());
             finding.remarks.push(format!(
                 "{node} has kept running since fault {} ({}). Some systems stop serving after a disk \
                  error on purpose, until they are restarted.",

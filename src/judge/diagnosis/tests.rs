@@ -693,6 +693,12 @@ fn a_node_that_stops_serving_after_a_disk_error_is_told_from_one_that_was_restar
     ] {
         let symptom = diagnosis("register", &format!("{START}; {faults}; n2 is-down")).symptom;
         assert_eq!(symptom.site.as_deref(), site, "{faults}");
+        let unexplained = diagnosis("register", &format!("{START}; n2 is-down")).fingerprint();
+        assert_eq!(
+            unexplained.covers(&symptom.into()),
+            site.is_none(),
+            "{faults}"
+        );
     }
 }
 
