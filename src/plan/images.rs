@@ -130,12 +130,21 @@ pub(crate) struct Booted {
     /// The classes of the failed images, by crash and kind of operation.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub failed_classes: BTreeSet<u32>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unconfirmed: Vec<Unconfirmed>,
     /// What limits the result, as sentences.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub remarks: BTreeSet<String>,
     /// Why no image can be judged.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub obstacle: Option<String>,
+}
+
+/// An image that failed when no time was left for its control or its second try.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Unconfirmed {
+    pub window: Window,
+    pub why: String,
 }
 
 /// Some images, and the checksums of the classes that they fall into.
@@ -171,8 +180,18 @@ impl Booted {
         self.failed = self.failed.saturating_add(other.failed);
         self.missing_syncs.extend(other.missing_syncs.clone());
         self.failed_classes.extend(&other.failed_classes);
+        self.unconfirmed.extend(other.unconfirmed.clone());
         self.remarks.extend(other.remarks.clone());
         self.obstacle = self.obstacle.take().or(other.obstacle.clone());
+    }
+
+    /// Names the first failure that was not confirmed, if any.
+    pub fn warning(&self) -> Option<String> {
+        let Unconfirmed { window, why } = self.unconfirmed.first()?;
+        let count = self.unconfirmed.len();
+        Some(format!(
+            "crash images: {count} failed too late to be confirmed, the first on {window}: {why} (hint: a longer --time)"
+        ))
     }
 
     /// Says how much was booted, of how much. Says nothing if nothing was recorded.

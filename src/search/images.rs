@@ -110,6 +110,7 @@ fn report(imaged: &mut Imaged, is_required: bool, watch: &mut dyn FnMut(&Notice)
     let why = obstacle
         .or_else(|| (is_empty && is_required).then(|| "none got as far as its clients".to_owned()));
     let mut lines = booted.lines();
+    lines.extend(booted.warning());
     lines.extend(imaged.failures.iter().map(|failure| {
         format!(
             "crash images: {}: {}",

@@ -39,7 +39,7 @@ pub(crate) fn jobs<'a>(
 }
 
 /// Counts only the processors that this process may use, by its affinity and its cgroup's quota.
-fn processors() -> u64 {
+pub(super) fn processors() -> u64 {
     std::thread::available_parallelism().map_or(1, |it| it.get() as u64)
 }
 

@@ -107,6 +107,20 @@ fn a_failed_image_names_its_window_and_keeps_its_directory() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
+fn a_failure_just_before_a_stop_is_named() {
+    let window = "{ crash = 'kill', after = 'truncate k#.value', activity = 'serving' }";
+    let Some(engine) = FileStore::new(window) else {
+        return;
+    };
+    let stopped = engine.run(&engine.path("plan.toml"), "in-place-and-stops");
+    stopped.expect(3).says(&[
+        "failed too late to be confirmed, the first on a kill after `truncate k#.value`",
+        "ValueError",
+    ]);
+}
+
+#[test]
 #[ignore = "slow"]
 fn the_plan_of_a_failed_image_records_anew() {
     let Some(engine) = FileStore::new("") else {

@@ -17,7 +17,7 @@ data = Path("../elsewhere" if flaw == "outside" else ".")
 
 def save(key, text):
     file = data / f"{key}.value"
-    written = file if flaw == "in-place" else file.with_suffix(".tmp")
+    written = file if flaw.startswith("in-place") else file.with_suffix(".tmp")
     with written.open("w") as output:
         output.write(text)
         output.flush()
@@ -31,6 +31,10 @@ def save(key, text):
         Path("starts").write_text(key)
 
 
+if flaw == "in-place-and-stops" and not all(file.read_text() for file in data.glob("*.value")):
+    # As the end of a campaign would, just before this start fails.
+    for recording in Path("../../../..").glob("*/n1.changes"):
+        recording.with_name("stop").touch()
 values = {file.stem: int(file.read_text()) for file in data.glob("*.value")}
 if flaw == "rewrites-at-start":
     for key, value in values.items():

@@ -1,5 +1,6 @@
 //! Tells from a history what a node was doing at some time.
 
+use faults::Name;
 use faults::kinds::Kind;
 use histories::{FaultSpan, History, Point, Process, Value};
 
@@ -49,12 +50,34 @@ impl Timeline {
         begins_ns.min().unwrap_or(u64::MAX)
     }
 
-    /// Returns whether a fault was in force on another node.
-    pub fn is_degraded(&self, node: &str, at_ns: u64) -> bool {
-        self.faults.iter().any(|(kind, fault)| {
-            *kind != Kind::Command
-                && is_in_force(fault, at_ns + LAG_NS)
-                && fault.targets.iter().any(|target| **target != *node)
+    /// Returns the nodes on which a fault was in force.
+    pub fn disturbed(&self, at_ns: u64) -> impl Iterator<Item = &Name> {
+        let in_force = self.faults.iter().filter(move |(kind, fault)| {
+            *kind != Kind::Command && is_in_force(fault, at_ns + LAG_NS)
+        });
+        in_force.flat_map(|(_, fault)| &fault.targets)
+    }
+
+    /// Returns whether the node had just returned to a cluster that lacked another one, and still did.
+    pub fn is_relieving(&self, node: &str, at_ns: u64) -> bool {
+        let faults = self
+            .faults
+            .iter()
+            .filter(|(kind, _)| *kind != Kind::Command)
+            .map(|(_, fault)| fault);
+        let hits = |fault: &FaultSpan| fault.targets.iter().any(|target| **target == *node);
+        let returns_ns = faults
+            .clone()
+            .filter(|fault| hits(fault))
+            .map(|fault| time_ns(fault.heal));
+        let returned_ns = returns_ns
+            .filter(|returned_ns| *returned_ns <= at_ns + LAG_NS)
+            .max();
+        returned_ns.is_some_and(|returned_ns| {
+            let is_lacking = |fault| {
+                !hits(fault) && is_in_force(fault, returned_ns) && is_in_force(fault, at_ns)
+            };
+            at_ns < returned_ns + self.return_ns && faults.clone().any(is_lacking)
         })
     }
 
@@ -98,4 +121,39 @@ fn time_ns(point: Option<Point>) -> u64 {
 
 fn is_in_force(fault: &FaultSpan, at_ns: u64) -> bool {
     (time_ns(fault.inject)..time_ns(fault.heal)).contains(&at_ns)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_relieves_only_one_that_left_before_its_return() {
+        let kills = [(1, "n1", 1, 4), (2, "n2", 3, 6), (3, "n3", 7, 9)];
+        let mut events = Vec::from_iter(kills.into_iter().flat_map(|(id, node, from_s, to_s)| {
+            [(from_s, "begin"), (from_s, "inject"), (to_s, "heal")]
+                .map(|(time_s, phase)| (time_s, phase, id, node))
+        }));
+        events.sort_unstable();
+        let lines = events.into_iter().map(|(time_s, phase, id, node)| {
+            let value = serde_json::json!({"id": id, "phase": phase, "targets": [node]});
+            format!(r#"{{"time":{time_s}000000000,"process":"nemesis","type":"info","f":"kill","value":{value}}}"#) + "\n"
+        });
+        let file = tempfile::NamedTempFile::with_suffix(".jsonl").unwrap();
+        std::fs::write(&file, String::from_iter(lines)).unwrap();
+        let timeline = Timeline::new(
+            &histories::read_file(file.path(), None).unwrap(),
+            1_000,
+            10_000,
+        );
+        let seconds = |node| {
+            Vec::from_iter(
+                (0..12).filter(|time_s| timeline.is_relieving(node, time_s * 1_000_000_000)),
+            )
+        };
+        assert_eq!(
+            ["n1", "n2", "n3"].map(seconds),
+            [vec![4, 5], vec![], vec![]]
+        );
+    }
 }

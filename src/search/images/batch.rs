@@ -7,27 +7,25 @@ use std::thread::{self, ScopedJoinHandle};
 use std::time::{Duration, Instant};
 
 use basics::Result;
-use checkers::Verdict;
 
 use super::Imaged;
 use super::pool::Pool;
 use super::source::Image;
-use super::trial::{Company, Shown, Trials, discard, fingerprint, preserve};
+use super::trial::{Company, Shown, Trials, discard, fingerprint, is_invalid, preserve};
 use crate::interrupt::{Interrupt, STOP_FILE};
 use crate::judge::outcome::Outcome;
 use crate::notice::Notice;
 use crate::plan::accepted::Accepted;
-use crate::plan::images::{Booted, ImageCrash, ImagePlan};
-use crate::search::load::{Demand, Pace};
+use crate::plan::images::{Activity, Booted, ImageCrash, ImagePlan, Unconfirmed};
+use crate::search::load::{Demand, Pace, processors};
 use crate::units::{amount, ms};
 
 const TICK: Duration = Duration::from_millis(20);
 /// One in so many boots with clients is recorded, so that its recovery can be crashed, up to a limit.
 const RECORDED_ONE_IN: u64 = 4;
 const RECORDED_MAX: usize = 8;
-
-/// The number of the boot without peers. Such boots are brief, and follow each other beside the slow ones.
-const ALONE: u64 = 0;
+/// Once every kind of operation was booted alone, so many such boots go with each one with clients.
+const ALONE_PER_SERVED: u64 = 2;
 
 struct Batch<'a> {
     images: &'a ImagePlan,
@@ -35,8 +33,9 @@ struct Batch<'a> {
     booted: Booted,
     /// That and what the campaign knew before.
     known: Booted,
-    /// How many boots with clients were begun.
+    /// How many boots with clients were begun, and how many alone.
     begun: u64,
+    begun_alone: u64,
     /// The boots that were recorded. Their folders stay while their images may be booted.
     recorded: Vec<Outcome>,
     failures: Vec<Outcome>,
@@ -61,6 +60,7 @@ pub(super) fn boot(
         booted: Booted::default(),
         known: images.earlier.clone(),
         begun: 0,
+        begun_alone: 0,
         complaints: BTreeSet::new(),
         suspects: VecDeque::new(),
         recorded: Vec::new(),
@@ -87,13 +87,17 @@ pub(super) fn boot(
             };
             batch.run(&trials);
             batch.note_companies(&trials);
-            if trials.allows(Company::Alone)
-                && batch.suspects.iter().any(|image| image.window.alone)
-            {
-                batch.booted.remarks.insert(
-                    "a node exited alone on some, and the boots ended before they were judged"
-                        .to_owned(),
-                );
+            for image in std::mem::take(&mut batch.suspects) {
+                if image.window.alone
+                    && image.window.activity != Activity::FirstStart
+                    && trials.allows(Company::Alone)
+                    && !batch.has_failed_like(&image)
+                {
+                    batch.count(
+                        &image,
+                        Shown::Unconfirmed("the node exited without its peers".to_owned()),
+                    );
+                }
             }
             imaged.run.stopped |= trials.is_stopped();
         }
@@ -105,21 +109,36 @@ pub(super) fn boot(
     (imaged.booted, imaged.failures) = (Some(batch.booted), batch.failures);
 }
 
-type UnderWay<'scope> = BTreeMap<u64, (Image, ScopedJoinHandle<'scope, Result<Shown>>)>;
+/// A trial under way, with its number. Those alone are too brief to be measured, so they book no room.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Turn {
+    WithClients(u64),
+    Alone(u64),
+}
+
+type UnderWay<'scope> = BTreeMap<Turn, (Image, ScopedJoinHandle<'scope, Result<Shown>>)>;
 
 impl Batch<'_> {
     fn run(&mut self, trials: &Trials<'_>) {
         let (begun, mut pace) = (Instant::now(), Pace::new(trials.store));
-        let demand = Demand::of_boot(&trials.recorded.plan);
+        let is_search = self.images.windows.is_empty();
+        if is_search {
+            pace.room.reserve_for_boots();
+        }
+        let (demand, processors) = (Demand::of_boot(&trials.recorded.plan), processors());
         thread::scope(|scope| {
             let mut under_way = UnderWay::new();
+            if let Some(control) = trials.controls.first().filter(|_| is_search) {
+                let thread = scope.spawn(|| Ok(trials.control(control)));
+                under_way.insert(Turn::WithClients(0), (control.clone(), thread));
+            }
             loop {
-                let folder_of = |number| {
+                let folder_of = |turn| {
                     trials
                         .interrupt
-                        .run_of(under_way.get(&number)?.1.thread().id())
+                        .run_of(under_way.get(&turn)?.1.thread().id())
                 };
-                pace.update(folder_of);
+                pace.update(|number| folder_of(Turn::WithClients(number)));
                 if trials.is_stopped() {
                     for folder in under_way.keys().copied().filter_map(folder_of) {
                         // The run may have ended meanwhile.
@@ -133,26 +152,31 @@ impl Batch<'_> {
                         pace.room.ready(self.begun);
                         let own = image.clone();
                         let thread = scope.spawn(move || trials.with_clients(own, is_recorded));
-                        under_way.insert(self.begun, (image, thread));
+                        under_way.insert(Turn::WithClients(self.begun), (image, thread));
                     }
-                    if !under_way.contains_key(&ALONE)
+                    if is_search
                         && ms(begun.elapsed()) < self.images.time_ms
-                        && self.images.windows.is_empty()
+                        && (under_way.range(Turn::Alone(0)..).count() as u64)
+                            < self.alone_max(processors)
                         && trials.allows(Company::Alone)
                         && let Some(image) = self.pool.take(true, &self.known)
                     {
+                        self.begun_alone += 1;
                         let own = image.clone();
-                        under_way.insert(ALONE, (image, scope.spawn(move || trials.alone(&own))));
+                        let thread = scope.spawn(move || trials.alone(&own));
+                        under_way.insert(Turn::Alone(self.begun_alone), (image, thread));
                     }
                 }
                 if under_way.is_empty() {
                     return;
                 }
                 thread::sleep(TICK);
-                for (number, (image, thread)) in
+                for (turn, (image, thread)) in
                     under_way.extract_if(.., |_, (_, thread)| thread.is_finished())
                 {
-                    pace.room.end(number);
+                    if let Turn::WithClients(number) = turn {
+                        pace.room.end(number);
+                    }
                     match thread
                         .join()
                         .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
@@ -165,23 +189,42 @@ impl Batch<'_> {
         });
     }
 
+    /// Returns how many nodes may be under way alone. They show less than majorities, and must leave room for those.
+    fn alone_max(&self, processors: u64) -> u64 {
+        let mut unbooted = self
+            .booted
+            .recorded
+            .kinds
+            .difference(&self.booted.alone.kinds);
+        match self.begun_alone < ALONE_PER_SERVED * self.begun {
+            true => processors,
+            false => u64::from(unbooted.any(|kind| !self.known.alone.kinds.contains(kind))),
+        }
+    }
+
+    fn has_failed_like(&self, image: &Image) -> bool {
+        image.would_fail_alike(image.classes()[0], &self.known)
+    }
+
     fn goes_on(&self, elapsed_ms: u64) -> bool {
         let images = self.images;
         let has_time = self.begun == 0
             || elapsed_ms < images.time_ms
             || !self.suspects.is_empty() && elapsed_ms < 2 * images.time_ms
             || !images.windows.is_empty();
-        let has_violation = self
-            .failures
-            .iter()
-            .any(|run| run.verdict() == Verdict::Invalid);
+        let has_violation = self.failures.iter().any(is_invalid);
         self.booted.obstacle.is_none() && has_time && (images.keeps_going || !has_violation)
     }
 
     /// Returns the next image to boot with clients, and whether to record that.
     fn next(&mut self) -> Option<(Image, bool)> {
-        self.suspects
-            .retain(|image| !image.would_fail_alike(image.classes()[0], &self.known));
+        while self
+            .suspects
+            .front()
+            .is_some_and(|image| self.has_failed_like(image))
+        {
+            self.suspects.pop_front();
+        }
         let (image, is_due) = match &self.images.windows[..] {
             [] => (
                 self.suspects
@@ -227,6 +270,16 @@ impl Batch<'_> {
                     self.recorded.push(*run);
                 }
             }
+            Shown::ServedAtSecondTry => {
+                let remark = "some were too slow at first, and passed a second try";
+                self.booted.remarks.insert(remark.to_owned());
+                self.count(image, Shown::Served(None));
+            }
+            Shown::Unconfirmed(why) => self.booted.unconfirmed.push(Unconfirmed {
+                window: image.window.clone(),
+                why,
+            }),
+            Shown::Control => {}
             Shown::Failed(failed) => {
                 image.count_in(&mut self.booted.served);
                 self.count_failure(&failed.0, failed.1);
@@ -241,7 +294,7 @@ impl Batch<'_> {
             booted.failed += 1;
             booted.failed_classes.insert(image.classes()[0]);
             // One missing fsync spoils most later power losses, each perhaps in another way.
-            if image.window.crash == ImageCrash::PowerLoss && run.verdict() == Verdict::Invalid {
+            if image.window.crash == ImageCrash::PowerLoss && is_invalid(&run) {
                 booted.missing_syncs.insert(image.unsynced().clone());
             }
         }

@@ -1,7 +1,7 @@
 //! The order in which crash images are booted.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use basics::{Error, Result};
@@ -21,6 +21,11 @@ const SAMPLES_MAX: usize = 16;
 /// How many images like each window of a plan are booted, and like one that only leads to the next.
 const SIMILAR_MAX: usize = 6;
 const LEADING_MAX: usize = 2;
+/// One in so many boots with clients goes to a node that [relieves another](Image::is_relieving).
+const RELIEVING_ONE_IN: u64 = 3;
+
+/// For each window, and whether its node relieves another: how many images it has, and some of them.
+type Samples = BTreeMap<(Window, bool), (u64, Vec<Image>)>;
 
 /// An image that may be booted.
 struct Candidate {
@@ -46,6 +51,8 @@ pub(super) struct Pool {
     candidates: Vec<Candidate>,
     /// How often each kind and class was taken, likewise.
     turns: [HashMap<u32, u32>; 2],
+    /// The classes, by kind, that a relieving node has had. Each recording begins anew, since how far that node was behind matters.
+    relieving: BTreeSet<u32>,
     stream: Stream,
 }
 
@@ -62,6 +69,7 @@ impl Pool {
         Pool {
             candidates: Vec::new(),
             turns,
+            relieving: BTreeSet::new(),
             stream: Stream::new(seed, Purpose::Campaign, 4),
         }
     }
@@ -79,9 +87,9 @@ impl Pool {
         let noted = Recording::last(history.events.nemesis()).ok_or_else(no_recording)?;
         let (noted_ns, recording) = (noted.time_ns, noted.ok().ok_or_else(no_recording)?);
         let election_ms = run.plan.election_ms().unwrap_or(USUAL_MS);
-        let timeline = Timeline::new(history, election_ms, recording.start_ms);
         let source = Arc::new(Source {
             folder: run.folder.path().to_owned(),
+            timeline: Timeline::new(history, election_ms, recording.start_ms),
             recording,
             windows: Vec::from_iter(parent.map(|image| image.window.clone())),
             surveys: surveys(run)?,
@@ -96,16 +104,18 @@ impl Pool {
         }
         let end_ns = source.end_ns(
             history,
-            noted_ns.min(timeline.end_ns()),
+            noted_ns.min(source.timeline.end_ns()),
             &mut booted.remarks,
         );
-        let mut samples: BTreeMap<Window, (u64, Vec<Image>)> = BTreeMap::new();
-        for image in source.images(&timeline, &crashes, end_ns) {
+        let mut samples = Samples::new();
+        for image in source.images(&crashes, end_ns) {
             let is_wanted = parent.is_none_or(|parent| image.node() == parent.node());
             let is_spared = image.window.activity == Activity::FirstStart
                 && run.plan.why_first_start_is_spared().is_some();
             if is_wanted && !is_spared {
-                let (count, kept) = samples.entry(image.window.clone()).or_default();
+                let (count, kept) = samples
+                    .entry((image.window.clone(), image.is_relieving))
+                    .or_default();
                 *count += 1;
                 // Reservoir sampling.
                 match kept.len() < SAMPLES_MAX {
@@ -125,12 +135,12 @@ impl Pool {
         Ok(controls)
     }
 
-    fn take_in(&mut self, samples: BTreeMap<Window, (u64, Vec<Image>)>, recorded: &mut Classes) {
+    fn take_in(&mut self, samples: Samples, recorded: &mut Classes) {
         let mut by_kind = BTreeMap::new();
-        for (window, (count, _)) in &samples {
+        for ((window, _), (count, _)) in &samples {
             *by_kind.entry(window.after.clone()).or_insert(0) += count;
         }
-        for (window, (count, kept)) in samples {
+        for ((window, _), (count, kept)) in samples {
             let (kind, classes) = (kept[0].kind(), kept[0].classes());
             kept[0].count_in(recorded);
             recorded.images += count - 1;
@@ -153,6 +163,7 @@ impl Pool {
     /// shapes and activities. Passes over those that would only fail like an earlier one.
     pub fn take(&mut self, is_alone: bool, known: &Booted) -> Option<Image> {
         let way = usize::from(is_alone);
+        let wants_relieving = !is_alone && self.stream.chance(1, RELIEVING_ONE_IN);
         let turns = &mut self.turns[way];
         let is_open = |candidate: &&mut Candidate| {
             !candidate.is_taken[way]
@@ -169,15 +180,17 @@ impl Pool {
                 let [by_kind, by_shape, by_activity] = candidate.classes.map(count);
                 let is_known =
                     [count(candidate.kind), by_kind, by_activity, by_shape].map(|turns| turns > 0);
+                let is_wanted = wants_relieving
+                    && candidate.image.is_relieving
+                    && !self.relieving.contains(&candidate.classes[0]);
                 // A failure that one crash can show should not be found with two.
-                (
-                    is_known,
-                    candidate.image.depth(),
-                    by_shape.min(by_activity),
-                    candidate.lot,
-                )
+                let usual_rank = (is_known, candidate.image.depth(), by_shape.min(by_activity));
+                ((!is_wanted).then_some(usual_rank), candidate.lot)
             })?;
         next.take(way, turns);
+        if !is_alone && next.image.is_relieving {
+            self.relieving.insert(next.classes[0]);
+        }
         Some(next.image.clone())
     }
 
@@ -215,8 +228,13 @@ impl Pool {
         })?;
         let open = (self.candidates.iter_mut())
             .filter(|candidate| candidate.image.depth() == depth && !candidate.is_taken[0]);
-        let next = open
-            .min_by_key(|candidate| (distance(&candidate.image.window, wanted), candidate.lot))?;
+        let next = open.min_by_key(|candidate| {
+            (
+                distance(&candidate.image.window, wanted),
+                !candidate.image.is_relieving,
+                candidate.lot,
+            )
+        })?;
         next.is_taken[0] = true;
         let mut image = next.image.clone();
         image.window.alone = wanted.alone;

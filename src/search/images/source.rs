@@ -35,6 +35,7 @@ pub(super) struct Source {
     /// The crashes that it began with.
     pub windows: Vec<Window>,
     pub surveys: Vec<(Name, Survey)>,
+    pub timeline: Timeline,
 }
 
 #[derive(Clone)]
@@ -45,6 +46,9 @@ pub(super) struct Image {
     pub step: usize,
     pub instant_ns: u64,
     pub window: Window,
+    /// Whether the node was catching up while another was away. Their states then differ most, so an election
+    /// between them shows what it has promised without having it on disk.
+    pub is_relieving: bool,
 }
 
 impl Image {
@@ -76,10 +80,23 @@ impl Image {
             .iter()
             .filter(|(name, _)| name != self.node());
         let mut others = Vec::from_iter(others);
-        others.sort_by_key(|(_, Survey { steps, .. })| {
+        let at_ns = self
+            .source
+            .recording
+            .history_ns(self.steps()[self.step].time_ns);
+        others.sort_by_key(|(name, Survey { steps, .. })| {
             let done = steps.partition_point(|step| step.time_ns < self.instant_ns);
-            done.checked_sub(RECENT_STEPS)
-                .map(|recent| steps[recent].time_ns)
+            // A leader without its majority is as idle as the node that it has lost.
+            let is_healthy = self
+                .source
+                .timeline
+                .disturbed(at_ns)
+                .all(|other| other != name);
+            (
+                is_healthy,
+                done.checked_sub(RECENT_STEPS)
+                    .map(|recent| steps[recent].time_ns),
+            )
         });
         others.into_iter().map(|(name, _)| name).collect()
     }
@@ -177,12 +194,7 @@ impl Source {
     /// Returns an image for each operation and each crash that makes a difference there.
     ///
     /// The crash comes as late as the files allow, so that all that was acknowledged meanwhile counts.
-    pub fn images(
-        self: &Arc<Self>,
-        timeline: &Timeline,
-        crashes: &[ImageCrash],
-        end_ns: u64,
-    ) -> Vec<Image> {
+    pub fn images(self: &Arc<Self>, crashes: &[ImageCrash], end_ns: u64) -> Vec<Image> {
         let (mut images, mut shapes) = (Vec::new(), HashMap::new());
         for (node, (name, Survey { steps, .. })) in self.surveys.iter().enumerate() {
             for (place, step) in steps
@@ -195,8 +207,8 @@ impl Source {
                     crash: ImageCrash::Kill,
                     after: step.kind.clone(),
                     before: steps.get(place + 1).map(|next| next.kind.clone()),
-                    activity: timeline.activity(name, at_ns),
-                    degraded: timeline.is_degraded(name, at_ns),
+                    activity: self.timeline.activity(name, at_ns),
+                    degraded: self.timeline.disturbed(at_ns).any(|other| other != name),
                     shape: *shapes
                         .entry(Arc::as_ptr(&step.shape))
                         .or_insert_with(|| checksum(&step.shape)),
@@ -211,6 +223,8 @@ impl Source {
                     source: self.clone(),
                     node,
                     step: place,
+                    is_relieving: self.windows.is_empty()
+                        && self.timeline.is_relieving(name, at_ns),
                     instant_ns: step.until_ns.min(end_ns),
                     window: Window {
                         crash,

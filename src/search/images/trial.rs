@@ -11,6 +11,7 @@ use checkers::Verdict;
 use super::holds_but_for_exercise;
 use super::source::Image;
 use crate::interrupt::{Interrupt, STOP_FILE};
+use crate::judge::checks::replicas;
 use crate::judge::crashes::CrashCount;
 use crate::judge::diagnosis::Diagnosis;
 use crate::judge::outcome::Outcome;
@@ -42,10 +43,16 @@ pub(super) enum Shown {
     Exited,
     /// Has the run if that was recorded.
     Served(Option<Box<Outcome>>),
+    /// Its first boot was too slow, or too hasty.
+    ServedAtSecondTry,
     /// It is not valid, although a control is. The image may be a milder one than was tried.
     Failed(Box<(Image, Outcome)>),
+    /// It is invalid for this reason, but a stop came before its control or its second try.
+    Unconfirmed(String),
     /// Says why this image tells nothing.
     Nothing(&'static str),
+    /// It was a control, whose result the other trials ask for.
+    Control,
 }
 
 /// The run of an image. Its folder is removed unless it is [kept](Attempt::keep).
@@ -54,6 +61,15 @@ struct Attempt(Option<Outcome>);
 impl Attempt {
     fn is(&self, test: impl Fn(&Outcome) -> bool) -> bool {
         self.0.as_ref().is_some_and(test)
+    }
+
+    /// Returns what it has shown if nothing more can be booted.
+    fn unconfirmed(&self) -> Shown {
+        let invalid = self
+            .0
+            .as_ref()
+            .filter(|run| is_invalid(run) && !may_be_haste(run));
+        invalid.map_or(STOPPED, |run| Shown::Unconfirmed(reason(run)))
     }
 
     fn keep(mut self) -> Result<Outcome> {
@@ -86,7 +102,7 @@ pub(super) struct Trials<'a> {
     pub controls: Vec<Image>,
     /// The violation of the recorded run, which each boot copies with its history.
     pub set_aside: Option<Accepted>,
-    /// For each company, why no control works in it. A control is only booted once an image fails.
+    /// For each company, why no control works in it.
     pub objections: [OnceLock<Option<String>>; 3],
 }
 
@@ -115,25 +131,37 @@ impl Trials<'_> {
             .is_none_or(Option::is_none)
     }
 
+    fn company_of(&self, image: &Image) -> Company {
+        // A cluster may need all its nodes to form.
+        match self.allows(Company::Majority) && image.window.activity != Activity::FirstStart {
+            true => Company::Majority,
+            false => Company::All,
+        }
+    }
+
+    /// Boots a control before a failure needs it. There may be no time left then.
+    pub fn control(&self, image: &Image) -> Shown {
+        self.objection(self.company_of(image));
+        Shown::Control
+    }
+
     pub fn alone(&self, image: &Image) -> Result<Shown> {
         let attempt = self.boot(image, Company::Alone)?;
-        Ok(self.unless_stopped(match attempt.is(has_stayed_up) {
+        Ok(match attempt.is(has_stayed_up) {
+            _ if self.is_stopped() => STOPPED,
             true => Shown::StayedUp(attempt.0.iter().flat_map(complaints).collect()),
             false => Shown::Exited,
-        }))
+        })
     }
 
     /// # Errors
     /// Fails if no image of this system can be judged.
     pub fn with_clients(&self, mut image: Image, is_recorded: bool) -> Result<Shown> {
-        // A cluster may need all its nodes to form, and a node that is no member yet may give up alone.
+        // A node that is no member yet may give up alone.
         let is_forming = image.window.activity == Activity::FirstStart;
         image.window.alone =
             image.window.alone && !is_forming && self.objection(Company::Alone).is_none();
-        let company = match self.allows(Company::Majority) && !is_forming {
-            true => Company::Majority,
-            false => Company::All,
-        };
+        let company = self.company_of(&image);
         let first = Boot {
             is_recorded,
             is_hasty: true,
@@ -145,30 +173,35 @@ impl Trials<'_> {
             let recorded = is_recorded.then(|| attempt.keep()).transpose()?;
             return Ok(Shown::Served(recorded.map(Box::new)));
         }
-        if self.is_stopped() {
-            return Ok(STOPPED);
+        let if_stopped = attempt.unconfirmed();
+        if self.is_stopped() && !attempt.is(is_invalid) {
+            return Ok(if_stopped);
         }
-        if is_forming
-            && attempt.is(|run| run.failure.is_some() && run.verdict() != Verdict::Invalid)
-        {
+        if is_forming && attempt.is(|run| run.failure.is_some() && !is_invalid(run)) {
             return Ok(Shown::Nothing(
                 "on some from the first start, the steps of [start] could not be repeated",
             ));
         }
         match (self.objection(company), company) {
-            _ if self.is_stopped() => return Ok(STOPPED),
+            (Some(_), _) if self.is_stopped() => return Ok(if_stopped),
             (Some(_), Company::Majority) => return self.with_clients(image, false),
             (Some(why), _) => return Err(Error::failed(why)),
             (None, _) => {}
         }
         // Many clusters start at once here, and the first boot is hasty, so a slow one gets a second try.
-        if attempt.is(may_be_slowness) {
+        if attempt.is(may_be_slowness) || attempt.is(may_be_haste) {
+            if self.is_stopped() {
+                return Ok(if_stopped);
+            }
             attempt = self.boot(&image, company)?;
-            if attempt.is(holds_but_for_exercise) || self.is_stopped() {
-                return Ok(self.unless_stopped(Shown::Served(None)));
+            if self.is_stopped() && (!attempt.is(is_invalid) || attempt.is(may_be_slowness)) {
+                return Ok(if_stopped);
+            }
+            if attempt.is(holds_but_for_exercise) {
+                return Ok(Shown::ServedAtSecondTry);
             }
         }
-        if image.window.crash != ImageCrash::Kill {
+        if image.window.crash != ImageCrash::Kill && !self.is_stopped() {
             let mut killed = image.clone();
             killed.window.crash = ImageCrash::Kill;
             let milder = self.boot(&killed, company)?;
@@ -182,17 +215,25 @@ impl Trials<'_> {
         Ok(Shown::Failed(Box::new((image, attempt.keep()?))))
     }
 
-    fn unless_stopped(&self, shown: Shown) -> Shown {
-        if self.is_stopped() { STOPPED } else { shown }
-    }
-
     /// Returns why a system is not to blame for failing in this company: it fails on the controls too.
     fn objection(&self, company: Company) -> Option<&String> {
-        let failure = |control: &Image| match self.boot(control, company) {
-            Ok(attempt) if company == Company::Alone && attempt.is(has_stayed_up) => None,
-            Ok(attempt) if attempt.is(holds_but_for_exercise) => None,
-            Ok(attempt) => Some(attempt.0.as_ref().map_or_else(String::new, reason)),
-            Err(error) => Some(error.to_string()),
+        // A boot in a majority ends with all nodes.
+        if company == Company::All
+            && self.objections[Company::Majority as usize].get() == Some(&None)
+        {
+            return None;
+        }
+        let passes = match company {
+            Company::Alone => has_stayed_up,
+            _ => holds_but_for_exercise,
+        };
+        let failure = |control: &Image| {
+            let booted = (!self.is_stopped()).then(|| self.boot(control, company));
+            match booted.filter(|_| !self.is_stopped()) {
+                None => Some("it was stopped".to_owned()),
+                Some(Ok(attempt)) => attempt.0.as_ref().filter(|run| !passes(run)).map(reason),
+                Some(Err(error)) => Some(error.to_string()),
+            }
         };
         let objection = || {
             let reasons: Vec<String> = self.controls.iter().map(failure).collect::<Option<_>>()?;
@@ -285,17 +326,29 @@ pub(super) fn preserve(image: &Image, run: &mut Outcome) {
     crate::run::publish(run);
 }
 
+pub(super) fn is_invalid(run: &Outcome) -> bool {
+    run.verdict() == Verdict::Invalid
+}
+
 fn has_stayed_up(run: &Outcome) -> bool {
     run.failure.is_none()
         && (run.judged.as_ref()).is_some_and(|(history, _)| CrashCount::of(history).is_empty())
 }
 
 fn may_be_slowness(run: &Outcome) -> bool {
-    fingerprint(run).is_none_or(|found| {
-        let is_about_answers = found.symptom.kind <= SymptomKind::Inconsistent;
-        found.symptom.kind == SymptomKind::NoProgress
-            || is_about_answers && run.plan.accepts_stale_reads()
-    })
+    fingerprint(run).is_none_or(|found| found.symptom.kind == SymptomKind::NoProgress)
+}
+
+/// Returns whether a replica may only have been read before it had caught up.
+fn may_be_haste(run: &Outcome) -> bool {
+    let mut checks = run
+        .judged
+        .iter()
+        .flat_map(|(_, judged)| &judged.report.checks);
+    run.plan.accepts_stale_reads()
+        && fingerprint(run).is_some_and(|found| found.symptom.kind <= SymptomKind::Inconsistent)
+        // Even a hasty boot lets the digests settle before it compares them.
+        && !checks.any(|check| check.name == replicas::NAME && check.verdict == Verdict::Invalid)
 }
 
 fn complaints(run: &Outcome) -> impl Iterator<Item = String> {

@@ -11,6 +11,9 @@ const FULL_PERCENT: u64 = 80;
 /// The share that runs may take however busy others are. The scheduler shares fairly, and a stall
 /// shows when that is too little.
 const FAIR_PERCENT: u64 = 25;
+/// The same for the boots of crash images. The campaign's other runs fill the machine before these begin,
+/// and make way only for a load that they can see.
+const BOOTS_FAIR_PERCENT: u64 = 55;
 /// The most of the room that one run books. A run at full speed takes whatever is left, and slows
 /// down beside others.
 const RUN_PERCENT_MAX: u64 = 40;
@@ -112,6 +115,7 @@ impl Run {
 #[derive(Debug, Default)]
 pub(crate) struct Room {
     processors: u64,
+    fair_percent: u64,
     runs: BTreeMap<u64, Run>,
     ended: VecDeque<Run>,
     last: Reading,
@@ -127,8 +131,13 @@ impl Room {
     pub fn new(processors: u64) -> Self {
         Room {
             processors,
+            fair_percent: FAIR_PERCENT,
             ..Room::default()
         }
+    }
+
+    pub fn reserve_for_boots(&mut self) {
+        self.fair_percent = BOOTS_FAIR_PERCENT;
     }
 
     /// Returns whether a run may start now. One run always may.
@@ -191,7 +200,7 @@ impl Room {
     /// Returns the processor time that all runs together may book.
     fn size(&self) -> u64 {
         let share = |percent: u64| 10 * percent * self.processors;
-        (share(FULL_PERCENT).saturating_sub(self.others)).max(share(FAIR_PERCENT))
+        (share(FULL_PERCENT).saturating_sub(self.others)).max(share(self.fair_percent))
     }
 
     fn run_max(&self) -> u64 {

@@ -13,9 +13,11 @@ use crate::search::run_summary::RunSummary;
 /// Unless they are asked for, images wait until the runs have taken this long. A tour and its boots
 /// would be most of a shorter campaign.
 const DUE_AFTER_MS: u64 = 120_000;
-/// The longest time for the boots of one run, and the same if the campaign does nothing else.
-const BOOTING_MS_MAX: u64 = 90_000;
-const ONLY_BOOTING_MS_MAX: u64 = 240_000;
+/// The time for the boots of one run, in election timeouts, since each boot waits for an election. A
+/// campaign that does nothing else takes the longest time.
+const BOOTING_ELECTIONS: u64 = 60;
+const BOOTING_MS_MIN: u64 = 60_000;
+const BOOTING_MS_MAX: u64 = 240_000;
 
 /// What a campaign's choice of runs needs to know about images.
 #[derive(Debug, Default)]
@@ -118,9 +120,14 @@ impl Experiments {
 
     pub(super) fn add_images(&self, plan: &mut Plan, left_ms: u64) {
         let most_ms = match self.named().len() {
-            1 => ONLY_BOOTING_MS_MAX,
+            1 => BOOTING_MS_MAX,
             // Experiments on a new problem wait until the boots are over.
-            _ => BOOTING_MS_MAX.min(left_ms / 5),
+            _ => (plan
+                .election_ms()
+                .unwrap_or(0)
+                .saturating_mul(BOOTING_ELECTIONS))
+            .clamp(BOOTING_MS_MIN, BOOTING_MS_MAX)
+            .min(left_ms / 3),
         };
         // Scenarios can take twice as long as planned.
         let fitting_ms = left_ms.saturating_sub(2 * plan.duration_ms).min(most_ms);

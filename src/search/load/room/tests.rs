@@ -112,3 +112,11 @@ fn a_heavy_start_has_the_machine_to_itself() {
     machine.room.ready(0);
     assert!(machine.room.admits(&demand(20)));
 }
+
+#[test]
+fn boots_get_room_on_a_machine_that_their_campaign_has_filled() {
+    let [mut usual, mut reserved] = [(); 2].map(|()| Machine::new(2, 90, 1_600));
+    reserved.room.reserve_for_boots();
+    assert_eq!(usual.fill(&demand(20), |_| {}), 5);
+    assert_eq!(reserved.fill(&demand(20), |_| {}), 12);
+}
