@@ -8,7 +8,7 @@ import subprocess
 import sys
 import zlib
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache
 from itertools import pairwise, product
 from pathlib import Path
@@ -49,6 +49,7 @@ class Bug:
     verdict: str
     log: str = ""
     plan: str = ""
+    window: str = ""
     held_out: bool = False
     proof: Proof | None = None
 
@@ -61,7 +62,10 @@ class Bug:
             if check["verdict"] == "invalid"
         ]
         logs = (log.read_text(errors="replace") for log in run.glob("nodes/*/*.log"))
-        signs = [(self.verdict, failed), (self.plan, [(run / "plan.toml").read_text()]), (self.log, logs)]
+        plan = [(run / "plan.toml").read_text()]
+        # The logs of a crash image begin after its crash.
+        trigger = (self.window, plan) if self.window and (run / "images").exists() else (self.log, logs)
+        signs = [(self.verdict, failed), (self.plan, plan), trigger]
         return all(any(re.search(pattern, text, re.MULTILINE) for text in texts) for pattern, texts in signs)
 
 
@@ -181,6 +185,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     add("bugs", nargs="*", help="rows of real-bugs.toml, or names of sealed bugs (default: all)")
     add("--sealed", action="store_true", help="measure the bugs of held-out/README.md instead")
     add("--prove", action="store_true", help="run the schedules and controls of the sealed bugs, and no campaign")
+    add("--scenarios", metavar="NAMES", help="give the campaigns only these, such as crash-images")
     add("--clone", type=Path, default=ROOT, metavar="DIR", help="take the examples of this clone, as of a release")
 
 
@@ -189,10 +194,10 @@ def measure(runner: Runner, arguments: argparse.Namespace) -> None:
     known = (read_sealed_bugs if arguments.sealed or arguments.prove else read_bugs)(arguments.clone)
     if unknown := set(arguments.bugs) - set(known):
         raise Failure(f"no such bug: {', '.join(sorted(unknown))} (hint: choose from {', '.join(known)})")
-    bugs = []
+    bugs, scenarios = [], ["--scenarios", arguments.scenarios] if arguments.scenarios else []
     for name in arguments.bugs or known:
         if is_defined(known[name].release):
-            bugs.append(known[name])
+            bugs.append(replace(known[name], release=(*known[name].release, *scenarios)))
         else:
             print(f"{name}: not measured, because the definition lacks its version")
     proofs = {bug: bug.proof for bug in bugs if bug.proof}
