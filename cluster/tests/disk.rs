@@ -40,6 +40,7 @@ tests![
     a_torn_new_file_may_keep_its_name,
     a_sync_of_the_disk_makes_everything_durable,
     a_sync_of_the_disk_meets_the_faults_of_an_fsync,
+    an_unnamed_file_lasts_once_it_and_its_link_are_synced,
     refused_calls_are_recorded,
     matching_operations_fail_until_healed,
     a_later_fsync_repairs_only_pages_that_changed_again,
@@ -448,6 +449,27 @@ fn a_sync_of_the_disk_meets_the_faults_of_an_fsync() {
     assert_eq!(shell.ask("read log"), "one");
 }
 
+fn an_unnamed_file_lasts_once_it_and_its_link_are_synced() {
+    let node = Node::new();
+    let (shell, folder) = (&node.shell, node.started.folder.path().join("n1"));
+    let is_refused = shell.ask("tmpfile . sync") == "EOPNOTSUPP";
+    let kernel = procfs::KernelVersion::current().unwrap();
+    assert_eq!(is_refused, (kernel.major, kernel.minor) < (6, 1));
+    assert_eq!(folder.join(cluster::DISK_GAPS_LOG).exists(), is_refused);
+    if !is_refused {
+        shell.all(&[
+            "tmpfile . sync a",
+            "tmpfile . b",
+            "sync .",
+            "tmpfile . sync c",
+        ]);
+        let contents = || ["read a", "read b", "read c"].map(|command| shell.ask(command));
+        assert_eq!(contents(), ["new"; 3]);
+        node.lose_power();
+        assert_eq!(contents(), ["new", "", "ENOENT"]);
+    }
+}
+
 fn refused_calls_are_recorded() {
     let node = Node::new();
     let log = node
@@ -460,7 +482,6 @@ fn refused_calls_are_recorded() {
         .all(&["fill a 9000", "mkdir d", "tmpfile /dev/shm", "sync"]);
     assert!(!log.exists());
     for (command, error, gap) in [
-        ("tmpfile d", "EOPNOTSUPP", "tmpfile"),
         ("attribute a", "EOPNOTSUPP", "attributes"),
         ("collapse a", "EOPNOTSUPP", "fallocate-mode"),
         ("exchange a d", "EINVAL", "rename-flags"),

@@ -14,7 +14,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use nix::errno::Errno;
-use nix::fcntl::{FallocateFlags, Flock, FlockArg, RenameFlags, fallocate, renameat2};
+use nix::fcntl::{AtFlags, FallocateFlags, Flock, FlockArg, RenameFlags, fallocate, renameat2};
 use nix::sys::statvfs::statvfs;
 
 use crate::support::{LIMIT, eventually};
@@ -148,12 +148,24 @@ fn execute(words: &[&str], open: &mut Vec<(String, File)>) -> io::Result<String>
         ["sync", path] => File::open(path)?.sync_all()?,
         ["sync"] => nix::unistd::sync(),
         ["syncfs", path] => nix::unistd::syncfs(File::open(path)?)?,
-        ["tmpfile", path] => {
-            let mut options = OpenOptions::new();
-            options
+        ["tmpfile", folder, steps @ ..] => {
+            let mut file = OpenOptions::new()
                 .write(true)
                 .custom_flags(libc::O_TMPFILE)
-                .open(path)?;
+                .open(folder)?;
+            file.write_all(b"new")?;
+            let (own, here) = (
+                format!("/proc/self/fd/{}", file.as_raw_fd()),
+                nix::fcntl::AT_FDCWD,
+            );
+            for step in steps {
+                match *step {
+                    "sync" => file.sync_all()?,
+                    name => {
+                        nix::unistd::linkat(here, &*own, here, name, AtFlags::AT_SYMLINK_FOLLOW)?
+                    }
+                }
+            }
         }
         ["collapse", path] => {
             let file = OpenOptions::new().write(true).open(path)?;

@@ -167,13 +167,9 @@ fn relays_calls(lab: Option<&Lab>, options: &[&str]) {
     let sync = "os.fsync = lambda _: os.sync(); import tempfile; tempfile.TemporaryFile(dir='.')";
     for (line, code, said) in [
         (syncfs, 0, "power-loss"),
-        (sync, 0, "refused O_TMPFILE"),
+        (sync, 0, "power-loss"),
         ("os.sync(); os.fsync = id", 1, "never synced"),
-        (
-            "os.open(os.getcwd(), os.O_TMPFILE | os.O_RDWR)",
-            4,
-            "refused O_TMPFILE",
-        ),
+        ("os.setxattr('.', 'user.a', b'')", 4, "extended attributes"),
     ] {
         let (_lock, here) = (cluster_lock(), store());
         let file = here.path().join("schedule.toml");

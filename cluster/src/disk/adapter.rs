@@ -13,9 +13,10 @@ use faults::target::FileOperation::{
     self, Create, Fsync, Mkdir, Read, Rename, Rmdir, Truncate, Unlink, Write,
 };
 use fuser::{
-    BsdFileFlags, FileAttr, FileHandle, Filesystem, FopenFlags, INodeNo, LockOwner, OpenFlags,
-    RenameFlags, ReplyAttr, ReplyCreate, ReplyData, ReplyDirectory, ReplyEmpty, ReplyEntry,
-    ReplyOpen, ReplyStatfs, ReplyWrite, ReplyXattr, Request, TimeOrNow, WriteFlags,
+    BsdFileFlags, FileAttr, FileHandle, Filesystem, FopenFlags, INodeNo, KernelConfig, LockOwner,
+    OpenFlags, RenameFlags, ReplyAttr, ReplyCreate, ReplyData, ReplyDirectory, ReplyEmpty,
+    ReplyEntry, ReplyOpen, ReplyStatfs, ReplyWrite, ReplyXattr, Request, TimeOrNow, Version,
+    WriteFlags,
 };
 use nix::errno::Errno;
 use nix::sys::statvfs::statvfs;
@@ -26,13 +27,16 @@ use super::conversions::{
     GENERATION, TTL, attributes, file_type, fuse_errno, owner, reply_empty, reply_entry,
     system_time,
 };
-use super::files::Files;
+use super::files::{Attributes, Files, UNNAMED};
 use super::gate::{Shared, State};
 use super::journal::Ino;
 use super::recording::Edit;
 use super::relay;
 use super::tree::{FileKind, ROOT};
 use super::unsynced::Route;
+
+/// The first version of the FUSE protocol with `O_TMPFILE`, which is that of Linux 6.1.
+const TMPFILE_VERSION: Version = Version(7, 37);
 
 /// A node's file system for one life of the node, from start to exit.
 #[derive(Debug)]
@@ -42,6 +46,7 @@ pub(super) struct Adapter {
     /// A snapshot of each open directory, taken when reading began.
     listings: Mutex<HashMap<u64, Vec<Listed>>>,
     listing_last: AtomicU64,
+    has_tmpfile: bool,
 }
 
 #[derive(Debug)]
@@ -60,6 +65,7 @@ impl Adapter {
             life,
             listings: Mutex::default(),
             listing_last: AtomicU64::new(0),
+            has_tmpfile: false,
         }
     }
 
@@ -97,6 +103,29 @@ impl Adapter {
             }
             act(&mut state.files)
         })
+    }
+
+    fn create_and_open(
+        &self,
+        at: (INodeNo, &OsStr),
+        reply: ReplyCreate,
+        make: impl FnOnce(&mut Files) -> Result<Attributes, Errno>,
+    ) {
+        let made = self.change_name(Create, at, |files| {
+            let made = make(files)?;
+            files.open(made.ino)?;
+            Ok(made)
+        });
+        match self.count_open(made) {
+            Ok(made) => reply.created(
+                &TTL,
+                &attributes(made),
+                GENERATION,
+                FileHandle(0),
+                FopenFlags::empty(),
+            ),
+            Err(error) => reply.error(fuse_errno(error)),
+        }
     }
 
     /// Runs an operation under the fault rules, which may fail it or crash the node.
@@ -225,6 +254,11 @@ impl Adapter {
 }
 
 impl Filesystem for Adapter {
+    fn init(&mut self, _: &Request, kernel: &mut KernelConfig) -> std::io::Result<()> {
+        self.has_tmpfile = kernel.kernel_abi() >= TMPFILE_VERSION;
+        Ok(())
+    }
+
     fn lookup(&self, _: &Request, dir: INodeNo, name: &OsStr, reply: ReplyEntry) {
         reply_entry(
             reply,
@@ -263,6 +297,7 @@ impl Filesystem for Adapter {
         _: Option<SystemTime>,
         _: Option<SystemTime>,
         _: Option<BsdFileFlags>,
+        _: bool,
         reply: ReplyAttr,
     ) {
         match self.set_attributes(ino.0, (mode, uid, gid), size, [atime, mtime]) {
@@ -280,29 +315,31 @@ impl Filesystem for Adapter {
 
     fn mknod(
         &self,
-        request: &Request,
+        _: &Request,
         dir: INodeNo,
         name: &OsStr,
         mode: u32,
         umask: u32,
         _: u32,
+        creator: fuser::Owner,
         reply: ReplyEntry,
     ) {
-        let owner = owner(request, mode, umask);
+        let owner = owner(creator, mode, umask);
         let make = |files: &mut Files| files.make_node(dir.0, name, owner);
         reply_entry(reply, self.change_name(Create, (dir, name), make));
     }
 
     fn mkdir(
         &self,
-        request: &Request,
+        _: &Request,
         dir: INodeNo,
         name: &OsStr,
         mode: u32,
         umask: u32,
+        creator: fuser::Owner,
         reply: ReplyEntry,
     ) {
-        let owner = owner(request, mode, umask);
+        let owner = owner(creator, mode, umask);
         let make = |files: &mut Files| files.make_folder(dir.0, name, owner);
         reply_entry(reply, self.change_name(Mkdir, (dir, name), make));
     }
@@ -319,13 +356,14 @@ impl Filesystem for Adapter {
 
     fn symlink(
         &self,
-        request: &Request,
+        _: &Request,
         dir: INodeNo,
         name: &OsStr,
         target: &Path,
+        creator: fuser::Owner,
         reply: ReplyEntry,
     ) {
-        let owner = owner(request, 0o777, 0);
+        let owner = owner(creator, 0o777, 0);
         let make = |files: &mut Files| files.make_symlink(dir.0, name, target, owner);
         reply_entry(reply, self.change_name(Create, (dir, name), make));
     }
@@ -338,6 +376,7 @@ impl Filesystem for Adapter {
         new_dir: INodeNo,
         new_name: &OsStr,
         flags: RenameFlags,
+        _: Option<fuser::Owner>,
         reply: ReplyEmpty,
     ) {
         if !RenameFlags::RENAME_NOREPLACE.contains(flags) {
@@ -363,7 +402,7 @@ impl Filesystem for Adapter {
         reply_entry(reply, self.change_name(Create, (dir, name), make));
     }
 
-    fn open(&self, _: &Request, ino: INodeNo, _: OpenFlags, reply: ReplyOpen) {
+    fn open(&self, _: &Request, ino: INodeNo, _: OpenFlags, _: bool, reply: ReplyOpen) {
         match self.count_open(self.without_faults(|files| files.open(ino.0))) {
             Ok(()) => reply.opened(FileHandle(0), FopenFlags::empty()),
             Err(error) => reply.error(fuse_errno(error)),
@@ -372,30 +411,33 @@ impl Filesystem for Adapter {
 
     fn create(
         &self,
-        request: &Request,
+        _: &Request,
         dir: INodeNo,
         name: &OsStr,
         mode: u32,
         umask: u32,
         _: i32,
+        _: bool,
+        creator: fuser::Owner,
         reply: ReplyCreate,
     ) {
-        let owner = owner(request, mode, umask);
-        let made = self.change_name(Create, (dir, name), |files| {
-            let made = files.create(dir.0, name, owner)?;
-            files.open(made.ino)?;
-            Ok(made)
-        });
-        match self.count_open(made) {
-            Ok(made) => reply.created(
-                &TTL,
-                &attributes(made),
-                GENERATION,
-                FileHandle(0),
-                FopenFlags::empty(),
-            ),
-            Err(error) => reply.error(fuse_errno(error)),
-        }
+        let owner = owner(creator, mode, umask);
+        self.create_and_open((dir, name), reply, |files| files.create(dir.0, name, owner));
+    }
+
+    fn tmpfile(
+        &self,
+        _: &Request,
+        dir: INodeNo,
+        mode: u32,
+        umask: u32,
+        _: i32,
+        _: bool,
+        creator: fuser::Owner,
+        reply: ReplyCreate,
+    ) {
+        let make = |files: &mut Files| files.create_unnamed(dir.0, owner(creator, mode, umask));
+        self.create_and_open((dir, UNNAMED.as_ref()), reply, make);
     }
 
     fn read(
@@ -512,7 +554,9 @@ impl Filesystem for Adapter {
         if name.as_bytes() == exact::relayed::SYNC.to_bytes() {
             self.sync(Extent::Disk, reply);
         } else if let Some(gap) = relay::gap_of(name) {
-            self.note_gap(gap);
+            if gap != DiskGap::Tmpfile || !self.has_tmpfile {
+                self.note_gap(gap);
+            }
             reply.ok();
         } else {
             self.note_attribute(name);

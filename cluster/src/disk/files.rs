@@ -2,9 +2,9 @@
 //!
 //! Every call applies the node's request to the real folder and records how a power failure would
 //! undo it. Removed files stay in a sibling folder, under another name, until their removal is
-//! durable. Calls block only on the real file system.
+//! durable. Files opened with `O_TMPFILE` wait there for a name. Calls block only on the real file system.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, File, Metadata, OpenOptions, Permissions};
 use std::io;
@@ -30,6 +30,9 @@ const CHANGES_MAX: usize = 100_000;
 
 /// The same kind of limit for the bytes of removed files that a power failure would restore.
 const KEPT_BYTES_MAX: u64 = 1 << 30;
+
+/// What patterns and evidence call a file that was opened with `O_TMPFILE`, until it is linked.
+pub(super) const UNNAMED: &str = "(unnamed)";
 
 /// A file's metadata as the node sees it.
 #[derive(Debug)]
@@ -58,6 +61,8 @@ pub(super) struct Files {
     /// About how much memory `unsynced` takes.
     pub(super) held_bytes: u64,
     open: HashMap<Ino, Opened>,
+    /// The files opened with `O_TMPFILE` that may still be linked, and their names in `kept`.
+    unnamed: BTreeMap<Ino, OsString>,
     kept_last: u64,
     pub(super) kept_bytes: u64,
     /// How often a memory limit forced a writeback.
@@ -90,6 +95,7 @@ impl Files {
             unsynced: HashMap::new(),
             held_bytes: 0,
             open: HashMap::new(),
+            unnamed: BTreeMap::new(),
             kept_last: 0,
             kept_bytes: 0,
             written_back: 0,
@@ -127,6 +133,7 @@ impl Files {
     pub fn visible_path(&self, ino: Ino) -> String {
         match self.tree.path(ino) {
             Ok((_, path)) if path.as_os_str().is_empty() => ".".into(),
+            _ if self.unnamed.contains_key(&ino) => UNNAMED.into(),
             Ok((KEPT, _)) | Err(_) => "(removed)".into(),
             Ok((_, path)) => path.to_string_lossy().into_owned(),
         }
@@ -177,11 +184,28 @@ impl Files {
 
     /// Makes a regular file.
     pub fn create(&mut self, dir: Ino, name: &OsStr, owner: Owner) -> Result<Attributes, Errno> {
-        self.make(dir, name, FileKind::Regular, owner, |path| {
-            let mut options = OpenOptions::new();
-            options.write(true).create_new(true).mode(0o600);
-            options.open(path).map(drop)
-        })
+        self.make(dir, name, FileKind::Regular, owner, create_real)
+    }
+
+    /// Makes a regular file that no folder lists. No crash leaves it behind until it is linked.
+    pub fn create_unnamed(&mut self, dir: Ino, owner: Owner) -> Result<Attributes, Errno> {
+        let (kept, folder) = (self.kept_name(), self.real_path(dir)?);
+        let path = self.kept_path(&kept);
+        create_real(&path).map_err(errno)?;
+        set_owner_and_mode(&path, &folder, FileKind::Regular, owner).map_err(errno)?;
+        let ino = self.tree.insert(FileKind::Regular);
+        self.tree.add((KEPT, kept.clone()), ino);
+        self.record_creation((KEPT, kept.clone()), ino);
+        self.unnamed.insert(ino, kept);
+        self.record_lookup(ino)
+    }
+
+    /// Deletes a file if it has never had a name.
+    pub(super) fn discard_if_unnamed(&mut self, ino: Ino) {
+        if let Some(kept) = self.unnamed.remove(&ino) {
+            self.record(&Edit::Discard(ino), &[]);
+            self.delete_kept(&kept);
+        }
     }
 
     pub fn make_folder(
@@ -247,6 +271,9 @@ impl Files {
         fs::hard_link(self.real_path(ino)?, to).map_err(errno)?;
         self.tree.add((dir, name.into()), ino);
         self.record(&Edit::Link(ino, (dir, name.into())), &[]);
+        if let Some(kept) = self.unnamed.remove(&ino) {
+            self.delete_kept(&kept);
+        }
         let at = (dir, name.into());
         self.changed(Change::Added { at, ino }, false);
         self.record_lookup(ino)
@@ -392,15 +419,19 @@ impl Files {
     pub(super) fn made_durable(&mut self, changes: Vec<Change>) {
         for kept in changes.iter().filter_map(Change::kept) {
             self.kept_bytes = self.kept_bytes.saturating_sub(self.kept_size(kept));
-            let path = self.kept.join(kept);
-            // If this fails, the file stays until the folder is next loaded.
-            let _ = match fs::symlink_metadata(&path) {
-                Ok(metadata) if metadata.is_dir() => fs::remove_dir(&path),
-                _ => fs::remove_file(&path),
-            };
-            if let Some(ino) = self.tree.remove(&(KEPT, kept.clone())) {
-                self.drop_if_unreachable(ino);
-            }
+            self.delete_kept(kept);
+        }
+    }
+
+    fn delete_kept(&mut self, kept: &OsString) {
+        let path = self.kept.join(kept);
+        // If this fails, the file stays until the folder is next loaded.
+        let _ = match fs::symlink_metadata(&path) {
+            Ok(metadata) if metadata.is_dir() => fs::remove_dir(&path),
+            _ => fs::remove_file(&path),
+        };
+        if let Some(ino) = self.tree.remove(&(KEPT, kept.clone())) {
+            self.drop_if_unreachable(ino);
         }
     }
 
@@ -429,6 +460,7 @@ impl Files {
             opened.count -= 1;
             if opened.count == 0 {
                 self.open.remove(&ino);
+                self.discard_if_unnamed(ino);
                 self.drop_if_unreachable(ino);
             }
         }
@@ -437,6 +469,9 @@ impl Files {
     /// Closes all open files and resets the kernel's lookup counts.
     pub fn reset_handles(&mut self) {
         self.open.clear();
+        for ino in Vec::from_iter(self.unnamed.keys().copied()) {
+            self.discard_if_unnamed(ino);
+        }
         for ino in self.tree.forget_all() {
             self.drop_if_unreachable(ino);
         }
@@ -489,9 +524,16 @@ impl Files {
 
     /// Makes all directory changes durable and removes the `kept` folder if it is empty.
     pub fn close(&mut self) {
+        self.reset_handles();
         self.sync_names();
         let _ = fs::remove_dir(&self.kept);
     }
+}
+
+fn create_real(path: &Path) -> io::Result<()> {
+    let mut options = OpenOptions::new();
+    options.write(true).create_new(true).mode(0o600);
+    options.open(path).map(drop)
 }
 
 /// Opens a file for reading and writing. The kernel has already checked the node's permissions.

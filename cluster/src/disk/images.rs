@@ -21,7 +21,7 @@ use super::journal::{Ino, Name};
 use super::pattern::kind_of;
 pub use super::recording::RECORDING_BYTES_MAX;
 use super::recording::{Edit, Record, Records};
-use super::tree::{FileKind, ROOT};
+use super::tree::{FileKind, KEPT, ROOT};
 use super::unsynced::Torn;
 
 /// Disks write sectors atomically, and systems may rely on that.
@@ -146,6 +146,7 @@ impl Replay {
                 };
                 let (dir, name) = self.name(at);
                 let made = match kind {
+                    _ if at.0 == KEPT => self.files.create_unnamed(ROOT, owner),
                     FileKind::Directory => self.files.make_folder(dir, name, owner),
                     FileKind::Symlink => self.files.make_symlink(dir, name, target, owner),
                     _ => self.files.make_node(dir, name, owner),
@@ -167,6 +168,7 @@ impl Replay {
                     removed => removed?,
                 }
             }
+            Edit::Discard(ino) => self.files.discard_if_unnamed(self.ino(*ino)),
             Edit::Rename(from, to) => self.files.rename(self.name(from), self.name(to), true)?,
             Edit::Write(ino, offset, route) => {
                 self.files.write(self.ino(*ino), *offset, bytes, *route)?;
@@ -207,6 +209,7 @@ impl Replay {
             tree.child(dir, name).and_then(|ino| tree.kind(ino)) == Ok(FileKind::Directory)
         };
         Some(match edit {
+            Edit::Make { at: (KEPT, _), .. } => return None,
             Edit::Make { at, kind, .. } if *kind == FileKind::Directory => named(Mkdir, at),
             Edit::Make { at, .. } | Edit::Link(_, at) => named(Create, at),
             Edit::Remove(at) => named(if is_folder(at) { Rmdir } else { Unlink }, at),

@@ -63,7 +63,7 @@ impl Files {
         for change in changes.into_iter().rev() {
             self.undo(change)?;
         }
-        if torn.is_some_and(|(ino, _)| !self.tree.has_name(ino)) {
+        if torn.is_some_and(|(ino, _)| self.tree.link_count(ino) == 0) {
             // The node will never see a torn write in a file that is gone.
             loss.lost_bytes += std::mem::take(&mut loss.torn_bytes);
         }

@@ -40,6 +40,8 @@ pub(super) enum Edit {
     },
     Link(Ino, Name),
     Remove(Name),
+    /// A file was closed before it had a name.
+    Discard(Ino),
     Rename(Name, Name),
     Write(Ino, u64, Route),
     Truncate(Ino, u64),

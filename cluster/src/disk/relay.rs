@@ -58,9 +58,10 @@ pub(crate) fn give_up() -> io::Result<()> {
 /// Relays one of [`CALLS`], and ends it.
 pub(crate) fn answer(listener: &Listener, call: &seccomp_notif) {
     let (caller, [first, second, ..]) = (Caller(call.pid), call.data.args);
-    let refuse = |path: Option<PathBuf>, name| {
-        path.filter(|path| is_on_disk(path))
-            .map(|_| tell(name).and(Err(Errno::EOPNOTSUPP)))
+    // Only an older kernel refuses the call, and it does not tell the disk.
+    let open_tmpfile = |folder: Option<PathBuf>| {
+        folder.filter(|folder| is_on_disk(folder))?;
+        tell(TMPFILE).err().map(Err)
     };
     // The machine never loses power, so its own file systems are not synced.
     let result = match c_long::from(call.data.nr) {
@@ -71,9 +72,10 @@ pub(crate) fn answer(listener: &Listener, call: &seccomp_notif) {
             file if is_on_disk(&file) => sync(),
             _ => Ok(()),
         }),
-        libc::SYS_fallocate => refuse(Some(caller.descriptor(first)), FALLOCATE_MODE),
-        libc::SYS_openat => refuse(caller.path(first, second), TMPFILE),
-        _ => refuse(caller.path(libc::AT_FDCWD as u64, first), TMPFILE),
+        libc::SYS_fallocate => is_on_disk(&caller.descriptor(first))
+            .then(|| tell(FALLOCATE_MODE).and(Err(Errno::EOPNOTSUPP))),
+        libc::SYS_openat => open_tmpfile(caller.path(first, second)),
+        _ => open_tmpfile(caller.path(libc::AT_FDCWD as u64, first)),
     };
     // Linux 5.4 cannot let the call go on. Any other error means that the caller is gone.
     if listener.answer(call.id, result) == Err(Errno::EINVAL) {

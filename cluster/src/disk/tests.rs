@@ -6,6 +6,7 @@ mod images;
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::fs;
+use std::io::Write;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
@@ -26,6 +27,8 @@ use super::unsynced::Route;
 enum Step {
     Make(usize, usize),
     MakeFolder(usize, usize),
+    /// Writes a file without a name, perhaps syncs it, and tries to link it.
+    Publish(usize, usize, bool),
     Write(usize, u64, Vec<u8>),
     Truncate(usize, u64),
     Link(usize, usize, usize),
@@ -45,6 +48,8 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
     let step = prop_oneof![
         4 => place.clone().prop_map(|(dir, name)| Step::Make(dir, name)),
         3 => place.clone().prop_map(|(dir, name)| Step::MakeFolder(dir, name)),
+        2 => (place.clone(), any::<bool>())
+            .prop_map(|((dir, name), is_synced)| Step::Publish(dir, name, is_synced)),
         5 => (at.clone(), 0..9_u64, vec(1..=255_u8, 1..6))
             .prop_map(|(file, offset, bytes)| Step::Write(file, offset, bytes)),
         1 => (at.clone(), 0..12_u64).prop_map(|(file, size)| Step::Truncate(file, size)),
@@ -261,6 +266,30 @@ impl Trial {
                     } else {
                         self.model.live.folders.insert(made.ino, Folder::default());
                     }
+                }
+            }
+            Step::Publish(dir, name, is_synced) => {
+                let ((path, dir), name) = (self.folder(*dir), NAMES[*name]);
+                let ino = self.files.create_unnamed(dir, owner).unwrap().ino;
+                self.files.open(ino).unwrap();
+                self.files.write(ino, 0, &[7], Route::Cached).unwrap();
+                if *is_synced {
+                    self.files.sync_extent(Extent::One(ino)).unwrap();
+                    self.order_names();
+                }
+                let linked = self.files.link(ino, dir, OsStr::new(name));
+                self.files.release(ino);
+                self.files.forget(ino, 1);
+                let plain = fs::File::create_new(self.plain.join(path).join(name));
+                same(&linked, &plain.and_then(|mut file| file.write_all(&[7])));
+                if linked.is_ok() {
+                    self.model.change(&[dir], |folders| {
+                        let entries = &mut folders.entry(dir).or_default().entries;
+                        entries.insert(name.into(), ino);
+                    });
+                    self.model.live.files.insert(ino, vec![7]);
+                    let durable = Vec::from_iter(is_synced.then_some(7));
+                    self.model.durable.files.insert(ino, durable);
                 }
             }
             Step::Link(file, dir, name) => {

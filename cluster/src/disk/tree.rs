@@ -15,7 +15,7 @@ use super::journal::{Ino, Name};
 /// The inode number of the data folder, fixed by FUSE.
 pub(super) const ROOT: Ino = 1;
 
-/// The hidden folder for removed files that a power failure would restore.
+/// The hidden folder for removed files that a power failure would restore, and for those without a name yet.
 pub(super) const KEPT: Ino = 0;
 
 /// The type of a file.
