@@ -77,9 +77,6 @@ pub(crate) struct Symptom {
     pub site: Option<String>,
 }
 
-/// The site of a node that runs but does not serve. The faults tell it, so no run can lack it by chance.
-pub(crate) const AFTER_DISK_ERROR: &str = "not restarted since a disk error";
-
 impl From<SymptomKind> for Symptom {
     fn from(kind: SymptomKind) -> Self {
         Symptom {
@@ -147,11 +144,6 @@ impl Symptom {
                 .at
                 .zip(other.at)
                 .is_none_or(|(own, other)| own <= other),
-            (NodeDown, NodeDown)
-                if [self, other].contains(&&NodeDown.with_site(AFTER_DISK_ERROR)) =>
-            {
-                self == other
-            }
             // A run may end before the node is given up, and then has no site.
             (NodeDown, NodeDown) if self.site.is_some() && other.site.is_some() => {
                 self.site == other.site

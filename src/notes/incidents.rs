@@ -1,5 +1,7 @@
 //! Notes on what went wrong in a run without being planned.
 
+mod severity;
+
 use std::collections::BTreeMap;
 
 use cluster::crash::Crash;
@@ -7,6 +9,7 @@ use exact::record::Place;
 use serde::{Deserialize, Serialize};
 
 use super::Note;
+pub(crate) use severity::Severity;
 
 /// A node ended without being told to.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -159,16 +162,6 @@ pub(crate) struct LoggedError {
     pub severity: Severity,
     pub text: String,
     pub count: u64,
-}
-
-/// How likely a line is to name a bug, the likeliest first.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) enum Severity {
-    Error,
-    Warning,
-    /// A peer or a leader is out of reach, as under any fault.
-    Connection,
 }
 
 /// A group of similar failures in one log.

@@ -12,7 +12,7 @@ use super::{Checker, Method, Obligation, Scope};
 use crate::judge::record::Record;
 use crate::judge::rules::RUN_LESS;
 use crate::notes::ending::Nodes;
-use crate::notes::incidents::NodeExit;
+use crate::notes::incidents::{NodeExit, Severity};
 use crate::notes::roles::Roles;
 use crate::units::amount;
 
@@ -64,8 +64,7 @@ fn nodes(record: &Record<'_>) -> Option<Check> {
         {
             slow.push(node);
         } else if !is_damaged {
-            let line =
-                last.and_then(|lines| lines.split(" | ").find(|line| looks_like_error(line)));
+            let line = last.and_then(|lines| gravest(lines));
             let error = NodeExit::error_at_start(&record.nemesis, node);
             let error = error.map(|error| format!("{node} exits at its start, after {error}"));
             cause = cause.or(error).or(line.map(String::from));
@@ -111,13 +110,13 @@ fn nodes(record: &Record<'_>) -> Option<Check> {
     Some(check.with_details(details))
 }
 
-/// Returns whether a log line looks like an error message. At a debug level, even our own probes cause some.
-fn looks_like_error(line: &str) -> bool {
-    let has_any = |text: &str, words: &[&str]| words.iter().any(|word| text.contains(word));
-    has_any(
-        &line.to_lowercase(),
-        &["panic", "fatal", "error", "cannot", "failed"],
-    ) && !has_any(line, &["DBG", "DEBUG", "level=debug", r#""level":"debug""#])
+/// Returns the gravest of a log's last lines. That a peer is out of reach explains nothing.
+fn gravest(lines: &str) -> Option<&str> {
+    let graded = lines
+        .split(" | ")
+        .filter_map(|line| Some((Severity::of(line)?, line)));
+    let (severity, line) = graded.min_by_key(|(severity, _)| *severity)?;
+    (severity != Severity::Connection).then_some(line)
 }
 
 /// Returns the request count of each node that got at least `ASKED_MIN` and acknowledged none.

@@ -17,7 +17,7 @@ use crate::notes::events::Step;
 use crate::notes::groups::Within;
 use crate::notes::incidents::{LogFailures, LoggedCrash, NodeExit};
 use crate::notes::inside::FailedAssertion;
-use crate::symptom::{AFTER_DISK_ERROR, Invariant, SymptomKind, constant_words};
+use crate::symptom::{Invariant, SymptomKind, constant_words};
 
 /// A cluster at rest has no reason to send one node this many snapshots.
 const ENDLESS_SNAPSHOTS_MIN: usize = 3;
@@ -177,10 +177,13 @@ pub(super) fn nodes_down(scene: &Scene<'_>) -> Vec<Finding> {
         );
         let line = Line::new(at_ns, text, scene.cite(at_ns..=at_ns, |_: Nodes| true));
         let mut finding = Finding::of_line(scene, SymptomKind::NodeDown, line).on([node.to_owned()]);
-        finding.symptom.site =
-            NodeExit::error_at_start(&scene.nemesis, node).map(|error| error.identity());
+        finding.symptom.site = match has_exited(scene, node, 0) {
+            true => NodeExit::error_at_start(&scene.nemesis, node).map(|error| error.identity()),
+            // Without a site, it would join the problem of any node that cannot start.
+            false => Some("running but not serving".to_owned()),
+        };
         if let Some(fault) = survived_disk_error(scene, node, at_ns) {
-            finding.symptom.site = Some(AFTER_DISK_ERROR.to_owned());
+            finding.symptom.site = Some("not restarted since a disk error".to_owned());
             finding.remarks.push(format!(
                 "{node} has kept running since fault {} ({}). Some systems stop serving after a disk \
                  error on purpose, until they are restarted.",
@@ -215,10 +218,15 @@ fn survived_disk_error<'a>(scene: &'a Scene<'_>, node: &str, at_ns: u64) -> Opti
     let fault = scene.faults.iter().rfind(|fault| {
         hits(fault, node) && is(fault, fails_writes) && fault.effective != Some(false)
     })?;
-    let later_exits =
-        NodeExit::all(&scene.nemesis).filter(|noted| noted.time_ns >= begin_ns(fault));
-    let has_exited = later_exits
+    let from_ns = begin_ns(fault);
+    (!has_exited(scene, node, from_ns) && !scene.was_restarted(node, from_ns, at_ns))
+        .then_some(fault)
+}
+
+/// Returns whether a node has ended by itself since `from_ns`.
+fn has_exited(scene: &Scene<'_>, node: &str, from_ns: u64) -> bool {
+    NodeExit::all(&scene.nemesis)
+        .filter(|noted| noted.time_ns >= from_ns)
         .filter_map(|noted| noted.ok())
-        .any(|exit| exit.node == node);
-    (!has_exited && !scene.was_restarted(node, begin_ns(fault), at_ns)).then_some(fault)
+        .any(|exit| exit.node == node)
 }

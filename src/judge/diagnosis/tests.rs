@@ -199,10 +199,14 @@ const CASES: &[(&str, &str, &str)] = &[
         "broken invariant: one vote per term",
         "second-vote",
     ),
-    ("n2 kill; n2 is-down", "node down", "failed-restart"),
+    (
+        "n2 kill; n2 is-down",
+        "node down: running but not serving",
+        "failed-restart",
+    ),
     (
         "n2 kill; n2 follows 2; n2 is-silent; n2 is-down",
-        "node down",
+        "node down: running but not serving",
         "node-failure",
     ),
     (STUCK, "stuck replica", "stuck-replica"),
@@ -253,7 +257,13 @@ fn irrelevant_events_change_nothing() {
         }
         noisy.extend((0..3).map(|_| *stream.pick(&afterwards).unwrap()));
         // A later violation that is graver heads the report in its place.
-        if !["node down", "stuck replica", "replicas differ"].contains(symptom) {
+        if ![
+            "node down: running but not serving",
+            "stuck replica",
+            "replicas differ",
+        ]
+        .contains(symptom)
+        {
             noisy.extend(["n2 follows 9", "n2 kill", "n2 follows 8"]);
         }
         let [plain, noisy] = [plain, noisy].map(|steps| steps.join("; "));
@@ -681,24 +691,27 @@ fn a_node_that_is_down_is_not_also_a_stuck_replica() {
 }
 
 #[test]
-fn a_node_that_stops_serving_after_a_disk_error_is_told_from_one_that_was_restarted() {
-    for (faults, site) in [
-        ("n2 io-error", Some("not restarted since a disk error")),
-        ("n3 io-error", None),
-        ("n2 io-error; n2 kill", None),
+fn a_node_that_is_down_is_known_by_whether_it_runs_and_has_had_a_disk_error() {
+    let running = Some("running but not serving");
+    for (faults, site, is_like_running) in [
+        (
+            "n2 io-error",
+            Some("not restarted since a disk error"),
+            false,
+        ),
+        ("n3 io-error", running, true),
+        ("n2 io-error; n2 kill", running, true),
+        ("n2 cannot-start torn", Some("torn"), false),
         (
             "n2 io-error; node-exit {:node :n2 :text :ended :died_of 4}",
             None,
+            true,
         ),
     ] {
         let symptom = diagnosis("register", &format!("{START}; {faults}; n2 is-down")).symptom;
         assert_eq!(symptom.site.as_deref(), site, "{faults}");
-        let unexplained = diagnosis("register", &format!("{START}; n2 is-down")).fingerprint();
-        assert_eq!(
-            unexplained.covers(&symptom.into()),
-            site.is_none(),
-            "{faults}"
-        );
+        let hanging = diagnosis("register", &format!("{START}; n2 is-down")).fingerprint();
+        assert_eq!(hanging.covers(&symptom.into()), is_like_running, "{faults}");
     }
 }
 

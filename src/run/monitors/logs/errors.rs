@@ -1,7 +1,5 @@
 //! Collects the errors and warnings that a node logs once the cluster has started.
 
-mod severity;
-
 use std::collections::BTreeSet;
 use std::time::Instant;
 

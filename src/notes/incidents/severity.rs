@@ -3,8 +3,17 @@
 use std::sync::LazyLock;
 
 use regex::Regex;
+use serde::{Deserialize, Serialize};
 
-use crate::notes::incidents::Severity;
+/// How likely a line is to name a bug, the likeliest first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Severity {
+    Error,
+    Warning,
+    /// A peer or a leader is out of reach, as under any fault.
+    Connection,
+}
 
 /// Returns a pattern for the ways to write some levels: by their names, by their initials, by the
 /// numbers of Pino and Bunyan, and by the marks of Redis.
@@ -71,7 +80,7 @@ static PATTERNS: LazyLock<Patterns> = LazyLock::new(|| {
 
 impl Severity {
     /// Returns `None` for an ordinary line.
-    pub(super) fn of(line: &str) -> Option<Self> {
+    pub fn of(line: &str) -> Option<Self> {
         if !PATTERNS.candidate.is_match(line) {
             return None;
         }
