@@ -18,7 +18,7 @@ pub(crate) mod debugger;
 mod drivers;
 pub(crate) mod execution;
 #[cfg(target_os = "linux")]
-mod leftovers;
+pub(crate) mod leftovers;
 #[cfg(target_os = "linux")]
 mod monitors;
 #[cfg(target_os = "linux")]

@@ -1,6 +1,6 @@
 //! Frees the space that a run's nodes have taken and that nobody needs, once they have ended.
 
-mod blocks;
+pub(crate) mod blocks;
 mod temporary;
 
 pub(super) use temporary::watch;

@@ -2,6 +2,7 @@
 //! blamed for what a control image shows too.
 
 use std::fs;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
@@ -102,6 +103,8 @@ fn a_failed_image_names_its_window_and_keeps_its_directory() {
     let failed = engine.failed_run("in-place");
     let mut files = fs::read_dir(failed.join("images/n1")).unwrap();
     assert!(files.any(|file| file.unwrap().metadata().unwrap().len() == 0));
+    let reserved = fs::metadata(failed.join("images/n1/reserved")).unwrap();
+    assert_eq!((reserved.len(), reserved.blocks()), (1 << 20, 0));
     assert_documented(&read_json(&failed.join("verdict.json")));
     whitewater(&["check", text(&failed)]).expect(1);
 }

@@ -13,6 +13,10 @@ if flaw == "outside":
     Path("starts").write_text("started")
     os.makedirs("../elsewhere", exist_ok=True)
 data = Path("../elsewhere" if flaw == "outside" else ".")
+if flaw == "in-place":
+    with open("reserved", "a") as reserved:
+        os.posix_fallocate(reserved.fileno(), 0, 1 << 20)
+        os.fsync(reserved.fileno())
 
 
 def save(key, text):

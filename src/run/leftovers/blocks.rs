@@ -17,7 +17,7 @@ static ZEROS: [u8; 64 << 10] = [0; _];
 /// The unit of `st_blocks`.
 const SECTOR_BYTES: u64 = 512;
 
-pub(super) fn free_below(folder: &Path) {
+pub(crate) fn free_below(folder: &Path) {
     let entries = WalkDir::new(folder).same_file_system(true);
     for entry in entries.into_iter().flatten() {
         // A file with another name may be in use outside the run.

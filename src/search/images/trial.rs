@@ -315,6 +315,7 @@ pub(super) fn preserve(image: &Image, run: &mut Outcome) {
         let _ = fs::remove_file(store::recording_in(run.folder.path(), node));
         let data = run.folder.path().join(IMAGES).join(&**node);
         let derived = cluster::images::derive(&log, boot.instant_ns, crash, &data);
+        crate::run::leftovers::blocks::free_below(&data);
         derived
             .map(drop)
             .or_failed(format!("failed to write {}", data.display()))
