@@ -7,7 +7,7 @@ use std::time::Instant;
 use basics::{Error, Result};
 use checkers::judge::Judgement;
 use checkers::results::{Check, Report};
-use checkers::{Cancel, JudgeError, Limits, Verdict};
+use checkers::{Cancel, Contention, JudgeError, Limits, Verdict};
 use histories::{Encoding, History, Value};
 
 use super::checks::{self, Method, Search, assumptions};
@@ -193,15 +193,26 @@ pub(crate) fn limits(plan: &Plan) -> Limits {
 /// Returns the unexercised fault kinds if they are the only obstacle to a valid verdict. A kind is
 /// exercised if it took effect while an operation was in flight.
 pub fn lacking_kinds(history: &History, judged: &Judged) -> Vec<String> {
+    lacking_with(history, judged, Contention::Together).unwrap_or_default()
+}
+
+/// Returns the unexercised fault kinds if no operations overlapped, and nothing else is an obstacle.
+pub(crate) fn lacking_besides_overlap(history: &History, judged: &Judged) -> Option<Vec<String>> {
+    lacking_with(history, judged, Contention::InTurn)
+        .filter(|_| lacking_with(history, judged, Contention::Together).is_none())
+}
+
+fn lacking_with(history: &History, judged: &Judged, contention: Contention) -> Option<Vec<String>> {
     let checks = judged.report.checks.iter();
     let undecided = Vec::from_iter(checks.filter(|check| check.verdict != Verdict::Valid));
     let (Some(run), [only]) = (&history.header.run, &undecided[..]) else {
-        return Vec::new();
+        return None;
     };
-    if only.name != assumptions::NAME || !assumptions::hold_but_for_faults(history, run) {
-        return Vec::new();
+    if only.name != assumptions::NAME || !assumptions::hold_but_for_faults(history, run, contention)
+    {
+        return None;
     }
     let exercised = judged.coverage.iter().filter(|it| it.is_exercised());
     let is_lacking = |kind: &&String| exercised.clone().all(|it| it.kind != **kind);
-    run.faults.iter().filter(is_lacking).cloned().collect()
+    Some(run.faults.iter().filter(is_lacking).cloned().collect())
 }

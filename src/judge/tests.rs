@@ -6,7 +6,7 @@ use checkers::results::{Check, Report};
 use checkers::{Cancel, Limits, Verdict};
 use histories::{Event, History};
 
-use super::judgement::judge;
+use super::judgement::{judge, lacking_besides_overlap};
 use super::story::Story;
 use crate::plan::criteria::Criteria;
 
@@ -46,6 +46,26 @@ fn an_empty_history_is_never_valid() {
     let criteria = Criteria::of_model(ModelOptions::new(ModelKind::Register));
     for history in [run(""), Story::foreign().tell("")] {
         assert_eq!(report(&history, &criteria).verdict, Verdict::Unknown);
+    }
+}
+
+#[test]
+fn a_run_lacks_only_overlap_if_its_clients_shared_a_key_and_all_else_holds() {
+    let criteria = Criteria::of_model(ModelOptions::new(ModelKind::Register));
+    for (faults, steps, expected) in [
+        (&[][..], "n1 write 1\nn2 read nil -> 1", Some("")),
+        (&["kill"], "n1 write 1\nn2 read nil -> 1", Some("kill")),
+        (&["kill"], "contend\nn2 read nil -> 1", None),
+        (&[], "n1 write 1\nn1 read nil -> 1", None),
+        (&[], "n1 write 1\nn2 read nil -> 2", None),
+    ] {
+        let history = Story::run("raft-kv", "register", "", faults).tell(steps);
+        let mut judged = judge(&history, &criteria, &Limits::default(), &Cancel::new()).unwrap();
+        // The story has no ending, so the checks of that are open.
+        (judged.report.checks)
+            .retain(|check| check.verdict != Verdict::Unknown || check.name == "assumptions");
+        let lacking = lacking_besides_overlap(&history, &judged).map(|kinds| kinds.concat());
+        assert_eq!(lacking.as_deref(), expected, "{steps}");
     }
 }
 

@@ -14,7 +14,7 @@ use crate::exit::Exit;
 use crate::judge::coverage::aims::{Aims, Played};
 use crate::judge::crashes::CrashCount;
 use crate::judge::diagnosis::{Diagnosis, other_violations};
-use crate::judge::judgement::lacking_kinds;
+use crate::judge::judgement::{lacking_besides_overlap, lacking_kinds};
 use crate::judge::obligations::{Account, Status};
 use crate::judge::outcome::Outcome;
 use crate::notes::Note;
@@ -110,6 +110,9 @@ pub struct RunSummary {
     /// The unexercised fault kinds, if they are the only obstacle to a valid verdict.
     #[serde(default)]
     pub lacking: Vec<String>,
+    /// The same if there is one more obstacle: that no operations overlapped.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) lacking_besides_overlap: Option<Vec<String>>,
     /// The obligations that are open or waived, unless the run is invalid.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) obligations: Vec<Account>,
@@ -227,6 +230,7 @@ impl Default for RunSummary {
             failure: None,
             unavailable: Vec::new(),
             lacking: Vec::new(),
+            lacking_besides_overlap: None,
             obligations: Vec::new(),
             checks_off: Vec::new(),
             crashes: Vec::new(),
@@ -275,13 +279,24 @@ impl RunSummary {
             && self.lacking.iter().all(|kind| exercised.contains(kind));
         if is_excused {
             let kinds = self.lacking.join(", ");
-            self.verdict = Verdict::Valid;
             self.pass_with(format!("no effect of {kinds} here, but in other runs"));
-            self.text = None;
-            self.obligations
-                .retain(|account| account.status != Status::Open);
         }
         is_excused
+    }
+
+    /// Stops asking this run for overlapping operations, since another had them. Campaigns keep some
+    /// clusters nearly idle on purpose, and an overlap is then a matter of chance.
+    pub(super) fn excuse_overlap(&mut self) {
+        if self.exit() == Exit::Undecided
+            && let Some(kinds) = self.lacking_besides_overlap.take()
+        {
+            if kinds.is_empty() {
+                self.pass_with(
+                    "no concurrent operations on a key here, but in other runs".to_owned(),
+                );
+            }
+            self.lacking = kinds;
+        }
     }
 
     /// Marks the run valid if it exercised some fault and lacks only optional kinds. The summary
@@ -300,6 +315,9 @@ impl RunSummary {
     }
 
     fn pass_with(&mut self, remark: String) {
+        (self.verdict, self.text) = (Verdict::Valid, None);
+        self.obligations
+            .retain(|account| account.status != Status::Open);
         let accepted = Accepted::caveat(&self.accepted).into_iter();
         self.reason = Some(Vec::from_iter(accepted.chain([remark])).join("; "));
     }
@@ -441,6 +459,8 @@ impl RunSummary {
             reason: judged.and_then(|(_, judged)| judged.report.reason.clone()),
             failure: outcome.why_not_made().map(str::to_owned),
             unavailable: outcome.unavailable.clone(),
+            lacking_besides_overlap: judged
+                .and_then(|(history, judged)| lacking_besides_overlap(history, judged)),
             lacking: judged
                 .map_or_else(Vec::new, |(history, judged)| lacking_kinds(history, judged)),
             operations: judged.map_or(0, |(_, judged)| judged.report.operations),

@@ -137,7 +137,11 @@ fn of_tests(record: &Record<'_>, kinds: &[String]) -> Check {
 }
 
 /// Returns whether the check would pass if no kind of fault had been scheduled.
-pub(crate) fn hold_but_for_faults(history: &History, run: &RunInfo) -> bool {
+pub(crate) fn hold_but_for_faults(
+    history: &History,
+    run: &RunInfo,
+    contention: Contention,
+) -> bool {
     if run.clients == 0 {
         return drivers::have_judged(&Vec::from_iter(history.events.nemesis()));
     }
@@ -146,7 +150,6 @@ pub(crate) fn hold_but_for_faults(history: &History, run: &RunInfo) -> bool {
         ..run.clone()
     };
     let (operations, faults) = (history.operations(), history.faults());
-    let check =
-        checkers::analyses::assumptions(&operations, &faults, Some(&run), Contention::Together);
+    let check = checkers::analyses::assumptions(&operations, &faults, Some(&run), contention);
     check.verdict == Verdict::Valid
 }

@@ -368,6 +368,9 @@ impl Campaign {
         let run = &mut finished.summary;
         (run.number, run.cell) = (job.number, cell.summary.name.clone());
         (run.load_percent, run.detours) = (finished.load_percent, job.detours.clone());
+        if self.summary.has_valid_run(&run.cell) {
+            run.excuse_overlap();
+        }
         run.excuse(&self.summary.exercised(&run.cell));
         if cell.experiments.is_some() {
             run.excuse_optional(&finished.outcome.plan);

@@ -419,6 +419,10 @@ impl Summary {
             .collect()
     }
 
+    pub(super) fn has_valid_run(&self, cell: &str) -> bool {
+        (self.runs.iter()).any(|run| run.cell == cell && run.is_valid())
+    }
+
     /// Returns the runs of each cell, including cells without any.
     pub(crate) fn by_cell(&self) -> BTreeMap<&str, Vec<&RunSummary>> {
         let mut cells: BTreeMap<&str, Vec<_>> = self
@@ -496,8 +500,11 @@ impl Summary {
             .iter()
             .filter(|run| run.verdict == Verdict::Unknown);
         for cell in lacking.map(|run| run.cell.clone()).collect::<BTreeSet<_>>() {
-            let exercised = self.exercised(&cell);
+            let (exercised, has_valid_run) = (self.exercised(&cell), self.has_valid_run(&cell));
             for run in self.runs.iter_mut().filter(|run| run.cell == cell) {
+                if has_valid_run {
+                    run.excuse_overlap();
+                }
                 run.excuse(&exercised);
             }
         }

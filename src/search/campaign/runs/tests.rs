@@ -93,6 +93,23 @@ fn only_a_run_that_the_campaign_stopped_undecided_does_not_count() {
 }
 
 #[test]
+fn a_run_without_overlap_is_valid_only_if_another_has_what_it_lacks() {
+    for (other, lacking, expected) in [
+        (Verdict::Valid, None, Verdict::Valid),
+        (Verdict::Valid, Some("kill"), Verdict::Valid),
+        (Verdict::Valid, Some("pause"), Verdict::Unknown),
+        (Verdict::Unknown, None, Verdict::Unknown),
+    ] {
+        let mut summary = campaign("", 2).summary;
+        summary.runs = vec![RunSummary::default(); 2];
+        summary.runs[0].lacking_besides_overlap = Some(Vec::from_iter(lacking.map(String::from)));
+        (summary.runs[1].verdict, summary.runs[1].exercised) = (other, vec!["kill".into()]);
+        summary.conclude();
+        assert_eq!(summary.runs[0].verdict, expected, "{other} {lacking:?}");
+    }
+}
+
+#[test]
 fn an_unwritable_store_still_gives_a_summary_and_junit() {
     let [file, junit] = [(); 2].map(|()| tempfile::NamedTempFile::new().unwrap());
     let rules = Rules {
