@@ -146,7 +146,7 @@ impl Symptom {
                 .is_none_or(|(own, other)| own <= other),
             // A run may end before the node is given up, and then has no site.
             (NodeDown, NodeDown) if self.site.is_some() && other.site.is_some() => {
-                self.site == other.site
+                self.site.as_deref().map(without_input) == other.site.as_deref().map(without_input)
             }
             (StuckReplica, StuckReplica) | (NoProgress, NoProgress) => self.site == other.site,
             (graver, lesser) if graver == lesser => {
@@ -158,6 +158,20 @@ impl Symptom {
             (StuckReplica, NoProgress) => [self, other].contains(&&NoProgress.into()),
             (graver, lesser) => lesser.may_be(graver),
         }
+    }
+}
+
+/// Leaves out a lone word after an error's last colon. That is often the input that it rejects, which
+/// differs with the place where a crash has cut a file. A short message needs the word to say anything.
+fn without_input(error: &str) -> &str {
+    const WORDS_MIN: usize = 4;
+    match error.rsplit_once(": ") {
+        Some((message, input))
+            if !input.contains(' ') && message.split(' ').count() >= WORDS_MIN =>
+        {
+            message
+        }
+        _ => error,
     }
 }
 
@@ -319,6 +333,19 @@ pub(crate) mod tests {
             .split(' ')
             .map(|word| word.split_once('=').unwrap_or(("kind", word)));
         serde_json::from_value(fields.collect()).unwrap()
+    }
+
+    #[test]
+    fn an_error_at_the_start_is_the_same_whatever_input_it_quotes() {
+        for (message, endings, expected) in [
+            ("options: bad key=value syntax", ["bl", "block"], true),
+            ("failed to start Raft", ["no snapshot", "no log"], false),
+            ("error", ["NoSnapshot", "NoLog"], false),
+        ] {
+            let [one, other] =
+                endings.map(|end| SymptomKind::NodeDown.with_site(format!("{message}: {end}")));
+            assert_eq!(one.covers(&other), expected, "{message}");
+        }
     }
 
     #[test]
