@@ -54,27 +54,39 @@ impl Build {
     }
 }
 
-/// Returns the version that the program reports and a checksum of its files, since nightly builds
+/// Returns the versions of the plan's programs and a checksum of their files, since nightly builds
 /// often report the same version.
 fn version(plan: &Plan) -> Option<String> {
     let system = Some(&plan.system).filter(|system| system.is_here())?;
-    let definition = system.definition().ok()?;
-    let found = programs::find(&definition, system.binary.as_deref(), system.here()).ok()?;
-    let Some(path) = found.path else {
-        return found.version;
-    };
+    let (definition, here) = (system.definition().ok()?, system.here());
+    let mut found = Vec::new();
+    for version in &system.versions {
+        let mut program = programs::find_version(&definition, version, here).ok()?;
+        program.version.get_or_insert_with(|| version.name.clone());
+        found.push(program);
+    }
+    if found.is_empty() {
+        found.push(programs::find(&definition, system.binary.as_deref(), here).ok()?);
+    }
+    let mut reported = Vec::from_iter(found.iter().filter_map(|program| program.version.clone()));
+    reported.dedup();
+    let reported = reported.join(",");
+    let paths = Vec::from_iter(found.into_iter().filter_map(|program| program.path));
+    if paths.is_empty() {
+        return Some(reported);
+    }
     let (mut checksum, mut block) = (crc32fast::Hasher::new(), vec![0; 1 << 16]);
-    for path in files(&path, &definition.node.args, system.here()) {
+    for path in paths
+        .iter()
+        .flat_map(|path| files(path, &definition.node.args, here))
+    {
         let mut file = File::open(path).ok()?;
         while let length @ 1.. = file.read(&mut block).ok()? {
             checksum.update(&block[..length]);
         }
     }
-    let reported = found
-        .version
-        .map(|version| version + "+")
-        .unwrap_or_default();
-    Some(format!("{reported}{:08x}", checksum.finalize()))
+    let plus = if reported.is_empty() { "" } else { "+" };
+    Some(format!("{reported}{plus}{:08x}", checksum.finalize()))
 }
 
 /// Returns the program, and what it runs if it is a shell, a script or an interpreter. Those stay
@@ -114,6 +126,22 @@ mod tests {
     use std::os::unix::fs::PermissionsExt;
 
     use super::*;
+
+    #[test]
+    fn a_build_changes_with_the_program_of_the_chosen_version() {
+        let folder = tempfile::tempdir().unwrap();
+        let server = folder.path().join("server");
+        let [before, after] = ["flawed", "fixed"].map(|content| {
+            fs::write(&server, content).unwrap();
+            fs::set_permissions(&server, PermissionsExt::from_mode(0o755)).unwrap();
+            let mut plan = Plan::default();
+            let next = serde_json::json!([{"name": "next", "binary": server}]);
+            plan.system.versions = serde_json::from_value(next).unwrap();
+            Build::of(&plan)
+        });
+        assert!(before.version.starts_with("next+"), "{before:?}");
+        assert!(before.differs_from(&after));
+    }
 
     #[test]
     fn the_files_of_a_build_include_what_a_wrapper_starts() {
