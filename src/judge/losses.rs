@@ -19,8 +19,8 @@ use crate::units::seconds;
 /// The maximum number of names or files listed per loss.
 const NAMES_MAX: usize = 3;
 const LOSSES_MAX: usize = 8;
-/// What a history has in place of the path of a file that the node had removed.
-const REMOVED: &str = "(removed)";
+/// What a history has in place of the path of a file that the node had removed, or not yet linked.
+const NAMELESS: [&str; 2] = ["(removed)", "(unnamed)"];
 
 /// Adds the losses that can have had a part in a run's violation to its leading check.
 pub(super) fn add(history: &History, record: &Record<'_>, report: &mut Report) {
@@ -155,7 +155,7 @@ fn is_temporary(path: &str) -> bool {
 /// Describes lost unsynced writes.
 fn unsynced_bytes(loss: &Losses) -> Option<String> {
     let mut files = loss.files.clone();
-    files.retain(|(file, _)| file != REMOVED && !is_temporary(file));
+    files.retain(|(file, _)| !NAMELESS.contains(&file.as_str()) && !is_temporary(file));
     let list = bytes(&files)?;
     let cause = match loss.stranded[..] {
         [] => "",

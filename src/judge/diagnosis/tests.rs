@@ -753,6 +753,7 @@ fn the_loss_of_a_temporary_file_is_not_told() {
         ("create .tmpA7xQ2b", false),
         ("create dump.1.new", false),
         ("remove (removed)", false),
+        ("remove (unnamed)", false),
         ("rename state.tmp to state", true),
         ("create tmp/log", true),
         ("create template.partition", true),
