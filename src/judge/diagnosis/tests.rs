@@ -605,10 +605,10 @@ fn a_retry_that_may_have_met_its_own_effect_proves_no_loss() {
 
 #[test]
 fn a_node_that_cannot_start_is_known_by_its_own_error() {
-    for (node, site) in [("n2", Some("OSError")), ("n3", None)] {
+    for (node, site) in [("n2", "OSError"), ("n3", "running but not serving")] {
         let steps = format!("{START}; n2 kill; {node} cannot-start OSError; n2 is-down");
         let symptom = diagnosis("register", &steps).symptom;
-        assert_eq!(symptom.site.as_deref(), site);
+        assert_eq!(symptom.site.as_deref(), Some(site));
     }
 }
 
