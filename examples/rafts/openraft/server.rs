@@ -331,6 +331,8 @@ pub async fn main() -> Result<(), Box<dyn Error>> {
         trace.wrap(state.clone()),
     )
     .await?;
+    // The metrics say term 0 until the library's task has started, which this request waits for.
+    raft.is_initialized().await?;
     tokio::spawn(log_roles(raft.clone()));
 
     let node = Node {
