@@ -177,10 +177,12 @@ pub(super) fn nodes_down(scene: &Scene<'_>) -> Vec<Finding> {
         );
         let line = Line::new(at_ns, text, scene.cite(at_ns..=at_ns, |_: Nodes| true));
         let mut finding = Finding::of_line(scene, SymptomKind::NodeDown, line).on([node.to_owned()]);
-        finding.symptom.site = match has_exited(scene, node, 0) {
-            true => NodeExit::error_at_start(&scene.nemesis, node).map(|error| error.identity()),
-            // Without a site, it would join the problem of any node that cannot start.
-            false => Some("running but not serving".to_owned()),
+        // Without a site, it would join the problem of any node that is down.
+        finding.symptom.site = match last_exit(scene, node, 0) {
+            Some(exit) => (exit.crash)
+                .or_else(|| NodeExit::error_at_start(&scene.nemesis, node))
+                .map(|cause| cause.identity()),
+            None => Some("running but not serving".to_owned()),
         };
         if let Some(fault) = survived_disk_error(scene, node, at_ns) {
             finding.symptom.site = Some("not restarted since a disk error".to_owned());
@@ -219,14 +221,15 @@ fn survived_disk_error<'a>(scene: &'a Scene<'_>, node: &str, at_ns: u64) -> Opti
         hits(fault, node) && is(fault, fails_writes) && fault.effective != Some(false)
     })?;
     let from_ns = begin_ns(fault);
-    (!has_exited(scene, node, from_ns) && !scene.was_restarted(node, from_ns, at_ns))
+    (last_exit(scene, node, from_ns).is_none() && !scene.was_restarted(node, from_ns, at_ns))
         .then_some(fault)
 }
 
-/// Returns whether a node has ended by itself since `from_ns`.
-fn has_exited(scene: &Scene<'_>, node: &str, from_ns: u64) -> bool {
+/// Returns how a node last ended by itself, if it has since `from_ns`.
+fn last_exit(scene: &Scene<'_>, node: &str, from_ns: u64) -> Option<NodeExit> {
     NodeExit::all(&scene.nemesis)
         .filter(|noted| noted.time_ns >= from_ns)
         .filter_map(|noted| noted.ok())
-        .any(|exit| exit.node == node)
+        .filter(|exit| exit.node == node)
+        .last()
 }

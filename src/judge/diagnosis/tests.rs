@@ -4,7 +4,7 @@ use checkers::{Cancel, Limits};
 use histories::{Event, History, Outcome};
 use seeds::{Purpose, Stream};
 
-use super::{Diagnosis, diagnose};
+use super::{Diagnosis, diagnose, other_violations};
 use crate::judge::judgement::judge;
 use crate::judge::story::Story;
 use crate::plan::criteria::Criteria;
@@ -713,6 +713,17 @@ fn a_node_that_is_down_is_known_by_whether_it_runs_and_has_had_a_disk_error() {
         let hanging = diagnosis("register", &format!("{START}; n2 is-down")).fingerprint();
         assert_eq!(hanging.covers(&symptom.into()), is_like_running, "{faults}");
     }
+}
+
+#[test]
+fn a_node_that_stays_down_after_a_crash_is_not_taken_for_one_that_hangs() {
+    let crash = "node-exit {:node :n2 :text :ended :crash {:message :SIGBUS :class :stop}}";
+    let crashed = history("register", &format!("{START}; {crash}; n2 is-down"));
+    let others = other_violations(&crashed, &report(&crashed));
+    assert_eq!(
+        Vec::from_iter(others.iter().map(ToString::to_string)),
+        ["node down: SIGBUS"]
+    );
 }
 
 #[test]
