@@ -174,7 +174,9 @@ fn the_action_posts_a_violation_and_archives_its_run() {
     action(store.path(), inputs).expect(1).says(&[
         "exit-code=1",
         "## whitewater regress",
-        "stale read",
+        // The bug may first show as a stale read, or as a log position that goes back.
+        "## Whitewater: invalid",
+        "| **NEW** |",
     ]);
     sh(store.path(), r#"tar tzf "$(sed -n s/^archive=//p output)""#)
         .says(&["campaign.json", "verdict.json"]);
