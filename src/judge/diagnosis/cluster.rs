@@ -177,10 +177,12 @@ pub(super) fn nodes_down(scene: &Scene<'_>) -> Vec<Finding> {
         );
         let line = Line::new(at_ns, text, scene.cite(at_ns..=at_ns, |_: Nodes| true));
         let mut finding = Finding::of_line(scene, SymptomKind::NodeDown, line).on([node.to_owned()]);
+        let polls = scene.roles.said.iter().rev().filter(|role| role.node == node);
+        let alive_ns = polls.clone().find(|role| role.answers).map_or(0, |role| role.at_ns);
         // Without a site, it would join the problem of any node that is down.
-        finding.symptom.site = match last_exit(scene, node, 0) {
+        finding.symptom.site = match last_exit(scene, node, alive_ns.saturating_sub(ROLE_LAG_NS)) {
             Some(exit) => (exit.crash)
-                .or_else(|| NodeExit::error_at_start(&scene.nemesis, node))
+                .or(exit.failed_starts.and(exit.error))
                 .map(|cause| cause.identity()),
             None => Some("running but not serving".to_owned()),
         };
@@ -192,12 +194,6 @@ pub(super) fn nodes_down(scene: &Scene<'_>) -> Vec<Finding> {
                 fault.id, fault.kind
             ));
         }
-        let polls = scene
-            .roles
-            .said
-            .iter()
-            .rev()
-            .filter(|role| role.node == node);
         if let Some(silent) = polls.take_while(|role| !role.answers).last() {
             finding.from_ns = silent.at_ns.saturating_sub(ROLE_LAG_NS);
             finding.focus_ns = silent.at_ns;

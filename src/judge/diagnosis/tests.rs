@@ -718,12 +718,23 @@ fn a_node_that_is_down_is_known_by_whether_it_runs_and_has_had_a_disk_error() {
 #[test]
 fn a_node_that_stays_down_after_a_crash_is_not_taken_for_one_that_hangs() {
     let crash = "node-exit {:node :n2 :text :ended :crash {:message :SIGBUS :class :stop}}";
-    let crashed = history("register", &format!("{START}; {crash}; n2 is-down"));
-    let others = other_violations(&crashed, &report(&crashed));
-    assert_eq!(
-        Vec::from_iter(others.iter().map(ToString::to_string)),
-        ["node down: SIGBUS"]
-    );
+    for (sequel, expected) in [
+        ("n3 follows 2", "node down: SIGBUS"),
+        (
+            "n2 kill; n2 follows 3",
+            "node down: running but not serving",
+        ),
+    ] {
+        let crashed = history(
+            "register",
+            &format!("{START}; {crash}; {sequel}; n2 is-down"),
+        );
+        let others = other_violations(&crashed, &report(&crashed));
+        assert_eq!(
+            Vec::from_iter(others.iter().map(ToString::to_string)),
+            [expected]
+        );
+    }
 }
 
 #[test]
