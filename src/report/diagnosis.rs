@@ -40,7 +40,7 @@ pub(crate) fn text(diagnosis: &Diagnosis) -> String {
     Extent::Whole.render(passages(diagnosis))
 }
 
-pub(super) fn passages(diagnosis: &Diagnosis) -> Vec<Passage> {
+pub(crate) fn passages(diagnosis: &Diagnosis) -> Vec<Passage> {
     let (title, notes) = (&diagnosis.title, diagnosis.notes());
     if diagnosis.story.is_empty() {
         return vec![Rank::Essential.text(hanging("", &format!("{title}. {}", notes.join(" "))))];

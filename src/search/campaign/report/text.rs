@@ -53,11 +53,19 @@ pub(crate) fn ending(summary: &Summary, folder: &Path, paths: String) -> String 
     let open = summary.groups.partition_point(Problem::is_open);
     let (described, listed) = summary.groups.split_at(open.min(DESCRIBED_MAX));
     for (place, problem) in described.iter().enumerate() {
-        // The first is the one to fix next.
-        let rank = if place == 0 { Rank::Proof } else { Rank::Aside };
         passages.push(Rank::Essential.text(problem_row(problem, summary)));
-        passages.push(rank.entries(problem_details(problem)));
-        passages.push(rank.entries(story(problem)));
+        if place > 0 {
+            passages.push(Rank::Aside.entries(problem_details(problem)));
+            passages.push(Rank::Aside.entries(story(problem)));
+            continue;
+        }
+        // The first is the one to fix next. Its details say whether the last fix has failed, so the story gives way.
+        passages.push(Rank::Essential.entries(problem_details(problem)));
+        if let Some(story) = problem.story() {
+            passages.push(Rank::Essential.text("\n"));
+            passages.extend(diagnosis::passages(story));
+            passages.push(Rank::Essential.text("\n"));
+        }
     }
     passages.push(Rank::Proof.entries(listed.iter().map(|problem| problem_row(problem, summary))));
     passages.push(Rank::Proof.text(joined(standing::in_brief(summary))));
@@ -211,7 +219,7 @@ mod tests {
     use crate::plan::format::Plan;
     use crate::search::campaign::{CellSummary, RUNS_UNLIMITED};
 
-    fn campaign_with(problems: usize) -> String {
+    fn campaign_with(problems: usize, story_times: usize) -> String {
         let name = "hashicorp-raft/register/explore";
         let cell = CellSummary {
             name: name.into(),
@@ -248,7 +256,7 @@ mod tests {
             "reason": "not explained: the campaign made no experiments (hint: whitewater explain RUN-DIR)",
             "diagnosis": {
                 "symptom": {"kind": "replicas-differ"}, "title": "The replicas differ", "remarks": [],
-                "story": story.map(|(ms, text)| json!({"at_ns": ms * 1_000_000, "text": text})),
+                "story": Vec::from_iter(story.repeat(story_times).iter().map(|(ms, text)| json!({"at_ns": ms * 1_000_000, "text": text}))),
             },
         });
         summary.groups = vec![serde_json::from_value(problem).unwrap(); problems];
@@ -257,8 +265,22 @@ mod tests {
 
     #[test]
     fn the_manual_shows_what_a_campaign_prints() {
-        let (page, text) = (include_str!("../../../../docs/output.md"), campaign_with(1));
+        let (page, text) = (
+            include_str!("../../../../docs/output.md"),
+            campaign_with(1, 1),
+        );
         assert!(page.contains(&text), "docs/output.md should show:\n{text}");
+    }
+
+    #[test]
+    fn a_long_story_gives_way_to_the_details_of_the_first_problem() {
+        let text = campaign_with(2, 6);
+        assert!(
+            text.lines().count() <= 33
+                && text.contains("not explained")
+                && text.contains("position 941"),
+            "{text}"
+        );
     }
 
     #[test]
@@ -272,7 +294,7 @@ mod tests {
     #[test]
     fn many_problems_fit_a_screen_and_all_are_counted() {
         for problems in 1..50 {
-            let text = campaign_with(problems);
+            let text = campaign_with(problems, 1);
             let left_out = problems - text.matches("NEW").count();
             assert!(text.lines().count() <= 33, "{text}");
             assert!(
