@@ -94,7 +94,10 @@ impl Detour {
             Some(Stage::NoFaults) if kind < SymptomKind::BrokenInvariant => {
                 let suspects = runs.take(1).flat_map(|run| run.optional_operations.clone());
                 detours.extend(suspects.map(Detour::Operation));
-                detours.extend(check.filter(|_| found.symptom.site.is_some()));
+                // Replicas can differ in what no client sees, and the clients then still find other bugs.
+                let leaves_checks =
+                    found.symptom.site.is_some() || kind == SymptomKind::ReplicasDiffer;
+                detours.extend(check.filter(|_| leaves_checks));
             }
             Some(Stage::NoFaults) => detours.extend(check.filter(|_| kind < SymptomKind::NodeDown)),
             simplest => {

@@ -158,12 +158,17 @@ fn the_search_goes_without_what_a_frequent_problem_needs() {
 
 #[test]
 fn a_detour_that_does_not_help_is_given_up() {
-    let usual = through(&[Stage::NoFaults], "lost-write");
-    let around = RunSummary {
-        detours: [Detour::Operation("cas".to_owned())].into(),
-        ..usual.clone()
-    };
-    assert_eq!(detours([vec![usual], vec![around; 3]].concat()), "");
+    for (symptom, next) in [
+        ("lost-write", ""),
+        ("replicas-differ", "the check for \"replicas differ\""),
+    ] {
+        let usual = through(&[Stage::NoFaults], symptom);
+        let around = RunSummary {
+            detours: [Detour::Operation("cas".to_owned())].into(),
+            ..usual.clone()
+        };
+        assert_eq!(detours([vec![usual], vec![around; 3]].concat()), next);
+    }
 }
 
 #[test]
