@@ -135,6 +135,11 @@ pub trait Backend: Sync {
         None
     }
 
+    /// Returns whether a thread of a node is known to be running, or waiting for a processor.
+    fn is_busy(&self, _node: &str) -> bool {
+        false
+    }
+
     /// Returns why the run cannot continue, such as a lost host.
     fn lost(&self) -> Option<Error>;
 

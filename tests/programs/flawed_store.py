@@ -129,5 +129,7 @@ if flaw.startswith("complains-on-"):
     complain("cannot find a snapshot")
 if flaw == "segfaults":
     signal.signal(signal.SIGTERM, lambda *_: ctypes.string_at(0))
+if flaw == "spins" and name == "n2":
+    threading.Thread(target=lambda: all(True for _ in itertools.count()), daemon=True).start()
 ThreadingHTTPServer.request_queue_size = 64
 ThreadingHTTPServer((address, 8080), Handler).serve_forever()

@@ -16,6 +16,7 @@ use faults::evidence::Losses;
 use faults::kinds::Kind;
 use faults::{Crash, Target};
 use histories::Recorder;
+use procfs::process::Process;
 use systems::Place;
 use systems::definition::Moment;
 
@@ -177,6 +178,17 @@ impl Backend for Local {
 
     fn exit_of(&self, node: &str) -> Option<cluster::NodeExit> {
         self.cluster.exit_of(node)
+    }
+
+    fn is_busy(&self, node: &str) -> bool {
+        let pids = self.cluster.node_pids(node).unwrap_or_default();
+        let threads = pids
+            .into_iter()
+            .filter_map(|pid| Process::new(pid).ok()?.tasks().ok());
+        let mut stats = threads
+            .flatten()
+            .filter_map(|thread| thread.ok()?.stat().ok());
+        stats.any(|stat| stat.state == 'R')
     }
 
     fn lost(&self) -> Option<Error> {

@@ -33,6 +33,9 @@ const ELECTION_LIMIT_MS: u64 = 15_000;
 /// The wait for a write to reach all nodes, and for a new leader to be noticed.
 const SETTLE_LIMIT: Duration = Duration::from_secs(3);
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
+/// How often an idle node is looked at, and how often even a busy loop may be found waiting for a lock or a disk.
+const IDLE_SAMPLES: u64 = 60;
+const ASLEEP_SAMPLES_MAX: u64 = 6;
 
 struct Doctor<'a> {
     plan: &'a Plan,
@@ -183,6 +186,7 @@ impl Doctor<'_> {
                     .run(|| self.try_probes(group, patience))??,
             );
         }
+        findings.extend(self.busy_loops());
         if has_served {
             findings.extend(
                 session
@@ -247,6 +251,29 @@ impl Doctor<'_> {
             "{first} also listens on {listed}; if its peers look for it there on 127.0.0.1, name the port in [localhost]"
         );
         (!listed.is_empty()).then(|| Finding::open("the definition names every port", why))
+    }
+
+    /// Names the nodes that do not sleep though no client is at work. Unlike their processor time, that
+    /// does not depend on how many of them share a processor.
+    fn busy_loops(&self) -> Option<Finding> {
+        let nodes = self.plan.system.nodes.iter();
+        let mut suspects = Vec::from_iter(nodes.map(|node| (&**node, 0)));
+        for _ in 0..IDLE_SAMPLES {
+            suspects.retain_mut(|(node, asleep)| {
+                *asleep += u64::from(!self.backend.is_busy(node));
+                *asleep <= ASLEEP_SAMPLES_MAX
+            });
+            if suspects.is_empty() {
+                return None;
+            }
+            thread::sleep(RETRY_PAUSE);
+        }
+        let names = Vec::from_iter(suspects.into_iter().map(|(node, _)| node)).join(", ");
+        let why = format!(
+            "{names} kept a processor busy without any request; look for a loop that never waits. \
+             Such nodes starve each other, so runs end as `unknown` or without progress"
+        );
+        Some(Finding::open("an idle node sleeps", why))
     }
 
     /// Describes the exit of a node that stays down.
