@@ -10,6 +10,8 @@ pub(crate) mod steps;
 #[cfg(test)]
 pub(crate) mod tests;
 
+use std::cmp::Reverse;
+
 use super::rate::Rate;
 use super::trials::{Tally, Trials, length_ms};
 use crate::plan::format::{Plan, Reproduces};
@@ -30,6 +32,8 @@ const SEARCH_PERCENT: u64 = 75;
 pub(super) const OVERHEAD_MS: u64 = 3_000;
 /// A guess with this many faults counts as twice as expensive.
 const DOUBLING_FAULTS: u64 = 10;
+/// How many runs of one guess may be under way.
+const RUNS_AT_ONCE_MAX: u64 = 2;
 
 /// The smallest failing plan so far, and all that was tried on the way.
 pub(crate) struct Search<'a, T> {
@@ -89,33 +93,43 @@ impl<'a, T: Trials> Search<'a, T> {
                 return Some(search);
             }
             guesses.retain(|guess| target(&guess.plan).is_some());
-            guesses.sort_by_cached_key(|Guess { plan, doubt }| {
-                let Rate { failed, runs } = search.tally(plan).rate;
-                // Every fault takes further runs to remove.
-                let cost = (length_ms(plan) + OVERHEAD_MS)
-                    * (plan.schedule.faults.len() as u64 + DOUBLING_FAULTS);
-                if failed == 0 {
-                    cost * doubt(runs)
-                } else {
-                    cost * (runs + 1) / (4 * failed + 1)
-                }
-            });
-            let plans = guesses.iter().map(|guess| &guess.plan);
             if search
-                .run(
-                    &Vec::from_iter(plans.clone().chain(plans.clone())),
-                    SEARCH_PERCENT,
-                )
+                .run(&search.ranked(&guesses), SEARCH_PERCENT)
                 .is_none()
             {
-                let best = plans
-                    .rev()
-                    .max_by_key(|plan| search.tally(plan).rate.failed)?;
+                let best = (guesses.iter().map(|guess| &guess.plan))
+                    .max_by_key(|plan| (search.tally(plan).rate.failed, Reverse(cost(plan))))?;
                 let has_failed = search.tally(best).rate.failed > 0;
                 (search.plan, search.target) = (best.clone(), TARGETS[2]);
                 return has_failed.then_some(search);
             }
         }
+    }
+
+    /// Returns the next few runs of each guess, the most promising first.
+    fn ranked<'g>(&self, guesses: &'g [Guess]) -> Vec<&'g Plan> {
+        let is_invented = |plan: &Plan| {
+            let mut faults = plan.schedule.faults.iter();
+            !faults.any(|fault| self.original.played.contains_key(&fault.id))
+        };
+        // If a few plain faults do not show the failure, it probably needs more than any of them. A short
+        // search must then get to the faults that have shown it.
+        let invented = self.tried.iter().filter(|(plan, _)| is_invented(plan));
+        let misses = match self.tried.iter().any(|(_, tally)| tally.rate.failed > 0) {
+            true => 0,
+            false => invented.count() as u64,
+        };
+        let mut turns = Vec::new();
+        for Guess { plan, doubt } in guesses {
+            let Rate { failed, runs } = self.tally(plan).rate;
+            let cost = cost(plan) * if is_invented(plan) { 1 + misses } else { 1 };
+            turns.extend((runs..runs + RUNS_AT_ONCE_MAX).map(|runs| match failed {
+                0 => (cost * doubt(runs), plan),
+                _ => (cost * (runs + 1) / (4 * failed + 1), plan),
+            }));
+        }
+        turns.sort_by_key(|(cost, _)| *cost);
+        turns.into_iter().map(|(_, plan)| plan).collect()
     }
 
     /// Takes all steps of `whitewater shrink`.
@@ -281,6 +295,11 @@ impl<'a, T: Trials> Search<'a, T> {
         self.is_complete &= next.is_some();
         next.map(|(plan, shown)| self.tally_mut(plan).add(shown))
     }
+}
+
+/// Every fault of a guess takes further runs to remove.
+fn cost(plan: &Plan) -> u64 {
+    (length_ms(plan) + OVERHEAD_MS) * (plan.schedule.faults.len() as u64 + DOUBLING_FAULTS)
 }
 
 /// Decides whether a plan with these runs fails at the target rate. Returns `None` if that takes more.

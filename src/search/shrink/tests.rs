@@ -102,6 +102,22 @@ fn nothing_is_claimed_without_failing_runs() {
 }
 
 #[test]
+fn a_short_search_gives_half_of_its_runs_to_the_faults_that_showed_the_failure() {
+    for seed in 1..=5 {
+        let mut original = original(&["--scenarios", "rounds", "--time", "5s"], seed);
+        original.played.retain(|id, _| *id <= 20);
+        (original.played.values_mut()).for_each(|played| played.is_in_story = true);
+        let (mut turns, mut excerpts) = (0..14, 0);
+        shrink(&original, |plan| {
+            turns.next()?;
+            excerpts += u64::from(ids(plan).contains(&1));
+            Some(false)
+        });
+        assert!(excerpts >= 7, "{excerpts} with seed {seed}");
+    }
+}
+
+#[test]
 fn a_lucky_step_is_undone() {
     let (original, is_lucky) = (original(&[], 1), std::cell::Cell::new(true));
     let mut fails = |plan: &Plan| Some(is_lucky.get() || plan.workload.clients > 2);
