@@ -3,6 +3,7 @@
 #[cfg_attr(not(target_os = "linux"), path = "load/elsewhere.rs")]
 mod gauge;
 mod room;
+mod slots;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -14,6 +15,7 @@ use crate::plan::SandboxMode;
 use crate::plan::format::Plan;
 pub(crate) use room::Demand;
 use room::{Reading, Room, Usage};
+pub(crate) use slots::Slots;
 
 /// A cluster and its clients at full speed keep about this many processors busy.
 const PROCESSORS_PER_RUN: u64 = 4;

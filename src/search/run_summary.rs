@@ -164,6 +164,9 @@ pub struct RunSummary {
     /// The campaign's experiments on its failure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) study: Option<Study>,
+    /// While experiments on it are under way, the time that they may take.
+    #[serde(skip)]
+    pub(crate) reserved_ms: Option<u64>,
     /// The id of the problem that it reproduced, if it ran that problem's plan.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) reproduces: Option<String>,
@@ -249,6 +252,7 @@ impl Default for RunSummary {
             detours: BTreeSet::new(),
             showed_set_aside: false,
             study: None,
+            reserved_ms: None,
             reproduces: None,
             accepted: BTreeSet::new(),
             inside: Inside::default(),

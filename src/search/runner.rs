@@ -9,9 +9,10 @@ use std::thread::{self, ThreadId};
 use std::time::{Duration, Instant};
 
 use checkers::Verdict;
+use parking_lot::Mutex;
 
 use super::images;
-use super::load::{self, Demand, Pace, Ticks};
+use super::load::{self, Demand, Pace, Slots, Ticks};
 use super::run_summary::RunSummary;
 use super::stage::Stage;
 use crate::interrupt::{Interrupt, STOP_FILE};
@@ -27,12 +28,23 @@ use crate::units::ms;
 pub(crate) struct Runner<T = ()> {
     store: PathBuf,
     jobs: u64,
-    pace: Option<Pace>,
+    machine: Arc<Mutex<Machine>>,
+    /// Its number among the searches that share the machine.
+    search: u64,
+    /// Whether a run was kept from starting since the last wait.
+    is_waiting: bool,
     interrupt: Interrupt,
-    started: u64,
     active: BTreeMap<u64, Active<T>>,
     sender: Sender<(u64, Message)>,
     messages: Receiver<(u64, Message)>,
+}
+
+/// What a runner shares with its siblings.
+struct Machine {
+    slots: Slots,
+    pace: Option<Pace>,
+    /// The thread of each run under way, by the run's number.
+    threads: BTreeMap<u64, ThreadId>,
 }
 
 struct Active<T> {
@@ -81,13 +93,34 @@ impl Finished {
 impl<T> Runner<T> {
     /// Prepares to make up to `jobs` runs at a time, with their folders in `store`.
     pub fn new(store: &Path, jobs: u64, interrupt: &Interrupt) -> Self {
+        let machine = Machine {
+            slots: Slots::new(jobs, Instant::now()),
+            pace: None,
+            threads: BTreeMap::new(),
+        };
+        Runner::on(Arc::new(machine.into()), store, jobs, interrupt)
+    }
+
+    /// Returns a runner for a search on another thread. Together they keep to this one's limits.
+    pub fn sibling<U>(&self) -> Runner<U> {
+        Runner::on(
+            self.machine.clone(),
+            &self.store,
+            self.jobs,
+            &self.interrupt,
+        )
+    }
+
+    fn on(machine: Arc<Mutex<Machine>>, store: &Path, jobs: u64, interrupt: &Interrupt) -> Self {
         let (sender, messages) = mpsc::channel();
+        let search = machine.lock().slots.join(Instant::now());
         Runner {
             store: store.to_owned(),
             jobs,
-            pace: None,
+            machine,
+            search,
+            is_waiting: false,
             interrupt: interrupt.clone(),
-            started: 0,
             active: BTreeMap::new(),
             sender,
             messages,
@@ -96,8 +129,8 @@ impl<T> Runner<T> {
 
     /// Prepares to make as many runs at a time as the machine has room for.
     pub fn paced(store: &Path, interrupt: &Interrupt) -> Self {
-        let mut runner = Runner::new(store, u64::MAX, interrupt);
-        runner.pace = Some(Pace::new(store));
+        let runner = Runner::new(store, u64::MAX, interrupt);
+        runner.machine.lock().pace = Some(Pace::new(store));
         runner
     }
 
@@ -134,8 +167,28 @@ impl<T> Runner<T> {
         self.under_way() < self.jobs && !self.is_stopped()
     }
 
-    /// Returns whether the machine can bear a run of this plan beside the others.
-    pub fn can_bear(&self, plan: &Plan) -> bool {
+    /// Returns whether no run is under way, and none waits for the runs of a sibling.
+    pub fn is_idle(&self) -> bool {
+        self.active.is_empty() && !self.is_waiting
+    }
+
+    pub fn has_waiting_sibling(&self) -> bool {
+        self.machine
+            .lock()
+            .slots
+            .rivals(self.search)
+            .next()
+            .is_some()
+    }
+
+    /// Returns how much of the time since its creation has gone to its siblings.
+    pub fn lent_ms(&self) -> u64 {
+        ms(self.machine.lock().slots.lent(self.search, Instant::now()))
+    }
+
+    /// Starts a run if it is this runner's turn, and the machine can bear `plan` beside the others.
+    /// Only then does `prepare` give the tag and the exact plan. Returns whether the run has started.
+    pub fn try_start(&mut self, plan: &Plan, prepare: impl FnOnce() -> (T, Arc<Plan>)) -> bool {
         // The boots of one run take all the room that there is.
         let boots = |plan: &Plan| {
             plan.images
@@ -143,26 +196,50 @@ impl<T> Runner<T> {
                 .is_some_and(|images| images.windows.is_empty())
         };
         let must_wait = boots(plan) && self.active.values().any(|run| boots(&run.plan));
-        (self.pace.as_ref()).is_none_or(|pace| !must_wait && pace.room.admits(&Demand::of(plan)))
+        let shared = self.machine.clone();
+        let machine = &mut *shared.lock();
+        if self.is_stopped() || must_wait && machine.pace.is_some() {
+            return false;
+        }
+        self.is_waiting = !machine.slots.is_turn_of(self.search)
+            || (machine.pace.as_ref()).is_some_and(|pace| !pace.room.admits(&Demand::of(plan)));
+        if !self.is_waiting {
+            let (tag, plan) = prepare();
+            self.start_on(machine, tag, plan);
+        }
+        !self.is_waiting
     }
 
     /// Starts a run on a thread of its own.
-    pub fn start(&mut self, tag: T, mut plan: Arc<Plan>) {
+    pub fn start(&mut self, tag: T, plan: Arc<Plan>) {
+        self.start_on(&mut self.machine.clone().lock(), tag, plan);
+    }
+
+    fn start_on(&mut self, machine: &mut Machine, tag: T, mut plan: Arc<Plan>) {
         if plan.deterministic.is_some() {
             let deterministic = &mut Arc::make_mut(&mut plan).deterministic;
             deterministic
                 .iter_mut()
                 .for_each(|it| it.is_searched = true);
         }
-        self.started += 1;
-        if let Some(pace) = &mut self.pace {
-            pace.room.begin(self.started, Demand::of(&plan));
+        let number = machine.slots.take(self.search, Instant::now());
+        if let Some(pace) = &mut machine.pace {
+            pace.room.begin(number, Demand::of(&plan));
         }
         let (store, interrupt) = (self.store.clone(), self.interrupt.clone());
-        let sender = self.sender.clone();
-        let thread = spawn(self.started, plan.clone(), store, interrupt, sender);
-        self.active
-            .insert(self.started, Active { tag, plan, thread });
+        let thread = spawn(number, plan.clone(), store, interrupt, self.sender.clone());
+        machine.threads.insert(number, thread);
+        self.active.insert(number, Active { tag, plan, thread });
+    }
+
+    fn release(&mut self, number: u64) -> Option<T> {
+        let mut machine = self.machine.lock();
+        machine.slots.give_back(self.search, Instant::now());
+        machine.threads.remove(&number);
+        if let Some(pace) = &mut machine.pace {
+            pace.room.end(number);
+        }
+        Some(self.active.remove(&number)?.tag)
     }
 
     /// Asks the runs with some tags to heal their faults and end, as Ctrl-C does. A run that has no
@@ -179,46 +256,58 @@ impl<T> Runner<T> {
     /// Waits until a run ends, and passes on the notices of all. Returns `None` if none is under
     /// way. A run has an error only if its folder could not be created.
     pub fn wait(&mut self, watch: &mut dyn FnMut(&Plan, &Notice)) -> Option<Ended<T>> {
+        if self.active.is_empty() {
+            return None;
+        }
         self.wait_for(Duration::MAX, watch)
     }
 
-    /// Like `wait`, but also returns `None` after `limit`.
+    /// Like `wait`, but returns `None` after `limit`, and no sooner.
     pub fn wait_for(
         &mut self,
         limit: Duration,
         watch: &mut dyn FnMut(&Plan, &Notice),
     ) -> Option<Ended<T>> {
-        if let Some(pace) = &mut self.pace {
-            pace.update(|id| self.interrupt.run_of(self.active.get(&id)?.thread));
+        {
+            let Machine {
+                slots,
+                pace,
+                threads,
+            } = &mut *self.machine.lock();
+            slots.set_waiting(self.search, std::mem::take(&mut self.is_waiting));
+            if let Some(pace) = pace {
+                pace.update(|id| self.interrupt.run_of(*threads.get(&id)?));
+            }
         }
-        let (begun, mut room) = (Instant::now(), self.pace.as_mut().map(|it| &mut it.room));
-        while !self.active.is_empty() {
+        let begun = Instant::now();
+        loop {
             let left = limit.checked_sub(begun.elapsed())?;
             match self.messages.recv_timeout(left).ok()? {
                 (id, Message::Notice(notice)) => {
-                    if let (Notice::Ready { .. }, Some(room)) = (&notice, &mut room) {
-                        room.ready(id);
+                    if let (Notice::Ready { .. }, Some(pace)) =
+                        (&notice, &mut self.machine.lock().pace)
+                    {
+                        pace.room.ready(id);
                     }
                     watch(&self.active[&id].plan, &notice);
                 }
                 (id, Message::Ended(ended)) => {
-                    if let Some(room) = room {
-                        room.end(id);
-                    }
-                    let tag = self.active.remove(&id)?.tag;
+                    let tag = self.release(id)?;
                     return Some((tag, ended.unwrap_or_else(|panic| resume_unwind(panic))));
                 }
             }
         }
-        None
     }
 }
 
 impl<T> Drop for Runner<T> {
     fn drop(&mut self) {
-        let messages = self.messages.iter();
-        let ends = messages.filter(|(_, it)| matches!(it, Message::Ended(_)));
-        ends.take(self.active.len()).for_each(drop);
+        while !self.active.is_empty() {
+            if let Ok((id, Message::Ended(_))) = self.messages.recv() {
+                self.release(id);
+            }
+        }
+        self.machine.lock().slots.leave(self.search);
     }
 }
 
@@ -346,5 +435,18 @@ mod tests {
         }
         ended.sort_unstable();
         assert_eq!(ended, [0, 1, 2, 3, 4].map(|tag| (tag, true)));
+    }
+
+    #[test]
+    fn siblings_share_one_job_and_a_dropped_one_gives_it_back() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let starts = |runner: &mut Runner| runner.try_start(&Plan::default(), Default::default);
+        let mut first = Runner::new(file.path(), 1, &Interrupt::default());
+        let mut second = first.sibling();
+        assert!(starts(&mut first) && !starts(&mut second) && !second.is_idle());
+        first.wait(&mut |_, _| {});
+        assert!(!starts(&mut first) && starts(&mut second) && !starts(&mut first));
+        drop(second);
+        assert!(starts(&mut first));
     }
 }

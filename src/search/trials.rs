@@ -20,10 +20,9 @@ use crate::units::ms;
 const TICK: Duration = Duration::from_millis(100);
 /// Where a run that was explained has a failed run of its minimal plan.
 pub(crate) const MINIMAL_RUN: &str = "minimal-run";
-/// About how many election timeouts each fault of a scenario takes.
-const ELECTIONS_PER_FAULT: u64 = 3;
 
-/// Estimates how long the workload runs. Scenarios are played to their end, whatever the duration.
+/// Estimates how long the workload runs. Scenarios are played to their end, whatever the duration, and
+/// each of their faults takes about an election timeout.
 pub(crate) fn length_ms(plan: &Plan) -> u64 {
     let election_ms = plan
         .faults
@@ -31,7 +30,7 @@ pub(crate) fn length_ms(plan: &Plan) -> u64 {
         .as_ref()
         .map_or(0, |scenarios| scenarios.timing.election_ms);
     plan.duration_ms
-        .max(plan.schedule.faults.len() as u64 * ELECTIONS_PER_FAULT * election_ms)
+        .max(plan.schedule.faults.len() as u64 * election_ms)
 }
 
 /// Something that runs plans.
@@ -90,7 +89,10 @@ pub(crate) struct Bench {
     runner: Runner<Plan>,
     goal: Goal,
     start: Instant,
+    /// The time that its runs may have of the machine.
     time_ms: u64,
+    /// When it must end, however much of that time has gone to other searches.
+    pub deadline_ms: u64,
     seeds: Vec<Seeds>,
     /// The sum of what the runs took beyond their plans' estimated lengths.
     overhead_ms: u64,
@@ -117,6 +119,29 @@ struct Seeds {
     failing: Option<u64>,
 }
 
+impl Seeds {
+    fn of<'a>(plan: &Plan, known: &'a mut Vec<Seeds>) -> &'a mut Seeds {
+        let place = known.iter().position(|seeds| seeds.plan == *plan);
+        let place = place.unwrap_or_else(|| {
+            // A small step often leaves the run as it was, up to its failure.
+            let failing = known.iter().rev().find_map(|seeds| seeds.failing);
+            known.push(Seeds {
+                plan: plan.clone(),
+                next: failing.unwrap_or(plan.seed),
+                failing: None,
+            });
+            known.len() - 1
+        });
+        &mut known[place]
+    }
+
+    fn take(&mut self, repeats: bool) -> u64 {
+        let seed = self.failing.filter(|_| repeats).unwrap_or(self.next);
+        self.next = self.next.wrapping_add(1);
+        seed
+    }
+}
+
 impl Bench {
     pub fn new(runner: Runner<Plan>, goal: Goal, time_ms: u64) -> Self {
         Bench {
@@ -124,6 +149,7 @@ impl Bench {
             goal,
             start: Instant::now(),
             time_ms,
+            deadline_ms: u64::MAX,
             seeds: Vec::new(),
             overhead_ms: 0,
             repeats_seeds: false,
@@ -137,8 +163,9 @@ impl Bench {
         }
     }
 
+    /// Returns the time that it has had of the machine.
     pub fn elapsed_ms(&self) -> u64 {
-        ms(self.start.elapsed())
+        ms(self.start.elapsed()).saturating_sub(self.runner.lent_ms())
     }
 
     /// Copies the example into the folder of the run that was explained. Returns where it now is.
@@ -188,44 +215,39 @@ impl Bench {
         } else {
             length_ms(plan)
         };
-        let end_ms = self.elapsed_ms() + length_ms + self.overhead_ms / self.all.runs.max(1);
+        let length_ms = length_ms + self.overhead_ms / self.all.runs.max(1);
+        let real_ms = ms(self.start.elapsed());
+        let own_ms = real_ms.saturating_sub(self.runner.lent_ms());
+        let own_length_ms = length_ms.saturating_mul(own_ms + 1) / (real_ms + 1);
+        let fits = |now_ms: u64, length_ms: u64, limit_ms: u64| {
+            now_ms + length_ms <= limit_ms && now_ms < limit_ms / 100 * percent
+        };
         self.error.is_none()
-            && end_ms <= self.time_ms
-            && self.elapsed_ms() < self.time_ms / 100 * percent
+            && fits(own_ms, own_length_ms, self.time_ms)
+            && fits(real_ms, length_ms, self.deadline_ms)
     }
 
-    fn start(&mut self, plan: &Plan) {
-        let mut seeded = plan.clone();
-        if plan.deterministic.is_some() {
-            if self.seeds.iter().all(|seeds| seeds.plan != *plan) {
-                // A small step often leaves the run as it was, up to its failure.
-                let next = self
-                    .seeds
-                    .iter()
-                    .rev()
-                    .find_map(|seeds| seeds.failing)
-                    .unwrap_or(plan.seed);
-                self.seeds.push(Seeds {
-                    plan: plan.clone(),
-                    next,
-                    failing: None,
-                });
+    fn try_start(&mut self, plan: &Plan) -> bool {
+        self.runner.try_start(plan, || {
+            let mut seeded = plan.clone();
+            if plan.deterministic.is_some() {
+                seeded.seed = Seeds::of(plan, &mut self.seeds).take(self.repeats_seeds);
             }
-            for seeds in self.seeds.iter_mut().filter(|seeds| seeds.plan == *plan) {
-                seeded.seed = seeds
-                    .failing
-                    .filter(|_| self.repeats_seeds)
-                    .unwrap_or(seeds.next);
-                seeds.next = seeds.next.wrapping_add(1);
-            }
-        }
-        self.runner.start(plan.clone(), Arc::new(seeded));
+            (plan.clone(), Arc::new(seeded))
+        })
     }
 
     /// Returns what a run has shown, unless it was stopped before it could.
     fn count(&mut self, plan: &Plan, run: Finished) -> Result<Option<Shown>> {
         let shown = self.goal.shown_among(&run.summary, &self.rivals);
         let is_stopped = run.summary.interrupted;
+        tracing::debug!(
+            faults = ?Vec::from_iter(plan.schedule.faults.iter().map(|fault| fault.id)),
+            run.summary.elapsed_ms,
+            is_stopped,
+            ?shown,
+            "an experiment ended"
+        );
         let is_evidence = self.evidence.is_some()
             && !is_stopped
             && !matches!(shown, Shown::Pass | Shown::IdlePass);
@@ -280,23 +302,22 @@ impl Bench {
 impl Trials for Bench {
     fn next(&mut self, wanted: &[&Plan], percent: u64) -> Option<(Plan, Shown)> {
         loop {
-            let is_over = self.elapsed_ms() > self.time_ms;
+            let is_over =
+                self.elapsed_ms() > self.time_ms || ms(self.start.elapsed()) > self.deadline_ms;
             self.runner.stop(|plan| is_over || !wanted.contains(&plan));
             for (place, plan) in wanted.iter().enumerate() {
-                if !self.runner.has_room() || !self.runner.can_bear(plan) {
-                    break;
-                }
                 let asked = wanted[..=place]
                     .iter()
                     .filter(|other| *other == plan)
                     .count();
                 if self.runner.tags().filter(|other| other == plan).count() < asked
                     && self.fits(plan, percent)
+                    && !self.try_start(plan)
                 {
-                    self.start(plan);
+                    break;
                 }
             }
-            if self.runner.under_way() == 0 {
+            if self.runner.is_idle() {
                 return None;
             }
             let Some((plan, ended)) = self.runner.wait_for(TICK, &mut |_, _| {}) else {

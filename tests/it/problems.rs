@@ -203,3 +203,42 @@ fn a_campaign_gets_past_two_bugs_that_end_every_run_and_still_fails() {
         "{summary:#}"
     );
 }
+
+#[test]
+#[ignore = "slow, in CI"]
+fn doctor_names_a_node_in_a_busy_loop() {
+    if !has_namespaces() {
+        return;
+    }
+    // The store has no failover to wait for.
+    FlawedStore::new(&format!("{DEFINITION}timing.election_ms = 0"), KILL)
+        .whitewater("doctor --system ./flawed.toml --system-option flaw=spins")
+        .says(&["-    an idle node sleeps", "- n2 kept a processor busy"]);
+}
+
+#[test]
+#[ignore = "slow, in CI"]
+fn the_search_goes_on_beside_the_experiments_whose_plan_later_shows_a_fix() {
+    if !has_namespaces() {
+        return;
+    }
+    let store = FlawedStore::new(DEFINITION, KILL);
+    let line = "campaign --fixed --faults none --nodes 3 --keys 1 --clients 8 --rate 400 --run-time 2s \
+                --time 10m --replays 0 --jobs 1 --seed 1";
+    let read = |name| read_json(&store.campaign_in(name).join("campaign.json"));
+    store
+        .whitewater(&format!("{line} --bug follower-read --runs 2 --store 1"))
+        .expect(1);
+    let first = read("1");
+    let explained = first["groups"][0]["folder"].as_str().unwrap();
+    let last_write = |folder: &str| {
+        let plan = store.0.path().join(folder).join("plan.toml");
+        fs::metadata(plan).unwrap().modified().unwrap()
+    };
+    let second = first["runs"][1]["folder"].as_str().unwrap();
+    assert!(last_write(second) < last_write(&format!("{explained}/minimal-run")));
+    store
+        .whitewater(&format!("{line} --runs 1 --store 2 --against 1"))
+        .expect(0);
+    assert_eq!(read("2")["groups"][0]["status"], "FIXED");
+}

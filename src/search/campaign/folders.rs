@@ -223,6 +223,8 @@ impl Retention {
             .chain(current.groups.iter().flat_map(|problem| &problem.folder))
             .collect();
         let mut runs = Vec::from_iter(&mut current.runs);
+        // A run that is being explained may become an example.
+        runs.retain(|run| run.reserved_ms.is_none());
         runs.sort_by_key(|run| run.verdict);
         for run in runs {
             if let Some(path) = run

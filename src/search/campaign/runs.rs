@@ -1,5 +1,6 @@
 //! A campaign under way: which run comes next, and what its result adds to the summary.
 
+mod background;
 mod retests;
 mod studies;
 
@@ -28,6 +29,7 @@ use crate::search::runner::{Finished, Runner};
 use crate::search::signature::Signature;
 use crate::store::StoreError;
 use crate::units::{amount, ms};
+use background::Background;
 
 /// Replays may take one part in this many of the time.
 const REPLAY_SHARE: u64 = 4;
@@ -73,6 +75,8 @@ pub(crate) struct Campaign {
     replayed_ms: u64,
     /// Whether a run that was due was left out or stopped for lack of time.
     is_late: bool,
+    /// Whether the search has made all its runs.
+    has_searched: bool,
     /// Whether the campaign has stopped its runs, and not the user.
     is_ending: bool,
     /// How many runs were stopped before they had a verdict.
@@ -130,6 +134,7 @@ impl Campaign {
             overheads: Overheads::default(),
             replayed_ms: 0,
             is_late: false,
+            has_searched: false,
             is_ending: false,
             abandoned: 0,
             error: None,
@@ -146,19 +151,22 @@ impl Campaign {
         interrupt: &Interrupt,
         on_progress: &mut dyn FnMut(Progress<'_>),
     ) -> (Summary, Option<CampaignError>) {
-        self.retest(folder, interrupt, on_progress);
-        let (mut runner, mut waiting) = (self.runner(folder, interrupt), None);
+        let mut runner = match self.rules.is_paced {
+            true => Runner::paced(folder, interrupt),
+            false => Runner::new(folder, self.summary.jobs, interrupt),
+        };
+        let (mut background, mut waiting) = (Background::new(self.due_retests()), None);
         loop {
-            match self.due_study().filter(|_| !interrupt.asked()) {
-                // Experiments get the machine to themselves, so that plan and controls meet one load.
-                Some(due) if runner.under_way() == 0 => {
-                    self.study(due, folder, interrupt, on_progress);
+            background.tend(&mut self, &runner, on_progress);
+            // An earlier problem that is still there would make the search needless.
+            if !(self.rules.fail_fast && background.is_retesting()) {
+                waiting = self.fill(&mut runner, waiting);
+                // A study may have waited for this, so it gets one more turn.
+                if runner.is_idle() && !std::mem::replace(&mut self.has_searched, true) {
                     continue;
                 }
-                Some(_) => {}
-                None => waiting = self.fill(&mut runner, waiting),
             }
-            if runner.under_way() == 0 {
+            if runner.is_idle() && background.is_idle() {
                 return self.finish(interrupt.asked());
             }
             // The length of scenarios depends on the cluster, so they may outlast the time.
@@ -187,13 +195,6 @@ impl Campaign {
         }
     }
 
-    fn runner<T>(&self, folder: &Path, interrupt: &Interrupt) -> Runner<T> {
-        match self.rules.is_paced {
-            true => Runner::paced(folder, interrupt),
-            false => Runner::new(folder, self.summary.jobs, interrupt),
-        }
-    }
-
     /// Starts runs in their order while there is room. Returns the one that must wait for more.
     fn fill(&mut self, runner: &mut Runner<Job>, mut waiting: Option<Job>) -> Option<Job> {
         while runner.has_room()
@@ -208,11 +209,9 @@ impl Campaign {
                     self.next_job()?
                 }
             };
-            if !runner.can_bear(&job.plan) {
+            if !runner.try_start(&job.plan, || (job.clone(), self.with_earlier_images(&job))) {
                 return Some(job);
             }
-            let plan = self.with_earlier_images(&job);
-            runner.start(job, plan);
             self.summary.jobs = self.summary.jobs.max(runner.under_way());
         }
         None

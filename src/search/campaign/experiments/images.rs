@@ -121,7 +121,7 @@ impl Experiments {
     pub(super) fn add_images(&self, plan: &mut Plan, left_ms: u64) {
         let most_ms = match self.named().len() {
             1 => BOOTING_MS_MAX,
-            // Experiments on a new problem wait until the boots are over.
+            // The boots leave little room for other runs.
             _ => (plan
                 .election_ms()
                 .unwrap_or(0)

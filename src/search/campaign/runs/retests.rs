@@ -1,84 +1,95 @@
 //! Runs the plans of a campaign's inherited problems on today's system.
 
-use std::path::Path;
-
 use basics::{Error, Result};
 use checkers::Verdict;
 
-use super::{Campaign, Progress};
-use crate::interrupt::Interrupt;
+use super::{Campaign, Job, Progress};
 use crate::plan::format::Plan;
 use crate::search::campaign::problem::Inherited;
-use crate::search::campaign::{Cell, Detour, Problem, Status};
+use crate::search::campaign::{Cell, CellSummary, Detour, Problem, Status};
 use crate::search::explain::Explanation;
 use crate::search::goal::{Goal, Shown};
 use crate::search::retest::Past;
 use crate::search::run_summary::RunSummary;
+use crate::search::runner::Runner;
 use crate::search::shrink::original::allows;
 use crate::search::trials::Bench;
 
-/// The share of the time that the plans of known problems may take, and those of the fixed ones among them.
-const RETEST_PERCENT: u64 = 50;
-const FIXED_PERCENT: u64 = 10;
+/// An inherited problem and its cell, each by its place, and its plan for that cell.
+pub(super) struct DueRetest {
+    pub problem: usize,
+    cell: usize,
+    pub plan: Plan,
+    pub is_fixed: bool,
+}
+
+pub(super) struct Retested {
+    pub inherited: Inherited,
+    pub invalid_runs: Vec<RunSummary>,
+    pub elapsed_ms: u64,
+}
 
 impl Campaign {
-    pub(super) fn retest(
-        &mut self,
-        folder: &Path,
-        interrupt: &Interrupt,
-        on_progress: &mut dyn FnMut(Progress<'_>),
-    ) {
+    /// Returns the retests in their order, and notes why any other plan cannot be run.
+    pub(super) fn due_retests(&mut self) -> Vec<DueRetest> {
         let mut due = Vec::new();
-        for (place, inherited) in self.summary.inherited.iter_mut().enumerate() {
+        for (problem, inherited) in self.summary.inherited.iter_mut().enumerate() {
+            let is_fixed = inherited.problem.status == Status::Fixed;
             match todays_plan(&inherited.problem, &self.cells) {
                 _ if inherited.retest.has_runs() => {}
-                Ok(found) => due.extend(found.map(|(cell, plan)| (place, cell, plan))),
+                Ok(found) => due.extend(found.map(|(cell, plan)| DueRetest {
+                    problem,
+                    cell,
+                    plan,
+                    is_fixed,
+                })),
                 Err(why) => inherited.obstacle = Some(format!("its plan was not run: {why}")),
             }
         }
-        let standing = |place: usize| {
-            let problem = &self.summary.inherited[place].problem;
-            (problem.status == Status::Fixed, problem.stage)
-        };
         // A simple problem comes first, since the plans of others may have to get past it.
-        due.sort_by_key(|(place, ..)| standing(*place));
-        let open = due.partition_point(|(place, ..)| !standing(*place).0);
-        let mut end_ms = self.rules.time_ms / 100 * RETEST_PERCENT;
-        for (done, (place, cell, plan)) in due.iter_mut().enumerate() {
-            if self.has_failed_fast() || interrupt.asked() {
-                break;
-            }
-            let title = &self.summary.inherited[*place].problem.title;
-            on_progress(Progress::Studying(&format!(
-                "running the plan of the earlier problem: {title}"
-            )));
-            if done == open {
-                end_ms = end_ms.min(self.elapsed_ms() + self.rules.time_ms / 100 * FIXED_PERCENT);
-            }
-            // Only a problem that fails this campaign anyway may be passed over.
-            let found = self
-                .summary
-                .groups
-                .iter()
-                .filter(|problem| problem.is_open());
-            let detours =
-                Vec::from_iter(found.flat_map(|problem| Detour::around(problem, &self.summary)));
-            plan.check
-                .set_aside
-                .retain(|entry| detours.contains(&Detour::Check(entry.clone())));
-            let time_ms =
-                end_ms.saturating_sub(self.elapsed_ms()) / open.saturating_sub(done).max(1) as u64;
-            let bench = Bench::new(self.runner(folder, interrupt), goal(plan), time_ms);
-            for run in retest(
-                &mut self.summary.inherited[*place],
-                plan,
-                &self.cells[*cell],
-                bench,
-            ) {
-                self.summary.add(run);
-                on_progress(Progress::Ran(&mut self.summary));
-            }
-            self.note_study(on_progress);
+        due.sort_by_key(|due| {
+            (
+                due.is_fixed,
+                self.summary.inherited[due.problem].problem.stage,
+            )
+        });
+        due
+    }
+
+    /// Prepares a retest for another thread.
+    pub(super) fn retest(
+        &self,
+        due: &DueRetest,
+        time_ms: u64,
+        runner: &Runner<Job>,
+        on_progress: &mut dyn FnMut(Progress<'_>),
+    ) -> impl FnOnce() -> Retested + use<> {
+        let (mut inherited, mut plan) = (
+            self.summary.inherited[due.problem].clone(),
+            due.plan.clone(),
+        );
+        on_progress(Progress::Studying(&format!(
+            "running the plan of the earlier problem: {}",
+            inherited.problem.title
+        )));
+        // Only a problem that fails this campaign anyway may be passed over.
+        let found = self
+            .summary
+            .groups
+            .iter()
+            .filter(|problem| problem.is_open());
+        let detours =
+            Vec::from_iter(found.flat_map(|problem| Detour::around(problem, &self.summary)));
+        plan.check
+            .set_aside
+            .retain(|entry| detours.contains(&Detour::Check(entry.clone())));
+        let mut bench = self.bench(runner, goal(&plan), time_ms);
+        let cell = &self.cells[due.cell];
+        let (cell, base) = (cell.summary.clone(), cell.plan.clone());
+        move || Retested {
+            invalid_runs: retest(&mut inherited, &plan, &cell, &base, &mut bench),
+            elapsed_ms: bench.elapsed_ms(),
+            inherited,
         }
     }
 }
@@ -87,12 +98,13 @@ fn goal(plan: &Plan) -> Goal {
     Goal(plan.reproduces.clone().map(|known| known.failure))
 }
 
-/// Notes what a problem's plan shows today, and returns its invalid runs.
+/// Notes what a problem's plan shows today, and returns its invalid runs. `base` is the cell's plan.
 fn retest(
     inherited: &mut Inherited,
     plan: &Plan,
-    cell: &Cell,
-    mut bench: Bench,
+    cell: &CellSummary,
+    base: &Plan,
+    bench: &mut Bench,
 ) -> Vec<RunSummary> {
     let Inherited {
         problem,
@@ -103,10 +115,10 @@ fn retest(
     bench.evidence = Some(Vec::new());
     let past = Past {
         showed: explanation.showed.clone(),
-        has_changed: problem.is_of_other_builds(&cell.summary),
+        has_changed: problem.is_of_other_builds(cell),
         was_fixed: problem.status == Status::Fixed,
     };
-    *retest = problem.retest.run(plan, &past, &mut bench);
+    *retest = problem.retest.run(plan, &past, bench);
     let why = bench
         .error
         .take()
@@ -115,14 +127,14 @@ fn retest(
         });
     *obstacle = (!retest.has_runs()).then(|| format!("its plan was not run: {why}"));
     if retest.failed > 0
-        && let Some(difference) = refutation(&explanation, plan, cell, &mut bench)
+        && let Some(difference) = refutation(&explanation, plan, base, bench)
     {
         (*retest, *obstacle) = (retest.of_another_bug(), Some(difference));
     }
     let mut runs = bench.evidence.take().unwrap_or_default();
     runs.retain(|run| run.verdict == Verdict::Invalid);
     for run in &mut runs {
-        run.cell.clone_from(&cell.summary.name);
+        run.cell.clone_from(&cell.name);
         if !retest.changed && matches!(goal(plan).shown_by(run), Shown::Failure(_)) {
             // It may have ended just after the time.
             (run.reproduces, retest.failed) = (Some(problem.id.clone()), retest.failed.max(1));
@@ -136,11 +148,11 @@ fn retest(
 fn refutation(
     explanation: &Explanation,
     failed: &Plan,
-    cell: &Cell,
+    base: &Plan,
     bench: &mut Bench,
 ) -> Option<String> {
     explanation.experiments.iter().find_map(|control| {
-        let mut plan = control_for_cell(Plan::parse(control.plan.as_ref()?).ok()?, cell)?;
+        let mut plan = control_for_cell(Plan::parse(control.plan.as_ref()?).ok()?, base)?;
         plan.check.set_aside.clone_from(&failed.check.set_aside);
         let rate = control.refutation(&plan, bench)?;
         Some(format!(
@@ -153,9 +165,9 @@ fn refutation(
 
 /// Returns `None` if today's options override one of the control's varied settings. It might then
 /// be the failing plan again.
-fn control_for_cell(old: Plan, cell: &Cell) -> Option<Plan> {
+fn control_for_cell(old: Plan, base: &Plan) -> Option<Plan> {
     let settings = old.system.options.clone();
-    let plan = for_cell(old, cell).ok()?;
+    let plan = for_cell(old, base).ok()?;
     let definition = plan.system.definition().ok()?;
     let mut varied = definition.vary.options.keys();
     let is_unchanged = varied.all(|name| plan.system.options.get(name) == settings.get(name));
@@ -184,17 +196,17 @@ fn todays_plan(problem: &Problem, cells: &[Cell]) -> Result<Option<(usize, Plan)
             problem.explained_in
         ))
     })?;
-    Ok(Some((place, for_cell(old, &cells[place])?)))
+    Ok(Some((place, for_cell(old, &cells[place].plan)?)))
 }
 
 /// The old plan gives only faults, load and varied settings. Programs, definition and checks are
 /// today's, so an earlier night's file never decides what is executed.
-fn for_cell(old: Plan, cell: &Cell) -> Result<Plan> {
+fn for_cell(old: Plan, base: &Plan) -> Result<Plan> {
     let (mut plan, kinds) = (
-        cell.plan.clone(),
+        base.clone(),
         old.schedule.faults.iter().map(|fault| fault.action.kind()),
     );
-    if let Some(kind) = kinds.clone().find(|kind| !allows(&cell.plan, *kind)) {
+    if let Some(kind) = kinds.clone().find(|kind| !allows(base, *kind)) {
         return Err(Error::usage(format!("this campaign has no fault {kind}")));
     }
     if plan.workload.name != old.workload.name {
@@ -261,7 +273,7 @@ mod tests {
     fn a_control_is_not_run_with_the_setting_that_it_lacks() {
         let lease = "--system-option reads=lease";
         for (control, today, is_run) in [("", lease, false), (lease, lease, true), ("", "", true)] {
-            let found = control_for_cell(plan(control), &Cell::new(plan(today), None));
+            let found = control_for_cell(plan(control), &plan(today));
             assert_eq!(found.is_some(), is_run, "{control:?} under {today:?}");
         }
     }
@@ -269,7 +281,7 @@ mod tests {
     #[test]
     fn an_old_plan_keeps_its_workload_and_model() {
         let old = plan("--workload kv");
-        let today = for_cell(old.clone(), &Cell::new(plan(""), None)).unwrap();
+        let today = for_cell(old.clone(), &plan("")).unwrap();
         assert_eq!(
             (today.workload, today.check.model),
             (old.workload, old.check.model)

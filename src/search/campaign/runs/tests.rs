@@ -110,6 +110,33 @@ fn a_run_without_overlap_is_valid_only_if_another_has_what_it_lacks() {
 }
 
 #[test]
+fn a_long_failed_run_is_explained_only_if_there_is_ample_time_or_no_shorter_one_can_come() {
+    for (lengths_s, time_s, elapsed_s, has_searched, expected) in [
+        (&[25][..], 300, 30, false, None),
+        (&[25, 6], 300, 30, false, Some(1)),
+        (&[25], 300, 120, false, Some(0)),
+        (&[25], 300, 30, true, Some(0)),
+        (&[25], 3_600, 30, false, Some(0)),
+    ] {
+        let mut campaign = campaign("", 9);
+        (campaign.rules.time_ms, campaign.earlier_ms) = (time_s * 1_000, elapsed_s * 1_000);
+        (campaign.has_searched, campaign.summary.explain_percent) = (has_searched, 50);
+        for (place, length_s) in lengths_s.iter().enumerate() {
+            let job = campaign.next_run(u64::MAX).unwrap();
+            end(&mut campaign, &job, Verdict::Invalid, false);
+            campaign.summary.runs[place].elapsed_ms = length_s * 1_000;
+        }
+        assert_eq!(
+            campaign.due_study().map(|due| due.run),
+            expected,
+            "{lengths_s:?} {time_s} {elapsed_s}"
+        );
+        campaign.summary.runs[0].reserved_ms = Some(1);
+        assert!(campaign.due_study().is_none());
+    }
+}
+
+#[test]
 fn an_unwritable_store_still_gives_a_summary_and_junit() {
     let [file, junit] = [(); 2].map(|()| tempfile::NamedTempFile::new().unwrap());
     let rules = Rules {
