@@ -8,7 +8,6 @@ import shutil
 import statistics
 import subprocess
 import sys
-from collections.abc import Iterable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -33,15 +32,26 @@ CELLS = {
 
 
 @dataclass
+class Round:
+    present: list[str]
+    verdict: str
+    # The status of each problem, and each bug that the author takes that status to be about.
+    statuses: list[tuple[str, str]]
+
+    def behind(self, *statuses: str) -> set[str]:
+        return {bug for status, bug in self.statuses if status in statuses}
+
+
+@dataclass
 class Server:
     """The campaigns on one server, each with the bugs that it had."""
 
     runner: Runner
     folder: Path
     bugs: list[str]
-    rounds: list[tuple[list[str], Json]] = field(default_factory=list)
-    # The bug behind each problem, by its id.
-    culprits: dict[str, str | None] = field(default_factory=dict)
+    rounds: list[Round] = field(default_factory=list)
+    # The bugs that were found behind each problem, by its id. One that outlives a fix gets another.
+    culprits: dict[str, list[str]] = field(default_factory=dict)
 
     def campaign(self, present: list[str], time: str) -> Json:
         number = len(self.rounds) + 1
@@ -79,7 +89,7 @@ class Server:
                     break
             return scores
 
-        stored: dict[str, int] = self.runner.once(self.folder / problem["id"], attribute)
+        stored: dict[str, int] = self.runner.once(self.folder / f"{len(self.rounds) + 1}-{problem['id']}", attribute)
         return max(stored, key=stored.__getitem__) if any(stored.values()) else None
 
     def symptom(self, plan: str, bug: str) -> str | None:
@@ -95,23 +105,25 @@ class Server:
         present = self.bugs
         while len(self.rounds) < rounds_max:
             summary = self.campaign(present, time)
-            self.rounds.append((present, summary))
-            for problem in problems(summary, OPEN):
-                if present and problem["id"] not in self.culprits:
-                    self.culprits[problem["id"]] = self.culprit(problem, present)
-            listed = (f"{problem['status']} {self.culprits.get(problem['id'])}" for problem in summary["groups"])
-            print(f"{self.folder.name}, with {present}: {summary['verdict']}; {', '.join(listed)}", flush=True)
+            statuses: list[tuple[str, str]] = []
+            to_fix: list[str] = []
+            for problem in summary["groups"]:
+                status, culprits = problem["status"], self.culprits.setdefault(problem["id"], [])
+                if status not in OPEN:
+                    statuses += [(status, bug) for bug in culprits]
+                    continue
+                earlier = culprits[-1:] if status != "NEW" else []
+                if present and not set(culprits) & set(present) and (found := self.culprit(problem, present)):
+                    culprits.append(found)
+                current = [bug for bug in culprits if bug in present]
+                statuses += [(status, bug) for bug in earlier or current]
+                to_fix += current
+            self.rounds.append(Round(present, summary["verdict"], statuses))
+            listed = ", ".join(map(" ".join, statuses))
+            print(f"{self.folder.name}, with {present}: {summary['verdict']}; {listed}", flush=True)
             if summary["verdict"] != "invalid" or not present:
                 return
-            first = next((bug for bug in self.behind(summary, OPEN) if bug in present), None)
-            present = [bug for bug in present if bug != first]
-
-    def behind(self, summary: Json, statuses: Iterable[str]) -> list[str]:
-        return [bug for problem in problems(summary, statuses) if (bug := self.culprits.get(problem["id"]))]
-
-
-def problems(summary: Json, statuses: Iterable[str]) -> list[Json]:
-    return [problem for problem in summary["groups"] if problem["status"] in statuses]
+            present = [bug for bug in present if bug not in to_fix[:1]]
 
 
 def output_of(*command: str) -> str:
@@ -123,20 +135,20 @@ def share(results: list[bool]) -> str:
 
 
 def report(servers: list[Server]) -> None:
-    listed = [len(set(server.behind(server.rounds[0][1], OPEN))) for server in servers]
+    listed = [len(server.rounds[0].behind(*OPEN)) for server in servers]
     wrongly_known, wrongly_fixed = 0, 0
     fixed, known, green = list[bool](), list[bool](), list[bool]()
     for server in servers:
         seen: set[str] = set()
-        for present, summary in server.rounds:
-            as_known = set(server.behind(summary, ["KNOWN", "REGRESSED"]))
-            wrongly_known += len(as_known - set(present))
-            wrongly_fixed += len(set(server.behind(summary, ["FIXED"])) & set(present))
-            known += [bug in as_known for bug in seen & set(server.behind(summary, OPEN)) & set(present)]
-            seen.update(server.behind(summary, OPEN))
-        left, last = server.rounds[-1]
-        fixed += [bug in server.behind(last, ["FIXED"]) for bug in server.bugs if bug not in left]
-        green.append(not left and last["verdict"] == "valid")
+        for played in server.rounds:
+            present, as_known = set(played.present), played.behind("KNOWN", "REGRESSED")
+            wrongly_known += len(as_known - present)
+            wrongly_fixed += len(played.behind("FIXED") & present)
+            known += [bug in as_known for bug in seen & played.behind(*OPEN) & present]
+            seen |= played.behind(*OPEN)
+        last = server.rounds[-1]
+        fixed += [bug in last.behind("FIXED") for bug in server.bugs if bug not in last.present]
+        green.append(not last.present and last.verdict == "valid")
     print(f"bugs with a problem of their own in the first campaign: median {statistics.median(listed)} of {listed}")
     print(f"removed but KNOWN: {wrongly_known}; present but FIXED: {wrongly_fixed}")
     print(f"removed and FIXED in the end: {share(fixed)}; seen again and KNOWN: {share(known)}")
