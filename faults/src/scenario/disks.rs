@@ -116,10 +116,13 @@ pub(super) fn damaged_log(script: &mut Script<'_>, _: Kind) {
             ..BitFlip::default()
         };
         let flipped = script.begin(Action::BitFlip(flip), damaged);
-        // No program can tell damage in its very last record from a torn write.
-        script.writes(2..=5);
+        script.writes(1..=3);
         script.end(flipped);
     }
+    // No program can tell damage in its very last record from a torn write, so another must follow.
+    // The writes that were just acknowledged may be those of the damaged record itself.
+    script.sleep(0.1..=0.15);
+    script.writes(2..=2);
     // More writes would replace a damaged value, or the whole log by a snapshot.
     let quiet = script.hush(&nodes);
     let down = script.stop(Kind::Kill, Role::Minority, damaged);

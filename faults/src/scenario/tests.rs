@@ -342,6 +342,23 @@ fn files_are_damaged_only_in_the_last_scene() {
 }
 
 #[test]
+fn the_last_damage_is_followed_by_a_pause_and_by_writes_after_it() {
+    for seed in 0..30 {
+        let nodes = Fake::new(5).nodes();
+        let (schedule, _) = drawn(seed, &[Scenario::DamagedLog], &all_kinds(), &nodes, TIMING);
+        let flips = schedule
+            .faults
+            .iter()
+            .rposition(|fault| fault.action.kind() == BitFlip);
+        let waits = &schedule.faults[flips.expect("damage") + 1].after;
+        assert!(
+            matches!(&waits[..], [Condition::Ended(_), Condition::Time(_), Condition::Within(last, _)] if matches!(**last, Condition::Writes(_))),
+            "{waits:?}"
+        );
+    }
+}
+
+#[test]
 fn all_damage_of_a_run_hits_one_minority() {
     let kinds = [
         Kill,
