@@ -199,8 +199,14 @@ fn admits(problem: &Problem, run: &RunSummary, found: &Fingerprint, summary: &Su
             .all(|own| could_show(own, other, false)),
         (None, None) => true,
     };
-    let was_unchecked = run.detours.iter().any(|detour| {
-        matches!((detour, problem.fingerprints.first()), (Detour::Check(entry), Some(own)) if entry.may_name(&own.symptom) && own.symptom.kind != found.symptom.kind)
+    // What fails without the check for a symptom is another problem, whichever of the two came first.
+    let was_unchecked = problem.fingerprints.first().is_some_and(|own| {
+        let founder = problem
+            .runs_in(summary)
+            .next()
+            .filter(|_| problem.status == Status::New && !found.is_vague());
+        own.symptom.kind != found.symptom.kind
+            && (lacks_check(run, own) || founder.is_some_and(|founder| lacks_check(founder, found)))
     });
     problem.system == run.system
         && breaks_the_same(problem, run, found)
@@ -209,6 +215,11 @@ fn admits(problem: &Problem, run: &RunSummary, found: &Fingerprint, summary: &Su
         && fits_experiments
         && !was_unchecked
         && likeness(problem, found) > Likeness::Different
+}
+
+fn lacks_check(run: &RunSummary, failure: &Fingerprint) -> bool {
+    let mut detours = run.detours.iter();
+    detours.any(|detour| matches!(detour, Detour::Check(entry) if entry.may_name(&failure.symptom)))
 }
 
 /// A broken invariant comes with all sorts of symptoms. If runs with and without it could share a

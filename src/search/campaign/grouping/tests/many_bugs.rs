@@ -184,6 +184,23 @@ fn what_fails_although_stale_reads_are_set_aside_is_another_problem() {
 }
 
 #[test]
+fn a_graver_problem_does_not_take_in_the_one_that_it_was_found_behind() {
+    let check = Detour::Check(Accepted::set_aside(&fingerprint("replicas-differ")).unwrap());
+    for (detours, expected) in [([].into(), 1), ([check].into(), 2)] {
+        let graver = RunSummary {
+            detours,
+            ..explained("lost-write", &[])
+        };
+        assert_eq!(
+            first(vec![explained("replicas-differ", &[]), graver])
+                .groups
+                .len(),
+            expected
+        );
+    }
+}
+
+#[test]
 fn a_problem_stands_at_the_simplest_conditions_that_showed_it() {
     use Stage::*;
     let summary = campaign(
