@@ -122,7 +122,7 @@ impl<'a, T: Trials> Search<'a, T> {
         let mut turns = Vec::new();
         for Guess { plan, doubt } in guesses {
             let Rate { failed, runs } = self.tally(plan).rate;
-            let cost = cost(plan) * if is_invented(plan) { 1 + misses } else { 1 };
+            let cost = cost(plan) * if is_invented(plan) { misses.max(1) } else { 1 };
             turns.extend((runs..runs + RUNS_AT_ONCE_MAX).map(|runs| match failed {
                 0 => (cost * doubt(runs), plan),
                 _ => (cost * (runs + 1) / (4 * failed + 1), plan),
