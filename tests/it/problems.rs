@@ -224,7 +224,7 @@ fn the_search_goes_on_beside_the_experiments_whose_plan_later_shows_a_fix() {
     }
     let store = FlawedStore::new(DEFINITION, KILL);
     let line = "campaign --fixed --faults none --nodes 3 --keys 1 --clients 8 --rate 400 --run-time 2s \
-                --time 10m --replays 0 --jobs 1 --seed 1";
+                --time 10m --replays 0 --explain 50% --jobs 1 --seed 1";
     let read = |name| read_json(&store.campaign_in(name).join("campaign.json"));
     store
         .whitewater(&format!("{line} --bug follower-read --runs 2 --store 1"))
