@@ -223,11 +223,13 @@ fn the_search_goes_on_beside_the_experiments_whose_plan_later_shows_a_fix() {
         return;
     }
     let store = FlawedStore::new(DEFINITION, KILL);
-    let line = "campaign --fixed --faults none --nodes 3 --keys 1 --clients 8 --rate 400 --run-time 2s \
-                --time 10m --replays 0 --explain 50% --jobs 1 --seed 1";
+    let line = "campaign --system ./flawed.toml --fixed --faults none --nodes 1 --keys 1 --rate 400 --run-time 1s \
+                --time 6m --replays 0 --explain 50% --jobs 1 --seed 1";
     let read = |name| read_json(&store.campaign_in(name).join("campaign.json"));
     store
-        .whitewater(&format!("{line} --bug follower-read --runs 2 --store 1"))
+        .whitewater(&format!(
+            "{line} --system-option flaw=ignores-writes --runs 2 --store 1"
+        ))
         .expect(1);
     let first = read("1");
     let explained = first["groups"][0]["folder"].as_str().unwrap();
