@@ -35,11 +35,11 @@ def save(key, text):
         Path("starts").write_text(key)
 
 
-if flaw == "in-place-and-stops" and not all(file.read_text() for file in data.glob("*.value")):
-    # As the end of a campaign would, just before this start fails.
+values = {file.stem: int(file.read_text()) for file in data.glob("*.value")}
+if flaw == "in-place-and-stops" and values:
+    # Only a control gets this far, and it is booted after the failure. Stop as a campaign's end would.
     for recording in Path("../../../..").glob("*/n1.changes"):
         recording.with_name("stop").touch()
-values = {file.stem: int(file.read_text()) for file in data.glob("*.value")}
 if flaw == "rewrites-at-start":
     for key, value in values.items():
         (data / f"{key}.value").unlink()
