@@ -50,6 +50,7 @@ mod recording;
 pub(crate) mod relay;
 mod rules;
 mod served;
+mod sparse;
 mod tree;
 mod unsynced;
 

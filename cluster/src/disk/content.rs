@@ -1,7 +1,6 @@
 //! Reading and writing files, and making them durable.
 
 use std::collections::BTreeSet;
-use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt;
 
@@ -12,8 +11,9 @@ use serde::{Deserialize, Serialize};
 use super::files::Files;
 use super::journal::Ino;
 use super::recording::Edit;
+use super::sparse::{for_filled_blocks, read_at};
 use super::tree::{FileKind, ROOT};
-use super::unsynced::{Route, Unsynced};
+use super::unsynced::{Content, Old, Route, Unsynced};
 use crate::trace::OrWarn;
 
 /// The memory limit for the undo data of unsynced writes. Above it all writes become durable, like
@@ -200,15 +200,20 @@ impl Files {
         Ok(self.attributes(ino)?.metadata.len())
     }
 
-    /// Returns the file's size and its current bytes in a range.
-    fn before(&self, ino: Ino, offset: u64, length: u64) -> Result<(u64, Vec<u8>), Errno> {
+    /// Returns the file's size and its current content in a range.
+    fn before(&self, ino: Ino, offset: u64, length: u64) -> Result<(u64, Vec<Old>), Errno> {
         self.with_file(ino, |file| {
             let size = file.metadata()?.len();
-            let reach = length.min(size.saturating_sub(offset));
-            let old = match reach {
-                0 => Vec::new(),
-                _ => read_at(file, offset, usize::try_from(reach).unwrap_or(usize::MAX))?,
-            };
+            let end = offset.saturating_add(length).min(size);
+            let (mut old, mut zeros_from) = (Vec::new(), offset);
+            for_filled_blocks(file, offset..end, |offset, bytes| {
+                old.extend(Old::zeros(zeros_from..offset));
+                zeros_from = offset + bytes.len() as u64;
+                let content = Content::Bytes(bytes);
+                old.push(Old { offset, content });
+                Ok(())
+            })?;
+            old.extend(Old::zeros(zeros_from..end));
             Ok((size, old))
         })
     }
@@ -231,19 +236,4 @@ impl Files {
         let files: Vec<Ino> = self.unsynced.keys().copied().collect();
         files.into_iter().try_for_each(|ino| self.sync(ino))
     }
-}
-
-fn read_at(file: &File, offset: u64, length: usize) -> io::Result<Vec<u8>> {
-    let mut bytes = vec![0; length];
-    let mut filled = 0;
-    while filled < length {
-        match file.read_at(&mut bytes[filled..], offset + filled as u64) {
-            Ok(0) => break,
-            Ok(count) => filled += count,
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-            Err(error) => return Err(error),
-        }
-    }
-    bytes.truncate(filled);
-    Ok(bytes)
 }

@@ -9,14 +9,12 @@ use nix::errno::Errno;
 use super::files::{Files, errno};
 use super::journal::{Change, Ino, Name};
 use super::recording::Edit;
+use super::sparse::{ZEROS, for_filled_blocks};
 use super::tree::{FileKind, KEPT};
 use super::unsynced::{Content, Reversal, Torn};
 
 /// How many files and names evidence lists.
 const LISTED_MAX: usize = 16;
-
-/// The buffer for writing zeros.
-const ZEROS: [u8; 4096] = [0; 4096];
 
 impl Files {
     /// Lets a file's name survive, as if the journal had been written just after it got that name.
@@ -77,10 +75,11 @@ impl Files {
                 match old.content {
                     Content::Bytes(bytes) => file.write_all_at(&bytes, old.offset)?,
                     Content::Zeros(count) => {
-                        for from in (0..count).step_by(ZEROS.len()) {
-                            let some = ZEROS.len().min((count - from) as usize);
-                            file.write_all_at(&ZEROS[..some], old.offset + from)?;
-                        }
+                        for_filled_blocks(
+                            file,
+                            old.offset..old.offset + count,
+                            |offset, bytes| file.write_all_at(&ZEROS[..bytes.len()], offset),
+                        )?;
                     }
                 }
             }

@@ -16,15 +16,13 @@ use serde::{Deserialize, Serialize};
 use super::content::Extent;
 use super::files::Files;
 use super::journal::{Ino, Name};
+use super::sparse::for_filled_blocks;
 use super::tree::{FileKind, ROOT};
 use super::unsynced::{Route, Torn};
 use crate::trace::OrWarn;
 
 /// A node's recording stops at this size.
 pub const RECORDING_BYTES_MAX: u64 = 128 << 20;
-
-/// The initial content of a file is recorded in blocks of this size, unless they are empty.
-static EMPTY_BLOCK: [u8; 64 << 10] = [0; _];
 
 /// One change of [`Files`].
 #[derive(Debug, Serialize, Deserialize)]
@@ -145,12 +143,14 @@ impl Files {
 
     fn record_file(&self, ino: Ino, recorder: &mut Recorder) -> io::Result<()> {
         let size = self.size(ino)?;
-        for offset in (0..size).step_by(EMPTY_BLOCK.len()) {
-            let block = self.read(ino, offset, EMPTY_BLOCK.len())?;
-            if !EMPTY_BLOCK.starts_with(&block) && recorder.bytes < RECORDING_BYTES_MAX {
-                recorder.append(0, &Edit::Write(ino, offset, Route::Cached), &block)?;
-            }
-        }
+        self.with_file(ino, |file| {
+            for_filled_blocks(file, 0..size, |offset, block| {
+                match recorder.bytes < RECORDING_BYTES_MAX {
+                    true => recorder.append(0, &Edit::Write(ino, offset, Route::Cached), &block),
+                    false => Ok(()),
+                }
+            })
+        })?;
         recorder.append(0, &Edit::Truncate(ino, size), &[])
     }
 

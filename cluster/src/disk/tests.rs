@@ -518,6 +518,35 @@ fn exceeding_the_memory_limit_forces_a_writeback() {
     assert_eq!(files.size(ino).unwrap(), 0);
 }
 
+/// A log may drop its preallocated tail at each start, and allocate it again.
+#[test]
+fn holes_take_no_memory_and_a_power_loss_restores_what_lies_among_them() {
+    const SIZE: u64 = 8 << 20;
+    let folder = tempfile::tempdir().unwrap();
+    let [data, kept] = ["data", "kept"].map(|name| folder.path().join(name));
+    fs::create_dir(&data).unwrap();
+    let log = data.join("log");
+    fs::File::create(&log).unwrap();
+    let mut files = Files::load(&data, &kept).unwrap();
+    let ino = files.tree.child(ROOT, OsStr::new("log")).unwrap();
+    files.allocate(ino, 0, SIZE, 0).unwrap();
+    for offset in [0, (1 << 16) - 2, 3 << 20, SIZE - 5] {
+        files.write(ino, offset, b"entry", Route::Cached).unwrap();
+    }
+    files.sync(ino).unwrap();
+    let durable = fs::read(&log).unwrap();
+    for cut in [0, 3, 1 << 16, (3 << 20) + 1, 4 << 20] {
+        files.truncate(ino, cut).unwrap();
+        assert!(files.held_bytes < 300_000, "{}", files.held_bytes);
+        files.allocate(ino, 0, SIZE, 0).unwrap();
+        files
+            .write(ino, 5 << 20, &[7; 200_000], Route::Cached)
+            .unwrap();
+        assert_eq!(files.lose_unsynced(None).unwrap().lost_bytes, 200_000);
+        assert!(fs::read(&log).unwrap() == durable, "{cut}");
+    }
+}
+
 /// What ext4 and XFS kept on a device that refused a write (docs/disk-faults.md). In each row, a
 /// write from 4000 to 4200 fails to sync, the steps follow, then an fsync succeeds.
 #[test]

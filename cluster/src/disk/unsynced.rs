@@ -8,6 +8,8 @@
 //! stay in the page cache, marked clean, so no later fsync writes them. A later change anywhere in
 //! such a page makes it dirty again, and the next fsync writes the whole page.
 
+use std::ops::Range;
+
 use faults::Crash;
 use serde::{Deserialize, Serialize};
 
@@ -67,7 +69,7 @@ pub(super) struct Old {
 pub(super) enum Content {
     /// These bytes.
     Bytes(Vec<u8>),
-    /// This many zero bytes, for a range that was past the end of the file.
+    /// This many zero bytes, as in a hole or past the end of the file.
     Zeros(u64),
 }
 
@@ -146,48 +148,29 @@ impl Unsynced {
 
     /// Records a write to a file of `size` bytes. `old` holds the replaced bytes, up to the
     /// previous end of the file.
-    pub fn wrote(&mut self, size: u64, offset: u64, length: u64, old: Vec<u8>, route: Route) {
+    pub fn wrote(&mut self, size: u64, offset: u64, length: u64, mut old: Vec<Old>, route: Route) {
         self.went_on = self.has_failed;
         let end = offset + length;
-        let mut pieces = Vec::new();
-        if !old.is_empty() {
-            pieces.push(Old {
-                offset,
-                content: Content::Bytes(old),
-            });
-        }
-        if end > size {
-            pieces.push(Old {
-                offset: size,
-                content: Content::Zeros(end - size),
-            });
-        }
+        old.extend(Old::zeros(size..end));
         self.changes.push(Change {
             offset,
             end,
             size_before: size,
             size_after: size.max(end),
-            old: pieces,
+            old,
             route,
             has_failed: false,
         });
     }
 
     /// Records a resize from `size` to `new_size`. `old` holds the bytes that were cut off.
-    pub fn truncated(&mut self, size: u64, new_size: u64, old: Vec<u8>) {
-        let mut pieces = Vec::new();
-        if !old.is_empty() {
-            pieces.push(Old {
-                offset: new_size,
-                content: Content::Bytes(old),
-            });
-        }
+    pub fn truncated(&mut self, size: u64, new_size: u64, old: Vec<Old>) {
         self.changes.push(Change {
             offset: size.min(new_size),
             end: u64::MAX,
             size_before: size,
             size_after: new_size,
-            old: pieces,
+            old,
             route: Route::Direct,
             has_failed: false,
         });
@@ -339,6 +322,14 @@ impl Change {
 }
 
 impl Old {
+    /// Returns `None` for an empty range.
+    pub fn zeros(range: Range<u64>) -> Option<Old> {
+        (!range.is_empty()).then(|| Old {
+            offset: range.start,
+            content: Content::Zeros(range.end - range.start),
+        })
+    }
+
     fn length(&self) -> u64 {
         match &self.content {
             Content::Bytes(bytes) => bytes.len() as u64,

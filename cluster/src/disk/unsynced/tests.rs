@@ -83,6 +83,11 @@ fn put(file: &mut Vec<u8>, at: usize, bytes: &[u8]) {
     file[at..end].copy_from_slice(bytes);
 }
 
+fn old_at(offset: u64, bytes: &[u8]) -> Vec<Old> {
+    let content = Content::Bytes(bytes.to_vec());
+    Vec::from_iter((!bytes.is_empty()).then_some(Old { offset, content }))
+}
+
 /// Applies a step to a file, as `Files` does.
 fn act(live: &mut Vec<u8>, unsynced: &mut Unsynced, step: &Step) {
     let size = live.len() as u64;
@@ -90,11 +95,11 @@ fn act(live: &mut Vec<u8>, unsynced: &mut Unsynced, step: &Step) {
         Step::Write(at, bytes, route) => {
             let end = *at as usize + bytes.len();
             let old = live.get(*at as usize..end.min(live.len())).unwrap_or(&[]);
-            unsynced.wrote(size, *at, bytes.len() as u64, old.to_vec(), *route);
+            unsynced.wrote(size, *at, bytes.len() as u64, old_at(*at, old), *route);
             put(live, *at as usize, bytes);
         }
         Step::Truncate(to) => {
-            let old = live.get(*to as usize..).unwrap_or(&[]).to_vec();
+            let old = old_at(*to, live.get(*to as usize..).unwrap_or(&[]));
             unsynced.truncated(size, *to, old);
             live.resize(*to as usize, 0);
         }
@@ -195,7 +200,7 @@ fn an_append_needs_little_undo_memory() {
     let cost = unsynced.record(|unsynced| unsynced.wrote(0, 0, 1 << 20, Vec::new(), Route::Cached));
     assert!(cost < 200, "{cost}");
     assert_eq!(unsynced.held_bytes(), cost);
-    let cost =
-        unsynced.record(|unsynced| unsynced.wrote(1 << 20, 0, 1000, vec![0; 1000], Route::Cached));
+    let cost = unsynced
+        .record(|unsynced| unsynced.wrote(1 << 20, 0, 1000, old_at(0, &[1; 1000]), Route::Cached));
     assert!((1000..1200).contains(&cost), "{cost}");
 }
