@@ -103,14 +103,13 @@ impl Injector {
             planned
                 .order
                 .iter()
-                .any(|node| &**node == *leader && !self.holds.down.is_held(node))
+                .any(|node| &**node == *leader && !self.holds.is_gone(node))
         });
         let fault = planned.action.fault();
         let order = fault.preferred(&planned.order, &self.holds);
         let mut prepared = planned.prepare(&order, leader, &self.groups);
-        let is_away =
-            |node: &Name| self.holds.down.is_held(node) || self.holds.stopped.is_held(node);
-        let passed_over = |node: &Name| is_away(node) && !prepared.targets.contains(node);
+        let passed_over =
+            |node: &Name| self.holds.is_away(node) && !prepared.targets.contains(node);
         prepared.choices.instead_of = intended.into_iter().filter(passed_over).collect();
         prepared.choices.first_start = planned.first_start;
         let undo = fault.undo(&prepared);
@@ -317,11 +316,14 @@ impl Injector {
         replacements.map(|(node, replacement)| (replacement.fault, node))
     }
 
-    /// Returns the IDs of the replacements whose new node has been started.
+    /// Returns the IDs of the replacements whose new node has been started, and of the restarts whose
+    /// node is shutting down.
     #[doc(hidden)]
-    pub fn joining(&self) -> impl Iterator<Item = u64> {
+    pub fn transitions(&self) -> impl Iterator<Item = u64> {
         let replacements = self.holds.replacements.values();
-        replacements.filter_map(|replacement| replacement.is_joining.then_some(replacement.fault))
+        replacements
+            .filter_map(|replacement| replacement.is_joining.then_some(replacement.fault))
+            .chain(self.holds.stopping.keys().copied())
     }
 
     /// Returns whether no fault is open, and every node is known to be a voter.

@@ -35,7 +35,7 @@ pub use waiting::Observed;
 pub(crate) use waiting::{Progress, Waiting};
 
 use crate::aim::{Group, Reach};
-use crate::kinds::Action;
+use crate::kinds::{Action, Kind};
 use crate::target::{FileAccess, Name};
 
 /// The faults of a run. In a plan file: an array of tables, `[[schedule]]`.
@@ -218,7 +218,7 @@ impl Schedule {
                     let Some(id) = condition.fault() else {
                         continue;
                     };
-                    let must_fire = condition.fired().is_some();
+                    let (bare, must_fire) = (condition.unlimited(), condition.fired().is_some());
                     match kinds.get(&id) {
                         None => problem(field, format!("there is no fault {id}")),
                         Some(kind) if must_fire && !kind.fires() => problem(
@@ -227,10 +227,20 @@ impl Schedule {
                                 "fault {id} is a {kind}, which waits for no file operation or failpoint"
                             ),
                         ),
-                        Some(kind) if condition.is_about_a_join() && !kind.empties_nodes() => {
+                        Some(kind)
+                            if matches!(bare, Condition::Joining(_)) && !kind.empties_nodes() =>
+                        {
                             problem(
                                 field,
                                 format!("fault {id} is a {kind}, and only a replace joins"),
+                            );
+                        }
+                        Some(kind)
+                            if matches!(bare, Condition::Stopping(_)) && *kind != Kind::Restart =>
+                        {
+                            problem(
+                                field,
+                                format!("fault {id} is a {kind}, and only a restart stops cleanly"),
                             );
                         }
                         Some(_) if id == planned.id && !(must_fire && field == "until") => {

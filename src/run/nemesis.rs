@@ -288,7 +288,7 @@ impl Walk<'_> {
         self.nemesis.logs.follower.update(self.agenda.sightings());
         let mut observed = (self.nemesis.observed)();
         self.disks.poll(injector, self.agenda.sightings());
-        self.agenda.add_joining(injector.joining());
+        self.agenda.add_transitions(injector.transitions());
         let add_faults = |observed: &mut Observed| {
             observed.injected.clone_from(&self.faults_seen.injected);
             observed.healed.clone_from(&self.faults_seen.healed);

@@ -63,7 +63,10 @@ impl FaultKind for Restart {
     fn inject(&self, site: &mut Site<'_>) -> Effect {
         let mut effect = Effect::on_each(site.nodes(), |node| {
             site.holds.down.hold(node, site.id);
-            site.terminate(node, self.grace_ms)
+            site.holds.stopping.insert(site.id, node.clone());
+            let ended = site.terminate(node, self.grace_ms);
+            site.holds.stopping.remove(&site.id);
+            ended
         });
         effect.effective = Some(effect.any(lists_killed_process));
         effect

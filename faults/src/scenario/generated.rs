@@ -29,6 +29,8 @@ struct Play<'s, 'a> {
     in_force: Vec<Begun>,
     /// The fault that keeps the activity from beginning.
     obstacle: Option<Begun>,
+    /// The fault whose own step is the activity: a replacement or a restart.
+    transition: Option<Begun>,
     first_fault: Option<Begun>,
 }
 
@@ -54,6 +56,7 @@ pub(super) fn write(script: &mut Script<'_>, combination: Combination) -> Range<
         actor,
         in_force: Vec::new(),
         obstacle: None,
+        transition: None,
         first_fault: None,
     };
     play.prepare();
@@ -106,6 +109,7 @@ impl Play<'_, '_> {
             Activity::FirstStart => script.begin_first_start(),
             Activity::Joining => {
                 self.obstacle = Some(replace(script, &node));
+                self.transition = self.obstacle;
                 script.must_serve();
                 if script.one_in(2) {
                     // The new node gets a snapshot, whose members do not include it.
@@ -191,6 +195,10 @@ impl Play<'_, '_> {
             }
             Activity::CleanStop => {
                 let down = script.begin(Action::Restart(Restart::default()), actor);
+                if self.combination.moment == Moment::During {
+                    self.transition = Some(down);
+                    return self.in_force.push(down);
+                }
                 script.sleep(0.05..=0.5);
                 script.end(down);
             }
@@ -206,13 +214,13 @@ impl Play<'_, '_> {
     }
 
     fn await_middle(&mut self) {
+        if let Some(fault) = self.transition {
+            self.script.await_transition(fault);
+        }
         let (sign, guess) = match self.combination.activity {
-            Activity::FirstStart | Activity::Joining => {
-                self.obstacle
-                    .into_iter()
-                    .for_each(|join| self.script.await_joining(join));
-                return self.script.sleep_into_start();
-            }
+            Activity::FirstStart | Activity::Joining => return self.script.sleep_into_start(),
+            // One program stops within milliseconds, and another first hands over its leadership.
+            Activity::CleanStop => (None, 0.0..=self.script.pick([0.01, 0.05, 0.3])),
             Activity::Election => (Some(Event::Candidate), 1.0..=1.8),
             Activity::SendingSnapshot | Activity::InstallingSnapshot => {
                 (Some(Event::SnapshotBegun), 0.2..=1.5)
@@ -288,10 +296,8 @@ impl Play<'_, '_> {
             {
                 self.script.end_within(fault, BLOCKING_TIMEOUTS);
             }
-            if let (Activity::Joining, Moment::During, Some(join)) =
-                (activity, moment, self.obstacle)
-            {
-                self.script.begin_during_join(fault, join);
+            if let (Moment::During, Some(transition)) = (moment, self.transition) {
+                self.script.begin_in_transition(fault, transition);
             }
             self.in_force.push(fault);
         }

@@ -192,8 +192,6 @@ fn pairs_of(values: &[Value]) -> impl Iterator<Item = (Value, Value)> {
 
 fn can_meet(one: Value, other: Value) -> bool {
     match (one, other) {
-        // No fault begins while a node shuts down.
-        (Value::Activity(Activity::CleanStop), Value::Moment(Moment::During)) => false,
         (Value::Activity(Activity::FirstStart), Value::Fault(kind)) => kind.suits_first_start(),
         _ => true,
     }

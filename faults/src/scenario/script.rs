@@ -191,17 +191,26 @@ impl<'a> Script<'a> {
         self.sleep_ms(time_ms);
     }
 
-    /// Lets the next step wait only until the new node of this replacement has been started.
-    pub fn await_joining(&mut self, Begun(place): Begun) {
-        self.pending = vec![Condition::Joining(self.faults[place].id)];
+    /// Returns the condition that a restart's node is stopping, or that a replacement's is joining.
+    fn transition(&self, Begun(place): Begun) -> Condition {
+        let Planned { id, action, .. } = &self.faults[place];
+        match action.kind() {
+            Kind::Restart => Condition::Stopping(*id),
+            _ => Condition::Joining(*id),
+        }
     }
 
-    /// Lets a fault begin although the node of this replacement has not joined yet.
-    pub fn begin_during_join(&mut self, Begun(fault): Begun, Begun(replacement): Begun) {
-        let joining = Condition::Joining(self.faults[replacement].id);
+    /// Lets the next step wait only until the node of this fault is stopping or joining.
+    pub fn await_transition(&mut self, of: Begun) {
+        self.pending = vec![self.transition(of)];
+    }
+
+    /// Lets a fault begin although the node of the other has not yet stopped or joined.
+    pub fn begin_in_transition(&mut self, Begun(fault): Begun, of: Begun) {
+        let transition = self.transition(of);
         let after = &mut self.faults[fault].after;
-        after.retain(|condition| *condition != joining);
-        after.insert(0, joining);
+        after.retain(|condition| *condition != transition);
+        after.insert(0, transition);
     }
 
     /// Lets the nodes behind a partition get only these operations, if the clients can do that.

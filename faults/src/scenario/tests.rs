@@ -530,13 +530,19 @@ fn every_pair_of_the_product_is_a_valid_schedule_with_its_faults_in_place() {
         let (first, last) = scenes[0].named_faults.unwrap();
         let named = (first..=last).map(|id| schedule.faults[id as usize - 1].action.kind());
         assert!(named.eq([due[0].fault].into_iter().chain(due[0].second_fault)));
-        let is_in_join = (due[0].activity, due[0].moment)
-            == (product::Activity::Joining, product::Moment::During);
+        let is_in_transition = due[0].moment == product::Moment::During
+            && matches!(
+                due[0].activity,
+                product::Activity::Joining | product::Activity::CleanStop
+            );
         for fault in &schedule.faults[first as usize - 1..last as usize] {
             assert_eq!(fault.first_start, due[0].is_first(), "{}", due[0]);
             assert_eq!(
-                matches!(fault.after[..], [Condition::Joining(_), ..]),
-                is_in_join,
+                fault
+                    .after
+                    .first()
+                    .is_some_and(Condition::is_about_a_transition),
+                is_in_transition,
                 "{}",
                 due[0]
             );

@@ -109,21 +109,13 @@ impl Agenda {
         };
         // A skipped fault keeps its time slot if another fault waits for it to begin or end.
         let conditions = schedule.faults.iter().flat_map(Planned::conditions);
-        let turns = conditions.map(Condition::unlimited);
-        let turns = turns.filter(|turn| {
-            matches!(
-                turn,
-                Condition::Began(_) | Condition::Ended(_) | Condition::Joining(_)
-            )
-        });
-        let awaited: BTreeSet<u64> = turns.filter_map(Condition::fault).collect();
+        let awaited =
+            BTreeSet::from_iter(conditions.filter_map(|condition| condition.unlimited().turn()));
         for (index, planned) in schedule.faults.iter().enumerate() {
             if kinds.contains(&planned.action.kind()) || awaited.contains(&planned.id) {
-                match planned.after.first() {
-                    Some(Condition::Began(id) | Condition::Ended(id) | Condition::Joining(id)) => {
-                        agenda.dormant.entry(*id).or_default().push(index)
-                    }
-                    _ => agenda.waiting.push((index, Waiting::default())),
+                match planned.after.first().and_then(Condition::turn) {
+                    Some(id) => agenda.dormant.entry(id).or_default().push(index),
+                    None => agenda.waiting.push((index, Waiting::default())),
                 }
             }
         }

@@ -42,6 +42,9 @@ pub enum Condition {
     /// The new node of this replacement has been started, or the replacement has ended. A fault that
     /// waits for this begins although the node has not joined yet.
     Joining(u64),
+    /// This restart has asked a node to shut down. A fault that waits for this begins although the node
+    /// has not exited yet.
+    Stopping(u64),
     /// Every node answers, and all agree on one leader.
     AllFollow,
     /// This many milliseconds have passed.
@@ -81,14 +84,26 @@ impl Condition {
             | Condition::Fired(id)
             | Condition::Began(id)
             | Condition::Ended(id)
-            | Condition::Joining(id) => Some(*id),
+            | Condition::Joining(id)
+            | Condition::Stopping(id) => Some(*id),
             Condition::Within(condition, _) => condition.fault(),
             _ => None,
         }
     }
 
-    pub(super) fn is_about_a_join(&self) -> bool {
-        matches!(self.unlimited(), Condition::Joining(_))
+    /// Returns the fault whose progress through the schedule it waits for, whatever that fault's effect.
+    pub(super) fn turn(&self) -> Option<u64> {
+        use Condition::{Began, Ended, Joining, Stopping};
+        match self {
+            Began(id) | Ended(id) | Joining(id) | Stopping(id) => Some(*id),
+            _ => None,
+        }
+    }
+
+    /// Returns whether it is met in the middle of another fault's step.
+    pub(crate) fn is_about_a_transition(&self) -> bool {
+        use Condition::{Joining, Stopping};
+        matches!(self.unlimited(), Joining(_) | Stopping(_))
     }
 
     /// Returns the node that the condition refers to, if any.
@@ -108,9 +123,8 @@ impl Condition {
     pub(crate) fn rewrite(&mut self, fault: &dyn Fn(&mut u64), node: &dyn Fn(&mut Name)) {
         use Condition::*;
         match self {
-            Injected(id) | Healed(id) | Fired(id) | Began(id) | Ended(id) | Joining(id) => {
-                fault(id)
-            }
+            Injected(id) | Healed(id) | Fired(id) | Began(id) | Ended(id) | Joining(id)
+            | Stopping(id) => fault(id),
             Leads(name)
             | Logs(_, Some(name))
             | LogsLine(_, Some(name))
@@ -160,7 +174,8 @@ impl Condition {
      \"fault 2 injected\", \"fault 2 healed\", \"fault 2 began\", \"fault 2 ended\", \"all nodes \
      follow\", \"300ms\", \"n1 logs EVENT\", \"any node logs /PATTERN/\", \
      \"any program reaches /PATTERN/\", \"n1 does rename PATH\", \
-     \"fault 2 fired\", \"fault 2 is joining\", \"any progress\", \"leader elected or 2s\"; \
+     \"fault 2 fired\", \"fault 2 is joining\", \"fault 2 is stopping\", \"any progress\", \
+     \"leader elected or 2s\"; \
      the events are {events})",
     events = Vec::from_iter(Event::ALL.iter().map(|it| it.name())).join(", ")
 )]
@@ -214,6 +229,7 @@ impl FromStr for Condition {
             ["fault", id, "began"] => number(id).map(Condition::Began),
             ["fault", id, "ended"] => number(id).map(Condition::Ended),
             ["fault", id, "is", "joining"] => number(id).map(Condition::Joining),
+            ["fault", id, "is", "stopping"] => number(id).map(Condition::Stopping),
             ["leader", "elected"] => Some(Condition::Leaders(1)),
             [count, "leader" | "leaders", "elected"] => number(count).map(Condition::Leaders),
             [node, "leads"] => Some(Condition::Leads(node.into())),
@@ -251,6 +267,7 @@ impl fmt::Display for Condition {
             Condition::Began(id) => write!(f, "fault {id} began"),
             Condition::Ended(id) => write!(f, "fault {id} ended"),
             Condition::Joining(id) => write!(f, "fault {id} is joining"),
+            Condition::Stopping(id) => write!(f, "fault {id} is stopping"),
             Condition::Progress => f.write_str("any progress"),
             Condition::AllFollow => f.write_str("all nodes follow"),
             Condition::Time(time_ms) => write!(f, "{time_ms}ms"),

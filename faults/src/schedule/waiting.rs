@@ -47,7 +47,8 @@ pub(crate) struct Progress {
     pub now_ms: u64,
     pub began: BTreeSet<u64>,
     pub ended: BTreeSet<u64>,
-    pub joining: BTreeSet<u64>,
+    /// The faults that have had a node joining or stopping.
+    pub in_transition: BTreeSet<u64>,
     pub aliases: AliasBindings,
     pub all_follow: bool,
     pub sightings: Sightings,
@@ -115,7 +116,12 @@ impl Baseline {
             Condition::Healed(id) => now.healed.contains(id),
             Condition::Began(id) => progress.began.contains(id),
             Condition::Ended(id) => progress.ended.contains(id),
-            Condition::Joining(id) => progress.joining.contains(id) || progress.ended.contains(id),
+            Condition::Joining(id) => {
+                progress.in_transition.contains(id) || progress.ended.contains(id)
+            }
+            Condition::Stopping(id) => {
+                progress.in_transition.contains(id) || progress.began.contains(id)
+            }
             Condition::Progress => now.leaders > self.leaders || writes > 0,
             Condition::AllFollow => progress.all_follow,
             Condition::Fired(id) => now.fired.contains(id),

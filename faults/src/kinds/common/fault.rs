@@ -103,7 +103,7 @@ impl<'a> Site<'a> {
     }
 
     /// Makes a call that waits for the system. Other faults are healed meanwhile, and those that
-    /// aim at a join begin, so `holds` may have changed afterwards.
+    /// aim at a join or a stop begin, so `holds` may have changed afterwards.
     pub fn wait<T: Send>(&mut self, call: impl FnOnce(&dyn Target) -> T + Send) -> T {
         let target = self.target;
         let Some(meanwhile) = &mut self.meanwhile else {

@@ -14,6 +14,8 @@ use crate::target::{Clock, Distortion, Job, Name, Resource, Rule};
 pub(crate) struct Holds {
     /// Nodes held down by kills.
     pub down: Holders<Name>,
+    /// Those of them that are still shutting down, by the ID of their restart.
+    pub stopping: BTreeMap<u64, Name>,
     /// Nodes held stopped by pauses; a node that is killed is not stopped any more.
     pub stopped: Holders<Name>,
     /// Single programs that are held down or stopped, each after its node.
@@ -63,12 +65,22 @@ impl Holds {
         (self.replacements.keys()).any(|node| !self.without_vote.is_held(node))
     }
 
+    /// Returns whether a fault holds the node down, and its processes have ended.
+    pub fn is_gone(&self, node: &Name) -> bool {
+        self.down.is_held(node) && !self.stopping.values().any(|stopping| stopping == node)
+    }
+
+    /// Returns whether a fault has ended or paused the node.
+    pub fn is_away(&self, node: &Name) -> bool {
+        self.is_gone(node) || self.stopped.is_held(node)
+    }
+
     /// Returns `order` with killed and paused nodes moved to the end. Another process fault would
     /// have no effect on them.
     pub fn running_first(&self, order: &[Name]) -> Vec<Name> {
         let mut order = order.to_vec();
         // Stable, so that the others keep their order.
-        order.sort_by_key(|node| self.down.is_held(node) || self.stopped.is_held(node));
+        order.sort_by_key(|node| self.is_away(node));
         order
     }
 }

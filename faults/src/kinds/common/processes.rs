@@ -9,7 +9,7 @@ use crate::target::{Name, TargetError};
 /// The evidence for a node that could not be started yet.
 pub(crate) const KEPT_DOWN: &str = "kept down by another fault";
 
-/// The grace period is limited because no other fault can begin during it.
+/// The grace period is limited because only the faults that aim at it can begin meanwhile.
 const GRACE_MS_MAX: u64 = 60_000;
 
 /// Rejects a grace period that is too long.

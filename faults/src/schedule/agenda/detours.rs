@@ -1,5 +1,5 @@
 //! Where a run leaves the plain order of its agenda: it heals faults while a step still waits,
-//! begins those that aim at a join, and holds drawn faults back while nodes start.
+//! begins those that aim at a join or a clean stop, and holds drawn faults back while nodes start.
 
 use std::collections::BTreeSet;
 
@@ -33,9 +33,9 @@ impl Agenda {
         self.spares_nodes
     }
 
-    /// Records that the new nodes of these replacements have been started.
-    pub fn add_joining(&mut self, faults: impl Iterator<Item = u64>) {
-        self.progress.joining.extend(faults);
+    /// Records that these faults have a node that is joining or stopping.
+    pub fn add_transitions(&mut self, faults: impl Iterator<Item = u64>) {
+        self.progress.in_transition.extend(faults);
     }
 
     /// Returns whether a step may become due while these wait.
@@ -47,7 +47,8 @@ impl Agenda {
         };
         let waiting = self.waiting.iter().map(|(index, _)| index);
         let mut coming = waiting.chain(self.due.iter().map(|(_, index, _)| index));
-        !self.open.iter().all(is_busy) || coming.any(|index| aims_at_join(&self.faults[*index]))
+        !self.open.iter().all(is_busy)
+            || coming.any(|index| aims_at_transition(&self.faults[*index]))
     }
 
     /// Returns a step to take now, although these have not ended.
@@ -65,7 +66,7 @@ impl Agenda {
             let planned = &self.faults[open.index];
             open.update(&planned.until, observed.for_fault(planned), &self.progress);
         }
-        self.update(now_ms, observed, aims_at_join);
+        self.update(now_ms, observed, aims_at_transition);
         self.set_taken(unfinished, true);
         let kind = |index: usize| self.faults[index].action.kind();
         let can_heal = |index: usize| {
@@ -81,7 +82,7 @@ impl Agenda {
         }
         let place = self.due.iter().position(|(at_ms, index, _)| {
             let is_available = self.kinds.contains(&kind(*index));
-            *at_ms <= now_ms && is_available && aims_at_join(&self.faults[*index])
+            *at_ms <= now_ms && is_available && aims_at_transition(&self.faults[*index])
         })?;
         Some(self.begin(place, now_ms, observed))
     }
@@ -139,15 +140,16 @@ impl Agenda {
     }
 }
 
-/// Returns whether a fault may begin while a node joins. A second change of members must not.
-fn aims_at_join(planned: &Planned) -> bool {
-    planned.after.iter().any(Condition::is_about_a_join) && !planned.action.kind().heals_by_change()
+/// Returns whether a fault may begin while a node joins or stops. A second change of members must not.
+fn aims_at_transition(planned: &Planned) -> bool {
+    planned.after.iter().any(Condition::is_about_a_transition)
+        && !planned.action.kind().heals_by_change()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::kinds::{Action, Command, CrashLoop, Kill, MemberChange, Pause, Replace};
+    use crate::kinds::{Action, Command, CrashLoop, Kill, MemberChange, Pause, Replace, Restart};
     use crate::schedule::Schedule;
 
     /// Numbers the faults from 1. Each has its start and its length.
@@ -207,10 +209,32 @@ mod tests {
             assert_eq!(steps, [Next::Inject(0), Next::Heal(0)]);
             assert_eq!(agenda.has_steps_beside(&steps[1..]), expected.is_some());
             let begun_ms = (10..1_000).find(|now_ms| {
-                agenda.add_joining((*now_ms == 50).then_some(1).into_iter());
+                agenda.add_transitions((*now_ms == 50).then_some(1).into_iter());
                 agenda.next_beside(&steps[1..], *now_ms, &none) == Some(Next::Inject(1))
             });
             assert_eq!(begun_ms, expected);
+        }
+    }
+
+    #[test]
+    fn a_fault_that_waits_for_a_stop_begins_during_it_or_else_after_it() {
+        let kill = Action::Kill(Kill::default());
+        let mut schedule = schedule([(0, 900, Action::Restart(Restart::default())), (0, 10, kill)]);
+        for (condition, is_slow, is_during) in [
+            (Condition::Stopping(1), true, true),
+            (Condition::Stopping(1), false, false),
+            (Condition::Began(1), true, false),
+        ] {
+            schedule.faults[1].after = vec![condition];
+            let (mut agenda, none) = (Agenda::new(&schedule, Kind::ALL), Observed::default());
+            let stop = [agenda.next(0, &none)];
+            agenda.add_transitions(is_slow.then_some(1).into_iter());
+            let during = agenda.next_beside(&stop, 5, &none);
+            assert_eq!(during.is_some(), is_during);
+            assert_eq!(
+                during.unwrap_or_else(|| agenda.next(9, &none)),
+                Next::Inject(1)
+            );
         }
     }
 
