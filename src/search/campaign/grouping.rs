@@ -304,7 +304,8 @@ fn join(problem: &mut Problem, place: usize, summary: &Summary) {
         problem.explained_run = Some(place);
     }
     // A lesser symptom that came with it is taken for another sign of it. A graver one, or a crash,
-    // must never hide behind it. Nor must a stale read, which is nearly always a bug of its own.
+    // must never hide behind it. Nor must a stale read or an anomaly of isolation, which is
+    // often a bug of its own.
     let showed = run
         .explanation()
         .into_iter()
@@ -316,7 +317,7 @@ fn join(problem: &mut Problem, place: usize, summary: &Summary) {
             own.covers(other) && !own.is_vague()
                 || own.symptom.kind < kind
                     && !kind.is_known_by_site()
-                    && kind != SymptomKind::StaleRead
+                    && !matches!(kind, SymptomKind::StaleRead | SymptomKind::Isolation)
         })
     });
     let has_root = problem

@@ -270,3 +270,12 @@ fn an_accepted_problem_that_matched_nothing_is_named() {
     let text = report::ending(&summary, "runs".as_ref(), String::new());
     assert!(text.contains("\"overflwo\" matched nothing"), "{text}");
 }
+
+#[test]
+fn an_anomaly_of_isolation_does_not_hide_in_a_problem_that_it_once_came_with() {
+    let mixed = RunSummary {
+        also: [fingerprint("isolation")].into(),
+        ..run("lost-write")
+    };
+    assert_eq!(first(vec![mixed, run("isolation")]).groups.len(), 2);
+}
