@@ -57,7 +57,9 @@ class Client:
         """The value under the key and its revision, which is 0 for none."""
         try:
             entry = await self.bucket.get(key)
-            return int(entry.value), entry.revision
+            # A large value is a text.
+            text = entry.value.decode()
+            return int(text) if text.isdigit() else text, entry.revision
         except KeyNotFoundError as error:
             cause = error.__context__
             if isinstance(cause, NotFoundError) and cause.err_code not in (None, NO_MESSAGE):

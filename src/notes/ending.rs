@@ -160,3 +160,14 @@ pub(crate) struct ReadBack {
 impl Note for ReadBack {
     const NAME: &str = "read-back";
 }
+
+/// The large values that reads have returned intact.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct LargeValues {
+    pub read: u64,
+    pub bytes_max: u64,
+}
+
+impl Note for LargeValues {
+    const NAME: &str = "large-values";
+}

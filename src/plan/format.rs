@@ -229,7 +229,7 @@ pub struct WorkloadPlan {
     /// The share of reads and the size of values, where the workload lets them be chosen.
     #[serde(skip_serializing_if = "is_default")]
     pub mix: Mix,
-    /// A few values a second are sent with a padding of up to this many bytes.
+    /// Some values are sent with a padding of up to this many bytes.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) large_value_bytes: u64,
     /// The optional operations that are not generated, such as `cas`.

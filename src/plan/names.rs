@@ -20,11 +20,9 @@ use crate::plan::criteria::Criteria;
 fn validate_mix(plan: &Plan) -> Result<(), PlanError> {
     let (mix, name) = (plan.workload.mix, &plan.workload.name);
     if plan.workload.large_value_bytes > 0 && !plan.takes_large_values() {
-        let error = PlanError::new(
-            "--large-values needs the workload register or kv, on a system that has kv",
-        );
-        return Err(error
-            .with_hint("the values are sent as text, by the client's operations `get` and `put`"));
+        return Err(PlanError::new(
+            "--large-values needs the workload register or kv, and a system with a client",
+        ));
     }
     type Suits = fn(&&WorkloadKind) -> bool;
     let (option, suits): (_, Suits) = match kinds::find(name) {

@@ -157,8 +157,8 @@ pub struct PlanArgs {
     /// How its operations are mixed.
     #[command(flatten)]
     pub mix: MixArgs,
-    /// Make a few values a second as large as this, e.g. 1MiB, or 0 for none. For register and kv,
-    /// on a system that has the workload kv [default: 0]
+    /// Make some values as large as this, e.g. 1MiB, or 0 for none. For register and kv,
+    /// on a system that stores text [default: 0]
     #[arg(long, value_name = "SIZE", value_parser = size_bytes)]
     pub large_values: Option<u64>,
     /// How its transactions are drawn.

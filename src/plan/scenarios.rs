@@ -199,15 +199,17 @@ impl Plan {
             .find_map(|(is_there, why)| is_there.then_some(why))
     }
 
-    /// Returns whether its values can be sent as long texts.
+    /// Returns whether its clients can send long texts for its values. The system need not store them.
     pub(crate) fn takes_large_values(&self) -> bool {
         let has_mix = workloads::kinds::find(&self.workload.name).is_some_and(Workload::has_mix);
+        has_mix && self.maelstrom.is_none() && !self.has_only_tests()
+    }
+
+    /// Returns whether its system has the workload `kv`, and so is known to store text.
+    pub(crate) fn has_kv(&self) -> bool {
         let has_kv =
             |definition: Arc<Definition>| definition.workloads.iter().any(|name| name == KV.name);
-        has_mix
-            && self.maelstrom.is_none()
-            && !self.has_only_tests()
-            && self.system.definition().is_ok_and(has_kv)
+        self.system.definition().is_ok_and(has_kv)
     }
 
     /// Returns a named scenario that cannot do without this kind of fault, as the schedule has it.

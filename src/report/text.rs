@@ -17,6 +17,7 @@ use crate::judge::judgement::Judged;
 use crate::judge::obligations::Account;
 use crate::notes::Note;
 use crate::notes::drivers::TestEnded;
+use crate::notes::ending::LargeValues;
 use crate::notes::groups::Declared;
 use crate::notes::setup::{Disk, OffChecks};
 use crate::notes::versions::{VersionSpan, told, versions};
@@ -183,6 +184,7 @@ fn statistics(
     text.extend(aims.map(|aims| hanging("  ", aims)));
     text.push_str(&raft_group_lines(history));
     text.push_str(disk_line(history));
+    text.push_str(&large_values_line(history));
     text.push_str(&version_lines(&versions(history)));
     let messages = messages::lines(judged.messages.as_ref());
     if !messages.is_empty() {
@@ -374,6 +376,20 @@ fn disk_line(history: &History) -> &'static str {
         }
         None => "",
     }
+}
+
+/// Says whether the run's large values were stored, if it had any.
+fn large_values_line(history: &History) -> String {
+    let text = match LargeValues::last(history.events.nemesis()).and_then(|noted| noted.ok()) {
+        None => return String::new(),
+        Some(LargeValues { read: 0, .. }) => {
+            "none was read back: the system may refuse them, or store only numbers".to_owned()
+        }
+        Some(LargeValues { read, bytes_max }) => {
+            format!("{read} read back intact, with up to {bytes_max} bytes")
+        }
+    };
+    hanging("  large values: ", &text)
 }
 
 /// Renders a line per node with its versions over time. Empty for a single-version run.

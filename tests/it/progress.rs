@@ -107,7 +107,50 @@ fn large_values_reach_the_nodes_and_not_the_history() {
     let run = only_run(store.path());
     let files = fs::read_dir(run.join("nodes/n1/data")).unwrap();
     let stored = Vec::from_iter(files.flat_map(|file| fs::read(file.unwrap().path()).unwrap()));
-    let padding = regex::bytes::Regex::new(r"\d_[a-z]{4096}").unwrap();
+    let padding = regex::bytes::Regex::new(r"\d_[a-zA-Z]{3000}").unwrap();
     assert!(padding.is_match(&stored));
     assert!(!padding.is_match(&fs::read(run.join("history.jsonl")).unwrap()));
+}
+
+#[test]
+#[ignore = "slow, in CI"]
+fn a_register_without_kv_gets_large_values_and_must_keep_them_whole() {
+    if !has_namespaces() || !there_is("python3", "--version") {
+        return;
+    }
+    let store = FlawedStore::new(DEFINITION, KILL);
+    for (time, flaw, code, expected) in [
+        ("4s", "none", 0, "read back intact"),
+        ("2s", "takes-only-numbers", 0, "none was read back"),
+        ("60s", "cuts-long-values", 1, "_damaged_10000_bytes"),
+    ] {
+        store
+            .test(&format!("run --large-values 200KiB --time {time}"), flaw)
+            .expect(code)
+            .says(&[expected]);
+    }
+}
+
+#[test]
+#[ignore = "slow, in CI"]
+fn a_fault_hits_a_node_that_is_still_shutting_down() {
+    if !has_namespaces() || !there_is("python3", "--version") {
+        return;
+    }
+    let faults = "fault = 'restart'\nat = '500ms'\ngrace_ms = 60000\nfor = '500ms'
+        [[schedule]]\nafter = ['fault 1 is stopping', '100ms']\nfault = 'kill'\norder = ['n1']\nfor = '300ms'";
+    let store = FlawedStore::new(DEFINITION, faults);
+    store
+        .test("run --time 3s --store runs", "never-stops")
+        .expect(0);
+    let run = only_run(&store.0.path().join("runs"));
+    let history = histories::read_file(&run.join("history.jsonl"), None).unwrap();
+    let [restart, kill] = &history.faults()[..] else {
+        panic!("{:?}", history.faults());
+    };
+    assert_eq!(
+        (&kill.targets, kill.effective),
+        (&restart.targets, Some(true))
+    );
+    assert!(kill.begin.unwrap().index < restart.inject.unwrap().index);
 }

@@ -86,6 +86,10 @@ def answer(path, value):
         return 503, "not the leader"
     file = data / path[1:]
     if value is not None:
+        if flaw == "takes-only-numbers" and not value.isdigit():
+            return 503, "not a number"
+        if flaw == "cuts-long-values":
+            value = value[:10_000]
         journal()
         with open(data / "writes", "a") as writes:
             writes.write(".")
@@ -129,6 +133,8 @@ if flaw.startswith("complains-on-"):
     complain("cannot find a snapshot")
 if flaw == "segfaults":
     signal.signal(signal.SIGTERM, lambda *_: ctypes.string_at(0))
+if flaw == "never-stops":
+    signal.signal(signal.SIGTERM, lambda *_: complain("stopping"))
 if flaw == "spins" and name == "n2":
     threading.Thread(target=lambda: all(True for _ in itertools.count()), daemon=True).start()
 ThreadingHTTPServer.request_queue_size = 64

@@ -198,7 +198,7 @@ class Node(SyncObj):
 class Handler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
-    node = store = local_reads = None
+    node = store = local_reads = command_bytes = None
 
     def do_GET(self):
         if self.path == "/status":
@@ -225,6 +225,8 @@ class Handler(BaseHTTPRequestHandler):
 
     def run(self, command, *args):
         """Answers when the command is committed and applied."""
+        if sum(len(str(argument)) for argument in args) > self.command_bytes:
+            return self.answer(503, {"error": "too large"})
         try:
             self.answer(200, command(*args, sync=True, timeout=REQUEST_SECONDS))
         except SyncObjException as error:
@@ -269,9 +271,11 @@ def main():
     parser.add_argument("--log-entries", type=int, default=5000, help="before a snapshot")
     parser.add_argument("--election-ms", type=int, default=400, help="the shortest timeout")
     parser.add_argument("--message-bytes", type=int, default=65536, help="of entries, at most")
+    parser.add_argument("--command-bytes", type=int, default=10_000_000, help="larger ones are refused")
     parser.add_argument("--trace", choices=["on", "off"], default="off")
     args = parser.parse_args()
     Handler.local_reads = args.reads == "local"
+    Handler.command_bytes = args.command_bytes
     Handler.store = Store()
     journal = os.path.join(args.data, "journal") if args.journal == "on" else None
     peers = args.peers.split(",")

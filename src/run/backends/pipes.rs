@@ -76,6 +76,7 @@ fn start(
         factory: Box::new(clients),
         lacking: Vec::new(),
         complaints: Default::default(),
+        padding: None,
         script: None,
         consistency: Consistency {
             models: options.consistency_models.clone(),

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use basics::{Error, Result};
+use workloads::clients::padded::Padding;
 use workloads::clients::sql::Script;
 use workloads::clients::{Complaints, Factory};
 use workloads::{KeyRing, Options, TransactionOptions, Workload};
@@ -22,6 +23,8 @@ pub struct Load {
     pub lacking: Vec<&'static str>,
     /// Errors in the clients themselves.
     pub complaints: Complaints,
+    /// Which values are large, if any.
+    pub padding: Option<Padding>,
     /// The clients' statements, if they speak SQL.
     pub script: Option<Script>,
     /// What transactions must satisfy, if the workload has any.

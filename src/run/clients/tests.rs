@@ -56,6 +56,7 @@ async fn play(
         factory: Box::new(client),
         lacking: Vec::new(),
         complaints: Default::default(),
+        padding: None,
         script: None,
         consistency: Consistency {
             models: Vec::new(),

@@ -486,6 +486,7 @@ impl Run<'_> {
             }
             self.signal.advance(Phase::Over);
             clients.join().map_err(|_| bug("a client"))??;
+            self.note_large_values();
             ended_drivers.map_or(Ok(()), |drivers| self.finish_tests(drivers))?;
             // A broken client's results are no evidence about the system.
             match self.clients.load.complaints.first() {

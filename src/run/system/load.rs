@@ -14,7 +14,7 @@ use workloads::{Client, KeyRing, Workload};
 
 use super::System;
 use crate::notes::setup::Consistency;
-use crate::plan::format::{Plan, WorkloadPlan};
+use crate::plan::format::Plan;
 use crate::run::clients::load::{self, Load};
 use crate::store::RunFolder;
 
@@ -23,14 +23,19 @@ pub(super) fn setting(plan: &Plan, folder: &RunFolder, nodes: Arc<[Node]>) -> Se
     Setting::new(plan.seed, nodes, &workload.name, workload.timeout_ms, logs)
 }
 
-/// Makes about four in a second's values large, so that a high rate does not flood the nodes.
-fn padding(workload: &WorkloadPlan) -> Option<Padding> {
-    let one_in = match workload.rate_per_s {
-        0 => 1_000,
-        rate => (rate / 4).max(8),
+/// The larger the values and the higher the rate, the fewer are padded, so that they do not flood the nodes.
+fn padding(plan: &Plan) -> Option<Padding> {
+    const BYTES_PER_S: u64 = 5 << 20;
+    const UNLIMITED_PER_S: u64 = 4_000;
+    let bytes_max = Some(plan.workload.large_value_bytes).filter(|bytes| *bytes > 0)?;
+    let rate = match plan.workload.rate_per_s {
+        0 => UNLIMITED_PER_S,
+        rate => rate,
     };
-    let bytes_max = workload.large_value_bytes as usize;
-    (bytes_max > 0).then(|| Padding::new(one_in, bytes_max))
+    let one_in = (rate.saturating_mul(bytes_max) / BYTES_PER_S).max(8);
+    let mut padding = Padding::new(one_in, bytes_max as usize);
+    padding.is_over_kv = plan.has_kv();
+    Some(padding)
 }
 
 /// Returns what puts probes about these nodes to the client program.
@@ -82,7 +87,8 @@ impl System {
         setting.connector = self.connector().map_err(|why| self.problem(why))?;
         setting.login = self.login().map_err(|why| self.problem(why))?;
         setting.surroundings = self.surroundings()?;
-        setting.padding = padding(&plan.workload);
+        let padding = padding(plan);
+        setting.padding.clone_from(&padding);
         let factory = match plan.has_only_tests() {
             true => Box::new(|_: u32| Box::new(NoClient::default()) as Box<dyn Client>),
             false => self
@@ -115,6 +121,7 @@ impl System {
             factory,
             lacking,
             complaints,
+            padding,
             script: client.script(&plan.workload.name),
             consistency,
         })

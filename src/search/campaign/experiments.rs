@@ -2,6 +2,7 @@
 
 mod images;
 mod kinds;
+mod large_values;
 mod opening;
 mod topics;
 
@@ -68,6 +69,10 @@ pub struct Experiments {
     runs_with: BTreeMap<Kind, u64>,
     /// The election timeout and the start-up time, in milliseconds.
     measured: Option<(u64, u64)>,
+    /// Whether the system is known to store text, as large values are.
+    stores_text: bool,
+    /// Whether any run has read a large value back. `None` until one has had some.
+    has_read_large: Option<bool>,
     remarks: Vec<String>,
     /// The only kind of fault of each opening run that is still to come.
     opening: VecDeque<Option<Kind>>,
@@ -168,6 +173,8 @@ impl Experiments {
         }
         Ok(Experiments {
             decks: Decks::new(base.seed),
+            stores_text: base.has_kv(),
+            has_read_large: None,
             base,
             typed: typed.clone(),
             run_time_ms,
@@ -200,7 +207,10 @@ impl Experiments {
             .into_iter()
             .filter_map(|state| self.remark_on(state));
         let remarks = self.remarks.iter().cloned().chain(hopeless);
-        remarks.chain(self.remark_on_images()).collect()
+        remarks
+            .chain(self.remark_on_images())
+            .chain(self.remark_on_large_values())
+            .collect()
     }
 
     /// Names the scenarios that need a hopeless state, if there are any.
@@ -524,6 +534,10 @@ impl Experiments {
             }),
         };
         settings::vary_load(&mut plan.workload, needs, &self.typed, &mut self.decks);
+        // They are dealt in any case, so that no other draw depends on when the trial of text has ended.
+        if !self.stores_text {
+            plan.workload.large_value_bytes = self.base.workload.large_value_bytes;
+        }
         let short_ms = election_ms
             .saturating_mul(SHORT_ELECTIONS)
             .min(left_ms)

@@ -70,6 +70,7 @@ pub(crate) struct Campaign {
     earlier_ms: u64,
     start: Instant,
     overheads: Overheads,
+    text_trials: Vec<Job>,
     replays: VecDeque<Job>,
     /// The time of the replays, with the planned length of those under way.
     replayed_ms: u64,
@@ -85,13 +86,15 @@ pub(crate) struct Campaign {
 }
 
 /// A run or a replay that is due.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct Job {
     pub plan: Arc<Plan>,
     number: u64,
     cell: usize,
     is_measuring: bool,
     is_opening: bool,
+    /// Whether it only shows if the system stores text.
+    is_text_trial: bool,
     detours: BTreeSet<Detour>,
     replay_of: Option<Signature>,
 }
@@ -106,10 +109,21 @@ impl Campaign {
     /// Prepares to make the runs that `summary` lacks.
     pub fn new(mut cells: Vec<Cell>, rules: Rules, summary: Summary) -> Self {
         let runs_per_cell = summary.runs_asked / cells.len().max(1) as u64;
-        for cell in &mut cells {
-            cell.experiments
-                .iter_mut()
-                .for_each(|experiments| experiments.open_simply(runs_per_cell));
+        let (left_ms, mut text_trials) =
+            (rules.time_ms.saturating_sub(summary.elapsed_ms), Vec::new());
+        for (place, cell) in cells.iter_mut().enumerate() {
+            if let Some(experiments) = &mut cell.experiments {
+                experiments.open_simply(runs_per_cell);
+                // It has no number, since every shard must make its own.
+                text_trials.extend(experiments.text_trial(runs_per_cell, left_ms).map(|plan| {
+                    Job {
+                        plan: plan.into(),
+                        cell: place,
+                        is_text_trial: true,
+                        ..Job::default()
+                    }
+                }));
+            }
             for run in summary
                 .runs
                 .iter()
@@ -130,6 +144,7 @@ impl Campaign {
             finished: summary.runs.iter().map(|run| run.number).collect(),
             earlier_ms: summary.elapsed_ms,
             start: Instant::now(),
+            text_trials,
             replays: VecDeque::new(),
             overheads: Overheads::default(),
             replayed_ms: 0,
@@ -264,6 +279,9 @@ impl Campaign {
         if self.error.is_some() || self.has_failed_fast() {
             return None;
         }
+        if let Some(trial) = self.text_trials.pop() {
+            return Some(trial);
+        }
         let playable_ms = self.playable_ms();
         let may_replay = self.replayed_ms < self.rules.time_ms * self.summary.jobs / REPLAY_SHARE;
         self.replays
@@ -308,7 +326,7 @@ impl Campaign {
                     plan: drawn.plan.into(),
                     is_opening: drawn.is_opening,
                     detours: drawn.detours,
-                    replay_of: None,
+                    ..Job::default()
                 });
             }
         }
@@ -322,6 +340,15 @@ impl Campaign {
         on_progress: &mut dyn FnMut(Progress<'_>),
     ) -> Result<(), StoreError> {
         self.summary.elapsed_ms = self.elapsed_ms();
+        if job.is_text_trial {
+            if let Some(experiments) = &mut self.cells[job.cell].experiments
+                && !finished.summary.interrupted
+            {
+                experiments
+                    .learn_text(finished.outcome.judged.as_ref().map(|(history, _)| history));
+            }
+            return finished.close(false).map(drop);
+        }
         if finished.outcome.failure.is_none() && finished.summary.verdict != Verdict::Invalid {
             self.overheads.learn(finished.start_ms, finished.end_ms);
         }
@@ -394,6 +421,8 @@ impl Campaign {
         }
         if let Some(experiments) = &mut cell.experiments {
             experiments.learn(run);
+            experiments
+                .learn_large_values(finished.outcome.judged.as_ref().map(|(history, _)| history));
             if let Some(why) = experiments.refusal(run) {
                 (run.failure, run.is_refused) = (Some(why), true);
                 run.verdict = run.verdict.max(Verdict::Unknown);

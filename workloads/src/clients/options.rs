@@ -119,13 +119,14 @@ impl ClientOptions {
             std::fs::create_dir_all(folder)
                 .or_failed(format!("failed to create {}", folder.display()))?;
         }
-        if let Some((padding, store)) = setting.padding.take().zip(self.support(&KV)) {
-            setting.workload = KV.name.into();
-            return Ok(padded::adapt_all(
-                self.factory(setting),
-                store.lacking,
-                padding,
-            ));
+        if let Some(mut padding) = setting.padding.take() {
+            let store = (self.support(&KV)).filter(|_| padding.is_over_kv || support.is_over_kv);
+            padding.is_over_kv = store.is_some();
+            if padding.is_over_kv {
+                setting.workload = KV.name.into();
+            }
+            let lacking = store.unwrap_or(support).lacking;
+            return Ok(padded::adapt_all(self.factory(setting), lacking, padding));
         }
         if !support.is_over_kv {
             return Ok(self.factory(setting));

@@ -8,6 +8,7 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use histories::{Position, Value};
 use seeds::{Purpose, Stream};
@@ -19,9 +20,14 @@ use crate::operation::{Completion, Invocation, Outcome};
 
 /// No value that a workload writes has this character.
 const SEPARATOR: char = '_';
+/// They spell no word, such as "nil" or "err", that a definition looks for in answers or logs.
+const LETTERS: &[u8] = b"bfghjmqwxzBFGHJMQWXZ";
 /// By what factors large values are smaller than the largest. Systems differ in their limits, and
 /// many of the largest would only flood the network.
 const DIVISORS: [usize; 8] = [1, 4, 16, 16, 64, 64, 64, 64];
+/// Limits are mostly powers of two, and a value that just fits may not fit with a header. So half of the
+/// paddings end less than this many bytes below one.
+const HEADER_BYTES: usize = 256;
 /// Paddings begin at different places of one text, so that a mix of two shows.
 const OFFSETS: usize = 4_096;
 /// The operations of the workload `kv` that stand for those of `register`.
@@ -33,6 +39,21 @@ pub struct Padding {
     one_in: u64,
     /// Random, so that a system cannot compress them away.
     letters: Arc<str>,
+    /// Whether the values go by the operations of `kv`, which are made for text.
+    pub is_over_kv: bool,
+    read_back: Arc<ReadBack>,
+}
+
+/// The padded values that the clients have read intact.
+#[derive(Debug, Default)]
+struct ReadBack {
+    count: AtomicU64,
+    bytes_max: AtomicU64,
+}
+
+/// Returns whether a text has the form of a padded number, intact or not.
+pub(super) fn is_padded_number(text: &str) -> bool {
+    (text.split_once(SEPARATOR)).is_some_and(|(word, _)| number_in(word).is_some())
 }
 
 impl Padding {
@@ -42,21 +63,39 @@ impl Padding {
         let bytes = std::iter::repeat_with(|| stream.next_u64().to_le_bytes()).flatten();
         let letters = bytes
             .take(bytes_max + OFFSETS)
-            .map(|byte| char::from(b'a' + byte % 26));
+            .map(|byte| char::from(LETTERS[usize::from(byte) % LETTERS.len()]));
         Padding {
             one_in: one_in.max(1),
             letters: String::from_iter(letters).into(),
+            is_over_kv: false,
+            read_back: Arc::default(),
         }
+    }
+
+    /// Returns how many padded values were read intact, and the bytes of the longest padding.
+    pub fn read_back(&self) -> (u64, u64) {
+        let ReadBack { count, bytes_max } = &*self.read_back;
+        (
+            count.load(Ordering::Relaxed),
+            bytes_max.load(Ordering::Relaxed),
+        )
     }
 
     fn of(&self, word: &str) -> Option<&str> {
         let mut hasher = DefaultHasher::new();
         word.hash(&mut hasher);
         let hash = hasher.finish();
-        let choice = (hash >> 32) as usize;
-        let bytes = (self.letters.len() - OFFSETS) / DIVISORS[choice / OFFSETS % DIVISORS.len()];
-        let is_large = !word.is_empty() && u64::from(hash as u32).is_multiple_of(self.one_in);
-        is_large.then(|| &self.letters[choice % OFFSETS..][..bytes])
+        // Some systems give 0 for a key that was never written.
+        if matches!(word, "" | "0") || !hash.is_multiple_of(self.one_in) {
+            return None;
+        }
+        let mut stream = Stream::new(hash, Purpose::Client, 0);
+        let mut below = |limit: usize| stream.below(limit as u64) as usize;
+        let mut bytes = (self.letters.len() - OFFSETS) / DIVISORS[below(DIVISORS.len())];
+        if bytes > 2 * HEADER_BYTES && below(2) == 0 {
+            bytes = (1 << bytes.ilog2()) - below(HEADER_BYTES);
+        }
+        Some(&self.letters[below(OFFSETS)..][..bytes])
     }
 
     /// Pads each word of a value. The texts of the workload `kv` are words that were appended.
@@ -69,6 +108,8 @@ impl Padding {
             None => word.to_owned(),
         };
         let padded = text_of(value).map(|text| Vec::from_iter(text.split(' ').map(pad)).join(" "));
+        // The operations of `register` give a short value back as a number, and a `cas` compares that.
+        let padded = padded.filter(|text| self.is_over_kv || text.contains(SEPARATOR));
         padded.map_or_else(|| value.clone(), Value::from)
     }
 
@@ -78,19 +119,29 @@ impl Padding {
             let parts = padded.split_once(SEPARATOR);
             let (word, padding) =
                 parts.map_or((padded, None), |(word, padding)| (word, Some(padding)));
-            match padding == self.of(word) {
-                true => word.to_owned(),
-                false => format!(
-                    "{word:.40}{SEPARATOR}damaged{SEPARATOR}{}{SEPARATOR}bytes",
-                    padded.len()
-                ),
+            if padding != self.of(word) {
+                let bytes = padded.len();
+                return format!("{word:.40}{SEPARATOR}damaged{SEPARATOR}{bytes}{SEPARATOR}bytes");
             }
+            if let Some(padding) = padding {
+                let ReadBack { count, bytes_max } = &*self.read_back;
+                count.fetch_add(1, Ordering::Relaxed);
+                bytes_max.fetch_max(padding.len() as u64, Ordering::Relaxed);
+            }
+            word.to_owned()
         };
         Vec::from_iter(text.split(' ').map(strip)).join(" ")
     }
+
+    fn of_store<'f>(&self, f: &'f str) -> &'f str {
+        let renamed = OF_REGISTER
+            .iter()
+            .find(|(own, _)| self.is_over_kv && *own == f);
+        renamed.map_or(f, |(_, of_store)| of_store)
+    }
 }
 
-/// Adapts key-value clients, which lack these operations, to the workload `register` or `kv`.
+/// Pads the values of clients that lack these operations, for the workload `register` or `kv`.
 pub(super) fn adapt_all(
     stores: Box<dyn Factory>,
     lacking: Vec<&'static str>,
@@ -111,11 +162,6 @@ struct Padded {
     padding: Padding,
 }
 
-fn of_store(f: &str) -> &str {
-    let renamed = OF_REGISTER.iter().find(|(own, _)| *own == f);
-    renamed.map_or(f, |(_, of_store)| of_store)
-}
-
 impl Client for Padded {
     fn open(&mut self, process: u64) {
         self.store.open(process);
@@ -130,7 +176,7 @@ impl Client for Padded {
     }
 
     fn has(&self, f: &str) -> bool {
-        !self.lacking.contains(&f) && self.store.has(of_store(f))
+        !self.lacking.contains(&f) && self.store.has(self.padding.of_store(f))
     }
 
     fn invoke<'a>(
@@ -139,13 +185,15 @@ impl Client for Padded {
     ) -> Pin<Box<dyn Future<Output = Completion> + Send + 'a>> {
         Box::pin(async move {
             let padded = Invocation {
-                f: of_store(&invocation.f).into(),
+                f: self.padding.of_store(&invocation.f).into(),
                 key: invocation.key.clone(),
                 value: self.padding.add(&invocation.value),
             };
             let mut completion = self.store.invoke(&padded).await;
+            // A number that lacks its padding is damaged too.
             if let Outcome::Ok(result) = &mut completion.outcome
-                && let Some(text) = result.as_text().map(|text| self.padding.remove(text))
+                && matches!(&*padded.f, "read" | "get")
+                && let Some(text) = text_of(result).map(|text| self.padding.remove(&text))
             {
                 let number = number_in(&text).filter(|_| &*invocation.f == "read");
                 *result = number.unwrap_or_else(|| text.into());
@@ -165,24 +213,43 @@ impl Client for Padded {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
+    use std::collections::BTreeSet;
 
     use super::*;
 
     #[test]
-    fn some_values_get_each_size_and_all_come_back() {
-        let (padding, mut counts) = (Padding::new(8, 6_400), BTreeMap::new());
-        for number in 0..4_000 {
+    fn some_values_get_each_size_or_nearly_a_power_of_two_and_all_come_back() {
+        let (padding, mut sizes) = (Padding::new(8, 40_000), Vec::new());
+        for number in 0..8_000 {
             let sent = padding.add(&Value::Int(number));
-            let sent = sent.as_text().unwrap();
-            assert_eq!(padding.remove(sent), number.to_string());
-            *counts.entry(sent.len() / 100 * 100).or_insert(0) += 1;
+            assert_eq!(
+                sent.as_text().is_some_and(is_padded_number),
+                sent != Value::Int(number)
+            );
+            let sent = text_of(&sent).unwrap();
+            assert_eq!(padding.remove(&sent), number.to_string());
+            sizes.extend(sent.split_once(SEPARATOR).map(|(_, letters)| letters.len()));
         }
-        assert_eq!(counts.remove(&0).map(|short| short / 200), Some(17));
-        assert!(counts.keys().eq(&[100, 400, 1_600, 6_400]));
+        assert!((900..1_100).contains(&sizes.len()));
+        assert_eq!(padding.read_back(), (sizes.len() as u64, 40_000));
+        let (near, exact): (Vec<_>, Vec<_>) =
+            (sizes.iter()).partition(|size| size.next_power_of_two() - **size < HEADER_BYTES);
+        assert_eq!(
+            BTreeSet::<usize>::from_iter(exact),
+            [625, 2_500, 10_000, 40_000].into()
+        );
+        assert!(BTreeSet::<usize>::from_iter(near).len() > 300);
+    }
+
+    #[test]
+    fn nothing_that_may_stand_for_a_missing_key_is_padded_or_in_a_padding() {
+        let padding = Padding::new(1, 1 << 20);
+        assert_eq!([padding.remove(""), padding.remove("0")], ["", "0"]);
+        let letters = padding.letters.to_lowercase();
         assert!(
-            counts[&100] > 3 * counts[&6_400] && counts[&6_400] > 30,
-            "{counts:?}"
+            !["nil", "null", "no", "err", "ok"]
+                .iter()
+                .any(|word| letters.contains(word))
         );
     }
 
@@ -216,5 +283,6 @@ mod tests {
                 format!("1_damaged_{}_bytes", damaged.len())
             );
         }
+        assert_eq!(padding.read_back(), (0, 0));
     }
 }

@@ -9,7 +9,7 @@ use faults::Name;
 use faults::injector::Injector;
 
 use super::{ClientsThread, Group, POLL_MS, RECOVERY_LIMIT_MIN_MS, Run};
-use crate::notes::ending::{Nodes, Recovery, Replicas, Settled, Unjoined};
+use crate::notes::ending::{LargeValues, Nodes, Recovery, Replicas, Settled, Unjoined};
 use crate::notes::incidents::Disturbance;
 use crate::notes::stall::{Stall, Watch};
 use crate::run::clients::final_reads::FinalRead;
@@ -370,6 +370,14 @@ impl Run<'_> {
         final_reads.give_up();
         wait(FINAL_READS_LIMIT_MS, &|| final_reads.are_over());
         Ok(())
+    }
+
+    /// Records whether large values have had any effect. A system may refuse them all.
+    pub(super) fn note_large_values(&self) {
+        if let Some(padding) = &self.clients.load.padding {
+            let (read, bytes_max) = padding.read_back();
+            self.note(LargeValues { read, bytes_max });
+        }
     }
 
     /// Puts a skipped step into the verdict. A broken run has its own reason.

@@ -14,7 +14,7 @@ const KINDS: [Option<Kind>; 4] = [
     Some(Kind::Kill),
 ];
 /// The campaign must have room for this many such runs. Otherwise they would crowd out the search.
-const RUNS_MIN: u64 = 20;
+pub(super) const RUNS_MIN: u64 = 20;
 const CALM_MS: u64 = 3_000;
 /// Without faults, only a brisk load makes operations overlap.
 const RATE_PER_S: u64 = 200;
@@ -39,30 +39,42 @@ impl Experiments {
         left_ms: u64,
     ) -> Result<Option<Plan>, PlanError> {
         while let Some(only) = self.opening.pop_front() {
-            let mut plan = self.usual_plan(seed)?;
-            plan.faults.kinds.retain(|kind, _| Some(*kind) == only);
-            if let Some(nodes) = self.sizes.iter().filter(|nodes| **nodes >= 3).min() {
-                plan.system.set_nodes(Some(*nodes as u64));
-            }
-            plan.duration_ms = only.map_or(CALM_MS, |_| SHORT_MS.0);
-            if !self.typed.has_rhythm() {
-                let timing = self.timing(&plan)?;
-                plan.follow_election(
-                    timing.map_or(DEFAULT_ELECTION_MS, |timing| timing.election_ms),
-                );
-            }
-            plan.duration_ms = self.run_time_ms.unwrap_or(plan.duration_ms);
-            if self.typed.rate.is_none() && plan.workload.rate_per_s == 0 {
-                plan.workload.rate_per_s = RATE_PER_S;
-            }
-            let has_its_kind = only.is_none_or(|kind| plan.faults.kinds.contains_key(&kind));
-            if has_its_kind && plan.duration_ms.saturating_mul(RUNS_MIN) <= left_ms {
-                plan::draw(&mut plan)?;
-                self.drop_unused_disks(&mut plan);
+            if let Some(plan) = self.simple_plan(seed, only, left_ms)? {
                 return Ok(Some(plan));
             }
         }
         Ok(None)
+    }
+
+    /// Returns a short plan with one kind of fault or none, unless the kind or the time is lacking.
+    pub(super) fn simple_plan(
+        &mut self,
+        seed: u64,
+        only: Option<Kind>,
+        left_ms: u64,
+    ) -> Result<Option<Plan>, PlanError> {
+        let mut plan = self.usual_plan(seed)?;
+        plan.faults.kinds.retain(|kind, _| Some(*kind) == only);
+        plan.faults.must_have.clear();
+        if let Some(nodes) = self.sizes.iter().filter(|nodes| **nodes >= 3).min() {
+            plan.system.set_nodes(Some(*nodes as u64));
+        }
+        plan.duration_ms = only.map_or(CALM_MS, |_| SHORT_MS.0);
+        if !self.typed.has_rhythm() {
+            let timing = self.timing(&plan)?;
+            plan.follow_election(timing.map_or(DEFAULT_ELECTION_MS, |timing| timing.election_ms));
+        }
+        plan.duration_ms = self.run_time_ms.unwrap_or(plan.duration_ms);
+        if self.typed.rate.is_none() && plan.workload.rate_per_s == 0 {
+            plan.workload.rate_per_s = RATE_PER_S;
+        }
+        let has_its_kind = only.is_none_or(|kind| plan.faults.kinds.contains_key(&kind));
+        if !has_its_kind || plan.duration_ms.saturating_mul(RUNS_MIN) > left_ms {
+            return Ok(None);
+        }
+        plan::draw(&mut plan)?;
+        self.drop_unused_disks(&mut plan);
+        Ok(Some(plan))
     }
 
     /// Returns a plan in which nothing is varied. An option with one listed value has that in every

@@ -72,6 +72,16 @@ fn a_few_runs_measure_side_by_side_and_the_others_wait_for_them() {
 }
 
 #[test]
+fn the_trial_of_text_comes_first_and_never_counts() {
+    let mut campaign = campaign("--system examples/python-kv/single.toml", RUNS_UNLIMITED);
+    let [trial, first] = [(); 2].map(|()| campaign.next_job().unwrap());
+    assert!(trial.is_text_trial && !first.is_text_trial && first.number == 1);
+    end(&mut campaign, &trial, Verdict::Invalid, false);
+    let (summary, _) = campaign.finish(false);
+    assert!(summary.runs.is_empty() && summary.remarks.concat().contains("no large values"));
+}
+
+#[test]
 fn only_a_run_that_the_campaign_stopped_undecided_does_not_count() {
     for (verdict, is_stopped, is_ending, counts) in [
         (Verdict::Unknown, true, true, false),

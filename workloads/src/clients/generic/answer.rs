@@ -12,6 +12,7 @@ use super::steps;
 use super::transport::{Transport, Unanswered};
 use crate::Pattern;
 use crate::clients::Data;
+use crate::clients::padded::is_padded_number;
 
 pub(super) const KEY: &str = "{key}";
 
@@ -324,6 +325,7 @@ pub(super) fn escaped(name: &str) -> String {
 fn of_text(text: &str, kind: ResultKind) -> Option<Value> {
     match kind {
         ResultKind::Text => Some(text.into()),
+        ResultKind::Number if is_padded_number(text.trim()) => Some(text.trim().into()),
         ResultKind::Number => number(text.trim()),
         ResultKind::Truth => text.trim().parse().ok().map(Value::Bool),
     }
