@@ -43,13 +43,15 @@ pub(crate) fn explain(
     search.remove_faults(REMOVED_PERCENT, LONG_PLAN_PERCENT);
     for step in [
         steps::less_time,
+        controls::short_values,
         controls::usual_settings,
         controls::weaker_faults,
     ] {
         search.repeat(step, WEAKENED_PERCENT);
     }
     search.remove_faults(WEAKENED_PERCENT, WEAKENED_PERCENT);
-    search.measure(times.div_ceil(2));
+    let first_times = times.div_ceil(2);
+    search.measure(first_times);
     let (plan, controls) = (search.plan.clone(), controls::all(&search.plan, original));
     compare(&mut search, &controls, times);
 
@@ -75,7 +77,7 @@ pub(crate) fn explain(
         has: Need::of_plan(&plan),
         needs: needs(&plan, &controls, &experiments),
         showed: own.fingerprints.into_keys().collect(),
-        complete: search.is_complete && own.rate.runs > 0,
+        complete: search.is_complete && own.rate.runs >= first_times,
         experiments,
         ..Explanation::default()
     };
@@ -106,7 +108,7 @@ pub(crate) fn explain(
         &explanation.sentence,
     );
     // Without time to measure it, the plan has still failed in the runs that chose it.
-    (own.rate.failed > 0 || own.rate.runs == 0 || plan.deterministic.is_some())
+    (own.rate.failed > 0 || own.rate.runs < first_times || plan.deterministic.is_some())
         .then_some(explanation)
 }
 

@@ -28,6 +28,7 @@ pub(super) fn all(plan: &Plan, original: &Original) -> Vec<Control> {
             change: Change::NoFaults,
         });
     }
+    controls.extend(without_large_values(plan));
     // Only a failure without faults is likely to lie in one operation.
     let operations = original
         .optional_operations
@@ -63,6 +64,18 @@ pub(super) fn weaker_faults(plan: &Plan, original: &Original) -> Vec<Plan> {
         .into_iter()
         .map(|control| control.plan)
         .collect()
+}
+
+/// A step of the search.
+pub(super) fn short_values(plan: &Plan, _: &Original) -> Vec<Plan> {
+    Vec::from_iter(without_large_values(plan).map(|control| control.plan))
+}
+
+fn without_large_values(plan: &Plan) -> Option<Control> {
+    (plan.workload.large_value_bytes > 0).then(|| Control {
+        plan: changed(plan, |plan| plan.workload.large_value_bytes = 0),
+        change: Change::WithoutLargeValues,
+    })
 }
 
 /// A step of the search: all varied settings at their defaults, or all but one, or one.

@@ -83,8 +83,20 @@ pub(crate) enum Change {
     NoFaults,
     Without { fault: usize },
     WithoutOperation { operation: String },
+    WithoutLargeValues,
     Weaker { fault: usize, instead: String },
     Default { option: String, value: String },
+}
+
+impl Change {
+    /// Returns whether it leaves the faults as they are.
+    fn is_of_settings(&self) -> bool {
+        use Change::{Default, WithoutLargeValues, WithoutOperation};
+        matches!(
+            self,
+            Default { .. } | WithoutOperation { .. } | WithoutLargeValues
+        )
+    }
 }
 
 /// What a change does to the failure.
@@ -171,6 +183,7 @@ impl Explanation {
     /// Orders two explanations of one failure. A plan that has hardly been measured cannot show a fix.
     pub fn merit(&self) -> impl Ord + use<> {
         (
+            self.rate.failed > 1,
             self.complete,
             self.rate.failed.min(RUNS_MIN),
             Reverse(self.faults.len()),
@@ -197,13 +210,8 @@ impl Explanation {
                 .iter()
                 .any(|tried| tried.change == change && tried.effect == Effect::Gone)
         };
-        let fails_with_less = self.experiments.iter().any(|tried| {
-            tried.rate.failed > 0
-                && !matches!(
-                    tried.change,
-                    Change::Default { .. } | Change::WithoutOperation { .. }
-                )
-        });
+        let fails_with_less = (self.experiments.iter())
+            .any(|tried| tried.rate.failed > 0 && !tried.change.is_of_settings());
         let is_weaker_open = self.experiments.iter().any(|tried| {
             tried.effect == Effect::Open && matches!(tried.change, Change::Weaker { .. })
         });
@@ -227,8 +235,11 @@ impl Explanation {
         } else {
             "fails with"
         };
-        let mut clauses = vec![match self.rate.runs {
-            0 => format!("{verb} {faults} (rate not measured)"),
+        let mut clauses = vec![match self.rate {
+            Rate { runs: 0, .. } => format!("{verb} {faults} (rate not measured)"),
+            Rate { failed: 0, .. } if !self.complete => {
+                format!("{verb} {faults} (but in {} later runs)", self.rate)
+            }
             _ => format!("{verb} {faults} ({} runs)", self.rate),
         }];
         // The removal of each fault says more than that of all.
@@ -261,10 +272,8 @@ impl Explanation {
     fn clause(&self, tried: &Experiment) -> Option<String> {
         let how = self.how(&tried.change);
         let claim = match (tried.effect, &tried.change) {
-            (Effect::Open, _)
-            | (Effect::Remains, Change::Default { .. } | Change::WithoutOperation { .. }) => {
-                return None;
-            }
+            (Effect::Open, _) => return None,
+            (Effect::Remains, change) if change.is_of_settings() => return None,
             (Effect::Gone, Change::Weaker { instead, .. }) if self.faults.len() == 1 => {
                 format!("{instead} is not enough")
             }
@@ -280,6 +289,7 @@ impl Explanation {
         match change {
             Change::NoFaults => "without faults".to_owned(),
             Change::WithoutOperation { operation } => format!("without the operation {operation}"),
+            Change::WithoutLargeValues => "without large values".to_owned(),
             Change::Without { fault } => format!("without ({})", fault + 1),
             Change::Weaker { instead, .. } if self.faults.len() == 1 => format!("with {instead}"),
             Change::Weaker { fault, instead } => format!("with {instead} as ({})", fault + 1),

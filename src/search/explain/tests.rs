@@ -175,3 +175,51 @@ fn a_plan_that_has_failed_is_kept_whenever_the_time_ends() {
     }
     assert!(unmeasured > 0);
 }
+
+#[test]
+fn large_values_stay_only_in_a_plan_that_needs_them() {
+    let original = original(&["--faults", "kill", "--large-values", "1MiB"], 1);
+    for are_needed in [true, false] {
+        let found = explained(&original, |plan| {
+            Some(!are_needed || plan.workload.large_value_bytes > 0)
+        })
+        .unwrap();
+        let kept = Plan::parse(&found.plan).unwrap().workload.large_value_bytes;
+        assert_eq!(kept > 0, are_needed);
+        assert_eq!(
+            found
+                .sentence
+                .contains("not without large values (0 of 10)"),
+            are_needed
+        );
+    }
+}
+
+#[test]
+fn a_pass_just_before_the_time_ends_does_not_cost_the_plan() {
+    let original = original(&["--faults", "kill", "--time", "8s"], 1);
+    let mut once_measured = (3..200).filter_map(|runs_max| {
+        let mut left = runs_max;
+        let found = explained(&original, |plan| {
+            left = u64::checked_sub(left, 1)?;
+            Some(left > 0 && !ids(plan).is_empty())
+        });
+        found.filter(|found| found.rate == Rate { failed: 0, runs: 1 })
+    });
+    let kept = once_measured.next().expect("a plan");
+    assert!(kept.sentence.contains("but in 0 of 1 later runs") && !kept.complete);
+}
+
+#[test]
+fn a_plan_that_can_show_a_fix_beats_a_complete_one_that_cannot() {
+    let merit = |failed, runs, complete| {
+        Explanation {
+            rate: Rate { failed, runs },
+            complete,
+            ..Explanation::default()
+        }
+        .merit()
+    };
+    assert!(merit(1, 2, true) < merit(5, 5, false));
+    assert!(merit(5, 5, false) < merit(2, 6, true));
+}
