@@ -51,9 +51,16 @@ struct ReadBack {
     bytes_max: AtomicU64,
 }
 
-/// Returns whether a text has the form of a padded number, intact or not.
+/// Returns whether a text begins like a padded number. The rest may be damaged, but an answer such as
+/// `503_busy` must not pass for a value.
 pub(super) fn is_padded_number(text: &str) -> bool {
-    (text.split_once(SEPARATOR)).is_some_and(|(word, _)| number_in(word).is_some())
+    const LETTERS_CHECKED: usize = 8;
+    text.split_once(SEPARATOR).is_some_and(|(word, padding)| {
+        let mut first = padding.bytes().take(LETTERS_CHECKED);
+        number_in(word).is_some()
+            && !padding.is_empty()
+            && first.all(|byte| LETTERS.contains(&byte))
+    })
 }
 
 impl Padding {
@@ -251,6 +258,19 @@ mod tests {
                 .iter()
                 .any(|word| letters.contains(word))
         );
+    }
+
+    #[test]
+    fn a_damaged_value_is_a_value_and_an_error_with_a_number_is_not() {
+        for (text, is_value) in [
+            ("17_b", true),
+            ("17_bfghjmqw\0\0\0", true),
+            ("503_busy", false),
+            ("503_", false),
+            ("key_bfgh", false),
+        ] {
+            assert_eq!(is_padded_number(text), is_value, "{text}");
+        }
     }
 
     #[test]
