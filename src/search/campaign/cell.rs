@@ -56,16 +56,12 @@ impl Cell {
         }
     }
 
-    /// Returns whether its plans measure the system's timing, for lack of one.
-    pub fn is_measuring(&self) -> bool {
+    /// Returns whether its next plan must wait for the measuring runs. `most` is how many may run at once.
+    pub fn is_waiting(&self, most: u64) -> bool {
         self.experiments
             .as_ref()
             .is_some_and(Experiments::is_untimed)
-    }
-
-    /// Returns whether its next plan must wait for the measuring runs. `most` is how many may run at once.
-    pub fn is_waiting(&self, most: u64) -> bool {
-        self.is_measuring() && self.measurement.is_awaited(most)
+            && self.measurement.is_awaited(most)
     }
 
     /// Notes that a measuring run will be made.

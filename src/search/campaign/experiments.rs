@@ -27,6 +27,7 @@ use crate::plan::scenarios::{self, ScenarioPlan};
 use crate::plan::{self, PlanError, scenario_files};
 use crate::search::inside::Inside;
 use crate::search::run_summary::RunSummary;
+use crate::search::signature::Signature;
 
 /// The length of a short run in election timeouts, clamped to `SHORT_MS`.
 const SHORT_ELECTIONS: u64 = 30;
@@ -85,7 +86,22 @@ pub struct Experiments {
 pub(crate) struct Drawn {
     pub plan: Plan,
     pub detours: BTreeSet<Detour>,
-    pub is_opening: bool,
+    pub purpose: Purpose,
+}
+
+/// Why a campaign makes a run.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(crate) enum Purpose {
+    #[default]
+    Search,
+    /// It has at most one kind of fault.
+    Simple,
+    /// It measures the election timeout.
+    Measuring,
+    /// It only shows whether the system stores text.
+    TextTrial,
+    /// It repeats the first run with this failure.
+    Replay(Signature),
 }
 
 impl Experiments {
@@ -285,6 +301,7 @@ impl Experiments {
                     self.drop_unused_disks(&mut plan);
                     return Ok(Drawn {
                         plan,
+                        purpose: Purpose::Measuring,
                         ..Drawn::default()
                     });
                 }
@@ -296,9 +313,9 @@ impl Experiments {
             .iter()
             .filter(|(_, percent)| self.decks.stream.chance(*percent, 100));
         let mut detours = BTreeSet::from_iter(dealt.map(|(detour, _)| detour.clone()));
-        let (mut plan, is_opening) = match self.opening_plan(seed, left_ms)? {
-            Some(plan) => (plan, true),
-            None => (self.search_plan(seed, left_ms, &detours)?, false),
+        let (mut plan, purpose) = match self.opening_plan(seed, left_ms)? {
+            Some(plan) => (plan, Purpose::Simple),
+            None => (self.search_plan(seed, left_ms, &detours)?, Purpose::Search),
         };
         detours.retain(|detour| {
             let mut kinds = plan.faults.kinds.keys();
@@ -308,7 +325,7 @@ impl Experiments {
         Ok(Drawn {
             plan,
             detours,
-            is_opening,
+            purpose,
         })
     }
 

@@ -12,6 +12,7 @@ use std::time::{Duration, Instant};
 use checkers::Verdict;
 
 use super::budget::{Overheads, still_fits};
+use super::experiments::Purpose;
 use super::sequence::Sequence;
 use super::{CampaignError, Cell, Detour, Summary, Untried};
 use crate::exit::Exit;
@@ -26,7 +27,6 @@ use crate::plan::images::Booted;
 use crate::search::images;
 use crate::search::run_summary::RunSummary;
 use crate::search::runner::{Finished, Runner};
-use crate::search::signature::Signature;
 use crate::store::StoreError;
 use crate::units::{amount, ms};
 use background::Background;
@@ -91,12 +91,14 @@ pub(crate) struct Job {
     pub plan: Arc<Plan>,
     number: u64,
     cell: usize,
-    is_measuring: bool,
-    is_opening: bool,
-    /// Whether it only shows if the system stores text.
-    is_text_trial: bool,
+    purpose: Purpose,
     detours: BTreeSet<Detour>,
-    replay_of: Option<Signature>,
+}
+
+impl Job {
+    fn is_replay(&self) -> bool {
+        matches!(self.purpose, Purpose::Replay(_))
+    }
 }
 
 impl Campaign {
@@ -119,7 +121,7 @@ impl Campaign {
                     Job {
                         plan: plan.into(),
                         cell: place,
-                        is_text_trial: true,
+                        purpose: Purpose::TextTrial,
                         ..Job::default()
                     }
                 }));
@@ -220,7 +222,7 @@ impl Campaign {
             let job = match waiting.take() {
                 Some(job) if still_fits(&job.plan, self.playable_ms()) => job,
                 late => {
-                    self.is_late |= late.is_some_and(|job| job.replay_of.is_none());
+                    self.is_late |= late.is_some_and(|job| !job.is_replay());
                     self.next_job()?
                 }
             };
@@ -236,7 +238,7 @@ impl Campaign {
     fn with_earlier_images(&self, job: &Job) -> Arc<Plan> {
         let (mut plan, cell) = (job.plan.clone(), &self.cells[job.cell].summary.name);
         if plan.images.is_some()
-            && job.replay_of.is_none()
+            && !job.is_replay()
             && let Plan {
                 images: Some(images),
                 check,
@@ -315,18 +317,15 @@ impl Campaign {
                     .drawn
                     .map_err(|error| self.abort(turn.cell, turn.seed, error.into()))
                     .ok()?;
-                let cell = &mut self.cells[turn.cell];
-                if cell.is_measuring() {
-                    cell.expect_measurement();
+                if drawn.purpose == Purpose::Measuring {
+                    self.cells[turn.cell].expect_measurement();
                 }
                 return Some(Job {
-                    is_measuring: cell.is_measuring(),
                     number: turn.number,
                     cell: turn.cell,
                     plan: drawn.plan.into(),
-                    is_opening: drawn.is_opening,
+                    purpose: drawn.purpose,
                     detours: drawn.detours,
-                    ..Job::default()
                 });
             }
         }
@@ -340,7 +339,7 @@ impl Campaign {
         on_progress: &mut dyn FnMut(Progress<'_>),
     ) -> Result<(), StoreError> {
         self.summary.elapsed_ms = self.elapsed_ms();
-        if job.is_text_trial {
+        if job.purpose == Purpose::TextTrial {
             if let Some(experiments) = &mut self.cells[job.cell].experiments
                 && !finished.summary.interrupted
             {
@@ -352,7 +351,7 @@ impl Campaign {
         if finished.outcome.failure.is_none() && finished.summary.verdict != Verdict::Invalid {
             self.overheads.learn(finished.start_ms, finished.end_ms);
         }
-        if let Some(signature) = &job.replay_of {
+        if let Purpose::Replay(signature) = &job.purpose {
             let run = &finished.summary;
             self.replayed_ms = self.replayed_ms + run.elapsed_ms - job.plan.duration_ms;
             if let Some(failure) = self
@@ -387,7 +386,7 @@ impl Campaign {
                 });
         }
         let cell = &mut self.cells[job.cell];
-        if job.is_measuring {
+        if job.purpose == Purpose::Measuring {
             cell.measure(&finished);
         }
         let showed_too_little = only_showed_too_little(&finished.outcome);
@@ -402,7 +401,10 @@ impl Campaign {
             run.excuse_optional(&finished.outcome.plan);
         }
         // It is brief and mild by our choice. If the system shows too little anyway, later runs say so.
-        if job.is_opening && run.exit() == Exit::Undecided && showed_too_little && !run.interrupted
+        if job.purpose == Purpose::Simple
+            && run.exit() == Exit::Undecided
+            && showed_too_little
+            && !run.interrupted
         {
             let remark = format!("not counted: an opening run, since {}", run.why());
             self.summary
@@ -427,20 +429,18 @@ impl Campaign {
                 (run.failure, run.is_refused) = (Some(why), true);
                 run.verdict = run.verdict.max(Verdict::Unknown);
             }
-            if !job.is_measuring {
+            if job.purpose != Purpose::Measuring {
                 experiments.learn_aims(run, &job.plan);
             }
         }
         let is_evidence =
             self.rules.keep_all || !run.is_valid() || run.has_new_report(&self.summary.runs);
         let run = finished.close(is_evidence)?;
-        if run
-            .signature
-            .as_ref()
-            .is_some_and(|it| self.summary.failure_mut(it).is_none())
+        if let Some(signature) = &run.signature
+            && self.summary.failure_mut(signature).is_none()
         {
             let replay = Job {
-                replay_of: run.signature.clone(),
+                purpose: Purpose::Replay(signature.clone()),
                 ..job.clone()
             };
             self.replays

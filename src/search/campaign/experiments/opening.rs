@@ -100,6 +100,7 @@ mod tests {
 
     use super::*;
     use crate::search::campaign::Detour;
+    use crate::search::campaign::experiments::Purpose;
     use crate::search::stage::Stage;
 
     fn experiments(options: &str) -> Experiments {
@@ -129,7 +130,7 @@ mod tests {
             let drawn = (0..6).map(|seed| experiments.next(seed, left_ms).unwrap());
             let opening = Vec::from_iter(
                 drawn
-                    .filter(|drawn| drawn.is_opening)
+                    .filter(|drawn| drawn.purpose == Purpose::Simple)
                     .map(|drawn| kinds(&drawn.plan)),
             );
             assert_eq!(

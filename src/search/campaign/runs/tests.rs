@@ -2,6 +2,7 @@ use super::*;
 use crate::plan::parse_options;
 use crate::search::campaign::report::{render, write};
 use crate::search::campaign::{Experiments, RUNS_UNLIMITED};
+use crate::search::signature::Signature;
 use crate::store::RunFolder;
 
 fn campaign(options: &str, runs_max: u64) -> Campaign {
@@ -49,7 +50,7 @@ fn end(campaign: &mut Campaign, job: &Job, verdict: Verdict, is_stopped: bool) {
 fn replays_take_turns_with_the_search_and_get_what_it_leaves() {
     let (mut campaign, mut order) = (campaign("", 4), String::new());
     while let Some(job) = campaign.next_job() {
-        order.push(if job.replay_of.is_some() { 'r' } else { 'N' });
+        order.push(if job.is_replay() { 'r' } else { 'N' });
         end(&mut campaign, &job, Verdict::Invalid, false);
     }
     assert_eq!(order, "NrNNrNr");
@@ -62,12 +63,12 @@ fn a_few_runs_measure_side_by_side_and_the_others_wait_for_them() {
         let jobs = Vec::from_iter(std::iter::from_fn(|| campaign.next_job()).take(9));
         assert_eq!(jobs.len(), side_by_side);
         for job in &jobs {
-            assert!(job.is_measuring && campaign.next_job().is_none());
+            assert!(job.purpose == Purpose::Measuring && campaign.next_job().is_none());
             end(&mut campaign, job, Verdict::Valid, false);
         }
         // No failover was seen, so a single run gets a second attempt.
         let next = campaign.next_job().unwrap();
-        assert_eq!(next.is_measuring, side_by_side == 1);
+        assert_eq!(next.purpose == Purpose::Measuring, side_by_side == 1);
     }
 }
 
@@ -75,7 +76,8 @@ fn a_few_runs_measure_side_by_side_and_the_others_wait_for_them() {
 fn the_trial_of_text_comes_first_and_never_counts() {
     let mut campaign = campaign("--system examples/python-kv/single.toml", RUNS_UNLIMITED);
     let [trial, first] = [(); 2].map(|()| campaign.next_job().unwrap());
-    assert!(trial.is_text_trial && !first.is_text_trial && first.number == 1);
+    assert_eq!(trial.purpose, Purpose::TextTrial);
+    assert!(first.purpose != Purpose::TextTrial && first.number == 1);
     end(&mut campaign, &trial, Verdict::Invalid, false);
     let (summary, _) = campaign.finish(false);
     assert!(summary.runs.is_empty() && summary.remarks.concat().contains("no large values"));
