@@ -5,12 +5,13 @@ mod kinds;
 mod large_values;
 mod opening;
 mod topics;
+mod variation;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use faults::kinds::Kind;
-use faults::scenario::{Load, PATIENCE_MAX, Pairs, Scenario, ScenarioFile, State};
+use faults::scenario::{PATIENCE_MAX, Pairs, Scenario, ScenarioFile, State};
 use faults::schedule::Schedule;
 use faults::{Profile, Timing};
 
@@ -23,19 +24,15 @@ use super::untried::THIN_PERCENT;
 use super::{Detour, Untried, measure, settings};
 use crate::plan::format::Plan;
 use crate::plan::options::PlanArgs;
-use crate::plan::scenarios::{self, ScenarioPlan};
-use crate::plan::{self, PlanError, scenario_files};
+use crate::plan::{self, PlanError, scenario_files, scenarios};
 use crate::search::inside::Inside;
 use crate::search::run_summary::RunSummary;
 use crate::search::signature::Signature;
+use variation::{crashes_a_node, redrawn};
 
 /// The length of a short run in election timeouts, clamped to `SHORT_MS`.
 const SHORT_ELECTIONS: u64 = 30;
 const SHORT_MS: (u64, u64) = (6_000, 30_000);
-/// By what factor a run is longer than that.
-const LENGTHS: [u64; 16] = [4, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1];
-/// The time left must hold this many long runs. Their scenes can take twice as long as planned.
-const LONG_RUNS_LEFT_MIN: u64 = 10;
 /// The fallback election timeout for choosing rates and run lengths.
 const DEFAULT_ELECTION_MS: u64 = 400;
 
@@ -496,144 +493,12 @@ impl Experiments {
         }))
     }
 
-    fn vary_size(&mut self, plan: &mut Plan) {
-        if let Some(nodes) = self.decks.deal("nodes", &self.sizes) {
-            plan.system.set_nodes(Some(nodes as u64));
-        }
-        // A single node is tested by what it recovers. The larger clusters get the other faults.
-        if plan.system.nodes.len() == 1 && self.sizes.iter().any(|nodes| *nodes > 1) {
-            plan.faults
-                .kinds
-                .retain(|kind, _| crashes_a_node(*kind) || kind.needs_versions());
-        }
-    }
-
-    fn vary(&mut self, plan: &mut Plan, ranked: &[Topic], left_ms: u64) -> Result<(), PlanError> {
-        let definition = plan.system.definition()?;
-        // Some races need two threads.
-        if plan.deterministic.is_some() && self.decks.deal("Go threads", &[1, 1, 1, 2]) == Some(1) {
-            plan.use_one_go_thread();
-        }
-        let topics::Content {
-            due,
-            load,
-            combinations,
-            files,
-            extra_kinds,
-        } = self.content(plan, ranked);
-        let met = |option: &str, value: &str| {
-            let has_met = |scenario: &&Scenario| {
-                self.met
-                    .contains(&(**scenario, option.into(), value.into()))
-            };
-            due.iter().filter(has_met).count()
-        };
-        settings::vary_options(plan, &definition, &mut self.decks, met);
-        settings::space_snapshots(plan, load, &definition, &self.base.system.options);
-        let timing = self.timing(plan)?;
-        let election_ms = timing.map_or(DEFAULT_ELECTION_MS, |timing| timing.election_ms);
-        let needs = settings::Needs {
-            load,
-            election_ms,
-            has_client_programs: plan
-                .system
-                .client()
-                .is_ok_and(|client| client.command().is_some()),
-            takes_large_values: plan.takes_large_values(),
-            is_deterministic: plan.deterministic.is_some(),
-            snapshot_writes: timing.and_then(|it| it.snapshot_writes),
-            lag_writes: timing.and_then(|timing| {
-                timing.lag_writes(
-                    plan.trailing_writes()
-                        .filter(|_| !plan.can_drop_trailing_writes()),
-                    self.efforts.patience(State::SnapshotInstalled),
-                )
-            }),
-        };
-        settings::vary_load(&mut plan.workload, needs, &self.typed, &mut self.decks);
-        // They are dealt in any case, so that no other draw depends on when the trial of text has ended.
-        if !self.stores_text {
-            plan.workload.large_value_bytes = self.base.workload.large_value_bytes;
-        }
-        let short_ms = election_ms
-            .saturating_mul(SHORT_ELECTIONS)
-            .min(left_ms)
-            .clamp(SHORT_MS.0, SHORT_MS.1);
-        let long_ms = short_ms * self.decks.deal("length", &LENGTHS).unwrap_or(1);
-        let is_long = left_ms > LONG_RUNS_LEFT_MIN * long_ms && load != Load::Dense;
-        plan.duration_ms = self
-            .run_time_ms
-            .unwrap_or(if is_long { long_ms } else { short_ms });
-        let among = BTreeSet::from_iter(due.iter().copied());
-        match timing.filter(|_| !among.is_empty()) {
-            Some(timing) => {
-                self.leave_out_kinds(plan, &among);
-                let mut scenarios = ScenarioPlan::of(plan, &definition, among, timing);
-                scenarios.order = due;
-                let aims = BTreeSet::from_iter(scenarios.among.iter().map(|it| it.aim()));
-                let has = |kind| {
-                    combinations
-                        .iter()
-                        .any(|combination| combination.fault() == kind)
-                };
-                if aims.contains(&State::CrashedAtOperation) || has(Kind::CrashPoint) {
-                    scenarios.points = self.crash_points.due(plan.crashes(), plan.seed);
-                }
-                if aims.contains(&State::FailpointFired) || has(Kind::Failpoint) {
-                    scenarios.failpoints = self.inside.due_failpoints(plan.seed);
-                }
-                let firsts = scenarios
-                    .among
-                    .iter()
-                    .map(|scenario| scenario.first_state());
-                let firsts = firsts.chain(combinations.iter().map(|combination| combination.aim()));
-                scenarios.patience = firsts
-                    .map(|state| (state, self.efforts.patience(state)))
-                    .filter(|(_, factor)| *factor > 1)
-                    .collect();
-                (scenarios.combinations, scenarios.files) = (combinations, files);
-                scenarios.extra_kinds = extra_kinds;
-                plan.faults.scenarios = Some(scenarios);
-            }
-            None => {
-                self.choose_timed_kinds(plan, ranked[0]);
-                if !self.typed.has_rhythm() {
-                    plan.follow_election(election_ms);
-                    plan.duration_ms = self.run_time_ms.unwrap_or(plan.duration_ms);
-                }
-            }
-        }
-        Ok(())
-    }
-
     /// Disables fault-injecting disks unless the schedule or the user needs them.
     fn drop_unused_disks(&self, plan: &mut Plan) {
         if !self.typed.disk_faults {
             plan.drop_unused_disks();
         }
     }
-}
-
-fn crashes_a_node(kind: Kind) -> bool {
-    [
-        Kind::Kill,
-        Kind::PowerLoss,
-        Kind::CrashPoint,
-        Kind::TornWrite,
-        Kind::Failpoint,
-    ]
-    .contains(&kind)
-}
-
-/// Returns a plan with the settings, kinds and scenarios of another, and without a schedule.
-fn redrawn(other: &Plan, seed: u64) -> Plan {
-    let mut plan = other.clone();
-    (plan.seed, plan.schedule, plan.images) = (seed, Schedule::default(), None);
-    (plan.workload.left_out, plan.check.set_aside) = Default::default();
-    if let Some(scenarios) = &mut plan.faults.scenarios {
-        scenarios.among = scenarios.scenes.iter().map(|it| it.scenario).collect();
-    }
-    plan
 }
 
 #[cfg(test)]

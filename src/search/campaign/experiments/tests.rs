@@ -1,3 +1,5 @@
+use faults::scenario::Load;
+
 use super::*;
 use crate::judge::coverage::aims::Played;
 use crate::search::run_summary::as_options;
