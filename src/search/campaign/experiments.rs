@@ -10,6 +10,7 @@ mod variation;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use checkers::Verdict;
 use faults::kinds::Kind;
 use faults::scenario::{PATIENCE_MAX, Pairs, Scenario, ScenarioFile, State};
 use faults::schedule::Schedule;
@@ -74,6 +75,8 @@ pub struct Experiments {
     remarks: Vec<String>,
     /// The only kind of fault of each opening run that is still to come.
     opening: VecDeque<Option<Kind>>,
+    /// Whether a run has been invalid.
+    has_failed: bool,
     /// The ways around the cell's frequent problems, each with the percentage of runs that take it.
     pub(super) detours: Vec<(Detour, u64)>,
 }
@@ -209,6 +212,7 @@ impl Experiments {
             measured: None,
             remarks,
             opening: VecDeque::new(),
+            has_failed: false,
             detours: Vec::new(),
         })
     }
@@ -421,6 +425,7 @@ impl Experiments {
         run.combinations
             .iter()
             .for_each(|covered| self.covered_pairs.add(*covered));
+        self.has_failed |= run.verdict == Verdict::Invalid;
         self.crash_points.learn(run);
         self.images.learn(run);
         self.inside.add(&run.inside);

@@ -1,4 +1,7 @@
-//! A campaign's first runs, under the simplest conditions. A bug that shows there is the easiest to read.
+//! A campaign's runs under the simplest conditions. A bug that shows there is the easiest to read.
+//!
+//! The one without faults comes first. The others wait for a violation: while harsher runs pass, they
+//! would show nothing, and a slow system has time for only a few runs.
 
 use faults::kinds::Kind;
 
@@ -38,7 +41,8 @@ impl Experiments {
         seed: u64,
         left_ms: u64,
     ) -> Result<Option<Plan>, PlanError> {
-        while let Some(only) = self.opening.pop_front() {
+        while let Some(only) = (self.opening).pop_front_if(|only| only.is_none() || self.has_failed)
+        {
             if let Some(plan) = self.simple_plan(seed, only, left_ms)? {
                 return Ok(Some(plan));
             }
@@ -98,9 +102,12 @@ impl Experiments {
 mod tests {
     use std::collections::BTreeSet;
 
+    use checkers::Verdict;
+
     use super::*;
     use crate::search::campaign::Detour;
     use crate::search::campaign::experiments::Purpose;
+    use crate::search::run_summary::RunSummary;
     use crate::search::stage::Stage;
 
     fn experiments(options: &str) -> Experiments {
@@ -116,8 +123,22 @@ mod tests {
             .collect()
     }
 
+    /// Returns the kinds of faults in the simple ones among the next six runs.
+    fn next_simple_runs(experiments: &mut Experiments, left_ms: u64) -> Vec<BTreeSet<Kind>> {
+        let drawn = (0..6).map(|seed| experiments.next(seed, left_ms).unwrap());
+        let simple = drawn.filter(|drawn| drawn.purpose == Purpose::Simple);
+        simple.map(|drawn| kinds(&drawn.plan)).collect()
+    }
+
+    fn learn(experiments: &mut Experiments, verdict: Verdict) {
+        experiments.learn(&RunSummary {
+            verdict,
+            ..RunSummary::default()
+        });
+    }
+
     #[test]
-    fn only_a_free_campaign_with_room_opens_simply() {
+    fn only_a_free_campaign_with_room_has_simple_runs() {
         for (options, runs, left_ms, expected) in [
             ("", 20, 300_000, 4),
             ("", 20, 60_000, 1),
@@ -127,17 +148,28 @@ mod tests {
         ] {
             let mut experiments = experiments(options);
             experiments.open_simply(runs);
-            let drawn = (0..6).map(|seed| experiments.next(seed, left_ms).unwrap());
-            let opening = Vec::from_iter(
-                drawn
-                    .filter(|drawn| drawn.purpose == Purpose::Simple)
-                    .map(|drawn| kinds(&drawn.plan)),
-            );
+            learn(&mut experiments, Verdict::Invalid);
             assert_eq!(
-                opening,
+                next_simple_runs(&mut experiments, left_ms),
                 KINDS.map(BTreeSet::from_iter)[..expected],
                 "{options}"
             );
+        }
+    }
+
+    #[test]
+    fn the_simple_runs_with_faults_wait_for_the_first_violation() {
+        let mut experiments = experiments("");
+        experiments.open_simply(RUNS_MIN);
+        let all = KINDS.map(BTreeSet::from_iter);
+        for (verdict, expected) in [
+            (Verdict::Valid, &all[..1]),
+            (Verdict::Unknown, &[]),
+            (Verdict::Invalid, &all[1..]),
+            (Verdict::Invalid, &[]),
+        ] {
+            learn(&mut experiments, verdict);
+            assert_eq!(next_simple_runs(&mut experiments, 300_000), expected);
         }
     }
 
