@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, replace
@@ -18,6 +19,9 @@ from servers import Server
 TRIES = 3
 # Other values bring out a library's own bugs, and the first failure ends a campaign.
 WORKAROUNDS = {"hashicorp-raft": {"trailing-entries": "64", "fast-path": "false"}}
+UNIT_SECONDS = {"ms": 0.001, "s": 1, "m": 60, "h": 3600}
+# A shorter campaign would end before its search has begun.
+CAMPAIGN_SECONDS_MIN = 30
 
 
 class Outcome(str, Enum):
@@ -29,6 +33,9 @@ class Outcome(str, Enum):
     ORIGINAL_UNDECIDED = "original undecided"
 
 
+NOT_THE_MUTANTS = (Outcome.NOT_REACHED, Outcome.ORIGINAL_FAILS)
+
+
 @dataclass(frozen=True)
 class Result:
     outcome: Outcome
@@ -37,6 +44,7 @@ class Result:
     cause: str = ""
     reason: str = ""
     processor_seconds: float = 0  # of a campaign and its nodes; with several trials at once, also of others
+    campaigns: int = 1
 
 
 @dataclass(frozen=True)
@@ -71,13 +79,27 @@ class Trial:
                 return confirm(folder, time.time() - began, partial(run, self.original, seed))
         return Result(Outcome.MISSED, round(time.time() - began), reason=verdict["reason"] or "")
 
-    def campaign(self, options: list[str]) -> Result:
+    def search(self, length: str, options: list[str]) -> Result:
+        """A bug of the library itself ends a campaign too. Another campaign then gets the time that is left."""
+        limit = sum(int(count) * UNIT_SECONDS[unit] for count, unit in re.findall(r"(\d+)\s*(ms|s|m|h)", length))
+        result = self.campaign(["--time", length, *options], self.seed)
+        while result.outcome in NOT_THE_MUTANTS and (left := int(limit) - result.seconds) >= CAMPAIGN_SECONDS_MIN:
+            later = self.campaign(["--time", f"{left}s", *options], self.seed + 1000 * result.campaigns)
+            result = replace(
+                later,
+                seconds=result.seconds + later.seconds,
+                processor_seconds=result.processor_seconds + later.processor_seconds,
+                campaigns=result.campaigns + 1,
+            )
+        return result
+
+    def campaign(self, options: list[str], seed: int) -> Result:
         began, before = time.time(), os.times()
         system = self.server.folder / self.definition
         for name, value in WORKAROUNDS.get(self.mutant.library, {}).items():
             if f"[options.{name}]" in system.read_text():
                 options = [*options, f"--system-option={name}={value}"]
-        campaign = self.ask("campaign", "--system", system, *options, "--fail-fast", "--seed", str(self.seed))
+        campaign = self.ask("campaign", "--system", system, *options, "--fail-fast", "--seed", str(seed))
         after = os.times()
         spent = after.children_user + after.children_system - before.children_user - before.children_system
         return replace(self.judge(campaign, began), processor_seconds=round(spent, 1))

@@ -22,7 +22,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
 
 
 def campaign_options(arguments: argparse.Namespace) -> list[str]:
-    return ["--time", arguments.time, *(["--deterministic"] if arguments.deterministic else [])]
+    return ["--deterministic"] if arguments.deterministic else []
 
 
 def plan(runner: Runner, arguments: argparse.Namespace, built: list[tuple[Mutant, Server, Server]]) -> list[Trial]:
@@ -35,7 +35,8 @@ def plan(runner: Runner, arguments: argparse.Namespace, built: list[tuple[Mutant
                 if not (folder / definition).exists():
                     (folder / definition).write_bytes(text)
             # The store's name covers all that the result depends on, so no stale result is taken for a new one.
-            asked = (mutant.options, mutant.schedule) if arguments.step == "prove" else campaign_options(arguments)
+            searched = (arguments.time, campaign_options(arguments))
+            asked = (mutant.options, mutant.schedule) if arguments.step == "prove" else searched
             inputs = checksum(repr((runner.build, server.checksum, definition, asked)).encode())
             store = runner.out / f"{arguments.step}-{mutant.name.replace('/', '-')}-{seed}-{inputs}"
             trials.append(Trial(runner, mutant, server, original, definition, seed, store))
@@ -65,7 +66,8 @@ def measure(runner: Runner, arguments: argparse.Namespace) -> None:
         return
 
     def carry_out(trial: Trial) -> Json:
-        result = trial.prove() if arguments.step == "prove" else trial.campaign(campaign_options(arguments))
+        is_proof = arguments.step == "prove"
+        result = trial.prove() if is_proof else trial.search(arguments.time, campaign_options(arguments))
         print(f"{trial.mutant.name}, seed {trial.seed}: {result.outcome.value}. {result.reason}", file=sys.stderr)
         return asdict(result)
 
@@ -76,6 +78,8 @@ def measure(runner: Runner, arguments: argparse.Namespace) -> None:
     trials = plan(runner, arguments, built)
     results = runner.each(result_of, trials)
     print_table(trials, results)
+    if later := sum(result.outcome is Outcome.FOUND and result.campaigns > 1 for result in results):
+        print(f"{later} of them only in a further campaign, after a bug of the library had ended the first")
     if arguments.step == "campaign" and arguments.jobs == 1:
         print(f"in {sum(result.processor_seconds for result in results) / 60:.1f} processor minutes")
     # A campaign's miss is a measurement. A proof that fails is a defect of the mutant.
