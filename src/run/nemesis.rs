@@ -1,6 +1,7 @@
 //! The nemesis injects and heals the schedule's faults when they are due.
 
 mod pacing;
+mod service;
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -21,6 +22,7 @@ use super::phase::{Phase, Signal};
 use crate::notes::schedule::{Cited, Departure, Late, Paced};
 use crate::units::ms;
 use pacing::Pacing;
+pub use service::ServiceWait;
 
 /// The maximum number of attempts to heal a fault at the end of a run.
 const HEAL_ATTEMPTS_MAX: u32 = 3;
@@ -69,6 +71,8 @@ pub struct Nemesis<'a> {
     pub launch: Option<&'a dyn Fn()>,
     /// Gives the clients back that the fault with this ID has rationed.
     pub end_ration: &'a dyn Fn(u64, &Injector),
+    /// How long scenarios must wait for a write. The default lengthens no wait.
+    pub service: ServiceWait,
     /// Is told for how many milliseconds a majority has been stuck. Returns whether that ends the run.
     pub give_up: &'a dyn Fn(u64) -> bool,
     /// Records a fault event.
@@ -115,6 +119,7 @@ pub fn follow(nemesis: &Nemesis<'_>, injector: &mut Injector) -> (Vec<Fault>, Op
         last_long: None,
         last_begun: None,
         pacing: Pacing::default(),
+        service: nemesis.service,
     };
     while walk.advance(injector) {}
     nemesis.logs.set_urgent(false);
@@ -145,6 +150,7 @@ struct Walk<'a> {
     /// The ID of the latest fault, and when it began.
     last_begun: Option<(u64, u64)>,
     pacing: Pacing,
+    service: ServiceWait,
 }
 
 impl Walk<'_> {
@@ -183,8 +189,12 @@ impl Walk<'_> {
         if let Some(is_held) = is_timed_held {
             (self.pacing).apply(&mut self.agenda, is_held, now_ms, end_ms);
         }
-        if self.stuck_ms(now_ms).is_some_and(nemesis.give_up) {
-            return false;
+        self.observe_service(observed.ok_writes, now_ms);
+        if let Some(stuck_ms) = self.stuck_ms(now_ms) {
+            let is_stuck = || (nemesis.observed)().ok_writes == observed.ok_writes;
+            if !self.await_service(now_ms) || is_stuck() && (nemesis.give_up)(stuck_ms) {
+                return false;
+            }
         }
         let next = self.agenda.next(now_ms, &observed);
         let precedes_start = |at: usize| {
@@ -209,6 +219,9 @@ impl Walk<'_> {
                 return nemesis.signal.phase() == Phase::Main;
             }
             step @ (Next::Inject(at) | Next::Heal(at) | Next::Beat(at)) => {
+                if !self.await_service(now_ms) {
+                    return false;
+                }
                 let planned = &nemesis.schedule.faults[at];
                 if is_timed_held.is_some() && matches!(step, Next::Inject(_)) {
                     let kind = planned.action.kind();

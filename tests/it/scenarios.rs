@@ -109,6 +109,39 @@ fn sole_holders_keep_their_writes_and_retired_keys_are_read_between_scenarios() 
     assert!(of_first_key.count() > 8);
 }
 
+#[cfg(target_arch = "x86_64")]
+fn promising_check_quorum(store: &Path) -> std::path::PathBuf {
+    let file = store.join("promising.toml");
+    let promise = "\n[liveness]\npre_vote_and_check_quorum = true\n";
+    let definition = [include_str!("../../systems/raft-kv.toml"), promise].concat();
+    fs::write(&file, definition).unwrap();
+    file
+}
+
+/// The scenario's own wait for a write ends after about 21 s.
+#[test]
+#[cfg(target_arch = "x86_64")]
+#[ignore = "slow, in CI"]
+fn a_scenario_waits_for_a_stuck_majority_until_a_long_liveness_limit_has_passed() {
+    if !has_namespaces() {
+        return;
+    }
+    let (_lock, store) = (cluster_lock(), store());
+    let scenario = store.path().join("deaf-leader.toml");
+    let faults = "[[schedule]]\nat = '300ms'\nfault = 'partition'\nshape = 'leader-alone'
+        direction = 'in'\nuntil = 'fault 2 began'\nfor = '100s'
+        [[schedule]]\nafter = ['fault 1 began', '1s', '1 ok writes']\nfault = 'pause'\nfor = '10ms'";
+    fs::write(&scenario, faults).unwrap();
+    let options = format!(
+        "--system {} --scenarios {} --nodes 3 --deterministic --seed 1 --time 1s --rate 10 --timeout 500ms --liveness-limit 24s --system-option transport=udp --bug stale-read",
+        text(&promising_check_quorum(store.path())),
+        text(&scenario)
+    );
+    run(store.path(), &options, "")
+        .expect(1)
+        .says(&["connected under a partial partition", "(limit 24.0 s)"]);
+}
+
 /// In real time, a stall of the machine would start an election, and so end the outage.
 #[test]
 #[cfg(target_arch = "x86_64")]
@@ -122,13 +155,7 @@ fn a_promise_of_check_quorum_is_held_against_a_leader_that_hears_nothing() {
     // This bug also switches check-quorum off.
     for (bug, code) in [(" --bug stale-read", 1), ("", 0)] {
         let store = store();
-        let file = store.path().join("promising.toml");
-        let promise = "\n[liveness]\npre_vote_and_check_quorum = true\n";
-        fs::write(
-            &file,
-            [include_str!("../../systems/raft-kv.toml"), promise].concat(),
-        )
-        .unwrap();
+        let file = promising_check_quorum(store.path());
         let options = format!(
             "--system {} --nodes 3 --deterministic --seed 1 --time 13s --rate 30 --timeout 500ms --liveness-limit 6s --system-option transport=udp{bug}",
             text(&file)

@@ -41,6 +41,8 @@ impl Watchdog {
             load.settle_ms,
             2 * load.timeout_ms,
             3 * faults.recovery_limit_ms,
+            // Scenarios may wait that long in several outages.
+            (faults.liveness_limit_ms.unwrap_or(0)).saturating_mul(stretch),
             // For the first leader, update and copy, then for recovery, the nodes and their digests.
             6 * plan.elections_ms(),
         ];

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use faults::Name;
 use faults::injector::Injector;
 use faults::kinds::Kind;
-use faults::liveness::BACK_OFF_MAX_MS;
+use faults::liveness::{self, BACK_OFF_MAX_MS};
 use faults::schedule::{Observed, Planned, Schedule};
 use histories::{Fault, FaultPhase};
 use parking_lot::Mutex;
@@ -20,7 +20,7 @@ use crate::run::clients::sides::Sides;
 use crate::run::monitors::boots::Boots;
 use crate::run::monitors::disks;
 use crate::run::monitors::replicas::Probes;
-use crate::run::nemesis::{self, Nemesis};
+use crate::run::nemesis::{self, Nemesis, ServiceWait};
 use crate::run::phase::Phase;
 use crate::units::ms;
 
@@ -121,6 +121,7 @@ impl Run<'_> {
             checkpoint: &|is_healed, injector| self.pass_checkpoint(is_healed, injector, probes),
             launch: is_first_start.then_some(&launch),
             end_ration: &|fault, injector| self.end_ration(fault, injector, probes),
+            service: (self.service_wait().filter(|_| !is_first_start)).unwrap_or_default(),
             give_up: &|took_ms| self.give_up_on_majority(took_ms),
             record: &|fault| {
                 self.record(&fault);
@@ -137,6 +138,12 @@ impl Run<'_> {
             self.note(Departure::Paced(Paced { start_ms, ..paced }));
         }
         never_begun
+    }
+
+    /// Returns `None` unless the run has scenarios and must serve under their faults.
+    fn service_wait(&self) -> Option<ServiceWait> {
+        let drawn_ms = liveness::limit_ms(self.election_ms()?, self.plan.system.main_count());
+        Some(ServiceWait::new(drawn_ms, self.liveness()?.limit_ms))
     }
 
     /// Follows a fault's `operations`.
