@@ -88,12 +88,16 @@ impl Row {
 
 /// Returns the table as up to three lines, for a screen that the first problem's story nearly fills.
 pub(super) fn in_brief(summary: &Summary) -> impl Iterator<Item = String> {
-    let mut lines = [
-        "no problem begins at:",
-        "problems begin at:",
-        "not shown to work:",
-    ]
-    .map(|label| (label, Vec::new()));
+    // Without experiments, a problem stands at the hardest conditions that its run happened to have.
+    let mut open_problems = summary.groups.iter().filter(|problem| problem.is_open());
+    let are_explained = open_problems.all(|problem| {
+        (problem.explanation.as_ref()).is_some_and(|explanation| explanation.complete)
+    });
+    let [passes, fails] = match are_explained {
+        true => ["no problem begins at:", "problems begin at:"],
+        false => ["some runs passed with:", "problems begin at or before:"],
+    };
+    let mut lines = [passes, fails, "not shown to work:"].map(|label| (label, Vec::new()));
     for row in Row::all(summary) {
         let [passes, fails, open] = &mut lines;
         let (_, stages) = match row.passed {

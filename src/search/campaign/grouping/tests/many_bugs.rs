@@ -215,7 +215,7 @@ fn a_problem_stands_at_the_simplest_conditions_that_showed_it() {
     );
     let screen = report::ending(&summary, "runs".as_ref(), String::new());
     assert!(
-        screen.contains("begins at: no faults\nproblems begin at: restarts\n"),
+        screen.contains("passed with: no faults\nproblems begin at or before: restarts\n"),
         "{screen}"
     );
     let rows = Vec::from_iter(
