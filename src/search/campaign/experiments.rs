@@ -3,7 +3,7 @@
 mod images;
 mod kinds;
 mod large_values;
-mod opening;
+mod simple;
 mod topics;
 mod variation;
 
@@ -73,8 +73,8 @@ pub struct Experiments {
     /// Whether any run has read a large value back. `None` until one has had some.
     has_read_large: Option<bool>,
     remarks: Vec<String>,
-    /// The only kind of fault of each opening run that is still to come.
-    opening: VecDeque<Option<Kind>>,
+    /// The only kind of fault of each simple run that is still to come.
+    simple_kinds: VecDeque<Option<Kind>>,
     /// Whether a run has been invalid.
     has_failed: bool,
     /// The ways around the cell's frequent problems, each with the percentage of runs that take it.
@@ -211,7 +211,7 @@ impl Experiments {
             runs_with: BTreeMap::new(),
             measured: None,
             remarks,
-            opening: VecDeque::new(),
+            simple_kinds: VecDeque::new(),
             has_failed: false,
             detours: Vec::new(),
         })
@@ -314,7 +314,7 @@ impl Experiments {
             .iter()
             .filter(|(_, percent)| self.decks.stream.chance(*percent, 100));
         let mut detours = BTreeSet::from_iter(dealt.map(|(detour, _)| detour.clone()));
-        let (mut plan, purpose) = match self.opening_plan(seed, left_ms)? {
+        let (mut plan, purpose) = match self.next_simple_plan(seed, left_ms)? {
             Some(plan) => (plan, Purpose::Simple),
             None => (self.search_plan(seed, left_ms, &detours)?, Purpose::Search),
         };

@@ -115,7 +115,7 @@ impl Campaign {
             (rules.time_ms.saturating_sub(summary.elapsed_ms), Vec::new());
         for (place, cell) in cells.iter_mut().enumerate() {
             if let Some(experiments) = &mut cell.experiments {
-                experiments.open_simply(runs_per_cell);
+                experiments.plan_simple_runs(runs_per_cell);
                 // It has no number, since every shard must make its own.
                 text_trials.extend(experiments.text_trial(runs_per_cell, left_ms).map(|plan| {
                     Job {
@@ -406,7 +406,7 @@ impl Campaign {
             && showed_too_little
             && !run.interrupted
         {
-            let remark = format!("not counted: an opening run, since {}", run.why());
+            let remark = format!("not counted: a simple run, since {}", run.why());
             self.summary
                 .remarks
                 .push(self.summary.about(&run.cell, &remark));

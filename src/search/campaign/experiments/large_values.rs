@@ -6,7 +6,7 @@
 use histories::History;
 
 use super::Experiments;
-use super::opening::RUNS_MIN;
+use super::simple::RUNS_MIN;
 use crate::notes::Note;
 use crate::notes::ending::LargeValues;
 use crate::plan::format::Plan;

@@ -23,8 +23,8 @@ const CALM_MS: u64 = 3_000;
 const RATE_PER_S: u64 = 200;
 
 impl Experiments {
-    /// Plans the opening, unless the user has said what the runs must contain.
-    pub fn open_simply(&mut self, runs_max: u64) {
+    /// Plans the simple runs, unless the user has said what the runs must contain.
+    pub fn plan_simple_runs(&mut self, runs_max: u64) {
         let faults = &self.base.faults;
         let is_free = self.typed.scenarios.scenarios.is_none()
             && !faults.required
@@ -32,16 +32,17 @@ impl Experiments {
             && !faults.kinds.keys().any(|kind| kind.needs_versions())
             && self.base.tests.is_none();
         if is_free && runs_max >= RUNS_MIN {
-            self.opening = KINDS.into();
+            self.simple_kinds = KINDS.into();
         }
     }
 
-    pub(super) fn opening_plan(
+    pub(super) fn next_simple_plan(
         &mut self,
         seed: u64,
         left_ms: u64,
     ) -> Result<Option<Plan>, PlanError> {
-        while let Some(only) = (self.opening).pop_front_if(|only| only.is_none() || self.has_failed)
+        while let Some(only) =
+            (self.simple_kinds).pop_front_if(|only| only.is_none() || self.has_failed)
         {
             if let Some(plan) = self.simple_plan(seed, only, left_ms)? {
                 return Ok(Some(plan));
@@ -147,7 +148,7 @@ mod tests {
             ("--scenarios rounds", 20, 300_000, 0),
         ] {
             let mut experiments = experiments(options);
-            experiments.open_simply(runs);
+            experiments.plan_simple_runs(runs);
             learn(&mut experiments, Verdict::Invalid);
             assert_eq!(
                 next_simple_runs(&mut experiments, left_ms),
@@ -160,7 +161,7 @@ mod tests {
     #[test]
     fn the_simple_runs_with_faults_wait_for_the_first_violation() {
         let mut experiments = experiments("");
-        experiments.open_simply(RUNS_MIN);
+        experiments.plan_simple_runs(RUNS_MIN);
         let all = KINDS.map(BTreeSet::from_iter);
         for (verdict, expected) in [
             (Verdict::Valid, &all[..1]),
