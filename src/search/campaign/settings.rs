@@ -16,10 +16,12 @@ use crate::plan::options::PlanArgs;
 /// idle one, where no later write repairs or hides the damage.
 /// A busy run takes the processor time of many others, so few are.
 const RATES: [u64; 10] = [4, 10, 10, 20, 30, 30, 60, 60, 150, 0];
-/// The least and the most operations a second of a run that is after snapshots.
-const WRITING_RATES: (u64, u64) = (150, 1_000);
-/// Under a long election timeout, this many operations in each take the place of that least rate.
-const WRITES_PER_ELECTION: u64 = 75;
+/// A run that is after snapshots or the log has at least this many operations in an election timeout.
+/// Scenarios mostly wait for timeouts, so more writes would mostly take the processor from other runs.
+const WRITES_PER_ELECTION: u64 = 30;
+/// The bounds of that least rate, and the highest rate of such a run, in operations a second.
+const LEAST_WRITING_RATES: (u64, u64) = (40, 150);
+const WRITING_RATE_MAX: u64 = 1_000;
 /// The largest value is a little above 1 MiB, the most common limit of a batch or a message.
 const LARGE_VALUE_BYTES: [u64; 6] = [0, 0, 0, 0, 0, 1_280 << 10];
 /// Each client program is a process, often of an interpreter. More would starve the nodes.
@@ -64,8 +66,8 @@ impl Needs {
             read_percent: &[None, None, Some(15), Some(75)],
             value_bytes: &[0, 0, 100, 1_500],
         };
-        let (least, most) = WRITING_RATES;
-        let least = least.min(per_s(&WRITES_PER_ELECTION));
+        let least = per_s(&WRITES_PER_ELECTION).clamp(LEAST_WRITING_RATES.0, LEAST_WRITING_RATES.1);
+        let most = WRITING_RATE_MAX;
         // Two snapshots' worth of writes in two election timeouts.
         let writing = self
             .snapshot_writes

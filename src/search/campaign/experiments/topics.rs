@@ -8,8 +8,8 @@ use super::{Experiments, SHORT_ELECTIONS, Topic};
 use crate::plan::PlanError;
 use crate::plan::format::Plan;
 
-/// How many scenarios a run draws from.
-const SCENARIOS_PER_RUN: usize = 5;
+/// About how many scenarios a run has time for.
+pub(super) const SCENARIOS_PER_RUN: usize = 5;
 /// The share of crash images, where a scenario has 1.
 const IMAGES_SHARE: f64 = 12.0;
 
@@ -27,13 +27,10 @@ impl Experiments {
     pub(super) fn rank(&mut self, plan: &Plan, left_ms: u64) -> Result<Vec<Topic>, PlanError> {
         let (are_named, hopeless) = (!self.named().is_empty(), self.hopeless_states());
         let (usual, nodes) = (Kind::of_profile(Profile::Default), plan.system.main_count());
-        let has_images = self.are_images_due(plan);
         let share = |scenario: Scenario| match scenario.weight() {
             // A long campaign can still correct that guess.
             _ if hopeless.contains(&scenario.first_state()) => 0.125,
             _ if are_named => 1.0,
-            // Images cover the same points far faster, but only those of one crash at a time.
-            1 if has_images && scenario.aim() == State::CrashedAtOperation => 0.5,
             1 if plan.faults.are_asked_for() && !scenario.fits(&usual, nodes) => 3.0,
             weight => weight as f64,
         };
@@ -47,7 +44,7 @@ impl Experiments {
             (0..self.files.len()).map(|index| (Topic::File(index), share(Scenario::Custom))),
         );
         let images_share = if are_named { 1.0 } else { IMAGES_SHARE };
-        shares.extend(has_images.then_some((Topic::Images, images_share)));
+        shares.extend((self.are_images_due(plan)).then_some((Topic::Images, images_share)));
         // Unlike scenarios, timed faults cannot do with a few election timeouts.
         let has_time = (self.timing(plan)?)
             .is_none_or(|timing| left_ms >= timing.election_ms * SHORT_ELECTIONS);
@@ -103,7 +100,6 @@ impl Experiments {
         };
         let first = due.first().map(sort);
         due.retain(|scenario| Some(sort(scenario)) == first);
-        due.truncate(SCENARIOS_PER_RUN);
         let combinations = match due[..] {
             [Scenario::Generated] => self.combinations(plan),
             _ => Vec::new(),

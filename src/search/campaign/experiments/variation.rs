@@ -52,7 +52,8 @@ impl Experiments {
                 self.met
                     .contains(&(**scenario, option.into(), value.into()))
             };
-            due.iter().filter(has_met).count()
+            let likely = due.iter().take(topics::SCENARIOS_PER_RUN);
+            likely.filter(has_met).count()
         };
         settings::vary_options(plan, &definition, &mut self.decks, met);
         settings::space_snapshots(plan, load, &definition, &self.base.system.options);
