@@ -37,6 +37,9 @@ pub(crate) struct ImagePlan {
     /// Whether more are booted after a violation, as in a campaign.
     #[serde(skip)]
     pub keeps_going: bool,
+    /// Whether the nodes need so much processor time to start that only a few may do so at once.
+    #[serde(skip)]
+    pub is_heavy: bool,
     /// What the earlier runs of a campaign have booted.
     #[serde(skip)]
     pub earlier: Booted,

@@ -129,6 +129,9 @@ pub struct RunSummary {
     pub began: Option<String>,
     /// The total time of the run, in milliseconds.
     pub elapsed_ms: u64,
+    /// The processor time that the start of its cluster took, if the machine's load was measured.
+    #[serde(skip)]
+    pub(crate) start_processor_ms: Option<u64>,
     /// The run folder, if it was kept.
     pub folder: Option<PathBuf>,
     /// The text report, unless the run is valid.
@@ -240,6 +243,7 @@ impl Default for RunSummary {
             operations: 0,
             began: None,
             elapsed_ms: 0,
+            start_processor_ms: None,
             folder: None,
             text: None,
             counterexample_operations: None,

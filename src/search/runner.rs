@@ -51,6 +51,7 @@ struct Active<T> {
     tag: T,
     plan: Arc<Plan>,
     thread: ThreadId,
+    start_processor_ms: Option<u64>,
 }
 
 enum Message {
@@ -229,7 +230,13 @@ impl<T> Runner<T> {
         let (store, interrupt) = (self.store.clone(), self.interrupt.clone());
         let thread = spawn(number, plan.clone(), store, interrupt, self.sender.clone());
         machine.threads.insert(number, thread);
-        self.active.insert(number, Active { tag, plan, thread });
+        let run = Active {
+            tag,
+            plan,
+            thread,
+            start_processor_ms: None,
+        };
+        self.active.insert(number, run);
     }
 
     fn release(&mut self, number: u64) -> Option<T> {
@@ -286,14 +293,20 @@ impl<T> Runner<T> {
                 (id, Message::Notice(notice)) => {
                     if let (Notice::Ready { .. }, Some(pace)) =
                         (&notice, &mut self.machine.lock().pace)
+                        && let Some(run) = self.active.get_mut(&id)
                     {
-                        pace.room.ready(id);
+                        run.start_processor_ms = pace.room.ready(id);
                     }
                     watch(&self.active[&id].plan, &notice);
                 }
                 (id, Message::Ended(ended)) => {
+                    let start_processor_ms = self.active.get(&id)?.start_processor_ms;
                     let tag = self.release(id)?;
-                    return Some((tag, ended.unwrap_or_else(|panic| resume_unwind(panic))));
+                    let mut ended = ended.unwrap_or_else(|panic| resume_unwind(panic));
+                    if let Ok(run) = &mut ended {
+                        run.summary.start_processor_ms = start_processor_ms;
+                    }
+                    return Some((tag, ended));
                 }
             }
         }

@@ -118,6 +118,12 @@ enum Turn {
 
 type UnderWay<'scope> = BTreeMap<Turn, (Image, ScopedJoinHandle<'scope, Result<Shown>>)>;
 
+/// Returns how many heavy clusters are booted at once. More would stall the machine, and each boot that
+/// misses a deadline is repeated.
+fn heavy_max(processors: u64) -> u64 {
+    processors.div_ceil(2)
+}
+
 impl Batch<'_> {
     fn run(&mut self, trials: &Trials<'_>) {
         let (begun, mut pace) = (Instant::now(), Pace::new(trials.store));
@@ -145,7 +151,10 @@ impl Batch<'_> {
                         let _ = std::fs::write(folder.join(STOP_FILE), "");
                     }
                 } else if self.goes_on(ms(begun.elapsed())) {
-                    let has_room = pace.room.admits(&demand);
+                    // A new boot has booked too little of the room, until it has been measured.
+                    let clusters = under_way.range(..Turn::Alone(0)).count() as u64;
+                    let has_room = pace.room.admits(&demand)
+                        && !(self.images.is_heavy && clusters >= heavy_max(processors));
                     if let Some((image, is_recorded)) = has_room.then(|| self.next()).flatten() {
                         pace.room.begin(self.begun, demand.clone());
                         // Its start may be slowed, since a missed deadline gets a second try.
@@ -197,6 +206,7 @@ impl Batch<'_> {
             .kinds
             .difference(&self.booted.alone.kinds);
         match self.begun_alone < ALONE_PER_SERVED * self.begun {
+            true if self.images.is_heavy => heavy_max(processors),
             true => processors,
             false => u64::from(unbooted.any(|kind| !self.known.alone.kinds.contains(kind))),
         }

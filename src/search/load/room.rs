@@ -164,9 +164,11 @@ impl Room {
         self.runs.insert(number, run);
     }
 
-    /// Notes that a run's cluster has started.
-    pub fn ready(&mut self, number: u64) {
-        self.runs.entry(number).and_modify(|it| it.is_ready = true);
+    /// Notes that a run's cluster has started. Returns the milliseconds of processor time that this took.
+    pub fn ready(&mut self, number: u64) -> Option<u64> {
+        let run = self.runs.get_mut(&number)?;
+        run.is_ready = true;
+        Some(run.processor_ms)
     }
 
     pub fn end(&mut self, number: u64) {

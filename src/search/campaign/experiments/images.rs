@@ -13,11 +13,20 @@ use crate::search::run_summary::RunSummary;
 /// Unless they are asked for, images wait until the runs have taken this long. A tour and its boots
 /// would be most of a shorter campaign.
 const DUE_AFTER_MS: u64 = 120_000;
+/// Each image costs a start of the cluster. So they also wait for the processor time of this many starts,
+/// and then have the time for this many.
+const DUE_AFTER_STARTS: u64 = 300;
+const BOOTING_STARTS: u64 = 40;
+/// A cluster is heavy if its start takes this much processor time, as that of three JVMs does.
+const HEAVY_START_MS: u64 = 3_000;
 /// The time for the boots of one run, in election timeouts, since each boot waits for an election. A
 /// campaign that does nothing else takes the longest time.
 const BOOTING_ELECTIONS: u64 = 60;
-const BOOTING_MS_MIN: u64 = 60_000;
 const BOOTING_MS_MAX: u64 = 240_000;
+/// The least time grows up to this, as one part in so many of the runs' time. Otherwise the first boots
+/// would take twice their share of a short campaign.
+const BOOTING_MS_MIN: u64 = 60_000;
+const SEARCHED_PER_BOOTING: u64 = 4;
 
 /// What a campaign's choice of runs needs to know about images.
 #[derive(Debug, Default)]
@@ -28,15 +37,27 @@ pub(super) struct Images {
     /// How many runs were drawn for images.
     runs: u64,
     searched_ms: u64,
+    /// The least processor time that a cluster's start has taken.
+    start_processor_ms: Option<u64>,
 }
 
 impl Images {
     pub fn learn(&mut self, run: &RunSummary) {
         self.searched_ms = self.searched_ms.saturating_add(run.elapsed_ms);
+        let starts_ms = self.start_processor_ms.into_iter();
+        self.start_processor_ms = starts_ms.chain(run.start_processor_ms).min();
         if let Some(booted) = &run.images {
             self.has_recorded |= booted.recorded.images > 0;
             self.has_obstacle |= booted.obstacle.is_some();
         }
+    }
+
+    fn starts_ms(&self, count: u64) -> u64 {
+        self.start_processor_ms.unwrap_or(0).saturating_mul(count)
+    }
+
+    fn have_waited(&self) -> bool {
+        self.searched_ms >= DUE_AFTER_MS.max(self.starts_ms(DUE_AFTER_STARTS))
     }
 }
 
@@ -57,7 +78,7 @@ impl Experiments {
     pub(super) fn are_images_due(&self, plan: &Plan) -> bool {
         self.names_images()
             || self.may_draw_images()
-                && self.images.searched_ms >= DUE_AFTER_MS
+                && self.images.have_waited()
                 && !self.images.has_obstacle
                 // A detour may have removed it.
                 && plan.faults.kinds.contains_key(&Kind::CrashPoint)
@@ -67,9 +88,10 @@ impl Experiments {
     /// Says why a campaign that is long enough for images has none.
     pub(super) fn remark_on_images(&self) -> Option<String> {
         let is_due = self.may_draw_images() && self.images.searched_ms >= DUE_AFTER_MS;
-        let why = self
-            .base
-            .why_no_images()
+        let is_costly = self.images.starts_ms(1) >= HEAVY_START_MS && !self.images.have_waited();
+        let costly = "each needs a start of the cluster, which takes much processor time \
+                      (hint: --scenarios crash-images)";
+        let why = (self.base.why_no_images().or(is_costly.then_some(costly)))
             .filter(|_| is_due && self.images.runs == 0)?;
         Some(format!("no crash images: {why}"))
     }
@@ -119,6 +141,8 @@ impl Experiments {
     }
 
     pub(super) fn add_images(&self, plan: &mut Plan, left_ms: u64) {
+        let searched_ms = self.images.searched_ms.max(DUE_AFTER_MS);
+        let least_ms = BOOTING_MS_MIN.min(searched_ms / SEARCHED_PER_BOOTING);
         let most_ms = match self.named().len() {
             1 => BOOTING_MS_MAX,
             // The boots leave little room for other runs.
@@ -126,7 +150,8 @@ impl Experiments {
                 .election_ms()
                 .unwrap_or(0)
                 .saturating_mul(BOOTING_ELECTIONS))
-            .clamp(BOOTING_MS_MIN, BOOTING_MS_MAX)
+            .max(self.images.starts_ms(BOOTING_STARTS))
+            .clamp(least_ms, BOOTING_MS_MAX)
             .min(left_ms / 3),
         };
         // Scenarios can take twice as long as planned.
@@ -134,6 +159,8 @@ impl Experiments {
         let images = ImagePlan {
             time_ms: self.run_time_ms.unwrap_or(fitting_ms),
             required: self.names_images(),
+            // If they are asked for, no other runs compete with them.
+            is_heavy: !self.names_images() && self.images.starts_ms(1) >= HEAVY_START_MS,
             ..ImagePlan::default()
         };
         plan.boot_images(images, &self.typed);

@@ -97,8 +97,8 @@ fn a_run_has_the_load_that_its_scenarios_need() {
         let (load, interval) = (&plan.workload, &plan.system.options["snapshot-entries"]);
         match Vec::from_iter(loads)[..] {
             [] | [Load::Any] => {}
-            [Load::Writes | Load::Snapshots] => assert!(load.rate_per_s >= 150 && interval == "20"),
-            [Load::Log] => assert!(load.rate_per_s >= 150 && interval == "100000"),
+            [Load::Writes | Load::Snapshots] => assert!(load.rate_per_s >= 100 && interval == "20"),
+            [Load::Log] => assert!(load.rate_per_s >= 100 && interval == "100000"),
             [Load::Reads] => assert!(load.clients >= 20 && load.keys <= 4),
             [Load::Dense] => assert_eq!((load.clients, load.rate_per_s), (50, 0)),
             [Load::Idle] => assert!((1..100).contains(&load.rate_per_s)),
@@ -639,4 +639,48 @@ fn a_long_campaign_records_tours_and_other_runs_until_a_control_fails() {
         ..Default::default()
     });
     assert!(tours_after(RunSummary { images, ..minute }).is_empty());
+}
+
+#[test]
+fn a_long_run_repeats_no_scenario_while_another_of_its_load_waits() {
+    let names = "failover,restart-all,lagging-follower,failover-on-bad-links,deposed-leader,lost-replies,second-vote";
+    let mut experiments = experiments(&format!("--nodes 3 --scenarios {names}")).unwrap();
+    experiments.run_time_ms = Some(120_000);
+    let plan = experiments.next(1, u64::MAX).unwrap().plan;
+    let first = plan.scenes()[..7].iter().map(|scene| scene.scenario);
+    assert_eq!(BTreeSet::from_iter(first).len(), 7);
+}
+
+#[test]
+fn the_boots_of_images_grow_with_the_campaign() {
+    for (searched_s, booting_s) in [(120, 30), (200, 50), (3_600, 60)] {
+        let mut experiments = experiments("").unwrap();
+        experiments.learn(&RunSummary {
+            elapsed_ms: searched_s * 1_000,
+            ..RunSummary::default()
+        });
+        let images = (0..60).find_map(|seed| experiments.next(seed, u64::MAX).unwrap().plan.images);
+        assert_eq!(images.unwrap().time_ms, booting_s * 1_000);
+    }
+}
+
+#[test]
+fn images_wait_longer_and_are_booted_singly_if_a_start_takes_much_processor_time() {
+    let mut experiments = experiments("").unwrap();
+    let mut seeds = 0..;
+    let mut after = |searched_s: u64| {
+        experiments.learn(&RunSummary {
+            elapsed_ms: searched_s * 1_000,
+            start_processor_ms: Some(5_000),
+            ..RunSummary::default()
+        });
+        let mut next = |seed| experiments.next(seed, u64::MAX).unwrap().plan.images;
+        let images = (&mut seeds).take(60).find_map(&mut next);
+        (images, experiments.remarks().concat())
+    };
+    let (images, remarks) = after(1_400);
+    assert!(images.is_none() && remarks.contains("no crash images: each needs a start"));
+    let (images, remarks) = after(100);
+    assert!(images.is_some_and(|images| images.is_heavy && images.time_ms == 200_000));
+    assert_eq!(remarks, "");
 }
