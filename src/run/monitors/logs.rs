@@ -52,7 +52,12 @@ pub fn last_lines(system: &System, folder: &RunFolder, at: usize) -> Option<Stri
 
 /// Returns the first few lines of the last panic, or else the last few lines.
 fn last_of<'a>(lines: &'a [&'a str]) -> &'a [&'a str] {
-    let is_panic = |line: &&str| line.contains("panic") || line.contains("fatal error");
+    // The frames of Go's and Rust's own code for panics come after the message.
+    let frames = ["panic(", "/panic.go:", "panicking::", "/panicking.rs:"];
+    let is_panic = |line: &&str| {
+        (line.contains("panic") || line.contains("fatal error"))
+            && !frames.iter().any(|frame| line.contains(frame))
+    };
     let last = lines.len().saturating_sub(LAST_LINES);
     let from = lines.iter().rposition(is_panic).unwrap_or(last);
     &lines[from..lines.len().min(from + LAST_LINES)]
@@ -82,5 +87,25 @@ mod tests {
         assert_eq!(last_of(&lines), &lines[1..4]);
         assert_eq!(last_of(&lines[2..]), &lines[3..]);
         assert_eq!(last_of(&lines[..1]), &lines[..1]);
+    }
+
+    #[test]
+    fn a_frame_of_the_runtime_is_not_taken_for_the_panic() {
+        for lines in [
+            [
+                "panic: no log",
+                "goroutine 1",
+                "panic({0x9e5600?})",
+                "/go/src/runtime/panic.go:860",
+            ],
+            [
+                "thread 'main' panicked",
+                "no log",
+                "1: core::panicking::panic_fmt",
+                "at src/panicking.rs:75",
+            ],
+        ] {
+            assert_eq!(last_of(&lines), &lines[..3]);
+        }
     }
 }
