@@ -100,10 +100,10 @@ impl Experiments {
         };
         let first = due.first().map(sort);
         due.retain(|scenario| Some(sort(scenario)) == first);
-        let combinations = match due[..] {
-            [Scenario::Generated] => self.combinations(plan),
-            _ => Vec::new(),
-        };
+        let mut combinations = Vec::new();
+        if due == [Scenario::Generated] {
+            self.add_combinations(plan, &mut combinations);
+        }
         // A run has room for damage only once, at its end, so every run of scenarios gets it.
         if !due.is_empty() || matches!(ranked[0], Topic::Scenario(_)) {
             due.extend(last);
@@ -129,19 +129,23 @@ impl Experiments {
         }
     }
 
-    /// Returns generated scenarios of one load, with pairs that the campaign has not had.
-    fn combinations(&mut self, plan: &Plan) -> Vec<Combination> {
+    /// Adds enough generated scenarios for a short run. All have one load, and pairs that the campaign has not had.
+    pub(super) fn add_combinations(&mut self, plan: &Plan, combinations: &mut Vec<Combination>) {
         let mut product = plan.product();
         // Once each pair has had its turn, those without an effect get another.
         if self.drawn_pairs.count() >= product.pairs() {
             self.drawn_pairs = self.covered_pairs.clone();
         }
         let mut known = self.drawn_pairs.clone();
+        for earlier in combinations.iter() {
+            known.add(*earlier);
+            product.narrow(*earlier);
+        }
         let drawn = std::iter::from_fn(|| {
             let next = product.draw(&mut known, &mut self.decks.stream)?;
             product.narrow(next);
             Some(next)
         });
-        drawn.take(2 * SCENARIOS_PER_RUN).collect()
+        combinations.extend(drawn.take(2 * SCENARIOS_PER_RUN));
     }
 }

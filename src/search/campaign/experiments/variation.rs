@@ -43,7 +43,7 @@ impl Experiments {
         let topics::Content {
             due,
             load,
-            combinations,
+            mut combinations,
             files,
             extra_kinds,
         } = self.content(plan, ranked);
@@ -91,6 +91,11 @@ impl Experiments {
         plan.duration_ms = self
             .run_time_ms
             .unwrap_or(if is_long { long_ms } else { short_ms });
+        // Otherwise a long run would go on with generated scenarios that need other loads.
+        if !combinations.is_empty() {
+            let lengths = (plan.duration_ms / short_ms).min(LENGTHS[0]);
+            (1..lengths).for_each(|_| self.add_combinations(plan, &mut combinations));
+        }
         let among = BTreeSet::from_iter(due.iter().copied());
         match timing.filter(|_| !among.is_empty()) {
             Some(timing) => {
