@@ -40,11 +40,10 @@ pub fn last_lines(system: &System, folder: &RunFolder, at: usize) -> Option<Stri
         let mut bytes = Vec::new();
         file.take(LAST_BYTES).read_to_end(&mut bytes).ok()?;
         let text = String::from_utf8_lossy(&bytes);
-        let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
-        let lines: Vec<&str> = lines.collect();
+        let lines = Vec::from_iter(text.lines().filter(|line| !line.trim().is_empty()));
         let shortened = last_of(&lines)
             .iter()
-            .map(|line| line.chars().take(LINE_CHARS_MAX));
+            .map(|line| line.trim().chars().take(LINE_CHARS_MAX));
         let shortened: Vec<String> = shortened.map(Iterator::collect).collect();
         (!shortened.is_empty()).then(|| shortened.join(" | "))
     })
@@ -52,12 +51,10 @@ pub fn last_lines(system: &System, folder: &RunFolder, at: usize) -> Option<Stri
 
 /// Returns the first few lines of the last panic, or else the last few lines.
 fn last_of<'a>(lines: &'a [&'a str]) -> &'a [&'a str] {
-    // The frames of Go's and Rust's own code for panics come after the message.
-    let frames = ["panic(", "/panic.go:", "panicking::", "/panicking.rs:"];
-    let is_panic = |line: &&str| {
-        (line.contains("panic") || line.contains("fatal error"))
-            && !frames.iter().any(|frame| line.contains(frame))
-    };
+    // The runtime's frames follow the message. They are indented, except for the names of Go's functions.
+    let is_frame = |line: &str| line.starts_with([' ', '\t']) || line.contains("panic(");
+    let is_panic =
+        |line: &&str| (line.contains("panic") || line.contains("fatal error")) && !is_frame(line);
     let last = lines.len().saturating_sub(LAST_LINES);
     let from = lines.iter().rposition(is_panic).unwrap_or(last);
     &lines[from..lines.len().min(from + LAST_LINES)]
@@ -96,13 +93,13 @@ mod tests {
                 "panic: no log",
                 "goroutine 1",
                 "panic({0x9e5600?})",
-                "/go/src/runtime/panic.go:860",
+                "\t/go/src/runtime/panic.go:860",
             ],
             [
                 "thread 'main' panicked",
                 "no log",
-                "1: core::panicking::panic_fmt",
-                "at src/panicking.rs:75",
+                "   1: core::panicking::panic_fmt",
+                "             at src/panicking.rs:75",
             ],
         ] {
             assert_eq!(last_of(&lines), &lines[..3]);
