@@ -1,5 +1,8 @@
 //! The rule that chooses each run: it goes to the topic that has had the fewest seconds for its share.
 //! This is stride scheduling.
+//!
+//! They are seconds of processor time, since that limits how many runs go side by side. It is estimated from
+//! the plan and not measured, because every shard must draw the same sequence.
 
 use std::collections::BTreeMap;
 
@@ -7,6 +10,7 @@ use faults::scenario::{Scenario, Scene};
 use seeds::Stream;
 
 use crate::plan::format::Plan;
+use crate::search::load::Demand;
 
 /// What a run can be for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -69,7 +73,7 @@ impl Accounts {
             self.charge(topic, plan.scenes().get(at), planned_s(plan));
         }
         let booting_ms = plan.images.as_ref().map_or(0, |images| images.time_ms);
-        self.charge(topic, None, booting_ms as f64 / 1e3);
+        self.charge(topic, None, processor_s(plan, booting_ms));
     }
 
     /// Corrects that by the milliseconds that its scenes took, and for boots that never began.
@@ -81,10 +85,14 @@ impl Accounts {
     ) {
         if let Some(topic) = self.open.remove(&plan.seed) {
             if let Some(images) = plan.images.as_ref().filter(|_| !has_booted) {
-                self.charge(topic, None, -(images.time_ms as f64) / 1e3);
+                self.charge(topic, None, -processor_s(plan, images.time_ms));
             }
             for (scene, took_ms) in scenes {
-                self.charge(topic, Some(&scene), took_ms as f64 / 1e3 - planned_s(plan));
+                self.charge(
+                    topic,
+                    Some(&scene),
+                    processor_s(plan, took_ms) - planned_s(plan),
+                );
             }
         }
     }
@@ -100,6 +108,10 @@ impl Accounts {
     }
 }
 
+fn processor_s(plan: &Plan, elapsed_ms: u64) -> f64 {
+    Demand::of(plan).processors() * elapsed_ms as f64 / 1e3
+}
+
 fn planned_s(plan: &Plan) -> f64 {
-    plan.duration_ms as f64 / 1e3 / plan.scenes().len().max(1) as f64
+    processor_s(plan, plan.duration_ms) / plan.scenes().len().max(1) as f64
 }

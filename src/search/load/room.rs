@@ -55,6 +55,12 @@ impl Demand {
         Demand::at_rate(plan, 0)
     }
 
+    /// Returns the processors that it takes on a typical system. A run that wants more than half of
+    /// one slows down beside others.
+    pub fn processors(&self) -> f64 {
+        (self.typical as f64 / 1e3).min(0.5)
+    }
+
     fn at_rate(plan: &Plan, rate: u64) -> Self {
         /// An idle node costs as much as this many operations per second.
         const IDLE_RATE: u64 = 100;

@@ -130,6 +130,8 @@ impl Experiments {
         let is_tour = has_tour && (others.is_empty() || self.images.runs.is_multiple_of(2));
         self.images.runs += 1;
         if is_tour {
+            // More nodes write the same files, and make each boot dearer.
+            self.use_smallest_cluster(plan);
             let faults = &mut plan.faults;
             (faults.kinds).retain(|kind, _| {
                 faults.required || TOUR_KINDS.contains(kind) || faults.must_have.contains(kind)

@@ -61,15 +61,10 @@ fn has_read_back(history: Option<&History>) -> Option<bool> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plan::parse_options;
+    use crate::search::campaign::experiments::tests::experiments;
 
     const ONLY_REGISTERS: &str =
         "--system examples/python-kv/replicated.toml --election-timeout 300ms";
-
-    fn experiments(options: &str) -> Experiments {
-        let args = parse_options(&Vec::from_iter(options.split_whitespace())).unwrap();
-        Experiments::new(&args.plan, None, 1).unwrap()
-    }
 
     fn history(read: u64) -> History {
         let mut history = History::default();
@@ -84,7 +79,7 @@ mod tests {
     #[test]
     fn a_campaign_says_if_it_has_sent_large_values_and_read_none_back() {
         for (reads, is_said) in [(&[][..], false), (&[0, 0], true), (&[0, 3, 0], false)] {
-            let mut experiments = experiments("");
+            let mut experiments = experiments("").unwrap();
             for history in reads
                 .iter()
                 .copied()
@@ -115,7 +110,7 @@ mod tests {
             (ONLY_REGISTERS, 20, 50_000, false),
             ("--system etcd", 20, 60_000, false),
         ] {
-            let trial = experiments(options).text_trial(runs, left_ms);
+            let trial = experiments(options).unwrap().text_trial(runs, left_ms);
             assert_eq!(trial.is_some(), is_tried, "{options} {runs} {left_ms}");
             assert!(trial.is_none_or(|plan| plan.schedule.faults.is_empty()));
         }
@@ -124,7 +119,7 @@ mod tests {
     #[test]
     fn large_values_are_drawn_once_a_text_has_come_back_and_change_no_other_draw() {
         let [mut with, without] = [1, 0].map(|read| {
-            let mut experiments = experiments(ONLY_REGISTERS);
+            let mut experiments = experiments(ONLY_REGISTERS).unwrap();
             experiments.learn_text(Some(&history(read)));
             let has_remark = experiments.remarks().concat().contains("no large values");
             assert_eq!(has_remark, read == 0);

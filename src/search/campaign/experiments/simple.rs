@@ -61,9 +61,7 @@ impl Experiments {
         let mut plan = self.usual_plan(seed)?;
         plan.faults.kinds.retain(|kind, _| Some(*kind) == only);
         plan.faults.must_have.clear();
-        if let Some(nodes) = self.sizes.iter().filter(|nodes| **nodes >= 3).min() {
-            plan.system.set_nodes(Some(*nodes as u64));
-        }
+        self.use_smallest_cluster(&mut plan);
         plan.duration_ms = only.map_or(CALM_MS, |_| SHORT_MS.0);
         if !self.typed.has_rhythm() {
             let timing = self.timing(&plan)?;
@@ -108,21 +106,9 @@ mod tests {
     use super::*;
     use crate::search::campaign::Detour;
     use crate::search::campaign::experiments::Purpose;
+    use crate::search::campaign::experiments::tests::{experiments, kinds};
     use crate::search::run_summary::RunSummary;
     use crate::search::stage::Stage;
-
-    fn experiments(options: &str) -> Experiments {
-        let args = plan::parse_options(&Vec::from_iter(options.split_whitespace())).unwrap();
-        Experiments::new(&args.plan, None, 1).unwrap()
-    }
-
-    fn kinds(plan: &Plan) -> BTreeSet<Kind> {
-        plan.schedule
-            .faults
-            .iter()
-            .map(|fault| fault.action.kind())
-            .collect()
-    }
 
     /// Returns the kinds of faults in the simple ones among the next six runs.
     fn next_simple_runs(experiments: &mut Experiments, left_ms: u64) -> Vec<BTreeSet<Kind>> {
@@ -147,7 +133,7 @@ mod tests {
             ("--faults kill", 20, 300_000, 0),
             ("--scenarios rounds", 20, 300_000, 0),
         ] {
-            let mut experiments = experiments(options);
+            let mut experiments = experiments(options).unwrap();
             experiments.plan_simple_runs(runs);
             learn(&mut experiments, Verdict::Invalid);
             assert_eq!(
@@ -160,7 +146,7 @@ mod tests {
 
     #[test]
     fn the_simple_runs_with_faults_wait_for_the_first_violation() {
-        let mut experiments = experiments("");
+        let mut experiments = experiments("").unwrap();
         experiments.plan_simple_runs(RUNS_MIN);
         let all = KINDS.map(BTreeSet::from_iter);
         for (verdict, expected) in [
@@ -177,7 +163,7 @@ mod tests {
     #[test]
     fn a_run_lacks_what_its_detours_go_without() {
         for stage in [Stage::Partitions, Stage::Restarts, Stage::PowerLoss] {
-            let mut experiments = experiments("");
+            let mut experiments = experiments("").unwrap();
             experiments.detours = vec![
                 (Detour::Faults(stage), 100),
                 (Detour::Operation("cas".into()), 100),

@@ -29,6 +29,13 @@ impl Experiments {
         }
     }
 
+    /// Takes the smallest of the campaign's sizes that survives the loss of a node, if there is one.
+    pub(super) fn use_smallest_cluster(&self, plan: &mut Plan) {
+        if let Some(nodes) = self.sizes.iter().filter(|nodes| **nodes >= 3).min() {
+            plan.system.set_nodes(Some(*nodes as u64));
+        }
+    }
+
     pub(super) fn vary(
         &mut self,
         plan: &mut Plan,

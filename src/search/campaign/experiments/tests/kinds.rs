@@ -1,0 +1,106 @@
+//! The kinds of faults in a run.
+
+use super::*;
+
+#[test]
+fn the_first_run_has_all_named_kinds_and_later_runs_drop_optional_ones() {
+    let made = plans("--faults kill,pause,loss --require loss", 30);
+    assert_eq!(
+        kinds(&made[0]),
+        [Kind::Kill, Kind::Pause, Kind::Loss].into()
+    );
+    assert!(made.iter().any(|plan| !kinds(plan).contains(&Kind::Pause)));
+    assert!(made.iter().all(|plan| kinds(plan).contains(&Kind::Loss)));
+}
+
+#[test]
+fn a_timed_run_has_the_kinds_that_have_not_taken_effect() {
+    let mut experiments =
+        experiments("--profile explore --fault-interval 1s").expect("experiments");
+    let missing = [Kind::Pause, Kind::Loss];
+    let others = experiments
+        .base
+        .faults
+        .kinds
+        .keys()
+        .filter(|kind| !missing.contains(kind));
+    experiments.exercised.extend(others);
+    let mut dealt = BTreeSet::new();
+    for seed in 0..40 {
+        let kinds = experiments
+            .next(seed, u64::MAX)
+            .expect("a plan")
+            .plan
+            .faults
+            .kinds;
+        assert!(
+            missing.iter().all(|kind| kinds.contains_key(kind)),
+            "{kinds:?}"
+        );
+        dealt.extend(kinds.into_keys());
+    }
+    assert!(dealt.is_superset(&experiments.exercised));
+}
+
+#[test]
+fn a_few_runs_have_every_kind_unless_scenarios_are_named() {
+    let system = concat!(
+        "--system ",
+        env!("CARGO_MANIFEST_DIR"),
+        "/examples/rafts/jraft/system.toml"
+    );
+    let allowed = experiments(system).unwrap().base.faults.kinds;
+    let drawn = BTreeSet::from_iter(plans(system, 9).iter().flat_map(kinds));
+    assert_eq!(drawn, allowed.into_keys().collect());
+    for plan in plans(&format!("{system} --scenarios failover"), 4) {
+        assert_eq!(plan.scenes().last().unwrap().scenario, Scenario::Failover);
+    }
+}
+
+#[test]
+fn a_kind_that_never_takes_effect_is_not_added_for_ever() {
+    let mut experiments = experiments("").unwrap();
+    let added = (0..80).map(|seed| {
+        let scenarios = experiments
+            .next(seed, u64::MAX)
+            .unwrap()
+            .plan
+            .faults
+            .scenarios;
+        scenarios.map_or(0, |scenarios| scenarios.extra_kinds.len())
+    });
+    let added = Vec::from_iter(added);
+    assert!(
+        added[..10].contains(&2) && added[60..] == [0; 20],
+        "{added:?}"
+    );
+}
+
+#[test]
+fn a_scenario_keeps_the_kinds_that_it_can_use() {
+    for (options, kind) in [
+        ("--scenarios second-vote", Kind::Delay),
+        ("--scenarios split-vote", Kind::Duplicate),
+        ("--scenarios failed-sync --profile disk", Kind::PowerLoss),
+    ] {
+        for plan in plans(options, 20) {
+            assert!(kinds(&plan).contains(&kind), "{options}");
+        }
+    }
+}
+
+#[test]
+fn watches_meet_a_compaction_only_if_commands_are_asked_for() {
+    for (faults, expected) in [
+        ("", &["defrag", "move-leader"][..]),
+        ("--faults command,kill", &["", "compact", "move-leader"]),
+    ] {
+        let made = plans(&format!("--system etcd --workload watch {faults}"), 30);
+        let faults = made.iter().flat_map(|plan| &plan.schedule.faults);
+        let names = faults.filter_map(|fault| match &fault.action {
+            faults::kinds::Action::Command(command) => Some(&*command.name),
+            _ => None,
+        });
+        assert_eq!(Vec::from_iter(BTreeSet::from_iter(names)), expected);
+    }
+}

@@ -1,0 +1,168 @@
+//! The size, options, load and length of a run.
+
+use faults::scenario::Load;
+
+use super::*;
+use crate::search::run_summary::as_options;
+
+#[test]
+fn unset_options_vary_and_scenarios_rotate() {
+    let made = plans("--workload kv", 64);
+    assert_eq!(made, plans("--workload kv", 64));
+    assert_eq!(values(&made, |plan| plan.system.nodes.len()), [3, 4, 5]);
+    assert_eq!(
+        values(&made, |plan| plan.system.options["transport"].clone()),
+        ["tcp", "udp"]
+    );
+    assert_eq!(
+        values(&made, |plan| plan.workload.mix.value_bytes),
+        [0, 100, 1_500]
+    );
+    assert_eq!(
+        values(&made, |plan| plan.workload.large_value_bytes),
+        [0, 1_280 << 10]
+    );
+    assert_eq!(
+        values(&made, |plan| plan.schedule.disturbs_first_start()),
+        [false, true]
+    );
+    assert_eq!(values(&made, |plan| plan.disk_faults), [false, true]);
+    // Only dense runs have few settings to vary.
+    assert!(values(&made, as_options).len() >= 45);
+    let long: Vec<usize> = (0..32)
+        .filter(|at| made[*at].duration_ms > 10_000)
+        .collect();
+    assert!((1..=2).contains(&long.len()));
+    let played: BTreeSet<Scenario> = made
+        .iter()
+        .flat_map(Plan::scenes)
+        .map(|it| it.scenario)
+        .collect();
+    let unplayed: Vec<_> = Scenario::ALL
+        .iter()
+        .filter(|it| !played.contains(it) && scenarios::built_in().any(|own| own == **it))
+        .collect();
+    // Damage to files must be asked for, and raft-kv has no commands.
+    let base = experiments("--workload kv").expect("experiments").base;
+    let fits = |it: &Scenario| (3..=5).any(|nodes| base.can_play(*it, nodes));
+    assert!(unplayed.contains(&&Scenario::DamagedLog));
+    assert!(!unplayed.iter().copied().any(fits), "{unplayed:?}");
+    for plan in &made {
+        assert_eq!(Plan::parse(&plan.to_toml()).as_ref(), Ok(plan));
+        assert!(!plan.disk_faults || plan.disk == plan::DiskKind::Ordered);
+    }
+}
+
+#[test]
+fn a_run_has_the_load_that_its_scenarios_need() {
+    for plan in plans("", 48) {
+        // These suit any load.
+        let loaded = plan.scenes().iter().filter(|scene| {
+            scene.scenario != Scenario::SingleFaults
+                && !scene.combination.is_some_and(|drawn| drawn.is_first())
+        });
+        let loads = BTreeSet::from_iter(loaded.map(|scene| scene.load()));
+        let (load, interval) = (&plan.workload, &plan.system.options["snapshot-entries"]);
+        match Vec::from_iter(loads)[..] {
+            [] | [Load::Any] => {}
+            [Load::Writes | Load::Snapshots] => assert!(load.rate_per_s >= 100 && interval == "20"),
+            [Load::Log] => assert!(load.rate_per_s >= 100 && interval == "100000"),
+            [Load::Reads] => assert!(load.clients >= 20 && load.keys <= 4),
+            [Load::Dense] => assert_eq!((load.clients, load.rate_per_s), (50, 0)),
+            [Load::Idle] => assert!((1..100).contains(&load.rate_per_s)),
+            ref mixed => panic!("{mixed:?}"),
+        }
+    }
+}
+
+#[test]
+fn explicit_options_do_not_vary() {
+    let load = "--nodes 7 --clients 3 --rate 77 --keys 9 --ops-per-key 11 --reads 5 --values few:2 --timeout 123ms";
+    for plan in plans(
+        &format!("{load} --large-values 0 --system-option heartbeat-ms=100"),
+        12,
+    ) {
+        assert!(as_options(&plan).starts_with(load));
+        assert!(
+            plan.faults
+                .scenarios
+                .is_none_or(|it| it.timing.election_ms == 300)
+        );
+    }
+}
+
+#[test]
+fn a_scenario_soon_meets_each_value_of_an_option() {
+    // Each has a load of its own, so they take turns.
+    let made = plans(
+        "--scenarios failover,longer-log,paused-leader,cut-snapshot,kill-storm",
+        40,
+    );
+    for scenario in values(&made, |it| it.scenes()[0].scenario) {
+        let own = made.iter().filter(|it| it.scenes()[0].scenario == scenario);
+        let first = Vec::from_iter(own.take(2).cloned());
+        for option in ["transport", "reads", "heartbeat-ms"] {
+            let met = values(&first, |it| it.system.options[option].clone());
+            assert_eq!(met.len(), 2, "{option} in {scenario}");
+        }
+    }
+}
+
+#[test]
+fn the_last_runs_are_shortened_to_the_time_that_is_left() {
+    let mut experiments = experiments("--system etcd").expect("experiments");
+    for (left_ms, expected) in [(9_000, 9_000), (100, 6_000)] {
+        for seed in 0..10 {
+            let plan = experiments.next(seed, left_ms).expect("a plan").plan;
+            assert!(plan.duration_ms <= expected, "{left_ms}");
+        }
+    }
+}
+
+#[test]
+fn a_single_node_of_etcd_only_crashes_and_a_typed_heartbeat_keeps_its_timeout() {
+    let mut single = plans("--system etcd", 18);
+    single.retain(|plan| plan.system.nodes.len() == 1);
+    assert!(single.len() == 3 && single.iter().flat_map(kinds).all(crashes_a_node));
+    for plan in plans(
+        "--system etcd --faults partition --system-option heartbeat-interval=200",
+        12,
+    ) {
+        assert!(plan.system.nodes.len() > 1 && plan.election_ms() == Some(1_000));
+    }
+}
+
+#[test]
+fn a_slow_system_with_a_client_program_gets_few_clients_and_low_rates() {
+    let made = plans(
+        concat!(
+            "--system ",
+            env!("CARGO_MANIFEST_DIR"),
+            "/examples/nats/system.toml"
+        ),
+        40,
+    );
+    assert_eq!(values(&made, |plan| plan.workload.clients), [5, 10]);
+    assert!(made.iter().all(|plan| plan.workload.rate_per_s < 100));
+}
+
+#[test]
+fn etcd_needs_a_flood_for_a_snapshot_only_if_it_may_not_be_restarted() {
+    for (faults, is_flooded) in [("partition", true), ("partition,kill", false)] {
+        let plan = plans(
+            &format!("--system etcd --scenarios cut-snapshot --faults {faults}"),
+            1,
+        )
+        .remove(0);
+        assert_eq!(plan.workload.rate_per_s == 0, is_flooded);
+        assert_eq!(plan.to_toml().contains("5100 ok writes"), is_flooded);
+    }
+}
+
+#[test]
+fn no_long_run_takes_a_large_part_of_the_time_left() {
+    let mut experiments = experiments("--workload kv").unwrap();
+    for seed in 0..32 {
+        assert!(experiments.next(seed, 200_000).unwrap().plan.duration_ms <= 20_000);
+    }
+}
