@@ -1,8 +1,8 @@
 //! The live check, which runs while the history is recorded.
 //!
 //! A thread outside the sandbox tails the history. It checks it against the model or as
-//! transactions, and checks the positions in the system's log, its assertions and its tests. At the
-//! first violation it creates the stop file, as Ctrl-C does, unless the plan says to keep going. The
+//! transactions, and checks the positions in the system's log, its assertions, its tests and its liveness.
+//! At the first violation it creates the stop file, as Ctrl-C does, unless the plan says to keep going. The
 //! verdict comes from the final check of the whole history. A live violation that it does not confirm is
 //! reported as a defect ([`confirm`]).
 //!
@@ -11,6 +11,7 @@
 
 mod follower;
 mod inside;
+mod outages;
 mod parts;
 mod transactions;
 

@@ -8,6 +8,7 @@ use std::path::Path;
 use faults::kinds::Kind;
 use faults::schedule::Schedule;
 use faults::{Profile, Rhythm};
+use histories::RunInfo;
 use maelstrom::{Availability, Challenge, MaelstromOptions};
 use serde::{Deserialize, Serialize};
 use systems::parse;
@@ -466,6 +467,19 @@ impl Plan {
 
     pub(crate) fn parse(text: &str) -> Result<Self, PlanError> {
         parse::toml(text)
+    }
+
+    /// Returns the header of its history, without the kinds of faults. Those depend on the machine.
+    pub(crate) fn run_info(&self) -> RunInfo {
+        RunInfo {
+            system: self.system.name.clone(),
+            workload: self.workload.name.clone(),
+            model: self.check.model.clone(),
+            nodes: self.system.nodes.iter().map(ToString::to_string).collect(),
+            clients: self.workload.clients,
+            faults: Vec::new(),
+            seed: self.seed,
+        }
     }
 
     /// Returns the required availability, if any.

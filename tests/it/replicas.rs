@@ -119,8 +119,8 @@ fn a_run_ends_at_the_first_checkpoint_that_fails() {
 
 /// The cluster has a fourth member that never starts, so two of the three nodes are too few.
 #[test]
-#[ignore = "slow"]
-fn a_majority_that_does_not_serve_under_a_fault_is_seen() {
+#[ignore = "slow, in CI"]
+fn a_majority_that_does_not_serve_under_a_fault_ends_the_run() {
     if !has_namespaces() {
         return;
     }
@@ -134,14 +134,14 @@ fn a_majority_that_does_not_serve_under_a_fault_is_seen() {
     fs::write(&file, definition).unwrap();
     fs::write(
         &schedule,
-        "[[schedule]]\nat = '1ms'\nfault = 'kill'\nfor = '6s'",
+        "[[schedule]]\nat = '1ms'\nfault = 'kill'\nfor = '60s'",
     )
     .unwrap();
-    let options = "--nodes 3 --time 7s --rate 100 --timeout 300ms --liveness-limit 1s --seed 1";
+    let options = "--nodes 3 --time 61s --rate 100 --timeout 300ms --liveness-limit 1s --seed 1";
     let args = ["--system", text(&file), "--schedule", text(&schedule)];
     let args = Vec::from_iter(args.into_iter().chain(options.split(' ')));
     let output = run_in(&folder.path().join("runs"), &args);
-    let is_stalled = output.stdout.contains("the machine was stalled");
-    let output = output.expect(if is_stalled { 3 } else { 1 });
-    output.says(&["was up, connected and undisturbed"]);
+    output
+        .expect(1)
+        .says(&["was up, connected and undisturbed", "stopped early"]);
 }

@@ -16,9 +16,11 @@ use histories::Tail;
 use parking_lot::Mutex;
 
 use super::inside::Inside;
+use super::outages::Outages;
 use super::transactions::Transactions;
 use super::{Findings, PAUSE_PER_CHECK, POLL_INTERVAL};
 use crate::interrupt::STOP_FILE;
+use crate::judge::checks::liveness;
 use crate::judge::judgement;
 use crate::judge::program::{LiveProgram, Session};
 use crate::judge::words::describe_operation;
@@ -76,6 +78,8 @@ pub(super) struct Follower {
     next_check: Instant,
     /// Dropped when it exceeds the memory limit, which leaves positions to the final check.
     positions: Option<LivePositions>,
+    /// Likewise.
+    outages: Option<Outages>,
     memory_bytes: u64,
     tail: Tail,
     path: PathBuf,
@@ -111,6 +115,7 @@ impl Follower {
             inside: Inside::default(),
             next_check: Instant::now(),
             positions: Some(positions),
+            outages: Some(Outages::new(plan.run_info())),
             memory_bytes: limits(plan).memory_bytes,
             tail: Tail::new(),
             path: folder.history_path(plan.history_format.into()),
@@ -201,6 +206,9 @@ impl Follower {
         }
         for (at, event) in events.iter().enumerate() {
             self.inside.push(&event);
+            if let Some(outages) = &mut self.outages {
+                outages.push(&event);
+            }
             if let Some(model) = &mut self.model {
                 model.push(&event).map_err(Error::usage)?;
             }
@@ -225,6 +233,9 @@ impl Follower {
         }
         if let Some(transactions) = &mut self.transactions {
             transactions.catch_up();
+        }
+        if let Some(outages) = &mut self.outages {
+            outages.catch_up();
         }
         self.note()?;
         self.next_check = Instant::now() + POLL_INTERVAL.max(begun.elapsed() * PAUSE_PER_CHECK);
@@ -262,6 +273,7 @@ impl Follower {
         if (self.positions.as_ref()).is_some_and(|positions| is_too_much(positions.bytes())) {
             self.positions = None;
         }
+        self.outages.take_if(|outages| is_too_much(outages.bytes()));
         if (self.transactions.as_ref()).is_some_and(|all| is_too_much(all.bytes())) {
             self.transactions = None;
             let why = "there are too many transactions to check during the run";
@@ -278,6 +290,9 @@ impl Follower {
         let by_model = self.model.as_ref().and_then(Live::violation);
         if let Some(violation) = by_model {
             return Some((None, describe(violation)));
+        }
+        if let Some(why) = self.outages.as_ref().and_then(|all| all.violation.clone()) {
+            return Some((Some(liveness::NAME), why));
         }
         let transactions = self.transactions.as_ref();
         let of_transactions =

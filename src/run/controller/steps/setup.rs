@@ -168,22 +168,12 @@ pub(super) fn start_recorder(
             .any(|planned| planned.action.kind() == **kind)
     };
     let run = RunInfo {
-        system: plan.system.name.clone(),
-        workload: plan.workload.name.clone(),
-        model: plan.check.model.clone(),
-        nodes: plan
-            .system
-            .nodes
-            .iter()
-            .map(|node| node.to_string())
-            .collect(),
-        clients: plan.workload.clients,
         faults: available
             .iter()
             .filter(planned)
             .map(|kind| kind.to_string())
             .collect(),
-        seed: plan.seed,
+        ..plan.run_info()
     };
     let clock = move || u64::try_from(clock.elapsed().as_nanos()).unwrap_or(u64::MAX);
     let header = Header { run: Some(run) };
