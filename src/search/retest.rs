@@ -23,7 +23,8 @@ const UNMEASURED_PASSES: u64 = 20;
 /// A retest gives up after this many more inconclusive runs than passes.
 const INCONCLUSIVE_MAX: u64 = 3;
 
-/// A plan has changed after this many unfamiliar failures, if at least this many others are on record.
+/// A plan has changed after this many unfamiliar failures, if at least this many others are on record
+/// or the program has changed.
 const UNFAMILIAR_MAX: u64 = 3;
 const FAMILIAR_MIN: u64 = 4;
 /// A changed program must fail so often, and no more rarely than this chance explains.
@@ -35,7 +36,7 @@ const SPOT_CHECKS_MAX: u64 = 3;
 /// What is known of a failure before its plan is run again.
 #[derive(Debug, Default)]
 pub(crate) struct Past {
-    /// The ways in which the plan has failed.
+    /// The failure that the plan was made for, and the ways in which it has failed.
     pub showed: BTreeSet<Fingerprint>,
     /// Whether the program has changed since. A failure may then be that of another bug.
     pub has_changed: bool,
@@ -63,7 +64,8 @@ impl Retest {
     /// only the new runs.
     pub fn run(self, plan: &Plan, past: &Past, trials: &mut impl Trials) -> Retest {
         let (mut tally, mut familiar, mut has_same_site) = (Tally::default(), 0, false);
-        let is_any_familiar = past.showed.is_empty() || self.measured.failed < FAMILIAR_MIN;
+        let is_any_familiar =
+            past.showed.is_empty() || self.measured.failed < FAMILIAR_MIN && !past.has_changed;
         loop {
             let Rate { failed, runs } = tally.conclusive();
             let passed = runs - failed;
@@ -98,10 +100,11 @@ impl Retest {
                     passed,
                     exercised: tally.valid,
                     inconclusive: tally.inconclusive,
-                    changed,
+                    changed: false,
                     ..self
                 };
-                return if changed {
+                // The time may have ended before the next run could decide.
+                return if changed || is_doubted && failed > 0 && familiar == 0 {
                     retest.of_another_bug()
                 } else {
                     retest
@@ -284,6 +287,26 @@ mod tests {
                 (is_confirmed, false),
                 "{now}"
             );
+        }
+    }
+
+    #[test]
+    fn after_a_change_only_a_familiar_failure_confirms_even_a_plan_that_was_never_measured() {
+        let other = "replicas-differ invariant=monotonic-terms";
+        for (known, has_changed, runs_in_time, is_confirmed) in [
+            (other, false, 9, true),
+            (other, true, 9, false),
+            (other, true, 1, false),
+            ("lost-write", true, 1, true),
+        ] {
+            let past = Past {
+                has_changed,
+                ..showing(known)
+            };
+            let mut runs = 0..runs_in_time;
+            let mut fails = |_: &Plan| runs.next().map(|_| true);
+            let now = Retest::default().run(&Plan::default(), &past, &mut fails);
+            assert_eq!((now.failed > 0, now.changed), (is_confirmed, !is_confirmed));
         }
     }
 

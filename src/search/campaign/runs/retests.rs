@@ -114,7 +114,7 @@ fn retest(
     let explanation = problem.explanation.clone().unwrap_or_default();
     bench.evidence = Some(Vec::new());
     let past = Past {
-        showed: explanation.showed.clone(),
+        showed: (explanation.showed.iter().cloned().chain(goal(plan).0)).collect(),
         has_changed: problem.is_of_other_builds(cell),
         was_fixed: problem.status == Status::Fixed,
     };
@@ -133,9 +133,11 @@ fn retest(
     }
     let mut runs = bench.evidence.take().unwrap_or_default();
     runs.retain(|run| run.verdict == Verdict::Invalid);
+    // In a changed program, a run that was not compared with the earlier ones shows nothing.
+    let is_alike = !retest.changed && (retest.failed > 0 || !past.has_changed);
     for run in &mut runs {
         run.cell.clone_from(&cell.name);
-        if !retest.changed && matches!(goal(plan).shown_by(run), Shown::Failure(_)) {
+        if is_alike && matches!(goal(plan).shown_by(run), Shown::Failure(_)) {
             // It may have ended just after the time.
             (run.reproduces, retest.failed) = (Some(problem.id.clone()), retest.failed.max(1));
         }
