@@ -72,13 +72,10 @@ impl Background {
         if !runner.has_room() || runner.has_waiting_sibling() {
             return;
         }
-        // Until the retests have ended, an earlier problem can look like a new one.
-        if self.is_retesting() {
-            if let Some((due, time_ms)) = self.next_retest(campaign) {
-                let work = campaign.retest(&due, time_ms, runner, on_progress);
-                self.retests.push((due, thread::spawn(work)));
-            }
-        } else if let Some(due) = campaign.due_study() {
+        if let Some((due, time_ms)) = self.next_retest(campaign) {
+            let work = campaign.retest(&due, time_ms, runner, on_progress);
+            self.retests.push((due, thread::spawn(work)));
+        } else if let Some(due) = campaign.due_study(self.is_retesting()) {
             let work = campaign.study(due, runner, on_progress);
             self.studies.push((due, thread::spawn(work)));
         }

@@ -34,7 +34,7 @@ pub(super) struct DueStudy {
 
 impl Campaign {
     /// Returns the run to explain next, if a problem lacks an explanation and there is time for one.
-    pub(super) fn due_study(&self) -> Option<DueStudy> {
+    pub(super) fn due_study(&self, is_retesting: bool) -> Option<DueStudy> {
         let runs = &self.summary.runs;
         let spent_ms = runs
             .iter()
@@ -47,7 +47,10 @@ impl Campaign {
         // The search keeps a part of the machine, so experiments take longer than they are charged.
         let is_last_chance = self.left_ms() <= budget_ms + budget_ms / 4;
         let open = self.summary.groups.iter().filter(|problem| {
+            // Until the retests have ended, an earlier problem can look like a new one.
+            let may_have_plan = problem.resembles.is_some() || problem.explanation.is_some();
             problem.is_open()
+                && !(is_retesting && may_have_plan)
                 && (problem.runs_in(&self.summary)).all(|run| run.reserved_ms.is_none())
         });
         let mut examples =

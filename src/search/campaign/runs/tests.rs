@@ -139,13 +139,24 @@ fn a_long_failed_run_is_explained_only_if_there_is_ample_time_or_no_shorter_one_
             campaign.summary.runs[place].elapsed_ms = length_s * 1_000;
         }
         assert_eq!(
-            campaign.due_study().map(|due| due.run),
+            campaign.due_study(false).map(|due| due.run),
             expected,
             "{lengths_s:?} {time_s} {elapsed_s}"
         );
         campaign.summary.runs[0].reserved_ms = Some(1);
-        assert!(campaign.due_study().is_none());
+        assert!(campaign.due_study(false).is_none());
     }
+}
+
+#[test]
+fn only_a_problem_that_resembles_an_earlier_one_waits_for_the_retests() {
+    let mut campaign = campaign("", 9);
+    campaign.summary.explain_percent = 50;
+    let job = campaign.next_run(u64::MAX).unwrap();
+    end(&mut campaign, &job, Verdict::Invalid, false);
+    assert!(campaign.due_study(true).is_some());
+    campaign.summary.groups[0].resembles = Some("earlier".to_owned());
+    assert!(campaign.due_study(true).is_none() && campaign.due_study(false).is_some());
 }
 
 #[test]
