@@ -104,6 +104,11 @@ impl SymptomKind {
         )
     }
 
+    /// Whether it is often a bug of its own, even in a run with a graver symptom.
+    pub fn stands_alone(self) -> bool {
+        self.is_known_by_site() || matches!(self, SymptomKind::StaleRead | SymptomKind::Isolation)
+    }
+
     /// Whether only an answer was wrong, so that no further symptom follows from it.
     pub fn leaves_data_intact(self) -> bool {
         matches!(self, SymptomKind::StaleRead | SymptomKind::WrongPositions)

@@ -1,5 +1,6 @@
 //! How a campaign searches behind a frequent problem: some runs go without what that problem needs.
 
+use std::cmp::Reverse;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -8,18 +9,21 @@ use strum::VariantArray;
 use super::{Problem, Summary};
 use crate::plan::accepted::Accepted;
 use crate::plan::format::Plan;
+use crate::search::rate::Rate;
 use crate::search::run_summary::RunSummary;
 use crate::search::stage::Stage;
-use crate::symptom::SymptomKind;
+use crate::symptom::{Fingerprint, SymptomKind};
 use crate::units::amount;
 
 /// A problem is frequent if it has ended this many runs and this share of them, or needs no fault.
-const FREQUENT_RUNS: usize = 2;
-const FREQUENT_PERCENT: usize = 15;
+const FREQUENT_RUNS: u64 = 2;
+const FREQUENT_PERCENT: u64 = 15;
+/// Few runs follow that could correct a high share, so the first failures are weighed against these.
+const ASSUMED_PASSES: u64 = 4;
 /// Other bugs may need what a detour leaves out, so some runs always have it.
-const AVOIDING_PERCENT_MAX: usize = 90;
+const AVOIDING_PERCENT_MAX: u64 = 90;
 /// A detour is given up once the problem has ended this many of its runs, unless it halves the rate.
-const FUTILE_RUNS: usize = 3;
+const FUTILE_RUNS: u64 = 3;
 
 /// What a run goes without.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -31,7 +35,7 @@ pub(crate) enum Detour {
 }
 
 impl Detour {
-    /// Returns one for each frequent problem of a cell, with the percentage of runs that should take it.
+    /// Returns those around the frequent problems of a cell, each with the percentage of runs that should take it.
     pub fn due<'a>(
         summary: &'a Summary,
         cell: &'a str,
@@ -40,43 +44,45 @@ impl Detour {
             .groups
             .iter()
             .filter(move |problem| problem.is_open() && problem.cells.contains(cell));
-        problems.filter_map(move |problem| {
-            // The runs of minimal plans and of images have no number. They say nothing about the search.
-            let tally = |detour: &Detour, is_taken: bool| {
-                let counts = |run: &&RunSummary| {
-                    run.cell == cell && run.number > 0 && run.detours.contains(detour) == is_taken
+        problems.flat_map(move |problem| {
+            let detours = Detour::promising(problem, summary).into_iter();
+            detours.filter_map(move |detour| {
+                let Rate { failed, runs } = rate(problem, summary, |run| {
+                    run.cell == cell && !run.detours.contains(&detour)
+                });
+                let percent = match problem.stage {
+                    Some(Stage::NoFaults) => 100 * (failed + 1) / (runs + 1),
+                    _ if failed < FREQUENT_RUNS => 0,
+                    _ => 100 * failed / (runs + ASSUMED_PASSES),
                 };
-                (
-                    problem.runs_in(summary).filter(counts).count(),
-                    summary.runs.iter().filter(counts).count(),
-                )
-            };
-            let detour = Detour::around(problem, summary)
-                .into_iter()
-                .find(|detour| {
-                    let (failed, runs) = tally(detour, true);
-                    let (usually_failed, usual_runs) = tally(detour, false);
-                    failed < FUTILE_RUNS || 2 * failed * usual_runs <= usually_failed * runs
-                })?;
-            let (failed, runs) = tally(&detour, false);
-            let percent = match problem.stage {
-                Some(Stage::NoFaults) => 100 * (failed + 1) / (runs + 1),
-                _ if failed < FREQUENT_RUNS => 0,
-                _ => 100 * failed / runs,
-            };
-            (percent >= FREQUENT_PERCENT).then(|| {
-                (
-                    problem,
-                    detour,
-                    (2 * percent).min(AVOIDING_PERCENT_MAX) as u64,
-                )
+                let avoiding_percent = (2 * percent).min(AVOIDING_PERCENT_MAX);
+                (percent >= FREQUENT_PERCENT).then_some((problem, detour, avoiding_percent))
             })
         })
     }
 
+    /// Returns the first way around a problem that has not proved futile in its cells. Suspected
+    /// operations go together, so that a few runs can clear them all.
+    fn promising(problem: &Problem, summary: &Summary) -> Vec<Detour> {
+        let mut detours = Detour::around(problem, summary);
+        detours.retain(|detour| {
+            let [around, usual] = [true, false].map(|is_taken| {
+                rate(problem, summary, |run| {
+                    problem.cells.contains(&run.cell) && run.detours.contains(detour) == is_taken
+                })
+            });
+            around.failed < FUTILE_RUNS
+                || 2 * around.failed * usual.runs <= usual.failed * around.runs
+        });
+        let operations =
+            (detours.iter()).take_while(|detour| matches!(detour, Detour::Operation(_)));
+        detours.truncate(operations.count().max(1));
+        detours
+    }
+
     /// Returns the ways that may lead around a problem. Those that hide the least come first.
     pub fn around(problem: &Problem, summary: &Summary) -> Vec<Detour> {
-        let Some(found) = problem.fingerprints.first() else {
+        let Some(found) = usual_sign(problem, summary) else {
             return Vec::new();
         };
         let (kind, runs) = (found.symptom.kind, problem.runs_in(summary));
@@ -92,11 +98,20 @@ impl Detour {
             Some(Stage::NoFaults)
                 if kind < SymptomKind::BrokenInvariant && found.root().is_some() => {}
             Some(Stage::NoFaults) if kind < SymptomKind::BrokenInvariant => {
-                let suspects = runs.take(1).flat_map(|run| run.optional_operations.clone());
-                detours.extend(suspects.map(Detour::Operation));
+                let operations = runs
+                    .clone()
+                    .take(1)
+                    .flat_map(|run| &run.optional_operations);
+                let suspects = operations.filter(|name| {
+                    let mut explanations = problem.explanation.iter();
+                    !explanations.any(|explanation| explanation.has_decided(name))
+                });
+                detours.extend(suspects.cloned().map(Detour::Operation));
+                let mut behind = runs.flat_map(|run| &run.also);
                 // Replicas can differ in what no client sees, and the clients then still find other bugs.
-                let leaves_checks =
-                    found.symptom.site.is_some() || kind == SymptomKind::ReplicasDiffer;
+                let leaves_checks = found.symptom.site.is_some()
+                    || kind == SymptomKind::ReplicasDiffer
+                    || behind.any(|other| other.symptom.kind.stands_alone());
                 detours.extend(check.filter(|_| leaves_checks));
             }
             Some(Stage::NoFaults) => detours.extend(check.filter(|_| kind < SymptomKind::NodeDown)),
@@ -138,6 +153,32 @@ impl Detour {
             )
         })
     }
+}
+
+/// Returns how many of some runs of the search a problem has ended.
+fn rate(problem: &Problem, summary: &Summary, is_counted: impl Fn(&RunSummary) -> bool) -> Rate {
+    // The runs of minimal plans and of images have no number.
+    let counts = |run: &&RunSummary| run.number > 0 && is_counted(run);
+    Rate {
+        failed: problem.runs_in(summary).filter(counts).count() as u64,
+        runs: summary.runs.iter().filter(counts).count() as u64,
+    }
+}
+
+/// Returns the sign of a problem that ends most runs. Its title is the gravest one, which may be rare.
+fn usual_sign<'a>(problem: &'a Problem, summary: &Summary) -> Option<&'a Fingerprint> {
+    // A detour must not change the sign that it was chosen for.
+    let usual_runs = problem
+        .runs_in(summary)
+        .filter(|run| run.detours.is_empty());
+    let signs = Vec::from_iter(usual_runs.filter_map(RunSummary::fingerprint));
+    problem.fingerprints.iter().min_by_key(|own| {
+        let count = signs
+            .iter()
+            .filter(|sign| sign.symptom == own.symptom)
+            .count();
+        (own.is_vague(), Reverse(count))
+    })
 }
 
 impl fmt::Display for Detour {

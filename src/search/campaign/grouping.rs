@@ -200,13 +200,15 @@ fn admits(problem: &Problem, run: &RunSummary, found: &Fingerprint, summary: &Su
         (None, None) => true,
     };
     // What fails without the check for a symptom is another problem, whichever of the two came first.
-    let was_unchecked = problem.fingerprints.first().is_some_and(|own| {
+    let was_unchecked = problem.fingerprints.first().is_some_and(|first| {
         let founder = problem
             .runs_in(summary)
             .next()
-            .filter(|_| problem.status == Status::New && !found.is_vague());
-        own.symptom.kind != found.symptom.kind
-            && (lacks_check(run, own) || founder.is_some_and(|founder| lacks_check(founder, found)))
+            .filter(|_| problem.status == Status::New);
+        let is_behind = problem.fingerprints.iter().any(|own| lacks_check(run, own))
+            || founder.is_some_and(|founder| lacks_check(founder, found));
+        first.symptom.kind != found.symptom.kind
+            && (lacks_check(run, first) || is_behind && !found.is_vague())
     });
     problem.system == run.system
         && breaks_the_same(problem, run, found)
@@ -303,9 +305,8 @@ fn join(problem: &mut Problem, place: usize, summary: &Summary) {
             (run.explanation().cloned(), run.cell.clone());
         problem.explained_run = Some(place);
     }
-    // A lesser symptom that came with it is taken for another sign of it. A graver one, or a crash,
-    // must never hide behind it. Nor must a stale read or an anomaly of isolation, which is
-    // often a bug of its own.
+    // A lesser symptom that came with it is taken for another sign of it. A graver one must never
+    // hide behind it.
     let showed = run
         .explanation()
         .into_iter()
@@ -314,10 +315,7 @@ fn join(problem: &mut Problem, place: usize, summary: &Summary) {
     let lesser = run.also.iter().cloned().chain(showed).filter(|other| {
         own.iter().any(|own| {
             let kind = other.symptom.kind;
-            own.covers(other) && !own.is_vague()
-                || own.symptom.kind < kind
-                    && !kind.is_known_by_site()
-                    && !matches!(kind, SymptomKind::StaleRead | SymptomKind::Isolation)
+            own.covers(other) && !own.is_vague() || own.symptom.kind < kind && !kind.stands_alone()
         })
     });
     let has_root = problem

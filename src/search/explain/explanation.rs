@@ -203,6 +203,14 @@ impl Explanation {
             })
     }
 
+    /// Returns whether the experiments have shown that the failure needs this operation, or that it does not.
+    pub fn has_decided(&self, name: &str) -> bool {
+        self.experiments.iter().any(|tried| {
+            matches!(tried.effect, Effect::Gone | Effect::Remains)
+                && matches!(&tried.change, Change::WithoutOperation { operation } if operation == name)
+        })
+    }
+
     /// Says "needs" only if the failure was gone without each of the faults.
     pub(super) fn describe(&self) -> String {
         let is_gone = |change: Change| {

@@ -172,6 +172,94 @@ fn a_detour_that_does_not_help_is_given_up() {
 }
 
 #[test]
+fn a_detour_that_has_not_helped_in_one_cell_is_not_tried_in_the_next() {
+    let usual = through(&[Stage::NoFaults], "lost-write");
+    let elsewhere = RunSummary {
+        cell: "another".to_owned(),
+        detours: [Detour::Operation("cas".to_owned())].into(),
+        ..usual.clone()
+    };
+    for (futile_runs, expected) in [(2, "cas"), (3, "")] {
+        let runs = [vec![usual.clone()], vec![elsewhere.clone(); futile_runs]];
+        assert_eq!(detours(runs.concat()), expected);
+    }
+}
+
+#[test]
+fn all_suspected_operations_are_left_out_at_once() {
+    let mut failed = through(&[Stage::NoFaults], "replicas-differ");
+    failed.optional_operations.insert("delete".to_owned());
+    assert_eq!(detours(vec![failed]), "cas, delete");
+}
+
+#[test]
+fn a_few_early_failures_keep_the_faults_from_fewer_runs_than_many_do() {
+    let avoiding_percents = [2, 20].map(|count| {
+        let [failed, passed] =
+            ["no-progress", ""].map(|symptom| through(&[Stage::Restarts], symptom));
+        let summary = campaign(1, None, [vec![failed; count], vec![passed; count]].concat());
+        Detour::due(&summary, "").next().unwrap().2
+    });
+    assert_eq!(avoiding_percents, [50, 90]);
+}
+
+#[test]
+fn an_operation_that_experiments_have_cleared_is_not_left_out() {
+    for (effect, expected) in [("open", "cas"), ("gone", "cas"), ("remains", "")] {
+        let mut studied = RunSummary {
+            study: explained("lost-write", &[]).study,
+            ..through(&[Stage::NoFaults], "lost-write")
+        };
+        let experiment = serde_json::json!({
+            "change": "without-operation", "operation": "cas", "effect": effect,
+            "rate": Rate::default(), "inconclusive": 0,
+        });
+        let explanation = studied.study.as_mut().unwrap().explanation.as_mut();
+        explanation.unwrap().experiments = vec![serde_json::from_value(experiment).unwrap()];
+        assert_eq!(detours(vec![studied]), expected);
+    }
+}
+
+/// A run without faults, whose workload has no operation to leave out.
+fn calm(symptom: &str, also: &[&str]) -> RunSummary {
+    RunSummary {
+        stages: [Stage::NoFaults].into(),
+        also: also.iter().copied().map(fingerprint).collect(),
+        ..run(symptom)
+    }
+}
+
+#[test]
+fn the_search_goes_without_the_check_that_ends_most_runs_of_a_problem() {
+    let gravest = calm("lost-write", &[]);
+    let mut runs = vec![calm("replicas-differ", &[]); 2];
+    runs.push(gravest);
+    assert_eq!(listed(&first(runs.clone())), "NEW lost write x3");
+    assert_eq!(detours(runs.clone()), "the check for \"replicas differ\"");
+
+    let check = Detour::Check(Accepted::set_aside(&fingerprint("replicas-differ")).unwrap());
+    runs[2].also.insert(fingerprint("replicas-differ"));
+    runs.push(RunSummary {
+        detours: [check].into(),
+        ..run("applied-twice")
+    });
+    assert_eq!(first(runs).groups.len(), 2);
+}
+
+#[test]
+fn the_search_goes_without_the_check_that_has_hidden_another_anomaly() {
+    for (also, expected) in [
+        ("stuck-replica", ""),
+        (
+            "isolation site=G2-item",
+            "the check for \"refused write took effect\"",
+        ),
+    ] {
+        assert_eq!(detours(vec![calm("refused-write", &[also])]), expected);
+    }
+}
+
+#[test]
 fn what_fails_although_stale_reads_are_set_aside_is_another_problem() {
     let check = Detour::Check(Accepted::set_aside(&fingerprint("stale-read")).unwrap());
     for (detours, expected) in [([].into(), 1), ([check].into(), 2)] {
@@ -230,6 +318,22 @@ fn a_problem_stands_at_the_simplest_conditions_that_showed_it() {
             "restarts: 1 of 3: lost write",
             "power loss: 0 of 1: not shown to work: its runs had other problems",
             "membership: -: not tested: the options or the definition leave out its faults",
+        ]
+    );
+}
+
+#[test]
+fn the_screen_says_where_problems_begin_once_all_are_explained() {
+    let mut studied = explained("lost-write", &[]);
+    studied.stages = [Stage::Restarts].into();
+    let study = studied.study.as_mut().unwrap();
+    study.explanation.as_mut().unwrap().complete = true;
+    let summary = campaign(1, None, vec![through(&[Stage::NoFaults], ""), studied]);
+    assert_eq!(
+        Vec::from_iter(standing::in_brief(&summary))[..2],
+        [
+            "no problem begins at: no faults",
+            "problems begin at: restarts"
         ]
     );
 }
