@@ -79,6 +79,16 @@ pub(super) const ALL: &[Checker] = &[
     protocol::CHECK,
 ];
 
+/// Returns a violation that the notes of an unfinished run prove already.
+pub(super) fn violation_in_notes(record: &Record<'_>) -> Option<Check> {
+    let checkers = [liveness::CHECK, terms::CHECK, digests::CHECK];
+    let mut results = checkers.iter().filter_map(|checker| match checker.method {
+        Method::Read(read) if (checker.applies)(record) => read(record),
+        _ => None,
+    });
+    results.find(|check| check.verdict == Verdict::Invalid)
+}
+
 /// One check over the record of a run.
 pub(super) struct Checker {
     /// Its name in reports.

@@ -62,7 +62,7 @@ struct Wait {
     is_partial: bool,
 }
 
-pub(in crate::judge) fn liveness(record: &Record<'_>) -> Option<Check> {
+fn liveness(record: &Record<'_>) -> Option<Check> {
     let steps = (record.notes::<Outage>()).map(|it| Some((in_ms(it.time_ns), it.ok()?)));
     let (Some(steps), Some(noted)) = (steps.collect::<Option<Vec<_>>>(), record.note()) else {
         return Some(Check::unknown(NAME, "its notes are malformed"));

@@ -20,7 +20,6 @@ use super::outages::Outages;
 use super::transactions::Transactions;
 use super::{Findings, PAUSE_PER_CHECK, POLL_INTERVAL};
 use crate::interrupt::STOP_FILE;
-use crate::judge::checks::liveness;
 use crate::judge::judgement;
 use crate::judge::program::{LiveProgram, Session};
 use crate::judge::words::describe_operation;
@@ -284,15 +283,13 @@ impl Follower {
 
     /// Returns a violation from any of the checks, as [`Findings`] holds it.
     fn violation(&self) -> Option<(Option<&'static str>, String)> {
-        if let Some((check, why)) = &self.inside.violation {
+        let in_outage = self.outages.as_ref().and_then(|all| all.violation.as_ref());
+        if let Some((check, why)) = self.inside.violation.as_ref().or(in_outage) {
             return Some((Some(check), why.clone()));
         }
         let by_model = self.model.as_ref().and_then(Live::violation);
         if let Some(violation) = by_model {
             return Some((None, describe(violation)));
-        }
-        if let Some(why) = self.outages.as_ref().and_then(|all| all.violation.clone()) {
-            return Some((Some(liveness::NAME), why));
         }
         let transactions = self.transactions.as_ref();
         let of_transactions =

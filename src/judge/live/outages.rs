@@ -1,21 +1,24 @@
-//! The live check of liveness. Without it, a cluster that is stuck sits out every remaining wait of its schedule.
+//! The live check of a cluster that is stuck, which would sit out every remaining wait of its schedule.
+//!
+//! The outage itself may be the violation. An earlier one that no client has seen counts too. While the
+//! cluster serves, a run goes on after that, to show what harm it does.
 
-use checkers::Verdict;
 use histories::{Event, Header, History, Process, RunInfo};
 
-use crate::judge::checks::liveness;
+use crate::judge::checks::violation_in_notes;
 use crate::judge::record::Record;
 use crate::notes::watch::{Liveness, Outage};
 use crate::notes::{Note, Noted};
 use crate::plan::criteria::Criteria;
 
-/// Applies the final check to the notes so far, while an outage lasts beyond its limit.
+/// Judges the notes so far, while an outage lasts beyond the limit of liveness.
 pub(super) struct Outages {
-    /// The events of the nemesis. That check reads no operations.
+    /// The events of the nemesis.
     notes: History,
     limit_ms: Option<u64>,
     is_due: bool,
-    pub violation: Option<String>,
+    /// The check that is violated, and why.
+    pub violation: Option<(&'static str, String)>,
 }
 
 impl Outages {
@@ -46,9 +49,8 @@ impl Outages {
 
     pub fn catch_up(&mut self) {
         if std::mem::take(&mut self.is_due) {
-            let check = liveness::liveness(&Record::new(&self.notes, &Criteria::default()));
-            let violated = check.filter(|check| check.verdict == Verdict::Invalid);
-            self.violation = violated.and_then(|check| check.reason);
+            let violated = violation_in_notes(&Record::new(&self.notes, &Criteria::default()));
+            self.violation = violated.and_then(|check| Some((check.name, check.reason?)));
         }
     }
 
@@ -64,11 +66,14 @@ mod tests {
     use crate::judge::story::Story;
 
     #[test]
-    fn an_outage_is_a_violation_from_the_step_at_which_the_final_check_says_so() {
-        for (killed, lost_ms, expected_step) in [
-            (":n3", 0, Some(10)),
-            (":n3", 300, Some(13)),
-            (":n2 :n3", 0, None),
+    fn a_long_outage_ends_a_run_once_the_notes_prove_a_violation() {
+        let rivals = "role {:node :n1 :leads true :term 2 :term_is_kept true}
+role {:node :n2 :leads true :term 2 :term_is_kept true}\n";
+        for (earlier, killed, lost_ms, expected) in [
+            ("", ":n3", 0, Some(("liveness", 10))),
+            ("", ":n3", 300, Some(("liveness", 13))),
+            ("", ":n2 :n3", 0, None),
+            (rivals, ":n2 :n3", 0, Some(("terms", 9))),
         ] {
             let kill = ["begin", "inject"].map(|phase| {
                 format!("kill {{:id 1 :phase :{phase} :targets [{killed}] :effective true}}\n")
@@ -76,17 +81,18 @@ mod tests {
             let step = format!(
                 "wait 900\noutage {{:since_ms 0 :failed {{:n1 5 :n2 5}} :lost_ms {lost_ms}}}\n"
             );
-            let steps =
-                "liveness {:limit_ms 10000}\n".to_owned() + &kill.concat() + &step.repeat(30);
+            let limit = "liveness {:limit_ms 10000}\n";
+            let steps = [limit, earlier, &kill.concat(), &step.repeat(30)].concat();
             let history = Story::run("db", "register", "register", &[]).tell(&steps);
             let mut live = Outages::new(history.header.run.clone().unwrap());
-            let found = history.events.iter().position(|event| {
+            let mut outage_steps = 0;
+            let found = history.events.iter().find_map(|event| {
+                outage_steps += u64::from(Outage::of(&event).is_some());
                 live.push(&event);
                 live.catch_up();
-                live.violation.is_some()
+                Some((live.violation.as_ref()?.0, outage_steps))
             });
-            // Three events come before the first step.
-            assert_eq!(found.map(|place| place - 2), expected_step, "{killed}");
+            assert_eq!(found, expected, "{earlier}{killed}");
         }
     }
 }
