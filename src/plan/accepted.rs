@@ -86,7 +86,12 @@ impl Accepted {
 
     /// Returns the entry by which a campaign's further runs pass over a failure.
     pub fn set_aside(found: &Fingerprint) -> Option<Self> {
-        Accepted::of(found, "the campaign has found it already, and fails for it")
+        let mut entry = Accepted::of(found, "the campaign has found it already, and fails for it")?;
+        // One bug causes several anomalies of isolation, and all of them are one problem.
+        entry
+            .site
+            .take_if(|_| entry.symptom == SymptomKind::Isolation);
+        Some(entry)
     }
 
     /// Says that it has matched nothing.

@@ -260,6 +260,12 @@ fn the_search_goes_without_the_check_that_has_hidden_another_anomaly() {
 }
 
 #[test]
+fn the_search_goes_without_all_anomalies_of_isolation_at_once() {
+    let failed = calm("isolation site=G2-item", &[]);
+    assert_eq!(detours(vec![failed]), "the check for \"isolation\"");
+}
+
+#[test]
 fn what_fails_although_stale_reads_are_set_aside_is_another_problem() {
     let check = Detour::Check(Accepted::set_aside(&fingerprint("stale-read")).unwrap());
     for (detours, expected) in [([].into(), 1), ([check].into(), 2)] {
