@@ -61,6 +61,21 @@ fn a_job_requires_the_sandbox_unless_it_does_without() {
     }
 }
 
+#[test]
+fn a_github_workflow_has_its_own_cache_and_starts_without_sudo() {
+    let job = emit("github --self-hosted").expect(0).stdout;
+    let keys = job.matches("whitewater-${{").count();
+    let own_keys = job
+        .matches("whitewater-${{ github.workflow_ref }}-")
+        .count();
+    let shared_keys = job.matches("tool-whitewater-${{").count();
+    assert!(own_keys > 0 && keys == own_keys + shared_keys, "{job}");
+
+    let step = job.lines().find(|line| line.contains("sysctl")).unwrap();
+    let command = step.trim().strip_prefix("- run: ").unwrap();
+    sh(store().path(), &format!("PATH=/nowhere; {command}")).expect(0);
+}
+
 const LABEL: &str = r##"{= 1+1 =} {} {#} ##[error] ${{ github.token }} $[[ inputs.x ]] $(JOB) $$ `id` 'a" \n @SHARDS@ @CAMPAIGN@ $"##;
 
 /// Prints a job with `LABEL` as the label and as the store.
