@@ -298,7 +298,7 @@ impl Fingerprint {
     }
 
     /// A replica that differs can give a client any kind of wrong answer.
-    fn has_diverged(&self) -> bool {
+    pub fn has_diverged(&self) -> bool {
         self.symptom.kind == SymptomKind::ReplicasDiffer
             || self.invariant == Some(Invariant::OneStatePerPosition)
                 && !self.symptom.kind.is_known_by_site()

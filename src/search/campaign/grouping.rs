@@ -322,7 +322,13 @@ fn join(problem: &mut Problem, place: usize, summary: &Summary) {
         .fingerprints
         .iter()
         .any(|known| known.root().is_some());
-    let signs = own.clone().into_iter().chain(lesser);
+    let first_kind = problem.fingerprints.first().map(|first| first.symptom.kind);
+    // A replica that differs may give any wrong answer. Kept as a sign, that would also draw in
+    // the runs in which none differed.
+    let signs = own.clone().into_iter().chain(lesser).filter(|found| {
+        let kind = found.symptom.kind;
+        !(found.has_diverged() && kind.stands_alone()) || first_kind == Some(kind)
+    });
     for found in signs.filter(|found| has_root || found.root().is_none()) {
         if !problem.fingerprints.contains(&found) {
             problem.fingerprints.push(found);

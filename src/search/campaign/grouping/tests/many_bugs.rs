@@ -121,6 +121,19 @@ fn a_run_with_several_bugs_does_not_tie_their_problems_together() {
 }
 
 #[test]
+fn a_stale_read_at_a_replica_that_differs_does_not_draw_in_other_stale_reads() {
+    let runs = vec![
+        explained("replicas-differ", &[]),
+        explained("stale-read invariant=one-state-per-position", &[]),
+        run("stale-read"),
+    ];
+    assert_eq!(
+        listed(&first(runs)),
+        "NEW replicas differ x2, NEW stale read x1"
+    );
+}
+
+#[test]
 fn the_search_goes_without_what_a_frequent_problem_needs() {
     use Stage::*;
     for (stages, symptom, failures, expected) in [
