@@ -19,7 +19,7 @@ use crate::search::campaign::PLANS_FOLDER;
 use crate::search::campaign::options::JobsArgs;
 use crate::search::goal::Goal;
 use crate::search::rate::Rate;
-use crate::search::retest::{Past, Retest};
+use crate::search::retest::{Extent, Past, Retest};
 use crate::search::runner::Runner;
 use crate::search::trials::Bench;
 use crate::terminal::one_line;
@@ -174,11 +174,7 @@ fn test(file: &Path, plan: &Plan, runner: Runner<Plan>, time_ms: u64) -> Row {
         });
     let mut bench = Bench::new(runner, goal.clone(), time_ms);
     bench.evidence = Some(Vec::new());
-    let retest = Retest {
-        measured,
-        ..Retest::default()
-    }
-    .run(plan, &Past::default(), &mut bench);
+    let retest = Retest::of_rate(measured).run(plan, &Past::default(), Extent::Proof, &mut bench);
     let worst = bench
         .evidence
         .take()

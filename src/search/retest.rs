@@ -27,11 +27,29 @@ const INCONCLUSIVE_MAX: u64 = 3;
 /// or the program has changed.
 const UNFAMILIAR_MAX: u64 = 3;
 const FAMILIAR_MIN: u64 = 4;
-/// A changed program must fail so often, and no more rarely than this chance explains.
+/// A changed program must fail so often, and about as often as before.
 const CONFIRMATIONS: u64 = 2;
+/// The chances of so few failures at the old rate: from the first on the rate counts as the same, and up
+/// to the second as lower. Between them the plan runs on, and the third decides in the end.
+const SAME_CHANCE_MIN: f64 = 0.35;
 const RARER_CHANCE_MAX: f64 = 0.01;
-/// The most runs for a problem that is fixed already.
-const SPOT_CHECKS_MAX: u64 = 3;
+const FINAL_CHANCE_MAX: f64 = 0.1;
+/// A retest ends with this many failures in any case.
+const FAILURES_MAX: u64 = 6;
+/// The passes of a first look, and the most for a problem that is fixed already.
+const FEW_PASSES: u64 = 3;
+
+/// After how many passes a retest ends.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Extent {
+    /// A few, since a failure that is still there usually shows in them.
+    FirstLook,
+    /// As many as show a fix.
+    #[default]
+    Proof,
+    /// As many as would have had one failure before the fix.
+    SpotCheck,
+}
 
 /// What is known of a failure before its plan is run again.
 #[derive(Debug, Default)]
@@ -40,7 +58,8 @@ pub(crate) struct Past {
     pub showed: BTreeSet<Fingerprint>,
     /// Whether the program has changed since. A failure may then be that of another bug.
     pub has_changed: bool,
-    pub was_fixed: bool,
+    /// How often the plan has passed on today's program.
+    pub passed_today: u64,
 }
 
 /// The runs of a minimal plan on today's system.
@@ -59,35 +78,54 @@ pub(crate) struct Retest {
     pub changed: bool,
 }
 
+/// Returns whether so many runs have failed in other ways that more are not worth their time.
+fn is_hidden(inconclusive: u64, conclusive: u64) -> bool {
+    inconclusive >= INCONCLUSIVE_MAX.saturating_add(conclusive)
+}
+
 impl Retest {
+    pub fn of_rate(measured: Rate) -> Self {
+        Retest {
+            measured,
+            ..Retest::default()
+        }
+    }
+
     /// Runs the plan until it fails, or has passed often enough with the passes of `self`. Returns
     /// only the new runs.
-    pub fn run(self, plan: &Plan, past: &Past, trials: &mut impl Trials) -> Retest {
+    pub fn run(self, plan: &Plan, past: &Past, extent: Extent, trials: &mut impl Trials) -> Retest {
         let (mut tally, mut familiar, mut has_same_site) = (Tally::default(), 0, false);
         let is_any_familiar =
             past.showed.is_empty() || self.measured.failed < FAMILIAR_MIN && !past.has_changed;
         loop {
             let Rate { failed, runs } = tally.conclusive();
             let passed = runs - failed;
-            let needed = match past.was_fixed && failed == 0 {
-                true => self
+            let needed = match (extent, failed) {
+                (Extent::FirstLook, 0) => self.passes_left().min(FEW_PASSES),
+                (Extent::SpotCheck, 0) => self
                     .measured
                     .runs
                     .div_ceil(self.measured.failed.max(1))
-                    .clamp(1, SPOT_CHECKS_MAX),
-                false => self.passes_needed().saturating_sub(self.passed).max(1),
+                    .clamp(1, FEW_PASSES),
+                _ => self.passes_left(),
             };
             let is_doubted = past.has_changed && !has_same_site;
-            let is_rarer = is_doubted
-                && failed > 0
-                && self.measured.chance_of(Rate { failed, runs }) <= RARER_CHANCE_MAX;
-            let is_confirmed = familiar >= if is_doubted { CONFIRMATIONS } else { 1 };
-            let changed = is_rarer
+            let today = Rate {
+                failed,
+                runs: runs + past.passed_today,
+            };
+            let chance = match is_doubted && failed > 0 {
+                true => self.measured.chance_of(today),
+                false => 1.0,
+            };
+            let is_confirmed =
+                familiar >= if is_doubted { CONFIRMATIONS } else { 1 } && chance >= SAME_CHANCE_MIN;
+            let changed = chance <= RARER_CHANCE_MAX
                 || familiar == 0 && (failed >= UNFAMILIAR_MAX || failed > 0 && passed >= needed);
             let is_over = is_confirmed
                 || changed
-                || failed > UNFAMILIAR_MAX
-                || tally.inconclusive >= INCONCLUSIVE_MAX + runs;
+                || failed >= FAILURES_MAX
+                || is_hidden(tally.inconclusive, runs);
             // If the failure is still there, the first runs usually show it.
             let wanted = if is_over {
                 0
@@ -104,7 +142,8 @@ impl Retest {
                     ..self
                 };
                 // The time may have ended before the next run could decide.
-                return if changed || is_doubted && failed > 0 && familiar == 0 {
+                let is_unlike = chance <= FINAL_CHANCE_MAX || familiar == 0;
+                return if changed || is_doubted && failed > 0 && is_unlike {
                     retest.of_another_bug()
                 } else {
                     retest
@@ -163,6 +202,21 @@ impl Retest {
                     .saturating_add(self.passed),
             },
         }
+    }
+
+    /// Returns whether any number of passes could show a fix.
+    pub fn can_show_fix(self) -> bool {
+        self.unbiased()
+            .is_some_and(|rate| rate.runs_to_rule_out() <= PASSES_MAX)
+    }
+
+    /// Returns whether its runs so far leave the plan neither failing nor hidden by another problem.
+    pub fn is_undisturbed(self) -> bool {
+        self.failed == 0 && !self.changed && !is_hidden(self.inconclusive, self.passed)
+    }
+
+    pub fn passes_left(self) -> u64 {
+        self.passes_needed().saturating_sub(self.passed).max(1)
     }
 
     fn passes_needed(self) -> u64 {
@@ -240,7 +294,7 @@ mod tests {
     }
 
     /// Retests a plan that had always failed, and now fails in the runs with these numbers.
-    fn retest(measured: u64, past: &Past, failing: &[u64]) -> Retest {
+    fn retest(measured: u64, past: &Past, extent: Extent, failing: &[u64]) -> Retest {
         let before = Retest {
             measured: Rate {
                 failed: measured,
@@ -249,17 +303,17 @@ mod tests {
             ..Retest::default()
         };
         let mut numbers = 1..;
-        before.run(&Plan::default(), past, &mut |_: &Plan| {
+        before.run(&Plan::default(), past, extent, &mut |_: &Plan| {
             Some(failing.contains(&numbers.next()?))
         })
     }
 
     #[test]
     fn the_failure_that_chose_a_plan_gives_no_confidence() {
-        let passed = retest(1, &Past::default(), &[]);
+        let passed = retest(1, &Past::default(), Extent::Proof, &[]);
         assert!(passed.has_passed() && !passed.is_fixed() && passed.confidence() == 0.0);
         assert_eq!(
-            retest(1, &Past::default(), &[12]).pooled(),
+            retest(1, &Past::default(), Extent::Proof, &[12]).pooled(),
             Rate {
                 failed: 2,
                 runs: 13
@@ -272,7 +326,9 @@ mod tests {
         for (has_changed, failing, is_confirmed) in [
             (false, &[1][..], true),
             (true, &[1], false),
-            (true, &[1, 3], true),
+            (true, &[1, 2], true),
+            (true, &[1, 3], false),
+            (true, &[1, 3, 4, 5, 6], true),
         ] {
             let now = retest(
                 10,
@@ -280,6 +336,7 @@ mod tests {
                     has_changed,
                     ..showing("lost-write")
                 },
+                Extent::Proof,
                 failing,
             );
             assert_eq!(
@@ -305,24 +362,40 @@ mod tests {
             };
             let mut runs = 0..runs_in_time;
             let mut fails = |_: &Plan| runs.next().map(|_| true);
-            let now = Retest::default().run(&Plan::default(), &past, &mut fails);
+            let now = Retest::default().run(&Plan::default(), &past, Extent::Proof, &mut fails);
             assert_eq!((now.failed > 0, now.changed), (is_confirmed, !is_confirmed));
         }
     }
 
     #[test]
-    fn a_fixed_problem_gets_only_a_spot_check() {
-        let past = Past {
-            was_fixed: true,
-            ..Past::default()
+    fn a_short_retest_ends_after_a_few_passes_but_follows_a_failure_up() {
+        let changed = Past {
+            has_changed: true,
+            ..showing("lost-write")
         };
-        assert_eq!(
-            (
-                retest(10, &past, &[]).passed,
-                retest(10, &past, &[1]).failed
-            ),
-            (1, 1)
-        );
+        for (extent, failing, expected) in [
+            (Extent::SpotCheck, &[][..], (0, 1)),
+            (Extent::SpotCheck, &[1, 2], (2, 0)),
+            (Extent::FirstLook, &[], (0, 3)),
+            (Extent::FirstLook, &[2, 3], (2, 1)),
+            (Extent::FirstLook, &[1], (0, 8)),
+        ] {
+            let now = retest(4, &changed, extent, failing);
+            assert_eq!((now.failed, now.passed), expected, "{extent:?}");
+        }
+    }
+
+    #[test]
+    fn the_passes_of_a_first_look_count_against_a_later_failure() {
+        for (passed_today, is_confirmed) in [(0, true), (3, false)] {
+            let past = Past {
+                has_changed: true,
+                passed_today,
+                ..showing("lost-write")
+            };
+            let now = retest(12, &past, Extent::Proof, &[1, 2]);
+            assert_eq!(now.failed > 0, is_confirmed);
+        }
     }
 
     #[test]
@@ -338,19 +411,50 @@ mod tests {
                 };
                 wrong += u64::from(
                     before
-                        .run(&plan, &Past::default(), &mut |_: &Plan| {
+                        .run(&plan, &Past::default(), Extent::Proof, &mut |_: &Plan| {
                             Some(stream.chance(percent, 100))
                         })
                         .is_fixed(),
                 );
                 assert_eq!(
                     before
-                        .run(&plan, &Past::default(), &mut |_: &Plan| Some(false))
+                        .run(
+                            &plan,
+                            &Past::default(),
+                            Extent::Proof,
+                            &mut |_: &Plan| Some(false)
+                        )
                         .is_fixed(),
                     failed > 2
                 );
             }
             assert!(wrong <= 10, "{wrong} at {percent} %");
+        }
+    }
+
+    #[test]
+    fn a_bug_that_remains_is_confirmed_and_a_much_rarer_one_is_seldom_taken_for_it() {
+        let mut stream = Stream::new(1, Purpose::Campaign, 0);
+        let past = Past {
+            has_changed: true,
+            ..showing("lost-write")
+        };
+        for (percents, expected) in [
+            ([90, 90], 970..=1_000),
+            ([60, 60], 950..=1_000),
+            ([90, 25], 0..=250),
+        ] {
+            let confirmed = (0..1_000).filter(|_| {
+                let failed = (0..8).filter(|_| stream.chance(percents[0], 100)).count() as u64;
+                let mut fails = |_: &Plan| Some(stream.chance(percents[1], 100));
+                let before = Retest::of_rate(Rate { failed, runs: 8 });
+                before
+                    .run(&Plan::default(), &past, Extent::Proof, &mut fails)
+                    .failed
+                    > 0
+            });
+            let count = confirmed.count();
+            assert!(expected.contains(&count), "{count} at {percents:?}");
         }
     }
 
@@ -365,7 +469,12 @@ mod tests {
         };
         for (familiar, expected) in [("lost-write", (1, false)), ("replicas-differ", (0, true))] {
             let familiar = showing(familiar);
-            let now = before.run(&Plan::default(), &familiar, &mut |_: &Plan| Some(true));
+            let now = before.run(
+                &Plan::default(),
+                &familiar,
+                Extent::Proof,
+                &mut |_: &Plan| Some(true),
+            );
             assert_eq!((now.failed, now.is_likely_gone()), expected);
             assert!(!now.is_fixed());
         }
@@ -381,9 +490,12 @@ mod tests {
             ..Retest::default()
         };
         let (familiar, mut is_first) = (showing("replicas-differ"), true);
-        let now = before.run(&Plan::default(), &familiar, &mut |_: &Plan| {
-            Some(std::mem::take(&mut is_first))
-        });
+        let now = before.run(
+            &Plan::default(),
+            &familiar,
+            Extent::Proof,
+            &mut |_: &Plan| Some(std::mem::take(&mut is_first)),
+        );
         assert_eq!(
             (now.failed, now.is_likely_gone(), now.is_fixed()),
             (0, true, false)

@@ -105,6 +105,13 @@ pub(crate) struct Inherited {
     pub obstacle: Option<String>,
 }
 
+impl Inherited {
+    /// Returns the runs of the plan since the problem was last seen, with this night's.
+    pub fn all_retests(&self) -> Retest {
+        self.problem.retest.plus(self.retest)
+    }
+}
+
 impl Problem {
     pub fn is_seen(&self) -> bool {
         self.rate.failed > 0
@@ -150,19 +157,21 @@ impl Problem {
         Some(Accepted::of(found, &format!("see problem {}", self.id))?.to_toml())
     }
 
-    /// Returns what a later night keeps of it.
-    pub(super) fn bequeathed(&self) -> Option<Inherited> {
-        let measured = match (&self.explanation, self.explained_run) {
+    /// Returns how often its minimal plan has failed. An inherited one is measured further by each
+    /// retest that confirms it.
+    pub(super) fn plan_rate(&self) -> Rate {
+        match (&self.explanation, self.explained_run) {
             (Some(explanation), Some(_)) => explanation.rate,
             _ => self.retest.pooled(),
-        };
+        }
+    }
+
+    /// Returns what a later night keeps of it.
+    pub(super) fn bequeathed(&self) -> Option<Inherited> {
         // Passes add up over the nights until they suffice.
         let retest = match self.status {
             Status::Quiet | Status::NotRun if !self.retest.changed => self.retest,
-            _ => Retest {
-                measured,
-                ..Retest::default()
-            },
+            _ => Retest::of_rate(self.plan_rate()),
         };
         let problem = Problem {
             retest,

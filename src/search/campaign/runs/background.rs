@@ -2,40 +2,50 @@
 //!
 //! They often need one run's result to choose the next, and would leave the machine idle on their own.
 
-use std::collections::VecDeque;
 use std::panic::resume_unwind;
 use std::thread::{self, JoinHandle};
 
-use super::retests::{DueRetest, Retested};
+use super::retests::{DueRetest, Retested, Turn};
 use super::studies::DueStudy;
 use super::{Campaign, Job, Progress};
 use crate::search::run_summary::Study;
 use crate::search::runner::Runner;
 
-/// The share of the time that the plans of known problems may take, and those of the fixed ones among them.
+/// The share of the time that the plans of known problems may take, and the minor turns among them.
 const RETEST_PERCENT: u64 = 50;
-const FIXED_PERCENT: u64 = 10;
+const MINOR_PERCENT: u64 = 10;
 
 #[derive(Default)]
 pub(super) struct Background {
-    queue: VecDeque<DueRetest>,
+    queue: Vec<DueRetest>,
     retests: Vec<(DueRetest, JoinHandle<Retested>)>,
-    /// The time that the ended retests took, and those of fixed problems among them.
+    /// The time that the ended retests took, and the minor ones among them.
     retested_ms: u64,
-    fixed_ms: u64,
+    minor_ms: u64,
     studies: Vec<(DueStudy, JoinHandle<Study>)>,
 }
 
 impl Background {
     pub fn new(retests: Vec<DueRetest>) -> Self {
         Background {
-            queue: retests.into(),
+            queue: retests,
             ..Background::default()
         }
     }
 
     pub fn is_retesting(&self) -> bool {
-        !self.queue.is_empty() || !self.retests.is_empty()
+        self.turns().next().is_some()
+    }
+
+    /// Returns whether a plan is still to have its first runs.
+    fn is_looking(&self) -> bool {
+        self.turns().any(|turn| matches!(turn, Turn::FirstLook(_)))
+    }
+
+    /// Returns the turns that are due or under way.
+    fn turns(&self) -> impl Iterator<Item = Turn> {
+        let under_way = self.retests.iter().map(|(due, _)| due);
+        self.queue.iter().chain(under_way).map(|due| due.turn)
     }
 
     pub fn is_idle(&self) -> bool {
@@ -49,10 +59,16 @@ impl Background {
         runner: &Runner<Job>,
         on_progress: &mut dyn FnMut(Progress<'_>),
     ) {
-        for (due, retested) in ended(&mut self.retests) {
+        for (mut due, retested) in ended(&mut self.retests) {
             self.retested_ms += retested.elapsed_ms;
-            self.fixed_ms += if due.is_fixed { retested.elapsed_ms } else { 0 };
+            self.minor_ms += u64::from(due.turn.is_minor()) * retested.elapsed_ms;
+            let next = Turn::due(&retested.inherited, &due.plan);
             campaign.summary.inherited[due.problem] = retested.inherited;
+            // A turn that has run out of time is not repeated.
+            if let Some(turn) = next.filter(|next| next.extent() > due.turn.extent()) {
+                due.turn = turn;
+                self.queue.push(due);
+            }
             for run in retested.invalid_runs {
                 campaign.summary.add(run);
                 on_progress(Progress::Ran(&mut campaign.summary));
@@ -69,13 +85,20 @@ impl Background {
         if runner.is_stopped() || campaign.has_failed_fast() {
             self.queue.clear();
         }
-        if !runner.has_room() || runner.has_waiting_sibling() {
+        if !runner.has_room() {
             return;
         }
-        if let Some((due, time_ms)) = self.next_retest(campaign) {
+        let (is_looking, is_full) = (self.is_looking(), runner.has_waiting_sibling());
+        // A plan can be measured only while its bug is there. Passes can wait for a later campaign.
+        let may_go_first = !is_looking && self.studies.is_empty();
+        let study = (may_go_first || !is_full)
+            .then(|| campaign.due_study(is_looking))
+            .flatten();
+        let must_wait = is_full || may_go_first && study.is_some();
+        if !must_wait && let Some((due, time_ms)) = self.next_retest(campaign) {
             let work = campaign.retest(&due, time_ms, runner, on_progress);
             self.retests.push((due, thread::spawn(work)));
-        } else if let Some(due) = campaign.due_study(self.is_retesting()) {
+        } else if let Some(due) = study {
             let work = campaign.study(due, runner, on_progress);
             self.studies.push((due, thread::spawn(work)));
         }
@@ -83,7 +106,7 @@ impl Background {
 
     /// Returns the retest that may begin now, and its time.
     fn next_retest(&mut self, campaign: &Campaign) -> Option<(DueRetest, u64)> {
-        let next = self.queue.front()?;
+        let (place, next) = (self.queue.iter().enumerate()).min_by_key(|(_, due)| due.turn)?;
         // A plan may pass over only those problems that the retests before it have found again.
         let needs_results = campaign.rules.fail_fast || !next.plan.check.set_aside.is_empty();
         if needs_results && !self.retests.is_empty() {
@@ -93,15 +116,11 @@ impl Background {
             (campaign.rules.time_ms / 100 * percent).saturating_sub(spent_ms)
         };
         let all_ms = left_ms(RETEST_PERCENT, self.retested_ms);
-        let unfinished = self
-            .queue
-            .iter()
-            .chain(self.retests.iter().map(|(due, _)| due));
-        let time_ms = match next.is_fixed {
-            true => left_ms(FIXED_PERCENT, self.fixed_ms).min(all_ms),
-            false => all_ms / unfinished.filter(|due| !due.is_fixed).count() as u64,
+        let time_ms = match next.turn.is_minor() {
+            true => left_ms(MINOR_PERCENT, self.minor_ms).min(all_ms),
+            false => all_ms / self.turns().filter(|turn| !turn.is_minor()).count() as u64,
         };
-        Some((self.queue.pop_front()?, time_ms))
+        Some((self.queue.remove(place), time_ms))
     }
 }
 

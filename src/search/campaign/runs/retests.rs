@@ -9,18 +9,64 @@ use crate::search::campaign::problem::Inherited;
 use crate::search::campaign::{Cell, CellSummary, Detour, Problem, Status};
 use crate::search::explain::Explanation;
 use crate::search::goal::{Goal, Shown};
-use crate::search::retest::Past;
+use crate::search::retest::{Extent, Past};
 use crate::search::run_summary::RunSummary;
 use crate::search::runner::Runner;
+use crate::search::shrink::OVERHEAD_MS;
 use crate::search::shrink::original::allows;
-use crate::search::trials::Bench;
+use crate::search::stage::Stage;
+use crate::search::trials::{Bench, length_ms};
 
 /// An inherited problem and its cell, each by its place, and its plan for that cell.
 pub(super) struct DueRetest {
     pub problem: usize,
     cell: usize,
     pub plan: Plan,
-    pub is_fixed: bool,
+    pub turn: Turn,
+}
+
+/// The next runs of a plan. Turns are ordered by their urgency.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Turn {
+    /// A simple problem comes first, since the plans of others may have to get past it.
+    FirstLook(Option<Stage>),
+    /// The fix that is quickest to show comes first.
+    Proof {
+        cost_ms: u64,
+    },
+    SpotCheck,
+    /// The plan was measured too poorly to show a fix, but it may yet fail.
+    Doubt,
+}
+
+impl Turn {
+    /// Returns what is still to be learnt from a problem's plan in this campaign.
+    pub fn due(inherited: &Inherited, plan: &Plan) -> Option<Turn> {
+        let all = inherited.all_retests();
+        let is_fixed = inherited.problem.status == Status::Fixed;
+        match (inherited.retest.has_runs(), is_fixed) {
+            (false, true) => Some(Turn::SpotCheck),
+            (false, false) => Some(Turn::FirstLook(inherited.problem.stage)),
+            _ if is_fixed || !inherited.retest.is_undisturbed() || all.has_passed() => None,
+            _ if all.can_show_fix() => Some(Turn::Proof {
+                cost_ms: all.passes_left() * (length_ms(plan) + OVERHEAD_MS),
+            }),
+            _ => Some(Turn::Doubt),
+        }
+    }
+
+    /// Returns whether it is unlikely to change a status, and so gets little time.
+    pub fn is_minor(self) -> bool {
+        self >= Turn::SpotCheck
+    }
+
+    pub fn extent(self) -> Extent {
+        match self {
+            Turn::FirstLook(_) => Extent::FirstLook,
+            Turn::Proof { .. } | Turn::Doubt => Extent::Proof,
+            Turn::SpotCheck => Extent::SpotCheck,
+        }
+    }
 }
 
 pub(super) struct Retested {
@@ -30,29 +76,22 @@ pub(super) struct Retested {
 }
 
 impl Campaign {
-    /// Returns the retests in their order, and notes why any other plan cannot be run.
+    /// Returns the retests, and notes why any other plan cannot be run.
     pub(super) fn due_retests(&mut self) -> Vec<DueRetest> {
         let mut due = Vec::new();
         for (problem, inherited) in self.summary.inherited.iter_mut().enumerate() {
-            let is_fixed = inherited.problem.status == Status::Fixed;
             match todays_plan(&inherited.problem, &self.cells) {
-                _ if inherited.retest.has_runs() => {}
-                Ok(found) => due.extend(found.map(|(cell, plan)| DueRetest {
-                    problem,
-                    cell,
-                    plan,
-                    is_fixed,
+                Ok(found) => due.extend(found.and_then(|(cell, plan)| {
+                    Some(DueRetest {
+                        problem,
+                        cell,
+                        turn: Turn::due(inherited, &plan)?,
+                        plan,
+                    })
                 })),
                 Err(why) => inherited.obstacle = Some(format!("its plan was not run: {why}")),
             }
         }
-        // A simple problem comes first, since the plans of others may have to get past it.
-        due.sort_by_key(|due| {
-            (
-                due.is_fixed,
-                self.summary.inherited[due.problem].problem.stage,
-            )
-        });
         due
     }
 
@@ -68,8 +107,16 @@ impl Campaign {
             self.summary.inherited[due.problem].clone(),
             due.plan.clone(),
         );
+        let (again, extent) = (
+            if inherited.retest.has_runs() {
+                " again"
+            } else {
+                ""
+            },
+            due.turn.extent(),
+        );
         on_progress(Progress::Studying(&format!(
-            "running the plan of the earlier problem: {}",
+            "running the plan of the earlier problem{again}: {}",
             inherited.problem.title
         )));
         // Only a problem that fails this campaign anyway may be passed over.
@@ -87,7 +134,7 @@ impl Campaign {
         let cell = &self.cells[due.cell];
         let (cell, base) = (cell.summary.clone(), cell.plan.clone());
         move || Retested {
-            invalid_runs: retest(&mut inherited, &plan, &cell, &base, &mut bench),
+            invalid_runs: retest(&mut inherited, &plan, extent, &cell, &base, &mut bench),
             elapsed_ms: bench.elapsed_ms(),
             inherited,
         }
@@ -102,10 +149,12 @@ fn goal(plan: &Plan) -> Goal {
 fn retest(
     inherited: &mut Inherited,
     plan: &Plan,
+    extent: Extent,
     cell: &CellSummary,
     base: &Plan,
     bench: &mut Bench,
 ) -> Vec<RunSummary> {
+    let so_far = inherited.all_retests();
     let Inherited {
         problem,
         retest,
@@ -116,9 +165,9 @@ fn retest(
     let past = Past {
         showed: (explanation.showed.iter().cloned().chain(goal(plan).0)).collect(),
         has_changed: problem.is_of_other_builds(cell),
-        was_fixed: problem.status == Status::Fixed,
+        passed_today: retest.passed,
     };
-    *retest = problem.retest.run(plan, &past, bench);
+    *retest = so_far.run(plan, &past, extent, bench).plus(*retest);
     let why = bench
         .error
         .take()
@@ -264,11 +313,58 @@ fn for_cell(old: Plan, base: &Plan) -> Result<Plan> {
 mod tests {
     use super::*;
     use crate::plan::parse_options;
+    use crate::search::rate::Rate;
+    use crate::search::retest::Retest;
 
     fn plan(options: &str) -> Plan {
         let words = format!("--faults kill {options}");
         let args = parse_options(&Vec::from_iter(words.split_whitespace())).unwrap();
         Plan::make(&args.plan, Some(6_000), 1).unwrap()
+    }
+
+    #[test]
+    fn every_plan_gets_a_look_before_the_quickest_proof_begins() {
+        let turn = |status, (failed, runs), retest| {
+            let problem = Problem {
+                status,
+                retest: Retest::of_rate(Rate { failed, runs }),
+                ..Problem::default()
+            };
+            let inherited = Inherited {
+                problem,
+                retest,
+                obstacle: None,
+            };
+            Turn::due(&inherited, &plan(""))
+        };
+        let after = |passed, failed, inconclusive| Retest {
+            passed,
+            exercised: passed,
+            failed,
+            inconclusive,
+            ..Retest::default()
+        };
+        let by_urgency = [
+            turn(Status::Known, (1, 3), after(0, 0, 0)),
+            turn(Status::Known, (6, 6), after(3, 0, 0)),
+            turn(Status::New, (3, 6), after(3, 0, 1)),
+            turn(Status::Fixed, (6, 6), after(0, 0, 0)),
+            turn(Status::Quiet, (1, 3), after(3, 0, 0)),
+        ]
+        .map(Option::unwrap);
+        assert!(by_urgency.is_sorted_by(|one, next| one < next));
+        assert_eq!(
+            by_urgency.map(Turn::is_minor),
+            [false, false, false, true, true]
+        );
+        for (status, decided) in [
+            (Status::Known, after(6, 0, 0)),
+            (Status::Known, after(1, 2, 0)),
+            (Status::Known, after(0, 0, 3)),
+            (Status::Fixed, after(1, 0, 0)),
+        ] {
+            assert_eq!(turn(status, (6, 6), decided), None, "{decided}");
+        }
     }
 
     #[test]
