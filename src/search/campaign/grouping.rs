@@ -13,6 +13,7 @@ use super::problem::{Inherited, Problem, Status};
 use super::{Detour, Failure, Summary};
 use crate::search::explain::{Explanation, Need};
 use crate::search::rate::Rate;
+use crate::search::retest::Retest;
 use crate::search::run_summary::RunSummary;
 use crate::symptom::{Fingerprint, Likeness, SymptomKind};
 
@@ -101,7 +102,15 @@ pub(super) fn problems(summary: &Summary) -> Vec<Problem> {
     problems
         .iter_mut()
         .for_each(|problem| conclude(problem, summary));
-    problems.sort_by_key(|problem| (problem.status, problem.stage, Reverse(problem.rate.failed)));
+    // It is best to begin with one whose fix the next campaign can confirm.
+    problems.sort_by_key(|problem| {
+        (
+            problem.status,
+            !Retest::of_rate(problem.plan_rate()).can_show_fix(),
+            problem.stage,
+            Reverse(problem.rate.failed),
+        )
+    });
     problems
 }
 
@@ -131,7 +140,7 @@ pub(super) fn migrated(failures: &[Failure]) -> Vec<Inherited> {
 
 /// Gives an inherited problem the status that its plan has shown. A run may yet make it known.
 fn retested(inherited: &Inherited) -> Problem {
-    let retest = inherited.problem.retest.plus(inherited.retest);
+    let retest = inherited.all_retests();
     let status = match (inherited.problem.status, retest.failed) {
         (Status::Fixed, 0) => Status::Fixed,
         (Status::Fixed, _) => Status::Regressed,
@@ -296,9 +305,10 @@ fn join(problem: &mut Problem, place: usize, summary: &Summary) {
     let run = &summary.runs[place];
     problem.runs.push(place);
     problem.signatures.extend(run.signature.clone());
+    let own_merit = (problem.explanation.as_ref())
+        .map(|explanation| explanation.merit_with(problem.plan_rate().failed));
     // A plan with passes keeps its place, since they count towards its fix.
-    if run.explanation().map(Explanation::merit)
-        > problem.explanation.as_ref().map(Explanation::merit)
+    if run.explanation().map(Explanation::merit) > own_merit
         && (problem.retest.failed > 0 || !problem.retest.has_runs())
     {
         (problem.explanation, problem.explained_in) =

@@ -48,6 +48,16 @@ pub(crate) struct Explanation {
     pub plan: String,
 }
 
+/// What makes one explanation better than another, the weightiest first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Merit {
+    has_failed_again: bool,
+    is_complete: bool,
+    first_failures: u64,
+    faults: Reverse<usize>,
+    failed: u64,
+}
+
 /// The runs of one control.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Experiment {
@@ -181,14 +191,19 @@ impl Explanation {
     }
 
     /// Orders two explanations of one failure. A plan that has hardly been measured cannot show a fix.
-    pub fn merit(&self) -> impl Ord + use<> {
-        (
-            self.rate.failed > 1,
-            self.complete,
-            self.rate.failed.min(RUNS_MIN),
-            Reverse(self.faults.len()),
-            self.rate.failed,
-        )
+    pub fn merit(&self) -> Merit {
+        self.merit_with(self.rate.failed)
+    }
+
+    /// Like `merit`, for a plan that has by now failed so many of the runs that measure it.
+    pub fn merit_with(&self, failed: u64) -> Merit {
+        Merit {
+            has_failed_again: failed > 1,
+            is_complete: self.complete,
+            first_failures: failed.min(RUNS_MIN),
+            faults: Reverse(self.faults.len()),
+            failed,
+        }
     }
 
     /// Returns the operations without which the failure was gone.

@@ -4,7 +4,6 @@ use checkers::Verdict;
 
 use super::*;
 use crate::judge::diagnosis::Diagnosis;
-use crate::search::retest::Retest;
 use crate::search::run_summary::Study;
 use crate::search::signature::Signature;
 use crate::symptom::tests::fingerprint;

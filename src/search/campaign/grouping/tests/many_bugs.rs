@@ -402,3 +402,32 @@ fn an_anomaly_of_isolation_does_not_hide_in_a_problem_that_it_once_came_with() {
     };
     assert_eq!(first(vec![mixed, run("isolation")]).groups.len(), 2);
 }
+
+/// A run whose minimal plan failed so often, and was compared with nothing.
+fn measured(symptom: &str, failed: u64, runs: u64) -> RunSummary {
+    let mut studied = explained(symptom, &[]);
+    let explanation = studied.study.as_mut().unwrap().explanation.as_mut();
+    explanation.unwrap().rate = Rate { failed, runs };
+    studied
+}
+
+#[test]
+fn a_plan_that_has_failed_again_is_not_replaced_by_a_worse_one() {
+    let earlier = first(vec![measured("lost-write", 2, 2)]);
+    let mut shorter = measured("lost-write", 3, 9);
+    for (fails, is_replaced) in [(true, false), (false, true)] {
+        shorter.reproduces = fails.then(|| earlier.groups[0].id.clone());
+        let later = night(Some(&earlier), (0, fails), vec![shorter.clone()]);
+        assert_eq!(later.groups[0].plan_rate().runs == 9, is_replaced);
+    }
+}
+
+#[test]
+fn a_problem_whose_fix_can_be_shown_comes_before_a_simpler_one() {
+    for (failed, expected) in [(1, "a"), (5, "b")] {
+        let mut harder = measured("crash site=b", failed, 6);
+        harder.stages = [Stage::PowerLoss].into();
+        let summary = first(vec![through(&[Stage::Restarts], "crash site=a"), harder]);
+        assert_eq!(summary.groups[0].title, expected);
+    }
+}
