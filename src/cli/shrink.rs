@@ -76,7 +76,7 @@ pub fn shrink(args: &ShrinkArgs) -> Result<Exit> {
         return not_reproduced(bench);
     };
     search.shrink();
-    let rate = search.measure(args.times);
+    let rate = search.measure(|_| args.times);
     let (plan, is_complete) = (search.trials.failing(&search.plan), search.is_complete);
     // One seed's runs say nothing about another build.
     let measured = if plan.deterministic.is_some() {

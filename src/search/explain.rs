@@ -13,6 +13,7 @@ use std::collections::BTreeSet;
 
 use super::goal::Goal;
 use super::rate::Rate;
+use super::retest::Retest;
 use super::shrink::{Original, Search, plan_file, steps};
 use super::trials::{Tally, Trials};
 use crate::plan::format::Plan;
@@ -26,7 +27,11 @@ pub(crate) const TIMES: u64 = 10;
 const REMOVED_PERCENT: u64 = 65;
 const LONG_PLAN_PERCENT: u64 = 80;
 const WEAKENED_PERCENT: u64 = 55;
-/// A comparison that stays open gets up to this many times the usual runs.
+/// The share of the time after which comparisons that are all decided get no more runs.
+const DECIDED_PERCENT: u64 = 50;
+/// A plan is measured well enough once a fix would take at most this many passes for each of its runs.
+const PASSES_PER_RUN: u64 = 2;
+/// A plan that rarely fails, or a comparison that stays open, gets up to this many times the usual runs.
 const PATIENCE: u64 = 3;
 
 /// Explains a failure with about `times` runs of the result and of each control. Returns `None` if
@@ -51,7 +56,13 @@ pub(crate) fn explain(
     }
     search.remove_faults(WEAKENED_PERCENT, WEAKENED_PERCENT);
     let first_times = times.div_ceil(2);
-    search.measure(first_times);
+    // Every comparison rests on the plan's own runs, and so does the proof of a fix.
+    search.measure(|rate| match rate.failed {
+        0 => first_times,
+        failed if failed == rate.runs => times,
+        _ if Retest::of_rate(rate).passes_left() <= PASSES_PER_RUN * rate.runs => times,
+        _ => (rate.runs + 1).clamp(times, PATIENCE * times),
+    });
     let (plan, controls) = (search.plan.clone(), controls::all(&search.plan, original));
     compare(&mut search, &controls, times);
 
@@ -141,10 +152,9 @@ fn compare(search: &mut Search<'_, impl Trials>, controls: &[Control], times: u6
         }
         wanted.sort_by_key(|(turn, _)| *turn);
         let was_complete = search.is_complete;
-        if search
-            .run(&Vec::from_iter(wanted.iter().map(|(_, plan)| *plan)), 100)
-            .is_none()
-        {
+        let percent = if is_any_open { 100 } else { DECIDED_PERCENT };
+        let plans = Vec::from_iter(wanted.iter().map(|(_, plan)| *plan));
+        if search.run(&plans, percent).is_none() {
             search.is_complete = was_complete && (wanted.is_empty() || !is_any_open);
             return;
         }

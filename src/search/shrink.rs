@@ -13,7 +13,7 @@ pub(crate) mod tests;
 use std::cmp::Reverse;
 
 use super::rate::Rate;
-use super::trials::{Tally, Trials, length_ms};
+use super::trials::{Tally, Trials, WITH_OVERTIME, length_ms};
 use crate::plan::format::{Plan, Reproduces};
 use crate::symptom::Fingerprint;
 use crate::terminal::one_line;
@@ -241,8 +241,8 @@ impl<'a, T: Trials> Search<'a, T> {
     }
 
     /// Measures the plan with new runs, since those that chose it overstate its rate. Undoes steps
-    /// that prove to have been accepted by luck.
-    pub fn measure(&mut self, times: u64) -> Rate {
+    /// that prove to have been accepted by luck. `runs_for` says how many runs a rate calls for.
+    pub fn measure(&mut self, runs_for: impl Fn(Rate) -> u64) -> Rate {
         // Runs that are still under way have other seeds than the failing one.
         if self.plan.deterministic.is_some() {
             self.trials.next(&[], 0);
@@ -253,6 +253,7 @@ impl<'a, T: Trials> Search<'a, T> {
             self.tried.retain(|(tried, _)| *tried != plan);
             loop {
                 let rate = self.tally(&plan).rate;
+                let times = runs_for(rate);
                 let was_luck = rate.failed == 0 && rate.runs >= times
                     || rate.reaches(self.target / 2.0) == Some(false);
                 if let Some(earlier) = self.earlier.pop_if(|_| was_luck) {
@@ -260,7 +261,7 @@ impl<'a, T: Trials> Search<'a, T> {
                     break;
                 }
                 let wanted = vec![&plan; times.saturating_sub(rate.runs).min(256) as usize];
-                match self.trials.next(&wanted, 100) {
+                match self.trials.next(&wanted, WITH_OVERTIME) {
                     Some((plan, shown)) => self.tally_mut(plan).add(shown),
                     None => return rate,
                 }

@@ -21,6 +21,9 @@ const TICK: Duration = Duration::from_millis(100);
 /// Where a run that was explained has a failed run of its minimal plan.
 pub(crate) const MINIMAL_RUN: &str = "minimal-run";
 
+/// In place of a percentage of the time: all of it, and any overtime.
+pub(crate) const WITH_OVERTIME: u64 = 101;
+
 /// Estimates how long the workload runs. Scenarios are played to their end, whatever the duration, and
 /// each of their faults takes about an election timeout.
 pub(crate) fn length_ms(plan: &Plan) -> u64 {
@@ -91,6 +94,8 @@ pub(crate) struct Bench {
     start: Instant,
     /// The time that its runs may have of the machine.
     time_ms: u64,
+    /// The further time for runs that must not be left out.
+    pub overtime_ms: u64,
     /// When it must end, however much of that time has gone to other searches.
     pub deadline_ms: u64,
     seeds: Vec<Seeds>,
@@ -149,6 +154,7 @@ impl Bench {
             goal,
             start: Instant::now(),
             time_ms,
+            overtime_ms: 0,
             deadline_ms: u64::MAX,
             seeds: Vec::new(),
             overhead_ms: 0,
@@ -208,6 +214,13 @@ impl Bench {
         format!("the failure reproduces too rarely: {} runs{hint}", self.all)
     }
 
+    fn limit_ms(&self, percent: u64) -> u64 {
+        match percent {
+            WITH_OVERTIME => self.time_ms.saturating_add(self.overtime_ms),
+            _ => self.time_ms,
+        }
+    }
+
     fn fits(&self, plan: &Plan, percent: u64) -> bool {
         // Virtual time says nothing about real time.
         let length_ms = if plan.deterministic.is_some() {
@@ -220,10 +233,10 @@ impl Bench {
         let own_ms = real_ms.saturating_sub(self.runner.lent_ms());
         let own_length_ms = length_ms.saturating_mul(own_ms + 1) / (real_ms + 1);
         let fits = |now_ms: u64, length_ms: u64, limit_ms: u64| {
-            now_ms + length_ms <= limit_ms && now_ms < limit_ms / 100 * percent
+            now_ms + length_ms <= limit_ms && now_ms < limit_ms / 100 * percent.min(100)
         };
         self.error.is_none()
-            && fits(own_ms, own_length_ms, self.time_ms)
+            && fits(own_ms, own_length_ms, self.limit_ms(percent))
             && fits(real_ms, length_ms, self.deadline_ms)
     }
 
@@ -302,8 +315,8 @@ impl Bench {
 impl Trials for Bench {
     fn next(&mut self, wanted: &[&Plan], percent: u64) -> Option<(Plan, Shown)> {
         loop {
-            let is_over =
-                self.elapsed_ms() > self.time_ms || ms(self.start.elapsed()) > self.deadline_ms;
+            let is_over = self.elapsed_ms() > self.limit_ms(percent)
+                || ms(self.start.elapsed()) > self.deadline_ms;
             self.runner.stop(|plan| is_over || !wanted.contains(&plan));
             for (place, plan) in wanted.iter().enumerate() {
                 let asked = wanted[..=place]
@@ -380,5 +393,22 @@ impl<F: FnMut(&Plan) -> Option<bool>> Trials for F {
                 Shown::Pass
             },
         ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::interrupt::Interrupt;
+
+    #[test]
+    fn overtime_is_only_for_the_runs_that_ask_for_it_and_ends_at_the_deadline() {
+        const HOUR_MS: u64 = 3_600_000;
+        let runner = Runner::new(Path::new("unused"), 1, &Interrupt::default());
+        let (mut bench, plan) = (Bench::new(runner, Goal::default(), 0), Plan::default());
+        bench.overtime_ms = HOUR_MS;
+        assert!(bench.fits(&plan, WITH_OVERTIME) && !bench.fits(&plan, 100));
+        bench.deadline_ms = 0;
+        assert!(!bench.fits(&plan, WITH_OVERTIME));
     }
 }

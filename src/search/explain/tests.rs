@@ -223,3 +223,14 @@ fn a_plan_that_can_show_a_fix_beats_a_complete_one_that_cannot() {
     assert!(merit(1, 2, true) < merit(5, 5, false));
     assert!(merit(5, 5, false) < merit(2, 6, true));
 }
+
+#[test]
+fn a_plan_that_rarely_fails_is_measured_until_a_fix_takes_few_passes() {
+    let original = original(&["--faults", "none", "--time", "8s"], 1);
+    for (one_in, runs) in [(1, 10..=10), (3, 15..=20)] {
+        let mut numbers = 0..;
+        let found = explained(&original, |_| Some(numbers.next()? % one_in == 0)).unwrap();
+        assert!(runs.contains(&found.rate.runs), "{}", found.sentence);
+        assert!(Retest::of_rate(found.rate).passes_left() <= 40);
+    }
+}

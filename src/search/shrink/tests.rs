@@ -126,7 +126,7 @@ fn a_lucky_step_is_undone() {
     search.shrink();
     assert_eq!(search.plan.workload.clients, 2);
     is_lucky.set(false);
-    assert_eq!(search.measure(20).to_string(), "20 of 20");
+    assert_eq!(search.measure(|_| 20).to_string(), "20 of 20");
     assert_eq!(search.plan.workload.clients, 3);
 }
 

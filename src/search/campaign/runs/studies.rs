@@ -30,11 +30,13 @@ const ATTEMPTS_MAX: usize = 3;
 pub(super) struct DueStudy {
     pub run: usize,
     time_ms: u64,
+    /// Further time, only to measure the plan. Without that, no later campaign could show its fix.
+    overtime_ms: u64,
 }
 
 impl Campaign {
     /// Returns the run to explain next, if a problem lacks an explanation and there is time for one.
-    pub(super) fn due_study(&self, is_retesting: bool) -> Option<DueStudy> {
+    pub(super) fn due_study(&self, is_looking: bool) -> Option<DueStudy> {
         let runs = &self.summary.runs;
         let spent_ms = runs
             .iter()
@@ -47,10 +49,10 @@ impl Campaign {
         // The search keeps a part of the machine, so experiments take longer than they are charged.
         let is_last_chance = self.left_ms() <= budget_ms + budget_ms / 4;
         let open = self.summary.groups.iter().filter(|problem| {
-            // Until the retests have ended, an earlier problem can look like a new one.
+            // Until its plan has run, an earlier problem can look like a new one.
             let may_have_plan = problem.resembles.is_some() || problem.explanation.is_some();
             problem.is_open()
-                && !(is_retesting && may_have_plan)
+                && !(is_looking && may_have_plan)
                 && (problem.runs_in(&self.summary)).all(|run| run.reserved_ms.is_none())
         });
         let mut examples =
@@ -67,11 +69,20 @@ impl Campaign {
                 || needed_ms(&runs[*run]) <= STUDY_MS_USUAL.max(left_ms / parts)
         });
         let (_, run) = examples.into_iter().min_by_key(|(attempts, _)| *attempts)?;
-        // Several attempts that all run out of time are worth less than one that does not.
+        // Several attempts that all run out of time are worth less than one that does not. One that
+        // is under way may yet give time back.
+        let is_any_under_way = runs.iter().any(|run| run.reserved_ms.is_some());
+        if is_any_under_way && !is_last_chance && left_ms < needed_ms(&runs[run]) {
+            return None;
+        }
         let time_ms = (left_ms / parts)
             .clamp(needed_ms(&runs[run]), *STUDY_MS.end())
             .min(left_ms);
-        (STUDY_MS.contains(&time_ms) && self.error.is_none()).then_some(DueStudy { run, time_ms })
+        (STUDY_MS.contains(&time_ms) && self.error.is_none()).then_some(DueStudy {
+            run,
+            time_ms,
+            overtime_ms: STUDY_MS_USUAL.min(left_ms - time_ms),
+        })
     }
 
     /// Prepares a study for another thread.
@@ -81,7 +92,7 @@ impl Campaign {
         runner: &Runner<Job>,
         on_progress: &mut dyn FnMut(Progress<'_>),
     ) -> impl FnOnce() -> Study + use<> {
-        self.summary.runs[due.run].reserved_ms = Some(due.time_ms);
+        self.summary.runs[due.run].reserved_ms = Some(due.time_ms + due.overtime_ms);
         let run = &self.summary.runs[due.run];
         let goal = Goal(run.fingerprint());
         on_progress(Progress::Studying(&format!(
@@ -90,6 +101,7 @@ impl Campaign {
             due.time_ms / 1_000
         )));
         let mut bench = self.bench(runner, goal.clone(), due.time_ms);
+        bench.overtime_ms = due.overtime_ms;
         let others = self
             .summary
             .groups

@@ -149,6 +149,23 @@ fn a_long_failed_run_is_explained_only_if_there_is_ample_time_or_no_shorter_one_
 }
 
 #[test]
+fn a_study_that_would_get_too_little_time_waits_for_the_one_under_way() {
+    let mut campaign = campaign("", 9);
+    (campaign.rules.time_ms, campaign.summary.explain_percent) = (300_000, 50);
+    for cause in ["crash", "failed-write"] {
+        let job = campaign.next_run(u64::MAX).unwrap();
+        end(&mut campaign, &job, Verdict::Invalid, false);
+        let run = campaign.summary.runs.last_mut().unwrap();
+        run.signature.as_mut().unwrap().cause = cause.to_owned();
+    }
+    campaign.summary.conclude();
+    for (reserved_s, expected) in [(60, Some(1)), (120, None)] {
+        campaign.summary.runs[0].reserved_ms = Some(reserved_s * 1_000);
+        assert_eq!(campaign.due_study(false).map(|due| due.run), expected);
+    }
+}
+
+#[test]
 fn only_a_problem_that_resembles_an_earlier_one_waits_for_the_retests() {
     let mut campaign = campaign("", 9);
     campaign.summary.explain_percent = 50;
