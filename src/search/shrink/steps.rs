@@ -29,6 +29,8 @@ pub(super) const ALL: [Step; 6] = [
 pub(crate) fn keep(plan: &Plan, original: &Original, is_kept: impl Fn(u64) -> bool) -> Plan {
     let (election_ms, duration_ms) = (plan.election_ms(), plan.duration_ms);
     let mut plan = plan.clone();
+    // Without a window, the recorded run has failed by itself. Its images would only add other failures.
+    plan.images.take_if(|images| images.windows.is_empty());
     let faults = &mut plan.schedule.faults;
     // An explicit schedule is not paced, so it gets the times at which the faults came.
     if original.was_paced && !plan.faults.explicit && plan.faults.scenarios.is_none() {

@@ -203,3 +203,20 @@ fn no_run_repeats_what_a_plan_with_more_faults_has_shown() {
         }
     }
 }
+
+#[test]
+fn experiments_boot_images_only_if_the_failure_was_on_one() {
+    let mut original = original(&["--scenarios", "crash-images"], 1);
+    let window = r#"
+        crash = "kill"
+        after = "write log"
+        activity = "serving"
+    "#;
+    for windows in [Vec::new(), vec![toml::from_str(window).unwrap()]] {
+        let is_on_image = !windows.is_empty();
+        original.plan.images.as_mut().unwrap().windows = windows;
+        let guesses = guesses::all(&original);
+        assert!(guesses.iter().any(|guess| !ids(&guess.plan).is_empty()));
+        assert!((guesses.iter()).all(|guess| guess.plan.images.is_some() == is_on_image));
+    }
+}
