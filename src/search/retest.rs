@@ -100,9 +100,10 @@ impl Retest {
         loop {
             let Rate { failed, runs } = tally.conclusive();
             let passed = runs - failed;
-            let needed = match (extent, failed) {
-                (Extent::FirstLook, 0) => self.passes_left().min(FEW_PASSES),
-                (Extent::SpotCheck, 0) => self
+            let needed = match extent {
+                // After an unfamiliar failure, no number of passes would show a fix.
+                Extent::FirstLook if familiar == 0 => self.passes_left().min(FEW_PASSES),
+                Extent::SpotCheck if failed == 0 => self
                     .measured
                     .runs
                     .div_ceil(self.measured.failed.max(1))
@@ -383,6 +384,12 @@ mod tests {
             let now = retest(4, &changed, extent, failing);
             assert_eq!((now.failed, now.passed), expected, "{extent:?}");
         }
+    }
+
+    #[test]
+    fn a_first_look_does_not_follow_up_a_failure_of_a_new_kind() {
+        let now = retest(4, &showing("replicas-differ"), Extent::FirstLook, &[1]);
+        assert_eq!((now.failed, now.passed, now.changed), (0, 3, true));
     }
 
     #[test]

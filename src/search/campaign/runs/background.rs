@@ -62,7 +62,11 @@ impl Background {
         for (mut due, retested) in ended(&mut self.retests) {
             self.retested_ms += retested.elapsed_ms;
             self.minor_ms += u64::from(due.turn.is_minor()) * retested.elapsed_ms;
-            let next = Turn::due(&retested.inherited, &due.plan);
+            let next = Turn::due(
+                &retested.inherited,
+                retested.elapsed_ms,
+                campaign.rules.time_ms,
+            );
             campaign.summary.inherited[due.problem] = retested.inherited;
             // A turn that has run out of time is not repeated.
             if let Some(turn) = next.filter(|next| next.extent() > due.turn.extent()) {

@@ -12,10 +12,13 @@ use crate::search::goal::{Goal, Shown};
 use crate::search::retest::{Extent, Past};
 use crate::search::run_summary::RunSummary;
 use crate::search::runner::Runner;
-use crate::search::shrink::OVERHEAD_MS;
 use crate::search::shrink::original::allows;
 use crate::search::stage::Stage;
-use crate::search::trials::{Bench, length_ms};
+use crate::search::trials::Bench;
+
+/// A proof that would take more of a campaign's time is spread over several. It would starve the
+/// search, and the campaign would pass with bugs that it could have found.
+const PROOF_PERCENT_MAX: u64 = 40;
 
 /// An inherited problem and its cell, each by its place, and its plan for that cell.
 pub(super) struct DueRetest {
@@ -35,23 +38,25 @@ pub(super) enum Turn {
         cost_ms: u64,
     },
     SpotCheck,
-    /// The plan was measured too poorly to show a fix, but it may yet fail.
-    Doubt,
+    /// The plan cannot show a fix in this campaign. Its passes add up, and it may yet fail.
+    Slow,
 }
 
 impl Turn {
-    /// Returns what is still to be learnt from a problem's plan in this campaign.
-    pub fn due(inherited: &Inherited, plan: &Plan) -> Option<Turn> {
+    /// Returns what is still to be learnt from a problem's plan in a campaign of `time_ms`, in which
+    /// its runs have taken `spent_ms`.
+    pub fn due(inherited: &Inherited, spent_ms: u64, time_ms: u64) -> Option<Turn> {
         let all = inherited.all_retests();
+        let cost_ms = all.passes_left() * spent_ms / inherited.retest.passed.max(1);
         let is_fixed = inherited.problem.status == Status::Fixed;
         match (inherited.retest.has_runs(), is_fixed) {
             (false, true) => Some(Turn::SpotCheck),
             (false, false) => Some(Turn::FirstLook(inherited.problem.stage)),
             _ if is_fixed || !inherited.retest.is_undisturbed() || all.has_passed() => None,
-            _ if all.can_show_fix() => Some(Turn::Proof {
-                cost_ms: all.passes_left() * (length_ms(plan) + OVERHEAD_MS),
-            }),
-            _ => Some(Turn::Doubt),
+            _ if all.can_show_fix() && cost_ms <= time_ms / 100 * PROOF_PERCENT_MAX => {
+                Some(Turn::Proof { cost_ms })
+            }
+            _ => Some(Turn::Slow),
         }
     }
 
@@ -63,7 +68,7 @@ impl Turn {
     pub fn extent(self) -> Extent {
         match self {
             Turn::FirstLook(_) => Extent::FirstLook,
-            Turn::Proof { .. } | Turn::Doubt => Extent::Proof,
+            Turn::Proof { .. } | Turn::Slow => Extent::Proof,
             Turn::SpotCheck => Extent::SpotCheck,
         }
     }
@@ -85,7 +90,7 @@ impl Campaign {
                     Some(DueRetest {
                         problem,
                         cell,
-                        turn: Turn::due(inherited, &plan)?,
+                        turn: Turn::due(inherited, 0, self.rules.time_ms)?,
                         plan,
                     })
                 })),
@@ -335,7 +340,7 @@ mod tests {
                 retest,
                 obstacle: None,
             };
-            Turn::due(&inherited, &plan(""))
+            Turn::due(&inherited, 9_000, 300_000)
         };
         let after = |passed, failed, inconclusive| Retest {
             passed,
@@ -347,7 +352,7 @@ mod tests {
         let by_urgency = [
             turn(Status::Known, (1, 3), after(0, 0, 0)),
             turn(Status::Known, (6, 6), after(3, 0, 0)),
-            turn(Status::New, (3, 6), after(3, 0, 1)),
+            turn(Status::New, (4, 6), after(3, 0, 1)),
             turn(Status::Fixed, (6, 6), after(0, 0, 0)),
             turn(Status::Quiet, (1, 3), after(3, 0, 0)),
         ]
@@ -365,6 +370,8 @@ mod tests {
         ] {
             assert_eq!(turn(status, (6, 6), decided), None, "{decided}");
         }
+        let too_long = turn(Status::Known, (4, 13), after(3, 0, 0));
+        assert_eq!(too_long, Some(Turn::Slow));
     }
 
     #[test]
