@@ -9,7 +9,7 @@ use super::run_summary::RunSummary;
 use super::runner::Runner;
 use super::shrink::guesses::{self, Guess};
 use super::shrink::{OVERHEAD_MS, Original};
-use super::trials::{Bench, Trials, length_ms};
+use super::trials::{Bench, Trials, Until, length_ms};
 use crate::interrupt::Interrupt;
 use crate::plan::deterministic::frugal_rate;
 use crate::plan::elections::USUAL_MS;
@@ -139,7 +139,7 @@ fn try_until_one_fails(original: &Original, trials: &mut impl Trials) {
         candidates
             .sort_by_key(|candidate| candidate.cost * (candidate.guess.doubt)(candidate.runs));
         let wanted = Vec::from_iter(candidates.iter().map(|candidate| &candidate.guess.plan));
-        let tried = match trials.next(&wanted, 100) {
+        let tried = match trials.next(&wanted, Until::End) {
             None | Some((_, Shown::Failure(_))) => return,
             Some((plan, _)) => plan,
         };

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::goal::Shown;
 use super::rate::Rate;
-use super::trials::{Tally, Trials};
+use super::trials::{Tally, Trials, Until};
 use crate::plan::format::Plan;
 use crate::symptom::{Fingerprint, Likeness};
 
@@ -133,7 +133,7 @@ impl Retest {
             } else {
                 needed.saturating_sub(passed).min(2 * runs + 1)
             };
-            let Some((_, shown)) = trials.next(&vec![plan; wanted as usize], 100) else {
+            let Some((_, shown)) = trials.next(&vec![plan; wanted as usize], Until::End) else {
                 let retest = Retest {
                     failed,
                     passed,

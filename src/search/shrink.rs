@@ -13,7 +13,7 @@ pub(crate) mod tests;
 use std::cmp::Reverse;
 
 use super::rate::Rate;
-use super::trials::{Tally, Trials, WITH_OVERTIME, length_ms};
+use super::trials::{Tally, Trials, Until, length_ms};
 use crate::plan::format::{Plan, Reproduces};
 use crate::symptom::Fingerprint;
 use crate::terminal::one_line;
@@ -245,7 +245,7 @@ impl<'a, T: Trials> Search<'a, T> {
     pub fn measure(&mut self, runs_for: impl Fn(Rate) -> u64) -> Rate {
         // Runs that are still under way have other seeds than the failing one.
         if self.plan.deterministic.is_some() {
-            self.trials.next(&[], 0);
+            self.trials.next(&[], Until::End);
         }
         loop {
             let plan = self.plan.clone();
@@ -261,7 +261,7 @@ impl<'a, T: Trials> Search<'a, T> {
                     break;
                 }
                 let wanted = vec![&plan; times.saturating_sub(rate.runs).min(256) as usize];
-                match self.trials.next(&wanted, WITH_OVERTIME) {
+                match self.trials.next(&wanted, Until::EndOfOvertime) {
                     Some((plan, shown)) => self.tally_mut(plan).add(shown),
                     None => return rate,
                 }
@@ -292,7 +292,7 @@ impl<'a, T: Trials> Search<'a, T> {
 
     /// Counts one more run, or returns `None` if the time is over.
     pub fn run(&mut self, wanted: &[&Plan], percent: u64) -> Option<()> {
-        let next = self.trials.next(wanted, percent);
+        let next = self.trials.next(wanted, Until::Percent(percent));
         self.is_complete &= next.is_some();
         next.map(|(plan, shown)| self.tally_mut(plan).add(shown))
     }

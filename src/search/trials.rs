@@ -21,8 +21,14 @@ const TICK: Duration = Duration::from_millis(100);
 /// Where a run that was explained has a failed run of its minimal plan.
 pub(crate) const MINIMAL_RUN: &str = "minimal-run";
 
-/// In place of a percentage of the time: all of it, and any overtime.
-pub(crate) const WITH_OVERTIME: u64 = 101;
+/// Until when an experiment starts runs.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Until {
+    /// It has had this share of its time.
+    Percent(u64),
+    End,
+    EndOfOvertime,
+}
 
 /// Estimates how long the workload runs. Scenarios are played to their end, whatever the duration, and
 /// each of their faults takes about an election timeout.
@@ -39,8 +45,8 @@ pub(crate) fn length_ms(plan: &Plan) -> u64 {
 /// Something that runs plans.
 pub(crate) trait Trials {
     /// Starts the `wanted` runs that are not under way, the first ones first, and waits for one run to
-    /// end. It starts none after `percent` of its time, and returns `None` once none is left.
-    fn next(&mut self, wanted: &[&Plan], percent: u64) -> Option<(Plan, Shown)>;
+    /// end. It starts none after `until`, and returns `None` once none is left.
+    fn next(&mut self, wanted: &[&Plan], until: Until) -> Option<(Plan, Shown)>;
 
     /// Returns a deterministic plan with a seed that has made it fail, and any other as it is.
     fn failing(&self, plan: &Plan) -> Plan {
@@ -214,14 +220,14 @@ impl Bench {
         format!("the failure reproduces too rarely: {} runs{hint}", self.all)
     }
 
-    fn limit_ms(&self, percent: u64) -> u64 {
-        match percent {
-            WITH_OVERTIME => self.time_ms.saturating_add(self.overtime_ms),
-            _ => self.time_ms,
+    fn limit_ms(&self, until: Until) -> u64 {
+        match until {
+            Until::Percent(_) | Until::End => self.time_ms,
+            Until::EndOfOvertime => self.time_ms.saturating_add(self.overtime_ms),
         }
     }
 
-    fn fits(&self, plan: &Plan, percent: u64) -> bool {
+    fn fits(&self, plan: &Plan, until: Until) -> bool {
         // Virtual time says nothing about real time.
         let length_ms = if plan.deterministic.is_some() {
             0
@@ -232,11 +238,15 @@ impl Bench {
         let real_ms = ms(self.start.elapsed());
         let own_ms = real_ms.saturating_sub(self.runner.lent_ms());
         let own_length_ms = length_ms.saturating_mul(own_ms + 1) / (real_ms + 1);
+        let percent = match until {
+            Until::Percent(percent) => percent,
+            Until::End | Until::EndOfOvertime => 100,
+        };
         let fits = |now_ms: u64, length_ms: u64, limit_ms: u64| {
-            now_ms + length_ms <= limit_ms && now_ms < limit_ms / 100 * percent.min(100)
+            now_ms + length_ms <= limit_ms && now_ms < limit_ms / 100 * percent
         };
         self.error.is_none()
-            && fits(own_ms, own_length_ms, self.limit_ms(percent))
+            && fits(own_ms, own_length_ms, self.limit_ms(until))
             && fits(real_ms, length_ms, self.deadline_ms)
     }
 
@@ -313,9 +323,9 @@ impl Bench {
 }
 
 impl Trials for Bench {
-    fn next(&mut self, wanted: &[&Plan], percent: u64) -> Option<(Plan, Shown)> {
+    fn next(&mut self, wanted: &[&Plan], until: Until) -> Option<(Plan, Shown)> {
         loop {
-            let is_over = self.elapsed_ms() > self.limit_ms(percent)
+            let is_over = self.elapsed_ms() > self.limit_ms(until)
                 || ms(self.start.elapsed()) > self.deadline_ms;
             self.runner.stop(|plan| is_over || !wanted.contains(&plan));
             for (place, plan) in wanted.iter().enumerate() {
@@ -324,7 +334,7 @@ impl Trials for Bench {
                     .filter(|other| *other == plan)
                     .count();
                 if self.runner.tags().filter(|other| other == plan).count() < asked
-                    && self.fits(plan, percent)
+                    && self.fits(plan, until)
                     && !self.try_start(plan)
                 {
                     break;
@@ -372,7 +382,7 @@ impl Drop for Bench {
     /// Stops the runs that nobody waits for, and removes their folders.
     fn drop(&mut self) {
         self.evidence = None;
-        self.next(&[], 0);
+        self.next(&[], Until::End);
         self.set_example(None);
     }
 }
@@ -380,7 +390,7 @@ impl Drop for Bench {
 /// Trials without a cluster: a function says whether a plan fails, or `None` if the time is over.
 #[cfg(test)]
 impl<F: FnMut(&Plan) -> Option<bool>> Trials for F {
-    fn next(&mut self, wanted: &[&Plan], _: u64) -> Option<(Plan, Shown)> {
+    fn next(&mut self, wanted: &[&Plan], _: Until) -> Option<(Plan, Shown)> {
         let (plan, failure) = (
             *wanted.first()?,
             crate::symptom::tests::fingerprint("lost-write"),
@@ -407,8 +417,8 @@ mod tests {
         let runner = Runner::new(Path::new("unused"), 1, &Interrupt::default());
         let (mut bench, plan) = (Bench::new(runner, Goal::default(), 0), Plan::default());
         bench.overtime_ms = HOUR_MS;
-        assert!(bench.fits(&plan, WITH_OVERTIME) && !bench.fits(&plan, 100));
+        assert!(bench.fits(&plan, Until::EndOfOvertime) && !bench.fits(&plan, Until::End));
         bench.deadline_ms = 0;
-        assert!(!bench.fits(&plan, WITH_OVERTIME));
+        assert!(!bench.fits(&plan, Until::EndOfOvertime));
     }
 }

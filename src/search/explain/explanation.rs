@@ -12,7 +12,7 @@ use crate::plan::images::ImageCrash;
 use crate::search::goal::Shown;
 use crate::search::rate::Rate;
 use crate::search::stage::Stage;
-use crate::search::trials::{Tally, Trials};
+use crate::search::trials::{Tally, Trials, Until};
 use crate::symptom::Fingerprint;
 use crate::units::listed;
 
@@ -77,7 +77,7 @@ impl Experiment {
     pub fn refutation(&self, plan: &Plan, trials: &mut impl Trials) -> Option<Rate> {
         let mut rate = Rate::default();
         while rate.runs < RUNS_MIN || rate.chance_of(self.rate) > CHANCE_MAX {
-            let (_, Shown::Failure(_)) = trials.next(&[plan], 100)? else {
+            let (_, Shown::Failure(_)) = trials.next(&[plan], Until::End)? else {
                 return None;
             };
             rate.add(true);
