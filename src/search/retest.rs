@@ -40,12 +40,11 @@ const FAILURES_MAX: u64 = 6;
 const FEW_PASSES: u64 = 3;
 
 /// After how many passes a retest ends.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy)]
 pub(crate) enum Extent {
     /// A few, since a failure that is still there usually shows in them.
     FirstLook,
     /// As many as show a fix.
-    #[default]
     Proof,
     /// As many as would have had one failure before the fix.
     SpotCheck,

@@ -3,6 +3,7 @@
 mod background;
 mod retests;
 mod studies;
+mod turns;
 
 use std::collections::{BTreeSet, VecDeque};
 use std::path::Path;

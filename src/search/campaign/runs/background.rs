@@ -5,8 +5,9 @@
 use std::panic::resume_unwind;
 use std::thread::{self, JoinHandle};
 
-use super::retests::{DueRetest, Retested, Turn};
+use super::retests::{DueRetest, Retested};
 use super::studies::DueStudy;
+use super::turns::Turn;
 use super::{Campaign, Job, Progress};
 use crate::search::run_summary::Study;
 use crate::search::runner::Runner;
@@ -62,14 +63,13 @@ impl Background {
         for (mut due, retested) in ended(&mut self.retests) {
             self.retested_ms += retested.elapsed_ms;
             self.minor_ms += u64::from(due.turn.is_minor()) * retested.elapsed_ms;
-            let next = Turn::due(
+            let next = due.turn.next(
                 &retested.inherited,
                 retested.elapsed_ms,
                 campaign.rules.time_ms,
             );
             campaign.summary.inherited[due.problem] = retested.inherited;
-            // A turn that has run out of time is not repeated.
-            if let Some(turn) = next.filter(|next| next.extent() > due.turn.extent()) {
+            if let Some(turn) = next {
                 due.turn = turn;
                 self.queue.push(due);
             }

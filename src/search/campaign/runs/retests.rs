@@ -3,22 +3,18 @@
 use basics::{Error, Result};
 use checkers::Verdict;
 
+use super::turns::Turn;
 use super::{Campaign, Job, Progress};
 use crate::plan::format::Plan;
 use crate::search::campaign::problem::Inherited;
-use crate::search::campaign::{Cell, CellSummary, Detour, Problem, Status};
+use crate::search::campaign::{Cell, CellSummary, Detour, Problem};
 use crate::search::explain::Explanation;
 use crate::search::goal::{Goal, Shown};
 use crate::search::retest::{Extent, Past};
 use crate::search::run_summary::RunSummary;
 use crate::search::runner::Runner;
 use crate::search::shrink::original::allows;
-use crate::search::stage::Stage;
 use crate::search::trials::Bench;
-
-/// A proof that would take more of a campaign's time is spread over several. It would starve the
-/// search, and the campaign would pass with bugs that it could have found.
-const PROOF_PERCENT_MAX: u64 = 40;
 
 /// An inherited problem and its cell, each by its place, and its plan for that cell.
 pub(super) struct DueRetest {
@@ -26,52 +22,6 @@ pub(super) struct DueRetest {
     cell: usize,
     pub plan: Plan,
     pub turn: Turn,
-}
-
-/// The next runs of a plan. Turns are ordered by their urgency.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Turn {
-    /// A simple problem comes first, since the plans of others may have to get past it.
-    FirstLook(Option<Stage>),
-    /// The fix that is quickest to show comes first.
-    Proof {
-        cost_ms: u64,
-    },
-    SpotCheck,
-    /// The plan cannot show a fix in this campaign. Its passes add up, and it may yet fail.
-    Slow,
-}
-
-impl Turn {
-    /// Returns what is still to be learnt from a problem's plan in a campaign of `time_ms`, in which
-    /// its runs have taken `spent_ms`.
-    pub fn due(inherited: &Inherited, spent_ms: u64, time_ms: u64) -> Option<Turn> {
-        let all = inherited.all_retests();
-        let cost_ms = all.passes_left() * spent_ms / inherited.retest.passed.max(1);
-        let is_fixed = inherited.problem.status == Status::Fixed;
-        match (inherited.retest.has_runs(), is_fixed) {
-            (false, true) => Some(Turn::SpotCheck),
-            (false, false) => Some(Turn::FirstLook(inherited.problem.stage)),
-            _ if is_fixed || !inherited.retest.is_undisturbed() || all.has_passed() => None,
-            _ if all.can_show_fix() && cost_ms <= time_ms / 100 * PROOF_PERCENT_MAX => {
-                Some(Turn::Proof { cost_ms })
-            }
-            _ => Some(Turn::Slow),
-        }
-    }
-
-    /// Returns whether it is unlikely to change a status, and so gets little time.
-    pub fn is_minor(self) -> bool {
-        self >= Turn::SpotCheck
-    }
-
-    pub fn extent(self) -> Extent {
-        match self {
-            Turn::FirstLook(_) => Extent::FirstLook,
-            Turn::Proof { .. } | Turn::Slow => Extent::Proof,
-            Turn::SpotCheck => Extent::SpotCheck,
-        }
-    }
 }
 
 pub(super) struct Retested {
@@ -318,60 +268,11 @@ fn for_cell(old: Plan, base: &Plan) -> Result<Plan> {
 mod tests {
     use super::*;
     use crate::plan::parse_options;
-    use crate::search::rate::Rate;
-    use crate::search::retest::Retest;
 
     fn plan(options: &str) -> Plan {
         let words = format!("--faults kill {options}");
         let args = parse_options(&Vec::from_iter(words.split_whitespace())).unwrap();
         Plan::make(&args.plan, Some(6_000), 1).unwrap()
-    }
-
-    #[test]
-    fn every_plan_gets_a_look_before_the_quickest_proof_begins() {
-        let turn = |status, (failed, runs), retest| {
-            let problem = Problem {
-                status,
-                retest: Retest::of_rate(Rate { failed, runs }),
-                ..Problem::default()
-            };
-            let inherited = Inherited {
-                problem,
-                retest,
-                obstacle: None,
-            };
-            Turn::due(&inherited, 9_000, 300_000)
-        };
-        let after = |passed, failed, inconclusive| Retest {
-            passed,
-            exercised: passed,
-            failed,
-            inconclusive,
-            ..Retest::default()
-        };
-        let by_urgency = [
-            turn(Status::Known, (1, 3), after(0, 0, 0)),
-            turn(Status::Known, (6, 6), after(3, 0, 0)),
-            turn(Status::New, (4, 6), after(3, 0, 1)),
-            turn(Status::Fixed, (6, 6), after(0, 0, 0)),
-            turn(Status::Quiet, (1, 3), after(3, 0, 0)),
-        ]
-        .map(Option::unwrap);
-        assert!(by_urgency.is_sorted_by(|one, next| one < next));
-        assert_eq!(
-            by_urgency.map(Turn::is_minor),
-            [false, false, false, true, true]
-        );
-        for (status, decided) in [
-            (Status::Known, after(6, 0, 0)),
-            (Status::Known, after(1, 2, 0)),
-            (Status::Known, after(0, 0, 3)),
-            (Status::Fixed, after(1, 0, 0)),
-        ] {
-            assert_eq!(turn(status, (6, 6), decided), None, "{decided}");
-        }
-        let too_long = turn(Status::Known, (4, 13), after(3, 0, 0));
-        assert_eq!(too_long, Some(Turn::Slow));
     }
 
     #[test]
