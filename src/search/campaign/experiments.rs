@@ -25,7 +25,7 @@ use super::untried::THIN_PERCENT;
 use super::{Detour, Untried, measure, settings};
 use crate::plan::format::Plan;
 use crate::plan::options::PlanArgs;
-use crate::plan::{self, PlanError, scenario_files, scenarios};
+use crate::plan::{self, DiskKind, PlanError, scenario_files, scenarios};
 use crate::search::inside::Inside;
 use crate::search::run_summary::RunSummary;
 use crate::search::signature::Signature;
@@ -72,6 +72,8 @@ pub struct Experiments {
     stores_text: bool,
     /// Whether any run has read a large value back. `None` until one has had some.
     has_read_large: Option<bool>,
+    /// Whether a run was drawn with disks that make names durable by themselves.
+    has_ordered_disks: bool,
     remarks: Vec<String>,
     /// The only kind of fault of each simple run that is still to come.
     simple_kinds: VecDeque<Option<Kind>>,
@@ -191,6 +193,7 @@ impl Experiments {
             decks: Decks::new(base.seed),
             stores_text: base.has_kv(),
             has_read_large: None,
+            has_ordered_disks: false,
             base,
             typed: typed.clone(),
             run_time_ms,
@@ -227,7 +230,17 @@ impl Experiments {
         remarks
             .chain(self.remark_on_images())
             .chain(self.remark_on_large_values())
+            .chain(self.remark_on_disks())
             .collect()
+    }
+
+    /// Says what the power losses could not show, unless the user has chosen that.
+    fn remark_on_disks(&self) -> Option<String> {
+        let has_lost_power = self.exercised.contains(&Kind::PowerLoss) || self.images.has_recorded;
+        (has_lost_power && self.has_ordered_disks && self.typed.disk.is_none()).then(|| {
+            "a missing fsync of a directory may go unseen: as on ext4, any fsync made names durable (hint: --disk strict)"
+                .to_owned()
+        })
     }
 
     /// Names the scenarios that need a hopeless state, if there are any.
@@ -375,6 +388,7 @@ impl Experiments {
         // A scenario file may have brought the first fault of disks.
         plan.disk_faults |= plan.faults.kinds.keys().any(|kind| kind.needs_disk());
         self.drop_unused_disks(&mut plan);
+        self.has_ordered_disks |= plan.disk_faults && plan.disk == DiskKind::Ordered;
         plan.validate()?;
         Ok(plan)
     }

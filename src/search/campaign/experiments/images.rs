@@ -31,7 +31,7 @@ const SEARCHED_PER_BOOTING: u64 = 4;
 /// What a campaign's choice of runs needs to know about images.
 #[derive(Debug, Default)]
 pub(super) struct Images {
-    has_recorded: bool,
+    pub has_recorded: bool,
     /// Whether a run has found that no image can be judged.
     has_obstacle: bool,
     /// How many runs were drawn for images.

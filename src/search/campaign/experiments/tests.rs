@@ -156,3 +156,25 @@ fn a_single_node_has_its_scenario_if_that_is_named_or_larger_clusters_have_their
         assert_eq!(!single.scenes().is_empty(), expected, "{options}");
     }
 }
+
+#[test]
+fn power_losses_on_disks_that_forgive_a_missing_directory_sync_are_pointed_out() {
+    for (options, exercised, has_remark) in [
+        ("", "power-loss", true),
+        ("", "kill", false),
+        ("--disk strict", "power-loss", false),
+        ("--disk ordered", "power-loss", false),
+        ("--profile disk", "power-loss", false),
+    ] {
+        let mut experiments = experiments(options).unwrap();
+        for seed in 0..20 {
+            experiments.next(seed, u64::MAX).unwrap();
+        }
+        experiments.learn(&RunSummary {
+            exercised: vec![exercised.to_owned()],
+            ..RunSummary::default()
+        });
+        let remarks = experiments.remarks().concat();
+        assert_eq!(remarks.contains("--disk strict"), has_remark, "{options}");
+    }
+}
