@@ -13,7 +13,6 @@ use super::problem::{Inherited, Problem, Status};
 use super::{Detour, Failure, Summary};
 use crate::search::explain::{Explanation, Need};
 use crate::search::rate::Rate;
-use crate::search::retest::Retest;
 use crate::search::run_summary::RunSummary;
 use crate::symptom::{Fingerprint, Likeness, SymptomKind};
 
@@ -106,7 +105,7 @@ pub(super) fn problems(summary: &Summary) -> Vec<Problem> {
     problems.sort_by_key(|problem| {
         (
             problem.status,
-            !Retest::of_rate(problem.plan_rate()).can_show_fix(),
+            !problem.can_show_fix(),
             problem.stage,
             Reverse(problem.rate.failed),
         )

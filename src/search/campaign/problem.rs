@@ -166,6 +166,11 @@ impl Problem {
         }
     }
 
+    /// Returns whether passes of its minimal plan could make it `FIXED`.
+    pub(super) fn can_show_fix(&self) -> bool {
+        Retest::of_rate(self.plan_rate()).can_show_fix()
+    }
+
     /// Returns what a later night keeps of it.
     pub(super) fn bequeathed(&self) -> Option<Inherited> {
         // Passes add up over the nights until they suffice.
@@ -243,6 +248,12 @@ impl Problem {
         if self.status == Status::Known && self.retest.failed == 0 {
             lines.push(
                 "known by its symptom only: no plan of an earlier campaign has reproduced it"
+                    .to_owned(),
+            );
+        }
+        if self.is_open() && self.explanation.is_some() && !self.can_show_fix() {
+            lines.push(
+                "its plan has failed too rarely to confirm a fix (hint: before you fix it, run a longer campaign with --against)"
                     .to_owned(),
             );
         }

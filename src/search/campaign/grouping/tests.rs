@@ -4,6 +4,7 @@ use checkers::Verdict;
 
 use super::*;
 use crate::judge::diagnosis::Diagnosis;
+use crate::search::retest::Retest;
 use crate::search::run_summary::Study;
 use crate::search::signature::Signature;
 use crate::symptom::tests::fingerprint;
@@ -289,4 +290,22 @@ fn an_unfinished_campaign_has_just_the_plans_that_its_summary_names() {
         names.insert(summary.groups[0].plan_name());
     }
     assert_eq!(names.len(), 2);
+}
+
+#[test]
+fn a_plan_that_cannot_confirm_a_fix_says_so_while_its_bug_is_there() {
+    let warns = |summary: &Summary| {
+        let details = summary.groups[0].details().concat();
+        details.contains("too rarely to confirm a fix")
+    };
+    let mut rare = explained("lost-write", &[]);
+    assert!(!warns(&first(vec![rare.clone()])));
+    let study = rare.study.as_mut().unwrap();
+    study.explanation.as_mut().unwrap().rate = Rate { failed: 1, runs: 4 };
+    let earlier = first(vec![rare]);
+    assert!(warns(&earlier));
+    let (failed_again, passed) = ((0, true), (3, false));
+    for retest in [failed_again, passed] {
+        assert!(!warns(&night(Some(&earlier), retest, Vec::new())));
+    }
 }
