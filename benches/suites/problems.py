@@ -60,7 +60,9 @@ class Server:
         def carry_out() -> Json:
             needed = [cell for cell, bugs in CELLS.items() if set(bugs.split()) & set(self.bugs)]
             file = self.folder / "campaign.toml"
-            file.write_text("".join(f"[[cell]]\n{cell}\n" for cell in ["weight = 2", *needed]))
+            # The default disk makes a rename durable with the next fsync, so that this bug does no harm.
+            disk = '\ndisk = "strict"' if "rename-without-dir-sync" in self.bugs else ""
+            file.write_text("".join(f"[[cell]]\n{cell}\n" for cell in [f"weight = 2{disk}", *needed]))
             options = [f"--time={time}", f"--seed={number}", f"--store={store}", "--undecided=10%"]
             options += [f"--against={self.folder / str(number - 1)}", *(f"--bug={bug}" for bug in present)]
             summary = self.runner.ask("campaign", file, *options)
