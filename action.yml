@@ -42,7 +42,7 @@ runs:
         printf '%s\n' "key=$key" "root=$RUNNER_TEMP/whitewater-$key" "revision=$REVISION" "releases=$RELEASES" >>"$GITHUB_OUTPUT"
         echo "$RUNNER_TEMP/whitewater-$key/bin" >>"$GITHUB_PATH"
     - id: cache
-      uses: actions/cache/restore@v4
+      uses: actions/cache/restore@v5
       with:
         path: ${{ steps.source.outputs.root }}
         key: tool-whitewater-${{ steps.source.outputs.key }}
@@ -56,7 +56,7 @@ runs:
       run: '"$GITHUB_ACTION_PATH/release/install-revision" "$ROOT" "$REVISION"'
     # Now, because a job that finds a bug fails, and would save nothing at its end.
     - if: steps.cache.outputs.cache-hit != 'true'
-      uses: actions/cache/save@v4
+      uses: actions/cache/save@v5
       with:
         path: ${{ steps.source.outputs.root }}
         key: tool-whitewater-${{ steps.source.outputs.key }}
@@ -74,7 +74,7 @@ runs:
         REQUIRE: ${{ inputs.require }}
       run: '"$GITHUB_ACTION_PATH/release/action"'
     - if: always() && inputs.artifact && steps.test.outputs.archive
-      uses: actions/upload-artifact@v4
+      uses: actions/upload-artifact@v7
       with:
         name: ${{ inputs.artifact }}
         path: ${{ steps.test.outputs.archive }}

@@ -18,7 +18,7 @@ jobs:
     env:
       WHITEWATER_RELEASES: ${{ vars.WHITEWATER_RELEASES || format('{0}/{1}/releases/download', github.server_url, github.repository) }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
@@ -30,7 +30,7 @@ jobs:
       - name: Allow user namespaces, which Ubuntu's kernel restricts
         run: sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
       - run: release/try target/out
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: release
           path: target/out
@@ -44,7 +44,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: release
           path: out
