@@ -4,10 +4,10 @@ import argparse
 import json
 import random
 import re
-import shutil
 import statistics
 import subprocess
 import sys
+import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -95,12 +95,10 @@ class Server:
         return max(stored, key=stored.__getitem__) if any(stored.values()) else None
 
     def symptom(self, plan: str, bug: str) -> str | None:
-        store = self.folder / f"with-{bug}"
-        store.mkdir(exist_ok=True)
-        (store / "plan.toml").write_text(re.sub(r"(?ms)^bugs = \[.*?\]", f'bugs = ["{bug}"]', plan))
-        command = [str(self.runner.whitewater), "run", f"--plan={store}/plan.toml", f"--store={store}", "--json"]
-        diagnosis = json.loads(output_of(*command)).get("diagnosis")
-        shutil.rmtree(store)
+        with tempfile.TemporaryDirectory(dir=self.folder) as store:
+            Path(store, "plan.toml").write_text(re.sub(r"(?ms)^bugs = \[.*?\]", f'bugs = ["{bug}"]', plan))
+            command = [str(self.runner.whitewater), "run", f"--plan={store}/plan.toml", f"--store={store}", "--json"]
+            diagnosis = json.loads(output_of(*command)).get("diagnosis")
         return str(diagnosis["symptom"]["kind"]) if diagnosis else None
 
     def fix(self, time: str, rounds_max: int) -> None:

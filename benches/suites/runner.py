@@ -21,6 +21,7 @@ Case = TypeVar("Case")
 Outcome = TypeVar("Outcome")
 
 ROOT = Path(__file__).resolve().parents[2]
+TRIAL_MARK = ".trial"
 
 
 class Runner:
@@ -51,13 +52,21 @@ class Runner:
             raise Failure(f"{' '.join(map(str, command))} failed: {answer['error']}")
         return answer
 
+    def renew(self, store: Path) -> None:
+        """Makes an empty folder for a trial. OUT is the user's, so only an earlier trial's folder is removed."""
+        if (store / TRIAL_MARK).exists():
+            shutil.rmtree(store)
+        elif store.exists():
+            raise Failure(f"{store} exists, but is not marked as a trial's (hint: move it away, or name another OUT)")
+        store.mkdir(parents=True)
+        (store / TRIAL_MARK).touch()
+
     def once(self, store: Path, trial: Callable[[], Json], **labels: object) -> Json:
         """Returns this build's result of a trial in `store`, whose path must cover all else that it depends on."""
         key = (self.build, str(store.relative_to(self.out)))
         if key not in self.known:
             # A campaign would resume what a stopped one left, and its time would be wrong.
-            shutil.rmtree(store, ignore_errors=True)
-            store.mkdir(parents=True)
+            self.renew(store)
             self.known[key] = trial()
             line = {"suite": self.arguments.suite, "build": key[0], "store": key[1], **labels}
             with self.lock, self.results.open("a") as file:
