@@ -6,6 +6,7 @@ use std::path::Path;
 use serde_json::Value;
 use tempfile::TempDir;
 
+use super::jobs::emit_yaml;
 use super::sh;
 use crate::support::{Output, cluster_lock, has_namespaces, store, there_is};
 
@@ -67,30 +68,33 @@ fn a_failed_installation_leaves_the_installed_program() {
     }
 }
 
+/// Runs a job's script, pinned to a commit of the `published` repository.
+fn run_pinned(here: &Path, commit: &str, script: &str) -> Output {
+    let settings = format!(
+        r#"mkdir -p temporary
+        export TMPDIR="$PWD/temporary" PATH="$PWD/fake:$PATH" WHITEWATER_RELEASES="file://$PWD/releases"
+        WHITEWATER_GIT=$PWD/repository WHITEWATER_REVISION=$(git -C repository rev-parse {commit})"#
+    );
+    sh(here, &format!("{settings}\n{script}"))
+}
+
 #[test]
 fn a_job_installs_its_revision_once_and_downloads_only_a_released_one() {
     for (engine, variables, script) in [
-        ("github", "/jobs/install/env", "/jobs/install/steps/1/run"),
+        ("github", "/env", "/jobs/install/steps/1/run"),
         (
             "gitlab",
-            "/whitewater-install/variables",
-            "/whitewater-install/script/0",
+            "/.whitewater/variables",
+            "/.whitewater/before_script/0",
         ),
     ] {
         let Some(store) = published() else { return };
         let here = store.path();
-        let job = sh(here, &format!("whitewater campaign --emit {engine}"));
-        let job: Value = serde_yaml_ng::from_str(&job.stdout).unwrap();
+        let job = emit_yaml(engine);
         let pinned = &job.pointer(variables).unwrap()["WHITEWATER_REVISION"];
         assert_eq!(pinned, env!("WHITEWATER_REVISION"));
         let script = job.pointer(script).unwrap().as_str().unwrap();
-        let install = |commit: &str| {
-            let settings = format!(
-                r#"export TMPDIR="$PWD" PATH="$PWD/fake:$PATH" WHITEWATER_RELEASES="file://$PWD/releases"
-                WHITEWATER_GIT=$PWD/repository WHITEWATER_REVISION=$(git -C repository rev-parse {commit})"#
-            );
-            sh(here, &format!("{settings}\n{script}")).expect(0)
-        };
+        let install = |commit: &str| run_pinned(here, commit, script).expect(0);
         install("HEAD").says(&["install of later"]);
         assert!(!here.join("tool").exists());
         sh(here, "mv releases gone").expect(0);
@@ -98,6 +102,63 @@ fn a_job_installs_its_revision_once_and_downloads_only_a_released_one() {
         sh(here, "mv gone releases").expect(0);
         install("HEAD~").says(&["Installed whitewater"]);
         assert_eq!(install("HEAD~").stdout, "");
+    }
+}
+
+/// Returns what a shard runs before its campaign on any runner, and the folder of the binary that it is handed.
+fn shard_setup(engine: &str) -> (String, String) {
+    let job = emit_yaml(&format!("{engine} --self-hosted"));
+    let (commands, folder): (Vec<_>, _) = if engine == "github" {
+        let steps = job["jobs"]["shard"]["steps"].as_array().unwrap().iter();
+        let mut steps = steps.take_while(|step| step["name"] != "Campaign");
+        let download = steps.find(|step| step["with"]["name"] == "tool").unwrap();
+        let unconditional = steps.filter(|step| step["if"].is_null());
+        let commands = unconditional.filter_map(|step| step["run"].as_str());
+        // Whatever the job says, a test must not change this machine.
+        let commands = ["sudo() { false; }"].into_iter().chain(commands);
+        let commands = commands.chain([r#"PATH=$(cat "$GITHUB_PATH"):$PATH"#]);
+        let folder = download["with"]["path"].as_str().unwrap();
+        (commands.collect(), folder)
+    } else {
+        let commands = job[".whitewater"]["before_script"].as_array().unwrap();
+        let commands = commands.iter().filter_map(Value::as_str);
+        (commands.collect(), "tool/bin")
+    };
+    (commands.join("\n"), folder.to_owned())
+}
+
+#[test]
+fn a_shard_installs_its_own_binary_only_if_the_shared_one_does_not_start() {
+    let released = format!("whitewater {VERSION}");
+    for engine in ["github", "gitlab"] {
+        let (setup, folder) = shard_setup(engine);
+        for (shared_binary, version) in [
+            (r"#!/bin/sh\necho shared", "shared"),
+            (
+                r"#!/bin/sh\necho GLIBC_2.39 not found >&2; exit 1",
+                released.as_str(),
+            ),
+            (r"\177ELF\0\0 for another processor", released.as_str()),
+        ] {
+            let Some(store) = published() else { return };
+            let here = store.path();
+            let shard = format!(
+                r#"mkdir -p {folder}; printf '{shared_binary}' >{folder}/whitewater; chmod +x {folder}/whitewater
+                RUNNER_ARCH=ARM64 GITHUB_PATH=$PWD/path GITHUB_OUTPUT=$PWD/output; : >output
+                {setup}
+                # By its path, or the shell would go on to the next program of that name.
+                "$(command -v whitewater)" --version"#
+            );
+            let output = run_pinned(here, "HEAD~", &shard).expect(0);
+            assert_eq!(output.stdout.lines().last(), Some(version), "{output}");
+            assert_eq!(sh(here, "ls -A temporary").stdout, "");
+            if engine == "github" {
+                // The key of the cache, which only a shard with its own binary uses.
+                let outputs = fs::read_to_string(here.join("output")).unwrap();
+                let has_key = outputs.starts_with("platform=ARM64-glibc2.");
+                assert_eq!(has_key, version == released, "{outputs}");
+            }
+        }
     }
 }
 

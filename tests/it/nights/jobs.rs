@@ -3,6 +3,8 @@
 use std::fs;
 use std::path::Path;
 
+use serde_json::Value;
+
 use super::{QUICK, sh};
 use crate::support::{Output, has_namespaces, read_json, store, there_is, whitewater};
 
@@ -10,6 +12,10 @@ fn emit(options: &str) -> Output {
     whitewater(&Vec::from_iter(
         ["campaign", "--emit"].into_iter().chain(options.split(' ')),
     ))
+}
+
+pub(super) fn emit_yaml(options: &str) -> Value {
+    serde_yaml_ng::from_str(&emit(options).expect(0).stdout).unwrap()
 }
 
 #[test]
@@ -74,6 +80,43 @@ fn a_github_workflow_has_its_own_cache_and_starts_without_sudo() {
     let step = job.lines().find(|line| line.contains("sysctl")).unwrap();
     let command = step.trim().strip_prefix("- run: ").unwrap();
     sh(store().path(), &format!("PATH=/nowhere; {command}")).expect(0);
+}
+
+#[test]
+fn only_a_runner_hosted_by_github_has_its_settings_changed() {
+    // Without the option too, since `runs-on` can be edited.
+    for options in ["github", "github --self-hosted"] {
+        let workflow = emit_yaml(options);
+        let jobs = workflow["jobs"].as_object().unwrap().values();
+        let steps = jobs.flat_map(|job| job["steps"].as_array().unwrap());
+        let as_root = steps.filter(|step| step["run"].to_string().contains("sudo"));
+        let conditions = Vec::from_iter(as_root.map(|step| &step["if"]));
+        assert_eq!(conditions, ["runner.environment == 'github-hosted'"]);
+    }
+}
+
+#[test]
+fn a_github_merge_finds_one_shard_or_several() {
+    let workflow = emit_yaml("github");
+    let steps = workflow["jobs"]["merge"]["steps"].as_array().unwrap();
+    let download = steps
+        .iter()
+        .find(|step| step["with"]["pattern"] == "shard-*");
+    let folder = download.unwrap()["with"]["path"].as_str().unwrap();
+    let merge = steps.iter().find(|step| step["name"] == "Merge");
+    let merge = merge.unwrap()["run"].as_str().unwrap();
+    // download-artifact gives each artifact a folder, unless there is only one.
+    for (shards, artifact) in [(1, "."), (2, "shard-$index")] {
+        let night = format!(
+            "for index in $(seq {shards}); do
+              {QUICK} --seed 1 --shard $index/{shards} --store runs-$index >/dev/null || true
+              mkdir -p {folder}/{artifact}; tar czf {folder}/{artifact}/shard.tar.gz runs-$index
+            done
+            GITHUB_RUN_ID=1 GITHUB_RUN_ATTEMPT=1 GITHUB_STEP_SUMMARY=s.md
+            {merge}"
+        );
+        sh(store().path(), &night).says(&["2 runs made"]);
+    }
 }
 
 const LABEL: &str = r##"{= 1+1 =} {} {#} ##[error] ${{ github.token }} $[[ inputs.x ]] $(JOB) $$ `id` 'a" \n @SHARDS@ @CAMPAIGN@ $"##;
@@ -144,7 +187,7 @@ fn a_rerun_is_compared_with_the_night_before() {
         {
             // Only the cache outlives a job.
             let line = format!(
-                "set +e; rm -rf shard* night merged*; {QUICK} --label v{run} --store shards >/dev/null; cp -r shards shard-1
+                "set +e; rm -rf shard* night merged*; {QUICK} --label v{run} --store shards >/dev/null
                  {id}={run} GITHUB_RUN_ATTEMPT={attempt} GITHUB_STEP_SUMMARY=s.md; {steps}"
             );
             let output = sh(store.path(), &line).says(&["2 runs made"]);

@@ -2,28 +2,32 @@
 # Set the variable WHITEWATER_GIT to the URL of Whitewater's repository.
 # It runs Whitewater @VERSION@, pinned to the revision that wrote this file. To upgrade, change WHITEWATER_REVISION.
 # If that is a release, set the variable WHITEWATER_RELEASES to the address of the releases to download it instead of building it.
-# With runners of your own, name them under `tags`: those of GitLab.com end a job after 3 h.
+# With runners of your own, name them under `tags` in `.whitewater`: those of GitLab.com end a job after 3 h.
 # A Docker runner needs `privileged = true` for the sandbox.
 @CREDENTIALS@.whitewater:
   image: rust:1
+  variables:
+    WHITEWATER_REVISION: "@REVISION@"
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule"
   before_script:
-    - export PATH="$PWD/tool/bin:$PATH"
-
-whitewater-install:
-  extends: .whitewater
-  variables:
-    WHITEWATER_REVISION: "@REVISION@"
-  script:
+    # In every job, because the binary may come from a runner with another processor or a newer C library.
     - |
-      if [ ! -x tool/bin/whitewater ]; then
+      tool/bin/whitewater --version >/dev/null 2>&1 || (
+        rm -f tool/bin/whitewater
         source=$(mktemp -d)
+        trap 'rm -rf "$source"' EXIT
         git -C "$source" init --quiet
         git -C "$source" fetch --quiet --depth 1 "${WHITEWATER_GIT:?set it to the URL of the Whitewater repository}" "$WHITEWATER_REVISION"
         git -C "$source" checkout --quiet FETCH_HEAD
         "$source/release/install-revision" tool "$WHITEWATER_REVISION"
-      fi
+      )
+    - export PATH="$PWD/tool/bin:$PATH"
+
+whitewater-install:
+  extends: .whitewater
+  script:
+    - whitewater --version
   cache:
     key: tool-whitewater-$WHITEWATER_REVISION
     paths: [tool]
