@@ -20,11 +20,12 @@ mod masks;
 pub(crate) mod rewind;
 pub(crate) mod stack;
 use std::fs;
-use std::io;
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use histories::Encoding;
+use tempfile::NamedTempFile;
 
 pub use crate::options::DEFAULT_STORE;
 use crate::plan::PlanError;
@@ -38,6 +39,8 @@ pub(crate) const PROGRAMS: &str = "programs.json";
 
 /// A mistake in the definition that only the running nodes could show. The run then exits with 2.
 pub(crate) const MISTAKE: &str = "mistake.txt";
+
+const DRAFT_SUFFIX: &str = ".new";
 
 /// The folder of one run.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -189,12 +192,6 @@ impl RunFolder {
         self.path.join("nodes").join(node)
     }
 
-    /// Returns the run's folder, given a [`node_path`](Self::node_path).
-    #[cfg(target_os = "linux")]
-    pub(crate) fn around_node(node_path: &Path) -> Option<&Path> {
-        node_path.ancestors().nth(2)
-    }
-
     /// Reads the plan.
     pub fn read_plan(&self) -> Result<Plan, StoreError> {
         Ok(Plan::read(&self.plan_path())?)
@@ -285,21 +282,36 @@ pub(crate) fn create_unique(store: &Path, name: &str) -> Result<PathBuf, StoreEr
         })
 }
 
-/// Replaces a file through a temporary file and a rename.
+/// Creates an empty file beside `path`, in which its next content is written before a rename. Its
+/// name was free, so no other file is touched, and it is removed when dropped.
+pub(crate) fn draft_of(path: &Path) -> io::Result<NamedTempFile> {
+    let name = path.file_name().unwrap_or_default().display();
+    // The crate's own files are private, and a result must have the usual permissions.
+    tempfile::Builder::new()
+        .prefix(&format!(".{name}."))
+        .suffix(DRAFT_SUFFIX)
+        .make_in(path.parent().unwrap_or(path), |draft| {
+            fs::File::create_new(draft)
+        })
+}
+
+/// Returns whether `name` is that of a draft of the file `original`, as a kill may leave it.
+pub(crate) fn is_draft_of(original: &str, name: &str) -> bool {
+    name.starts_with(&format!(".{original}.")) && name.ends_with(DRAFT_SUFFIX)
+}
+
+/// Replaces a file through a draft and a rename.
 pub(crate) fn replace(folder: &Path, name: &str, contents: &[u8]) -> Result<(), StoreError> {
     let path = folder.join(name);
-    let temporary = folder.join(format!(".{name}.new"));
-    fs::write(&temporary, contents)
-        .and_then(|()| fs::rename(&temporary, &path))
-        .map_err(|source| {
-            // Best effort: remove the partial file.
-            let _ = fs::remove_file(&temporary);
-            StoreError::Io {
-                action: "write",
-                path,
-                source,
-            }
-        })
+    let written = draft_of(&path).and_then(|mut draft| {
+        draft.as_file_mut().write_all(contents)?;
+        Ok(draft.into_temp_path().persist(&path)?)
+    });
+    written.map_err(|source| StoreError::Io {
+        action: "write",
+        path,
+        source,
+    })
 }
 
 /// Creates a folder and its parents.
@@ -360,5 +372,19 @@ mod tests {
             error.to_string().contains("is not a run directory"),
             "{error}"
         );
+    }
+
+    #[test]
+    fn replacing_a_file_touches_no_other() {
+        let folder = tempfile::tempdir().unwrap();
+        let [report, beside] =
+            ["report.html", ".report.html.new"].map(|name| folder.path().join(name));
+        fs::write(&beside, "mine").unwrap();
+        replace(folder.path(), "report.html", b"new").unwrap();
+        assert_eq!(fs::read_to_string(&report).unwrap(), "new");
+        assert_eq!(fs::read_to_string(&beside).unwrap(), "mine");
+        assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 2);
+        let permissions = |path| fs::metadata(path).unwrap().permissions();
+        assert_eq!(permissions(&report), permissions(&beside));
     }
 }

@@ -20,6 +20,7 @@ use crate::import::store::Test;
 use crate::interrupt::{ENDED_BY_SIGNAL, Interrupt};
 use crate::notes::Note;
 use crate::plan::criteria::Criteria;
+use crate::store;
 
 /// The options of `convert`.
 #[derive(Debug, Clone, Args)]
@@ -140,22 +141,22 @@ fn format_from_extension(file: &Path) -> Result<Format> {
 /// Writes the history to a temporary file, verifies that it reads back unchanged, and moves it into
 /// place. OUT is always either the old file or the complete new one.
 fn write(history: &History, format: Format, output: &Path, force: bool) -> Result<()> {
-    let temporary = temporary_path(output);
-    remove_on_signal(temporary.clone());
-    let written = write_new(history, format, &temporary)
-        .map_err(|why| why.within(output.display()))
-        .and_then(|()| verify_round_trip(history, format, &temporary, output))
-        .and_then(|()| put_in_place(&temporary, output, force));
-    // Best effort: a successful rename has already removed it.
-    let _ = fs::remove_file(&temporary);
-    written
+    // From before the draft exists, so that no signal leaves it behind.
+    let interrupt = Interrupt::listen();
+    let draft = store::draft_of(output).or_usage("cannot be written");
+    let (file, draft) = draft
+        .map_err(|why| why.within(output.display()))?
+        .into_parts();
+    if let Ok(interrupt) = interrupt {
+        remove_on_signal(interrupt, draft.to_path_buf());
+    }
+    write_into(file, history, format).map_err(|why| why.within(output.display()))?;
+    verify_round_trip(history, format, &draft, output)?;
+    put_in_place(&draft, output, force)
 }
 
-/// Installs a signal handler that removes the partial file and exits.
-fn remove_on_signal(partial: PathBuf) {
-    let Ok(interrupt) = Interrupt::listen() else {
-        return;
-    };
+/// Removes the partial file and exits, once a signal comes.
+fn remove_on_signal(interrupt: Interrupt, partial: PathBuf) {
     thread::spawn(move || {
         while !interrupt.asked() {
             thread::sleep(Duration::from_millis(20));
@@ -165,14 +166,7 @@ fn remove_on_signal(partial: PathBuf) {
     });
 }
 
-/// Returns a temporary path in the same folder, unique to this process.
-fn temporary_path(output: &Path) -> PathBuf {
-    let name = output.file_name().unwrap_or_default().to_string_lossy();
-    output.with_file_name(format!(".{name}.{}.new", std::process::id()))
-}
-
-fn write_new(history: &History, format: Format, path: &Path) -> Result<()> {
-    let file = File::create_new(path).or_usage("cannot be written")?;
+fn write_into(file: File, history: &History, format: Format) -> Result<()> {
     let mut out = BufWriter::new(file);
     histories::write(history, format, &mut out).map_err(Error::usage)?;
     out.flush()
@@ -213,4 +207,22 @@ fn put_in_place(temporary: &Path, output: &Path, force: bool) -> Result<()> {
 
 fn exists(output: &Path) -> Error {
     Error::usage(format!("{} exists already", output.display())).with_hint("--force overwrites it")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Processes in two containers can have the same number.
+    #[test]
+    fn a_file_beside_the_output_is_left_alone() {
+        let folder = tempfile::tempdir().unwrap();
+        let output = folder.path().join("out.jsonl");
+        let beside = output.with_file_name(format!(".out.jsonl.{}.new", std::process::id()));
+        fs::write(&beside, "mine").unwrap();
+        let history = History::from_operations(&[]);
+        write(&history, Format::Jsonl, &output, false).unwrap();
+        assert_eq!(fs::read_to_string(beside).unwrap(), "mine");
+        assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 2);
+    }
 }

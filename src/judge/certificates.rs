@@ -1,6 +1,5 @@
 //! Certificate files: JSON lines with a header, then one line with each key's linearization order.
 
-use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
@@ -11,6 +10,8 @@ use checkers::certificates::{
 use checkers::models::ModelOptions;
 use histories::Operations;
 use serde::de::DeserializeOwned;
+
+use crate::store;
 
 /// The bytes allowed per line for the key, in addition to the operations.
 const KEY_BYTES_MAX: u64 = 64 << 20;
@@ -71,19 +72,15 @@ pub fn write(
         Ok(found) if !found.is_file() => return Err(FileError::NoFile(path.to_owned()).into()),
         _ => {}
     }
-    let temporary = temporary_path(path);
-    let done = write_lines(&temporary, certificate)
-        .map_err(|source| io_error("write", path, source).into())
-        .and_then(|()| verify(&temporary, operations, model).map_err(WriteError::Refused))
-        .and_then(|accepted| {
-            fs::rename(&temporary, path).map_err(|source| io_error("write", path, source))?;
-            Ok(accepted)
-        });
-    if done.is_err() {
-        // Best effort: nothing refers to the temporary file.
-        let _ = fs::remove_file(&temporary);
-    }
-    done
+    let failed = |source| io_error("write", path, source);
+    let draft = store::draft_of(path).map_err(failed)?;
+    write_lines(draft.as_file(), certificate).map_err(failed)?;
+    let draft = draft.into_temp_path();
+    let accepted = verify(&draft, operations, model).map_err(WriteError::Refused)?;
+    draft
+        .persist(path)
+        .map_err(|refused| failed(refused.error))?;
+    Ok(accepted)
 }
 
 /// Checks the certificate in a file, reading one line after another.
@@ -111,23 +108,16 @@ pub fn verify(
     certificates::verify(operations, model, &header, orders)
 }
 
-fn write_lines(path: &Path, certificate: &Certificate) -> io::Result<()> {
-    let mut file = BufWriter::new(File::create(path)?);
+fn write_lines(file: &File, certificate: &Certificate) -> io::Result<()> {
+    let mut file = BufWriter::new(file);
     serde_json::to_writer(&mut file, &certificate.header)?;
     file.write_all(b"\n")?;
     for order in &certificate.orders {
         serde_json::to_writer(&mut file, order)?;
         file.write_all(b"\n")?;
     }
-    file.into_inner()?.sync_data()
-}
-
-/// Returns a temporary path in the same folder, unique to this process.
-fn temporary_path(path: &Path) -> PathBuf {
-    let mut name = OsString::from(".");
-    name.push(path.file_name().unwrap_or_default());
-    name.push(format!(".{}.new", std::process::id()));
-    path.with_file_name(name)
+    file.flush()?;
+    file.get_ref().sync_data()
 }
 
 fn io_error(action: &'static str, path: &Path, source: io::Error) -> FileError {

@@ -158,3 +158,17 @@ fn another_version_is_not_read() {
     let error = verify(&path, &history.operations(), &model).expect_err("another version");
     assert!(error.to_string().contains("in version 2, not"), "{error}");
 }
+
+/// Processes in two containers can have the same number.
+#[test]
+fn a_file_beside_the_certificate_is_left_alone() {
+    let (folder, path, history, model) = written();
+    let beside = folder
+        .path()
+        .join(format!(".cert.jsonl.{}.new", std::process::id()));
+    fs::write(&beside, "mine").unwrap();
+    let operations = history.operations();
+    let certificate = certify(&operations, &model, &Limits::default(), &Cancel::new()).unwrap();
+    write(&path, &certificate, &operations, &model).unwrap();
+    assert_eq!(fs::read_to_string(beside).unwrap(), "mine");
+}

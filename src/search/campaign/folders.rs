@@ -15,14 +15,7 @@ use crate::store::{self, StoreError};
 /// NFS shares the lock of a file between hosts, but not that of a folder.
 const LOCK_FILE: &str = ".lock";
 /// What a campaign writes besides its runs, its summary and its lock.
-const OTHER_FILES: [&str; 6] = [
-    "summary.txt",
-    "report.html",
-    ".report.html.new",
-    "junit.xml",
-    ".summary.txt.new",
-    ".campaign.json.new",
-];
+const OTHER_FILES: [&str; 3] = ["summary.txt", "report.html", "junit.xml"];
 
 /// A campaign's folder, locked against other processes.
 #[derive(Debug)]
@@ -116,7 +109,11 @@ fn own_entries(folder: &Path) -> Vec<PathBuf> {
             true => {
                 name.split('-').take(2).all(is_number) && entry.path().join("plan.toml").is_file()
             }
-            false => kind.is_file() && OTHER_FILES.contains(&&*name),
+            false => {
+                let mut originals = OTHER_FILES.iter().chain([&SUMMARY_FILE]);
+                let is_draft = originals.any(|original| store::is_draft_of(original, &name));
+                kind.is_file() && (is_draft || OTHER_FILES.contains(&&*name))
+            }
         })
     };
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
@@ -284,4 +281,25 @@ fn size(path: &Path) -> u64 {
         .filter_map(|it| it.ok()?.metadata().ok())
         .map(|it| it.len())
         .sum()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_drafts_that_a_kill_has_left_are_the_campaigns_own() {
+        let folder = tempfile::tempdir().unwrap();
+        for (name, is_own) in [
+            (".campaign.json.new", true),
+            (".report.html.a1B2c3.new", true),
+            (".notes.txt.a1B2c3.new", false),
+            ("report.html.new", false),
+            (".report.html.swp", false),
+        ] {
+            let file = folder.path().join(name);
+            fs::write(&file, "").unwrap();
+            assert_eq!(own_entries(folder.path()).contains(&file), is_own, "{name}");
+        }
+    }
 }
