@@ -2,7 +2,7 @@
 
 use std::fs::{self, File, OpenOptions};
 use std::io;
-use std::os::unix::fs::FileExt;
+use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::Path;
 
 use basics::{Context, Result};
@@ -41,7 +41,8 @@ fn mask(path: &Path, secrets: &[String]) -> io::Result<()> {
     let file = File::open(path)?;
     // Blocks overlap, so that a secret lies wholly in the one where it begins.
     let overlap = secrets.iter().map(String::len).max().unwrap_or(0);
-    let (mut block, length) = (Vec::new(), file.metadata()?.len());
+    let (mut block, facts) = (Vec::new(), file.metadata()?);
+    let (length, mut is_shared) = (facts.len(), facts.nlink() > 1);
     for start in (0..length).step_by(ZEROS.len()) {
         block.resize(
             (length - start).min((ZEROS.len() + overlap) as u64) as usize,
@@ -53,6 +54,12 @@ fn mask(path: &Path, secrets: &[String]) -> io::Result<()> {
         }
         for secret in secrets {
             for at in memmem::find_iter(&block, secret) {
+                // Its other name may be the user's, outside the run.
+                if std::mem::take(&mut is_shared) {
+                    let copy = super::draft_of(path)?;
+                    fs::copy(path, &copy)?;
+                    copy.persist(path)?;
+                }
                 let stars = "*".repeat(secret.len());
                 let file = OpenOptions::new().write(true).open(path)?;
                 file.write_all_at(stars.as_bytes(), start + at as u64)?;
@@ -78,5 +85,16 @@ mod tests {
                 "{before}"
             );
         }
+    }
+
+    #[test]
+    fn a_file_that_is_linked_into_the_run_keeps_its_secret_outside() {
+        let folder = tempfile::tempdir().unwrap();
+        let [outside, inside] = ["outside", "inside"].map(|name| folder.path().join(name));
+        fs::write(&outside, "sesame and sesame").unwrap();
+        fs::hard_link(&outside, &inside).unwrap();
+        mask(&inside, &["sesame".to_owned()]).unwrap();
+        assert_eq!(fs::read_to_string(inside).unwrap(), "****** and ******");
+        assert_eq!(fs::read_to_string(outside).unwrap(), "sesame and sesame");
     }
 }
