@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use std::{fs, io};
 
 use basics::{Error, Result};
 
@@ -13,6 +14,7 @@ use super::run_summary::RunSummary;
 use super::runner::{Finished, Runner};
 use crate::exit::Exit;
 use crate::plan::format::Plan;
+use crate::store::RunFolder;
 use crate::symptom::{Fingerprint, Likeness};
 use crate::units::ms;
 
@@ -186,10 +188,7 @@ impl Bench {
             self.example.as_ref()?.folder.as_ref()?,
             explained.join(MINIMAL_RUN),
         );
-        // That of an earlier explanation belongs to another plan.
-        let _ = std::fs::remove_dir_all(&to);
-        let copied = super::merge::copy_run(from, &to);
-        copied
+        replace_run(from, &to)
             .inspect_err(|error| tracing::warn!(%error, "failed to keep the minimal run"))
             .ok()?;
         Some(to)
@@ -197,7 +196,7 @@ impl Bench {
 
     fn set_example(&mut self, run: Option<RunSummary>) {
         let earlier = std::mem::replace(&mut self.example, run).and_then(|run| run.folder);
-        if let Some(Err(error)) = earlier.map(std::fs::remove_dir_all) {
+        if let Some(Err(error)) = earlier.map(fs::remove_dir_all) {
             tracing::warn!(%error, "failed to remove the run of an experiment");
         }
     }
@@ -406,6 +405,24 @@ impl<F: FnMut(&Plan) -> Option<bool>> Trials for F {
     }
 }
 
+/// Copies a run to `to`, in place of that of an earlier explanation, which belongs to another plan.
+/// Anything else of that name is the user's.
+fn replace_run(from: &Path, to: &Path) -> io::Result<()> {
+    let earlier = RunFolder::open(to).ok();
+    if earlier.is_some_and(|run| run.verdict_path().is_file()) && !to.is_symlink() {
+        fs::remove_dir_all(to)?;
+    }
+    fs::create_dir(to).map_err(|error| match error.kind() {
+        io::ErrorKind::AlreadyExists => io::Error::other(format!(
+            "{} exists, and is not a run directory (hint: move it away)",
+            to.display()
+        )),
+        _ => error,
+    })?;
+    // Half a copy would be in the way of the next one.
+    super::merge::copy_run(from, to).inspect_err(|_| drop(fs::remove_dir_all(to)))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -420,5 +437,28 @@ mod tests {
         assert!(bench.fits(&plan, Until::EndOfOvertime) && !bench.fits(&plan, Until::End));
         bench.deadline_ms = 0;
         assert!(!bench.fits(&plan, Until::EndOfOvertime));
+    }
+
+    #[test]
+    fn the_minimal_run_replaces_only_an_earlier_one() {
+        for (files, is_replaced) in [
+            (&["notes.txt"][..], false),
+            (&["plan.toml", "notes.txt"], false),
+            (&["plan.toml", "verdict.json"], true),
+        ] {
+            let folder = tempfile::tempdir().unwrap();
+            let [from, to] = ["example", MINIMAL_RUN].map(|name| folder.path().join(name));
+            fs::create_dir(&from).unwrap();
+            fs::write(from.join("plan.toml"), "new").unwrap();
+            fs::create_dir(&to).unwrap();
+            for file in files {
+                fs::write(to.join(file), "old").unwrap();
+            }
+            assert_eq!(replace_run(&from, &to).is_ok(), is_replaced, "{files:?}");
+            for file in files {
+                let is_kept = fs::read(to.join(file)).is_ok_and(|text| text == b"old");
+                assert_eq!(is_kept, !is_replaced, "{file} of {files:?}");
+            }
+        }
     }
 }
