@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use basics::{Error, Result};
 
 use crate::search::campaign::night::gaps;
-use crate::search::campaign::{Part, RUNS_UNLIMITED, SUMMARY_FILE, Summary};
+use crate::search::campaign::{PLANS_FOLDER, Part, RUNS_UNLIMITED, SUMMARY_FILE, Summary};
 use crate::store::{self, StoreError};
 pub(crate) use evidence::{collect_evidence, copy_run};
 pub(crate) use sources::Sources;
@@ -51,7 +51,7 @@ pub(crate) fn gather(names: &[String]) -> Result<(Summary, Sources)> {
 /// Creates the folder, or a numbered one beside it if the merge could overwrite something in it.
 pub(crate) fn create_folder(out: &Path, writes_junit: bool) -> Result<PathBuf, StoreError> {
     let is_written = |name: &str| match name {
-        SUMMARY_FILE | "summary.txt" | "report.html" => true,
+        SUMMARY_FILE | PLANS_FOLDER | "summary.txt" | "report.html" => true,
         "junit.xml" => writes_junit,
         _ => (name.strip_prefix(['F', 'U'])).is_some_and(|it| it.parse::<u64>().is_ok()),
     };

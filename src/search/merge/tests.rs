@@ -335,3 +335,12 @@ fn the_released_summary_has_the_same_json() {
     assert_eq!(serde_json::to_string(&released).unwrap(), text);
     assert_eq!(crate::campaign::render(&released), report::render(&summary));
 }
+
+#[test]
+fn a_merge_goes_beside_a_folder_that_has_plans() {
+    let folder = tempfile::tempdir().unwrap();
+    let out = folder.path().join("out");
+    std::fs::create_dir_all(out.join("plans")).unwrap();
+    let chosen = super::create_folder(&out, true).unwrap();
+    assert_eq!(chosen, folder.path().join("out-2"));
+}
