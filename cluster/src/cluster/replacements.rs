@@ -8,6 +8,7 @@ use faults::target::Replacements;
 use faults::{Name, TargetError};
 
 use super::Cluster;
+use crate::files::empty_data;
 use crate::node::spec::NodeCommand;
 
 /// What a node needs to start again without its data.
@@ -85,15 +86,36 @@ impl Replacements for Cluster {
 
 /// Deletes all that is in the folder `data`, and writes the files.
 pub(super) fn renew(data: &Path, files: &[(PathBuf, String)]) -> io::Result<()> {
-    for entry in fs::read_dir(data)? {
-        let entry = entry?;
-        match entry.file_type()?.is_dir() {
-            true => fs::remove_dir_all(entry.path())?,
-            false => fs::remove_file(entry.path())?,
-        }
-    }
+    empty_data(data)?;
     files.iter().try_for_each(|(path, text)| {
         path.parent().map_or(Ok(()), fs::create_dir_all)?;
         fs::write(path, text)
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::symlink;
+
+    use super::*;
+
+    #[test]
+    fn emptying_a_node_follows_no_link() {
+        let folder = tempfile::tempdir().unwrap();
+        let [data, linked, outside] =
+            ["data", "linked", "outside"].map(|name| folder.path().join(name));
+        fs::create_dir(&outside).unwrap();
+        fs::write(outside.join("precious"), "mine").unwrap();
+        fs::create_dir(&data).unwrap();
+        symlink(&outside, data.join("wal")).unwrap();
+        renew(&data, &[]).unwrap();
+        assert_eq!(fs::read_dir(&data).unwrap().count(), 0);
+
+        symlink(&outside, &linked).unwrap();
+        for data in [linked.join(""), linked] {
+            let why = renew(&data, &[]).unwrap_err().to_string();
+            assert!(why.contains("is a symbolic link"), "{why}");
+        }
+        assert!(outside.join("precious").exists());
+    }
 }

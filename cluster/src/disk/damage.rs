@@ -15,6 +15,7 @@ use super::files::Files;
 use super::journal::Ino;
 use super::pattern::matches;
 use super::tree::{ROOT, Tree};
+use crate::files::empty_data;
 
 /// The largest data folder that is copied. The node's disk stands still meanwhile.
 const COPY_BYTES_MAX: u64 = 1 << 30;
@@ -154,13 +155,7 @@ fn restore(data: &Path, copy: &Path) -> io::Result<Vec<Value>> {
             done.push(change(&path.to_string_lossy(), bytes, left));
         }
     }
-    for entry in fs::read_dir(data)? {
-        let entry = entry?;
-        match entry.file_type()?.is_dir() {
-            true => fs::remove_dir_all(entry.path())?,
-            false => fs::remove_file(entry.path())?,
-        }
-    }
+    empty_data(data)?;
     for entry in fs::read_dir(copy)? {
         let entry = entry?;
         fs::rename(entry.path(), data.join(entry.file_name()))?;

@@ -79,17 +79,14 @@ struct Opened {
 }
 
 impl Files {
-    /// Loads `data` and treats it as durable. `kept` is a sibling folder on the same file system.
+    /// Loads `data` and treats it as durable. `kept` names a sibling folder on the same file system.
+    /// It gets a number if the name is taken.
     pub fn load(data: &Path, kept: &Path) -> io::Result<Self> {
         fs::create_dir_all(data)?;
-        // Discard files left by an earlier run.
-        match fs::remove_dir_all(kept) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-            _ => fs::create_dir(kept)?,
-        }
+        let kept = crate::files::create_unique(kept, |path| fs::create_dir(path))?;
         Ok(Self {
             data: data.to_owned(),
-            kept: kept.to_owned(),
+            kept,
             tree: Tree::load(data)?,
             journal: Journal::default(),
             unsynced: HashMap::new(),
@@ -106,6 +103,10 @@ impl Files {
 
     /// Forgets all unsynced changes, and loads the folder again. No file may be open.
     pub fn reload(&mut self) -> io::Result<()> {
+        match fs::remove_dir_all(&self.kept) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+            _ => {}
+        }
         *self = Files {
             is_ordered: self.is_ordered,
             ..Files::load(&self.data, &self.kept)?

@@ -62,6 +62,8 @@ pub struct Step {
 
 /// Lists the steps of a recording. `scratch` must not exist, and is removed again.
 pub fn survey(log: &Path, scratch: &Path) -> io::Result<Survey> {
+    scratch.parent().map_or(Ok(()), fs::create_dir_all)?;
+    fs::create_dir(scratch)?;
     let surveyed = Replay::new(scratch).and_then(|replay| replay.survey(Records::open(log)?));
     let _ = fs::remove_dir_all(scratch);
     surveyed

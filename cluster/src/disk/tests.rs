@@ -609,3 +609,17 @@ fn after_a_failed_fsync() -> (tempfile::TempDir, Files, Ino) {
     files.fail_sync(ino);
     (folder, files, ino)
 }
+
+/// A program that uses the library chooses the data folder, and may have anything beside it.
+#[test]
+fn a_folder_beside_the_data_is_left_alone() {
+    let folder = tempfile::tempdir().unwrap();
+    let [data, kept] = ["data", "kept"].map(|name| folder.path().join(name));
+    fs::create_dir(&kept).unwrap();
+    fs::write(kept.join("precious"), "mine").unwrap();
+    let mut files = Files::load(&data, &kept).unwrap();
+    files.reload().unwrap();
+    files.close();
+    assert_eq!(fs::read_to_string(kept.join("precious")).unwrap(), "mine");
+    assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 2);
+}

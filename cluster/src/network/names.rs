@@ -121,19 +121,26 @@ pub(super) fn cover_etc(hosts: &[Host], scratch: &Path) -> Result<(), SystemCall
         ("nsswitch.conf", &with_dns),
     ];
     for (name, edit) in edits {
-        let (path, ours) = (Path::new("/etc").join(name), scratch.join(name));
+        let path = Path::new("/etc").join(name);
         let text = match fs::read(&path) {
             // Without these files a resolver asks the loopback interface anyway.
             Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
             read => read.call(format!("read /etc/{name}"))?,
         };
-        fs::write(&ours, edit(&String::from_utf8_lossy(&text))).call(format!("write a {name}"))?;
-        let none = None::<&str>;
-        let mounted = mount(Some(&ours), &path, none, MsFlags::MS_BIND, none);
-        fs::remove_file(&ours).call(format!("remove a {name}"))?;
-        mounted.call(format!("cover /etc/{name}"))?;
+        let (text, none) = (edit(&String::from_utf8_lossy(&text)), None::<&str>);
+        let cover = |ours: &Path| mount(Some(ours), &path, none, MsFlags::MS_BIND, none);
+        with_file(&scratch.join(name), &text, cover)
+            .call(format!("write a {name}"))?
+            .call(format!("cover /etc/{name}"))?;
     }
     Ok(())
+}
+
+/// Lends `action` a new file with this text, at or near `wanted`, and removes it again.
+fn with_file<T>(wanted: &Path, text: &str, action: impl FnOnce(&Path) -> T) -> io::Result<T> {
+    let path = crate::files::create_unique(wanted, |path| fs::File::create_new(path).map(drop))?;
+    let done = fs::write(&path, text).map(|()| action(&path));
+    fs::remove_file(&path).and(done)
 }
 
 /// Removes these names from a hosts file. The machine may have its own `n1`.
@@ -198,5 +205,16 @@ mod tests {
             with_dns("passwd: files\nhosts: myhostname resolve [!UNAVAIL=return] dns"),
             "passwd: files\nhosts: files dns myhostname\n"
         );
+    }
+
+    #[test]
+    fn a_file_in_the_scratch_folder_is_left_alone() {
+        let scratch = tempfile::tempdir().unwrap();
+        let hosts = scratch.path().join("hosts");
+        fs::write(&hosts, "mine").unwrap();
+        let lent = with_file(&hosts, "ours", |path| fs::read_to_string(path).unwrap());
+        assert_eq!(lent.unwrap(), "ours");
+        assert_eq!(fs::read_to_string(hosts).unwrap(), "mine");
+        assert_eq!(fs::read_dir(scratch.path()).unwrap().count(), 1);
     }
 }

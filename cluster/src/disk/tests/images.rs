@@ -135,3 +135,13 @@ fn a_recording_stops_at_its_limit_and_has_no_later_image() {
         .is_err()
     );
 }
+
+#[test]
+fn a_survey_refuses_a_scratch_folder_that_exists() {
+    let folder = tempfile::tempdir().unwrap();
+    let [log, scratch] = ["log", "scratch"].map(|name| folder.path().join(name));
+    fs::create_dir(&scratch).unwrap();
+    fs::write(scratch.join("precious"), "mine").unwrap();
+    assert!(survey(&log, &scratch).is_err());
+    assert!(scratch.join("precious").exists());
+}
