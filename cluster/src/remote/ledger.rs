@@ -155,8 +155,9 @@ pub(super) fn heal_all(area: &Path, own: &Path) -> io::Result<Vec<Healed>> {
     Ok(all)
 }
 
-/// Returns whether an agent's notes are in the folder, or else nothing but what an agent begins
-/// with. A user may have unpacked a release or copied a run folder under such a name.
+/// Returns whether the notes of this folder's agent are in it, or else nothing but what an agent
+/// begins with. A user may have unpacked a release, or copied a run's or an agent's folder, under such
+/// a name.
 fn is_ours(folder: &Path) -> bool {
     let name = folder.file_name().and_then(|name| name.to_str());
     let Some(token) = name.and_then(|name| name.strip_prefix(PREFIX)) else {
@@ -170,10 +171,16 @@ fn is_ours(folder: &Path) -> bool {
             && !names.is_empty()
             && names.iter().all(|it| it == "whitewater" || it == FILE)
     };
+    // An agent marks its processes with the name of its folder.
+    let is_foreign =
+        |note: &Note| matches!(note, Note::Processes { token } if Some(&**token) != name);
     fs::symlink_metadata(folder).is_ok_and(|found| {
         found.is_dir()
             && found.uid() == geteuid().as_raw()
-            && (read(folder).is_ok_and(|notes| !notes.is_empty()) || is_fresh(&found))
+            && match read(folder) {
+                Ok(notes) if !notes.is_empty() => !notes.iter().any(is_foreign),
+                _ => is_fresh(&found),
+            }
     })
 }
 
@@ -372,9 +379,9 @@ mod tests {
     #[test]
     fn a_ledger_is_applied_exactly_once() {
         let area = tempfile::tempdir().unwrap();
-        let folder = area.path().join("whitewater-x");
+        let token = format!("{PREFIX}of-a-test-{}", std::process::id());
+        let folder = area.path().join(&token);
         fs::create_dir(&folder).unwrap();
-        let token = format!("of-a-test-{}", std::process::id());
         let mut ledger = Ledger::create(&folder).unwrap();
         let from = "127.0.0.1".to_owned();
         ledger.note(&Note::Agent { pid: 1, from }).unwrap();
@@ -445,5 +452,20 @@ mod tests {
             heal_all(area.path(), Path::new("")).unwrap();
             assert_eq!(!folder.exists(), is_removed, "{name} with {files:?}");
         }
+    }
+
+    #[test]
+    fn a_copy_of_an_agents_folder_is_left_alone() {
+        let area = tempfile::tempdir().unwrap();
+        let [copy, data] = ["whitewater-saved", "data"].map(|name| area.path().join(name));
+        fs::create_dir(&copy).unwrap();
+        fs::create_dir(&data).unwrap();
+        let mut ledger = Ledger::create(&copy).unwrap();
+        ledger.note(&Note::Folder { path: data.clone() }).unwrap();
+        let token = format!("{PREFIX}original-{}", std::process::id());
+        ledger.note(&Note::Processes { token }).unwrap();
+        drop(ledger);
+        assert_eq!(heal_all(area.path(), Path::new("")).unwrap(), []);
+        assert!(copy.exists() && data.exists());
     }
 }

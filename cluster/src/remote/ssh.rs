@@ -48,7 +48,7 @@ const OPTIONS: [&str; 14] = [
 /// it if not, and becomes the agent. The cache keeps one version, and is used only if the user owns it.
 const SCRIPT: &str = "umask 077; \
     d=$(mktemp -d \"${TMPDIR:-/tmp}/whitewater-XXXXXXXXXX\") || exit 71; \
-    trap \"rm -rf \\\"$d\\\"\" 0; trap \"exit 72\" 1 2 15; \
+    trap \"rm -rf \\\"\\$d\\\"\" 0; trap \"exit 72\" 1 2 15; \
     c=\"${TMPDIR:-/tmp}/.whitewater-agent-$(id -u)\"; mkdir \"$c\" 2> /dev/null; \
     test -L \"$c\" && c=$d; test -O \"$c\" || c=$d; \
     w=send; ln \"$c/agent-HASH\" \"$d/whitewater\" 2> /dev/null && w=cached; \
@@ -237,5 +237,21 @@ mod tests {
             error.contains("host a") && error.contains("Darwin"),
             "{error}"
         );
+    }
+
+    #[test]
+    fn a_failed_script_removes_its_own_folder_whatever_its_path() {
+        let area = tempfile::tempdir().unwrap();
+        let [precious, temporary] = ["a", "a\" \"b"].map(|name| area.path().join(name));
+        std::fs::create_dir(&precious).unwrap();
+        std::fs::create_dir(&temporary).unwrap();
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &SCRIPT.replace("SIZE", "1")]);
+        shell.current_dir(area.path()).env("TMPDIR", &temporary);
+        // The executable does not arrive.
+        assert_eq!(shell.output().unwrap().status.code(), Some(74));
+        assert!(precious.exists());
+        let mut left = std::fs::read_dir(temporary).unwrap().flatten();
+        assert!(left.all(|entry| entry.file_name().as_encoded_bytes().starts_with(b".")));
     }
 }
