@@ -13,6 +13,8 @@
 //! Other systems than Linux on x86-64 can only read a [`Record`].
 
 #[cfg(target_os = "linux")]
+mod compat;
+#[cfg(target_os = "linux")]
 #[doc(hidden)]
 pub mod debugger;
 #[cfg_attr(
@@ -29,9 +31,6 @@ pub mod record;
 #[doc(hidden)]
 pub mod relayed;
 mod request;
-#[cfg(target_os = "linux")]
-#[doc(hidden)]
-pub mod temporary;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -39,6 +38,9 @@ use std::process::Command;
 
 use serde::{Deserialize, Serialize};
 
+#[cfg(target_os = "linux")]
+#[doc(hidden)]
+pub use compat::temporary;
 #[doc(hidden)]
 pub use engine::supervise_with_debugger;
 pub use packet::{Body, Packet, Segment, Switch};

@@ -21,6 +21,7 @@ use cluster::Mode;
 use faults::Unavailable;
 
 use super::execution::Execution;
+use super::leftovers::temporary;
 use super::{backends, leftovers};
 use crate::interrupt::Interrupt;
 use crate::notice::Notice;
@@ -115,6 +116,7 @@ fn execute_here(
             text: format!("no sandbox: {why}"),
         });
     }
+    let _temporary = temporary::Owner::create(&plan.system, folder);
     let ended = if mode == Mode::Sandbox {
         sandbox::execute(plan, folder, watch)
     } else {

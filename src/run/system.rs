@@ -37,6 +37,7 @@ use workloads::clients::protocol::Setting;
 use crate::plan::format::SystemPlan;
 use crate::plan::programs::{self, Found};
 use crate::plan::raft_groups::RaftGroups;
+use crate::run::leftovers::temporary;
 use crate::store::RunFolder;
 
 /// One group of the system's nodes, or all if it has no groups. Nodes are numbered within it.
@@ -58,6 +59,7 @@ pub struct System {
     shells: Vec<Option<Shell>>,
     /// Whether the nodes see this machine's programs and files.
     is_local: bool,
+    temporary: temporary::Directories,
     plan: SystemPlan,
     /// Every program that the definition runs.
     programs: Vec<inventory::Used>,
@@ -114,6 +116,7 @@ impl System {
         let serves_names = |it: &Definition| it.ports.values().any(|port| *port == DNS_PORT);
         let has_names =
             addresses.mode() == Mode::Sandbox && !definition.each_group().iter().any(serves_names);
+        let temporary = temporary::Directories::of_group(&plan, &definition, folder)?;
         Ok(System {
             is_main: false,
             raft_groups: None,
@@ -134,6 +137,7 @@ impl System {
             places,
             shells: Vec::new(),
             is_local: true,
+            temporary,
             plan,
             programs: Vec::new(),
         })
@@ -192,6 +196,7 @@ impl System {
             places,
             shells,
             is_local: false,
+            temporary: temporary::Directories::default(),
             plan,
             programs: Vec::new(),
         })

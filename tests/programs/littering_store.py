@@ -1,7 +1,9 @@
-"""Litters at each start, and then is store.py. The variable LITTER begins the names of its files."""
+"""Litters at each start, and then is store.py. The variable LITTER begins the names of its files in /tmp."""
 
 import os
 import runpy
+import socket
+import sys
 import tempfile
 from pathlib import Path
 
@@ -11,13 +13,20 @@ assert Path(f"{shared}-input").read_text() == "theirs"
 with open(f"{shared}-output", "a") as output:
     output.write(".")
 
-tempfile.mkstemp(prefix=mark)
-Path(tempfile.mkdtemp(prefix=mark, dir="/tmp"), "inner").write_text("litter")
-Path(f"{shared}-{os.urandom(2).hex()}").write_text("litter")
-# As a JVM unpacks a library.
-libraries = f"{mark}-lib{os.path.basename(os.path.dirname(os.getcwd()))}-"
-print("unpacked before:", len(list(Path("/tmp").glob(f"{libraries}*"))), flush=True)
-Path("/tmp", f"{libraries}{os.urandom(8).hex()}.so").write_bytes(b"\x7fELF")
+if sys.argv[-1].startswith("-Djava.io.tmpdir="):
+    tempfile.tempdir = sys.argv.pop().partition("=")[2]
+own = Path(tempfile.gettempdir())
+Path("tmpdir").write_text(str(own))
+if "WHITEWATER_TEMPORARY" not in os.environ:
+    read_only = Path(tempfile.mkdtemp(prefix=mark))
+    (read_only / "inner").write_text("litter")
+    (read_only / "link").symlink_to(f"{shared}-folder")
+    read_only.chmod(0o500)
+    socket.socket(socket.AF_UNIX).bind(f"{os.environ['TMPDIR']}/{os.urandom(25).hex()}")
+    # As a JVM unpacks a library.
+    print("unpacked before:", len(list(own.glob("*.so"))), "kept:", (own / "state").exists(), flush=True)
+    (own / f"lib{os.urandom(8).hex()}.so").write_bytes(b"\x7fELF")
+(own / "state").touch()
 
 with open("wal", "ab") as wal:
     wal.write(b"entry")

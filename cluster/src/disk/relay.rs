@@ -122,7 +122,7 @@ fn tell(name: &CStr) -> nix::Result<()> {
 }
 
 /// The thread that has made a call.
-pub(crate) struct Caller(pub u32);
+struct Caller(u32);
 
 impl Caller {
     fn descriptor(&self, number: u64) -> PathBuf {
@@ -151,15 +151,5 @@ impl Caller {
             Ok(below) => Path::new(&format!("/proc/{}/root", self.0)).join(below),
             Err(_) => self.base(folder).join(path),
         })
-    }
-
-    /// Returns the same path by its name. A caller with another root has no name for it here.
-    pub fn absolute_path(&self, folder: u64, address: u64) -> Option<PathBuf> {
-        let path = self.read_path(address)?;
-        let root = fs::read_link(format!("/proc/{}/root", self.0)).ok()?;
-        match path.is_absolute() {
-            true => (root == Path::new("/")).then_some(path),
-            false => Some(fs::read_link(self.base(folder)).ok()?.join(path)),
-        }
     }
 }

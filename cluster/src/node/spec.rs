@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use faults::Name;
 
+use super::temporary::OWN_DIRECTORY;
 use crate::exit::RestartPolicy;
 use crate::network::Entrance;
 use crate::process::stage::OWN_EXECUTABLE;
@@ -103,6 +104,12 @@ impl NodeCommand {
     /// Makes the program start in this folder.
     pub fn start_in(&mut self, folder: impl Into<OsString>) {
         self.env.push((WORKING_DIR.into(), folder.into()));
+    }
+
+    /// Lets the node's init remove from this directory what the node's earlier starts have unpacked.
+    #[doc(hidden)]
+    pub fn own_temporary_directory(&mut self, directory: impl Into<OsString>) {
+        self.env.push((OWN_DIRECTORY.into(), directory.into()));
     }
 
     /// Runs the current executable with these arguments, even if its file has been replaced.

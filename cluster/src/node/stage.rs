@@ -18,8 +18,8 @@ use tracing::debug;
 use crate::disk::mount::attach;
 use crate::error::{CallContext, SystemCall};
 use crate::mode::Mode;
-use crate::node::held_calls;
 use crate::node::spec::{NodeCommand, User, WORKING_DIR};
+use crate::node::{held_calls, temporary};
 use crate::process::init::{self, Begin, Request};
 use crate::process::lifeline::{ChildEnd, Lifeline, inherit, inherited};
 use crate::process::namespaces::{make_mounts_private, mount_proc};
@@ -176,11 +176,12 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
         connected(ORDERS)?.map(Orders::inherited),
         connected(DEPOSIT)?,
     );
-    let has_disk = disk.is_some();
-    let hold_calls = || held_calls::serve(has_disk, deposit).call("hold the node's calls");
     hand_out_variables(&mut programs);
     let _named = tracing::debug_span!("node", name = %name.display()).entered();
     close_at_exec_from(3);
+    if let Some(directory) = std::env::var_os(temporary::OWN_DIRECTORY) {
+        temporary::remove_unpacked_libraries(directory.as_ref());
+    }
     // Detach from the terminal. The controller handles Ctrl-C.
     setsid().call("begin a session")?;
     let outcome = if mode == SANDBOX {
@@ -189,9 +190,8 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
         set_up_namespaces(&name.to_string_lossy())?;
         uptime.enter()?;
         if let Some(disk) = disk {
-            enter_disk(disk)?;
+            enter_disk(disk, deposit)?;
         }
-        hold_calls()?;
         init::run(
             &mut programs,
             begin,
@@ -205,9 +205,8 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
         if let Some(disk) = disk {
             unshare(CloneFlags::CLONE_NEWNS).call("create a mount namespace")?;
             make_mounts_private()?;
-            enter_disk(disk)?;
+            enter_disk(disk, deposit)?;
         }
-        hold_calls()?;
         run_plain(&mut programs, begin, orders.as_ref())
     };
     outcome.map_err(|error| StageError {
@@ -277,11 +276,12 @@ fn set_up_namespaces(name: &str) -> Result<(), SystemCall> {
 
 /// Mounts the node's disk on its working directory, the data folder, and changes into it. The mount
 /// leaves this namespace when its last process exits.
-fn enter_disk(mount: OwnedFd) -> Result<(), SystemCall> {
+fn enter_disk(mount: OwnedFd, deposit: Option<OwnedFd>) -> Result<(), SystemCall> {
     let folder = getcwd().call("find the data directory")?;
     debug!(folder = %folder.display(), "attaching the disk");
     attach(mount, &folder)?;
-    chdir(&folder).call("go to the node's disk")
+    chdir(&folder).call("go to the node's disk")?;
+    held_calls::serve(deposit).call("hold the node's calls")
 }
 
 /// Runs the programs without a PID namespace. This process must then kill its descendants itself:

@@ -1,7 +1,6 @@
 //! What becomes of each system call. One that is not listed here is a gap.
 
 pub(super) mod aio;
-mod creations;
 mod datagrams;
 pub(super) mod descriptors;
 mod disks;
@@ -153,9 +152,9 @@ fn handling(name: Sysno) -> Handling {
         rt_sigaction | rt_sigprocmask | rt_sigreturn | rt_sigpending | sigaltstack | clock_getres
         | restart_syscall => Free,
         // Files and descriptors.
-        lseek | pread64 | preadv | preadv2 | copy_file_range
+        lseek | pread64 | preadv | preadv2 | copy_file_range | creat
         | truncate | ftruncate | fallocate | fadvise64 | readahead | sync_file_range | access
-        | faccessat | faccessat2 | getcwd | chdir | fchdir
+        | faccessat | faccessat2 | getcwd | chdir | fchdir | mkdir | mkdirat
         | rmdir | rename | renameat | renameat2 | link | linkat | unlink | unlinkat | symlink
         | symlinkat | mknod | mknodat | chmod | fchmod | fchmodat | chown | fchown | lchown
         | fchownat | utime | utimes | futimesat | utimensat | getxattr | lgetxattr | fgetxattr
@@ -166,7 +165,6 @@ fn handling(name: Sysno) -> Handling {
         | inotify_add_watch | inotify_rm_watch => Free,
 
         open | openat => Quiet(World::open),
-        creat | mkdir | mkdirat => Quiet(World::create),
         pwrite64 | pwritev | pwritev2 => Quiet(World::write_at),
         stat | lstat | fstat | newfstatat => Quiet(files::stat),
         statfs | fstatfs => Quiet(files::statfs),

@@ -119,8 +119,11 @@ impl Journal {
         }
     }
 
-    pub fn note_output(&mut self, path: &Path) {
-        self.outputs.insert(path.to_owned());
+    /// Notes a file that a program may be about to create, so that reading it is no input.
+    pub fn note_output(&mut self, path: &str) {
+        if path.starts_with('/') && !path.starts_with("/dev/") && !Path::new(path).exists() {
+            self.outputs.insert(path.into());
+        }
     }
 
     fn note_file(&mut self, name: PathBuf, path: &Path) {

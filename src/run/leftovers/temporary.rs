@@ -1,211 +1,253 @@
-//! Removes what the nodes [were seen to create](exact::temporary) in the temporary folders, except
-//! for what the plan names.
+//! Gives each local node a temporary directory of its own, which is removed after the run.
+//!
+//! The command makes a directory for the run, so that it can remove it even if the controller is
+//! killed. The controller makes one inside it for each node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
-use std::fs;
+use std::fs::{self, Permissions};
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::{env, process};
 
-use exact::temporary::{Creation, LISTS, VARIABLE, Watch};
+use basics::{Context, Result};
+use cluster::NodeCommand;
+use serde::{Deserialize, Serialize};
+use systems::definition::Definition;
+use walkdir::WalkDir;
 
-use crate::plan::format::Plan;
+use crate::plan::format::SystemPlan;
+use crate::plan::programs;
+use crate::store::RunFolder;
 
-/// A larger file is no script or configuration.
-const SCRIPT_BYTES_MAX: u64 = 1 << 20;
+/// A definition that sets this in `node.env` keeps the machine's temporary directory.
+const OPT_OUT: &str = "WHITEWATER_TEMPORARY";
 
-/// Returns the variable that makes a node's init list its temporary files.
-pub(in crate::run) fn watch(run: &Path, node: &str, args: &[OsString]) -> (OsString, OsString) {
-    let of_jvm = (args.iter()).filter_map(|arg| arg.to_str()?.strip_prefix("-Djava.io.tmpdir="));
-    let mut folders = Vec::from_iter(of_jvm.chain(["/tmp", "/var/tmp"]).map(PathBuf::from));
-    folders.push(std::env::temp_dir());
-    folders.retain(|folder| folder.is_absolute());
-    let watch = Watch {
-        run: run.to_owned(),
-        node: node.to_owned(),
-        folders,
-    };
-    (VARIABLE.into(), watch.to_value())
+/// The file of a run folder that has its [`Directories`], while they exist.
+const RECORD: &str = "temporary.json";
+
+/// A socket's path has at most 108 bytes. Below a parent of this length, 50 are left for its name.
+const PARENT_BYTES_MAX: usize = 40;
+
+/// How many names are tried. Killed commands with the same process ID may have left some.
+const NAMES_MAX: usize = 1_000;
+
+/// Every JVM reads its options from this variable. It ignores `TMPDIR`.
+const JVM_OPTIONS: &str = "JAVA_TOOL_OPTIONS";
+
+/// Begins the option that names a JVM's temporary directory.
+const JVM_OPTION: &str = "-Djava.io.tmpdir=";
+
+/// The name and value of an environment variable.
+pub(in crate::run) type Variable = (OsString, OsString);
+
+/// The directories of a run, each with one for every node inside. By default there are none.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub(in crate::run) struct Directories {
+    /// Takes the place of the machine's temporary directory.
+    tmpdir: Option<PathBuf>,
+    /// Take the places of those that the definition names for a JVM.
+    of_jvms: BTreeMap<String, PathBuf>,
 }
 
-pub(super) fn remove(plan: &Plan, run: &Path) {
-    let Ok(lists) = fs::read_dir(run.join(LISTS)) else {
-        return;
-    };
-    let creations = lists
-        .flatten()
-        .flat_map(|list| Creation::read_all(&list.path()));
-    remove_unless_named(creations, &Mentions::of(plan));
-    let _ = fs::remove_dir_all(run.join(LISTS));
+/// Removes the directories that it has created, with all that is inside, when it is dropped.
+pub(in crate::run) struct Owner {
+    created: Directories,
+    record: PathBuf,
 }
 
-fn remove_unless_named(creations: impl Iterator<Item = Creation>, mentions: &Mentions) {
-    let found = creations.filter_map(|made| Some((made.path.clone(), (made.find()?, made))));
-    // A folder sorts before what is in it.
-    let mut doomed: BTreeMap<PathBuf, bool> = BTreeMap::new();
-    for (path, (facts, creation)) in BTreeMap::from_iter(found) {
-        let is_doomed = match creation.is_outermost {
-            true => !mentions.names(&creation),
-            false => path.parent().and_then(|parent| doomed.get(parent)) == Some(&true),
+impl Owner {
+    /// Where a directory cannot be created, the nodes use the shared one, and nothing is removed.
+    pub fn create(system: &SystemPlan, run: &RunFolder) -> Option<Self> {
+        // The supervisor has made a private one, which ends with the sandbox.
+        if exact::is_inside() {
+            return None;
+        }
+        let create_in = |parent: &Path| {
+            let created = create_numbered(parent);
+            let warn =
+                |error: &io::Error| tracing::warn!(%error, ?parent, "no temporary directory");
+            created.inspect_err(warn).ok()
         };
-        if is_doomed {
-            doomed.insert(path, facts.is_dir());
+        let parents = [env::temp_dir(), "/tmp".into()];
+        let mut suitable = parents.iter().filter(|parent| is_suitable(parent));
+        let named = named_for_jvms(system).into_iter();
+        let of_jvms =
+            named.filter_map(|parent| Some((parent.clone(), create_in(parent.as_ref())?)));
+        let owner = Owner {
+            created: Directories {
+                tmpdir: suitable.find_map(|parent| create_in(parent)),
+                of_jvms: of_jvms.collect(),
+            },
+            record: run.path().join(RECORD),
+        };
+        fs::write(&owner.record, serde_json::to_vec(&owner.created).ok()?).ok()?;
+        Some(owner)
+    }
+}
+
+impl Drop for Owner {
+    fn drop(&mut self) {
+        for path in self.created.all() {
+            // Without root, nothing can be removed from a directory that a node has made read-only.
+            let entries = WalkDir::new(path).follow_root_links(false).into_iter();
+            for folder in entries.flatten().filter(|entry| entry.file_type().is_dir()) {
+                let _ = fs::set_permissions(folder.path(), Permissions::from_mode(0o700));
+            }
+            if let Err(error) = fs::remove_dir_all(path) {
+                tracing::warn!(%error, ?path, "failed to remove a temporary directory");
+            }
+        }
+        let _ = fs::remove_file(&self.record);
+    }
+}
+
+impl Directories {
+    /// Finds the run's directories, and creates those of one group's nodes inside them.
+    pub fn of_group(group: &SystemPlan, definition: &Definition, run: &RunFolder) -> Result<Self> {
+        if definition.node.env.contains_key(OPT_OUT) {
+            return Ok(Directories::default());
+        }
+        let directories = match fs::read(run.path().join(RECORD)) {
+            Ok(record) => serde_json::from_slice(&record).or_failed(RECORD)?,
+            // A name with a process ID would differ in the replay.
+            Err(_) if exact::is_inside() => {
+                let named = named_for_jvms(group).into_iter();
+                Directories {
+                    tmpdir: Some(env::temp_dir()),
+                    of_jvms: named.map(|named| (named, env::temp_dir())).collect(),
+                }
+            }
+            Err(_) => Directories::default(),
+        };
+        for parent in directories.all() {
+            for path in group.nodes.iter().map(|node| parent.join(&**node)) {
+                // The mode of /tmp, since a node may change its user.
+                fs::create_dir_all(&path)
+                    .and_then(|()| fs::set_permissions(&path, Permissions::from_mode(0o1777)))
+                    .or_failed(format_args!("failed to create {}", path.display()))?;
+            }
+        }
+        Ok(directories)
+    }
+
+    fn all(&self) -> impl Iterator<Item = &PathBuf> {
+        self.tmpdir.iter().chain(self.of_jvms.values())
+    }
+
+    /// Leads a node's main program to its directories.
+    pub fn assign(&self, node: &str, main: &mut NodeCommand) {
+        let mut of_jvm = self.tmpdir.as_ref().map(|parent| parent.join(node));
+        for argument in &mut main.args {
+            let named = argument
+                .to_str()
+                .and_then(|text| text.strip_prefix(JVM_OPTION));
+            if let Some(parent) = named.and_then(|named| self.of_jvms.get(named)) {
+                *argument = jvm_option(of_jvm.insert(parent.join(node)));
+            }
+        }
+        main.env.extend(self.variables(node, &main.env));
+        if let Some(directory) = of_jvm {
+            main.own_temporary_directory(directory);
         }
     }
-    for (path, is_folder) in doomed.iter().rev() {
-        // A folder stays if others have put something into it.
-        let removed = match is_folder {
-            true => fs::remove_dir(path),
-            false => fs::remove_file(path),
+
+    /// Returns the variables that lead a program to a node's directory. Those that the definition has
+    /// `given` it win.
+    pub fn variables(&self, node: &str, given: &[Variable]) -> Vec<Variable> {
+        let Some(directory) = self.tmpdir.as_ref().map(|parent| parent.join(node)) else {
+            return Vec::new();
         };
-        tracing::debug!(path = %path.display(), ?removed, "a temporary file of a node");
+        let value_of =
+            |wanted: &str| Some(given.iter().rfind(|(name, _)| name == wanted)?.1.clone());
+        let mut jvm_options = jvm_option(&directory);
+        // Of two values for a property, the JVM takes the later.
+        if let Some(others) = value_of(JVM_OPTIONS).or_else(|| env::var_os(JVM_OPTIONS)) {
+            jvm_options.push(" ");
+            jvm_options.push(others);
+        }
+        let tmpdir = value_of("TMPDIR").unwrap_or_else(|| directory.into());
+        vec![("TMPDIR".into(), tmpdir), (JVM_OPTIONS.into(), jvm_options)]
     }
 }
 
-/// The texts that may name a file which is wanted after the run.
-struct Mentions {
-    /// The plan with its definition, once for each node.
-    plan: String,
-    /// The small text files that the plan names.
-    scripts: String,
+fn jvm_option(directory: &Path) -> OsString {
+    OsString::from_iter([JVM_OPTION.as_ref(), directory.as_os_str()])
 }
 
-impl Mentions {
-    fn of(plan: &Plan) -> Self {
-        let here = plan.system.here.clone().unwrap_or_default();
-        let text = plan.to_toml().replace("{here}", &here.to_string_lossy());
-        let words = text.split(|letter| letter != '/' && !is_in_name(letter));
-        let scripts = BTreeSet::from_iter(words).into_iter().filter_map(|word| {
-            let path = here.join(word);
-            let facts = fs::metadata(&path).ok()?;
-            let is_small = facts.is_file() && (1..=SCRIPT_BYTES_MAX).contains(&facts.len());
-            is_small.then(|| fs::read_to_string(path).ok())?
-        });
-        let nodes = plan.system.nodes.iter();
-        Mentions {
-            scripts: Vec::from_iter(scripts).join("\n"),
-            plan: String::from_iter(nodes.map(|node| text.replace("{node.name}", node))),
+/// Returns the shared directories that the nodes' arguments name for a JVM. Those below `{data}`
+/// or the like are a node's own already.
+fn named_for_jvms(system: &SystemPlan) -> BTreeSet<String> {
+    let definitions = system.definitions().into_iter();
+    let arguments = definitions.flat_map(|group| programs::filled(&group.node.args, system.here()));
+    let named = arguments.filter_map(|text| Some(text.strip_prefix(JVM_OPTION)?.to_owned()));
+    BTreeSet::from_iter(named.filter(|path| path.starts_with('/') && Path::new(path).is_dir()))
+}
+
+/// The JVM splits its options at spaces and quotes, and each node has another working directory.
+fn is_suitable(parent: &Path) -> bool {
+    let bytes = parent.as_os_str().as_encoded_bytes();
+    let is_separator = |byte: &u8| byte.is_ascii_whitespace() || b"'\"".contains(byte);
+    parent.is_absolute() && bytes.len() <= PARENT_BYTES_MAX && !bytes.iter().any(is_separator)
+}
+
+/// Creates a directory that did not exist. Only digits differ between names, so that messages
+/// which quote a path still count as the same failure.
+fn create_numbered(parent: &Path) -> io::Result<PathBuf> {
+    static NEXT_NUMBER: AtomicU64 = AtomicU64::new(1);
+    for _ in 0..NAMES_MAX {
+        let number = NEXT_NUMBER.fetch_add(1, Ordering::Relaxed);
+        let path = parent.join(format!("ww-{}-{number}", process::id()));
+        match fs::create_dir(&path) {
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
+            Err(error) => return Err(error),
+            Ok(()) => {
+                return fs::set_permissions(&path, Permissions::from_mode(0o711)).map(|()| path);
+            }
         }
     }
-
-    /// Returns whether a script has its whole name, or the plan has the beginning. A plan that names
-    /// only its folder means all there but files of a made-up name.
-    fn names(&self, creation: &Creation) -> bool {
-        let folder = creation.path.parent().and_then(Path::to_str);
-        let name = creation.path.file_name().and_then(|name| name.to_str());
-        let Some((folder, name)) = folder.zip(name) else {
-            return true;
-        };
-        names_in(&self.scripts, folder).any(|named| named == name)
-            || names_in(&self.plan, folder).any(|named| match named {
-                "" => !creation.is_exclusive,
-                _ => name.starts_with(named),
-            })
-    }
-}
-
-/// Returns the name that follows each mention of a folder, up to any placeholder in it.
-fn names_in<'a>(text: &'a str, folder: &'a str) -> impl Iterator<Item = &'a str> {
-    let spellings = [folder, "$TMPDIR", "{TMPDIR}", "{TMPDIR:-/tmp}"].into_iter();
-    let mentions = spellings.flat_map(move |spelling| text.match_indices(spelling));
-    mentions.filter_map(move |(at, spelling)| {
-        let (before, after) = (&text[..at], &text[at + spelling.len()..]);
-        // Either side may make it another folder, such as /var/tmp or /tmp2. An option may precede it.
-        let mut words = before.rsplit(|letter| letter != '/' && !is_in_name(letter));
-        let is_inner = words.next()?.trim_end_matches('/').contains('/') || before.ends_with('}');
-        let rest = after.trim_start_matches('/');
-        (!is_inner && !after.starts_with(is_in_name))
-            .then(|| rest.split(|letter| !is_in_name(letter)).next())?
-    })
-}
-
-fn is_in_name(letter: char) -> bool {
-    letter.is_alphanumeric() || "._-+@~".contains(letter)
+    Err(ErrorKind::AlreadyExists.into())
 }
 
 #[cfg(test)]
 mod tests {
-    use std::time::{Duration, SystemTime};
-
-    use exact::temporary::Creating;
-
     use super::*;
 
     #[test]
-    fn a_file_is_named_by_its_beginning_in_the_plan_or_wholly_in_a_script() {
-        for (plan, scripts, is_exclusive, is_named) in [
-            ("", "", false, false),
-            ("'--log=/tmp/db-1.log'", "", true, true),
-            ("-o/tmp/db-{node.id}.log", "", false, true),
-            ("file:///tmp/db", "", false, true),
-            ("> $TMPDIR/db-1.log", "", false, true),
-            (
-                "/tmp/other /var/tmp/db /tmp2/db {data}/tmp",
-                "",
-                false,
-                false,
-            ),
-            ("--logs /tmp", "", false, true),
-            ("--logs /tmp", "", true, false),
-            ("", "open('/tmp/db-1.log')", false, true),
-            ("", "open(f'/tmp/db-{pid}.log'), '/tmp'", false, false),
-        ] {
-            let creation = Creation {
-                path: "/tmp/db-1.log".into(),
-                is_outermost: true,
-                is_exclusive,
-                at: SystemTime::now(),
-            };
-            let mentions = Mentions {
-                plan: plan.to_owned(),
-                scripts: scripts.to_owned(),
-            };
-            assert_eq!(mentions.names(&creation), is_named, "{plan} {scripts}");
+    fn the_variables_of_a_definition_win() {
+        let given = [("TMPDIR", "/mine"), (JVM_OPTIONS, "-Djava.io.tmpdir=/jvm")];
+        let given = given.map(|(name, value)| (name.into(), value.into()));
+        let directories = Directories {
+            tmpdir: Some("/own".into()),
+            ..Directories::default()
+        };
+        let variables = directories.variables("n1", &given);
+        assert_eq!(variables[0].1, "/mine");
+        assert_eq!(
+            variables[1].1,
+            "-Djava.io.tmpdir=/own/n1 -Djava.io.tmpdir=/jvm"
+        );
+    }
+
+    #[test]
+    fn a_parent_must_suit_sockets_and_the_jvm() {
+        let longest = format!("/{}", "a".repeat(PARENT_BYTES_MAX - 1));
+        assert!(is_suitable(Path::new(&longest)));
+        for parent in [&format!("{longest}a"), "tmp", "", "/my files", "/o'neil"] {
+            assert!(!is_suitable(Path::new(parent)), "{parent}");
         }
     }
 
     #[test]
-    fn only_what_a_node_has_made_is_removed() {
-        let (run, tmp) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-        let watch = Watch {
-            run: run.path().to_owned(),
-            node: "n1".to_owned(),
-            folders: vec![tmp.path().to_owned()],
-        };
-        let make = |name: &str, is_by_node: bool| {
-            let path = tmp.path().join(name);
-            if is_by_node {
-                watch.note(&path, Creating::File(0)).unwrap();
-            }
-            match name.ends_with('/') {
-                true => fs::create_dir(path).unwrap(),
-                false => fs::write(path, "").unwrap(),
-            }
-        };
-        make("old", false);
-        make("theirs/", false);
-        for name in [
-            "old", "theirs/a", "own/", "own/a", "shared/", "shared/a", "b", "reused",
-        ] {
-            make(name, true);
-        }
-        make("shared/theirs", false);
-        let mut creations = Creation::read_all(&watch.list());
-        creations.last_mut().unwrap().at -= Duration::from_secs(3_600);
-        let mentions = Mentions {
-            plan: String::new(),
-            scripts: String::new(),
-        };
-        remove_unless_named(creations.into_iter(), &mentions);
-        let left = walkdir::WalkDir::new(&tmp).min_depth(1).sort_by_file_name();
-        let left = Vec::from_iter(left.into_iter().map(|entry| entry.unwrap().into_path()));
-        let expected = [
-            "old",
-            "reused",
-            "shared",
-            "shared/theirs",
-            "theirs",
-            "theirs/a",
-        ];
-        assert_eq!(left, expected.map(|name| tmp.path().join(name)));
+    fn a_directory_that_exists_is_never_adopted() {
+        let parent = tempfile::tempdir().unwrap();
+        let taken = Vec::from_iter((1..100).map(|number| {
+            let name = format!("ww-{}-{number}", process::id());
+            parent.path().join(name)
+        }));
+        taken.iter().try_for_each(fs::create_dir).unwrap();
+        assert!(!taken.contains(&create_numbered(parent.path()).unwrap()));
     }
 }

@@ -13,8 +13,7 @@ use systems::definition::Step;
 use super::System;
 use super::probe::NodeProbe;
 use crate::plan::programs::Found;
-use crate::run::leftovers;
-use crate::store::RunFolder;
+use crate::run::leftovers::temporary::Variable;
 
 impl System {
     /// Returns the specification of each node.
@@ -65,7 +64,7 @@ impl System {
 
     /// Returns the commands that node `at` runs before it starts with an empty data directory.
     pub(super) fn preparation(&self, at: usize) -> Result<Vec<NodeCommand>> {
-        self.as_user(self.steps(&self.definition.prepare, at, &self.program)?)
+        self.as_user(self.steps(&self.definition.prepare, at, &self.program, &[])?)
     }
 
     /// Returns the commands of node `at` for this program and optional version.
@@ -107,22 +106,15 @@ impl System {
             let address = format!("{ip}:{}", self.definition.port_of(port, at));
             main.env.push(("GOFAIL_HTTP".into(), address.into()));
         }
-        let place = &self.places[at];
-        if self.is_local
-            && let Some(run) = RunFolder::around_node(&place.folder)
-        {
-            main.env
-                .push(leftovers::watch(run, &place.name, &main.args));
-        }
         for (name, value) in &self.definition.node.env {
             main.env.push((name.into(), scope.expand(value)?.into()));
         }
         if let Some(folder) = &self.definition.node.working_dir {
             main.start_in(scope.expand(folder)?);
         }
-        let mut commands = vec![main];
-        commands.extend(self.steps(&self.definition.beside, at, program)?);
-        self.as_user(commands)
+        let beside = self.steps(&self.definition.beside, at, program, &main.env)?;
+        self.temporary.assign(&self.places[at].name, &mut main);
+        self.as_user([vec![main], beside].concat())
     }
 
     /// Returns where each node has the programs that a fault can hit alone.
@@ -171,7 +163,7 @@ impl System {
         let of_node = |(at, place): (usize, &Place)| {
             Ok((
                 place.name.as_str().into(),
-                self.as_user(self.steps(&self.definition.teardown, at, &self.program)?)?,
+                self.as_user(self.steps(&self.definition.teardown, at, &self.program, &[])?)?,
             ))
         };
         self.places.iter().enumerate().map(of_node).collect()
@@ -193,8 +185,15 @@ impl System {
         versions.collect()
     }
 
-    /// Returns the commands of the steps that apply to node `at`, while it runs `own`.
-    fn steps(&self, steps: &[Step], at: usize, own: &Found) -> Result<Vec<NodeCommand>> {
+    /// Returns the commands of the steps that apply to node `at`, while it runs `own`. They will
+    /// also have the `inherited` variables.
+    fn steps(
+        &self,
+        steps: &[Step],
+        at: usize,
+        own: &Found,
+        inherited: &[Variable],
+    ) -> Result<Vec<NodeCommand>> {
         let scope = self.scope_of(at, own)?;
         let steps = steps.iter().filter(|step| step.on.has(at));
         let commands = steps.map(|step| {
@@ -210,6 +209,10 @@ impl System {
             for (name, value) in &step.env {
                 command.env.push((name.into(), scope.expand(value)?.into()));
             }
+            let given = [inherited, &command.env].concat();
+            command
+                .env
+                .extend(self.temporary.variables(&self.places[at].name, &given));
             Ok(command)
         });
         commands.collect()

@@ -1,7 +1,6 @@
 //! Probes nodes by HTTP, gRPC, lines, RESP, TCP, SQL, a command or the client program.
 
 use std::collections::BTreeMap;
-use std::ffi::{OsStr, OsString};
 use std::io;
 use std::net::SocketAddr;
 use std::process::Stdio;
@@ -24,6 +23,7 @@ use workloads::clients::protocol::Asker;
 use workloads::clients::tls::Connector;
 
 use super::System;
+use crate::run::leftovers::temporary::Variable;
 
 /// How long a node is given to answer, in milliseconds.
 const ANSWER_LIMIT_MS: u64 = 300;
@@ -61,8 +61,8 @@ enum Query {
     Sql(Connector, SocketAddr, Arc<dyn Asker>, String),
     /// A request by gRPC, lines or RESP.
     Call(Connector, SocketAddr, Box<Question>),
-    /// A command on this machine, with its own `PATH` if it has one.
-    Command(Vec<String>, Option<OsString>),
+    /// A command on this machine, with its own variables.
+    Command(Vec<String>, Vec<Variable>),
     /// A command that runs in the node's container.
     Remote(Shell, Vec<String>),
     /// Words for the client program, about the node of this name.
@@ -239,7 +239,9 @@ impl NodeProbe {
                     if let Some(program) = words.first_mut() {
                         *program = system.program_named(program).display().to_string();
                     }
-                    Query::Command(words, system.search_path())
+                    let mut variables = system.temporary.variables(&system.place(at).name, &[]);
+                    variables.extend(system.search_path().map(|path| ("PATH".into(), path)));
+                    Query::Command(words, variables)
                 }
             }
             Probe::Client(words) => {
@@ -356,7 +358,7 @@ impl NodeProbe {
                     .await
                     .unwrap_or_else(late)
             }
-            Query::Command(words, path) => timeout_at(until, output(words, path.as_deref()))
+            Query::Command(words, variables) => timeout_at(until, output(words, variables))
                 .await
                 .unwrap_or_else(late),
             Query::Client(probers, program, node, words) => {
@@ -407,13 +409,13 @@ async fn exchange(connector: &Connector, address: SocketAddr, text: &str) -> Res
 
 /// Runs a command and returns its standard output. Fails unless it exits with status 0. The error
 /// is one of usage if its program, or that of its script, cannot be started.
-async fn output(words: &[String], path: Option<&OsStr>) -> Result<String> {
+async fn output(words: &[String], variables: &[Variable]) -> Result<String> {
     let (program, args) = words
         .split_first()
         .ok_or_else(|| Error::usage("there is no command"))?;
     let mut command = Command::new(program);
     command.args(args).stdin(Stdio::null()).kill_on_drop(true);
-    command.envs(path.map(|path| ("PATH", path)));
+    command.envs(variables.iter().cloned());
     cluster::end_with_parent(command.as_std_mut());
     let output = command.output().await;
     let output = match output {

@@ -9,7 +9,6 @@ use super::{Call, DONE, Handled, Outcome};
 use crate::engine::kernel::Tracee;
 use crate::engine::kernel::page::SCRATCH;
 use crate::engine::{HOME, NS_PER_S, World};
-use crate::temporary::{Creating, JVM_COUNTERS};
 
 const RELEASE: &str = "5.15.0";
 const MEMORY_BYTES: u64 = 8 << 30;
@@ -98,7 +97,7 @@ impl World {
             return self.open_tmpfile(call, &path);
         }
         if call.int(index + 1) & libc::O_CREAT != 0 {
-            self.note_creation(call, &path, Creating::File(call.int(index + 1)));
+            self.journal.note_output(&path);
         }
         if call.int(index + 1) & libc::O_ACCMODE != libc::O_RDONLY {
             return Ok(Outcome::Run);
@@ -134,7 +133,7 @@ impl World {
             ] => text("0-1\n"),
             ["", "sys", ..] => Found::Nothing,
             // Java would find the files of every other Java on the machine.
-            ["", "tmp", name, ..] if name.starts_with(JVM_COUNTERS) => Found::Nothing,
+            ["", "tmp", name, ..] if name.starts_with("hsperfdata_") => Found::Nothing,
             ["", "proc", "cpuinfo"] => text(PROCESSORS),
             ["", "proc", "meminfo"] => text(MEMORY),
             ["", "proc", "stat"] => text(LOAD),

@@ -14,6 +14,7 @@ use crate::notes::Ordered;
 use crate::notes::setup::Unformed;
 use crate::plan::format::Plan;
 use crate::run::backends::{self, Setup};
+use crate::run::leftovers::temporary;
 use crate::run::monitors::exits::Exits;
 use crate::run::monitors::logs;
 use crate::run::phase::Phase;
@@ -92,6 +93,7 @@ pub(super) fn control(plan: &Plan, folder: &RunFolder, mode: Mode) -> Result<()>
         ..plan.clone()
     };
     let folder = folder.nested("control")?;
+    let temporary = temporary::Owner::create(&plan.system, &folder);
     let started = (backends::of(plan).start)(&Setup {
         plan,
         folder: &folder,
@@ -107,5 +109,6 @@ pub(super) fn control(plan: &Plan, folder: &RunFolder, mode: Mode) -> Result<()>
         .collect::<Result<_>>()?;
     setup::find_leaders(plan, &groups, &*started.backend)?;
     started.backend.stop()?;
+    drop(temporary);
     folder.remove().map_err(Error::from)
 }

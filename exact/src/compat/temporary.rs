@@ -1,7 +1,4 @@
-//! The lists of what nodes create in the temporary folders, from which it is removed after a run.
-//!
-//! Nodes share those folders with the whole machine, so only the call that creates a file tells whose
-//! it is. A node's init sees that call, or the supervisor in a deterministic run.
+//! Lists of the files that a program creates in temporary folders.
 
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, File, Metadata};
@@ -11,14 +8,14 @@ use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
 
-/// Gives a node's init its [`Watch`]. If it is empty, nothing is listed.
+/// The variable that carries a [`Watch`].
 pub const VARIABLE: &str = "WHITEWATER_TEMPORARY";
 
 /// The folder of a run that has a list for each node.
 pub const LISTS: &str = "temporary";
 
 /// Begins the name of the folder in `/tmp` where all JVMs of a user keep their counters.
-pub(crate) const JVM_COUNTERS: &str = "hsperfdata_";
+const JVM_COUNTERS: &str = "hsperfdata_";
 
 /// How far the birth of a file may lie from the call that was seen to create it.
 const BIRTH_TOLERANCE: Duration = Duration::from_secs(2);

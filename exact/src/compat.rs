@@ -1,0 +1,3 @@
+//! Released names that the engine does not use.
+
+pub mod temporary;
