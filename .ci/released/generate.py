@@ -39,7 +39,7 @@ def read_commit(commit: str) -> list[Crate]:
         archive = subprocess.check_output(["git", "archive", commit], cwd=ROOT)
         # With the commit's times, cargo would take an earlier build for fresh.
         subprocess.run(["tar", "-x", "--touch"], input=archive, cwd=folder, check=True)
-        command = ["cargo", "doc", "--locked", "--workspace", "--lib", "--no-deps"]
+        command = ["cargo", "doc", "--locked", "--workspace", "--exclude=skips", "--lib", "--no-deps"]
         subprocess.run(command, cwd=folder, env=os.environ | env, check=True)
     return read_folder(target / "doc")
 

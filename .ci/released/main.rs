@@ -35,3 +35,5 @@ mod v0_1_1;
 mod v0_1_2;
 #[rustfmt::skip]
 mod v0_1_3;
+#[rustfmt::skip]
+mod v0_1_4;

@@ -10,7 +10,10 @@ use tempfile::TempDir;
 use crate::deterministic;
 use crate::support::{cluster_lock, only_run, read_json, runs, store, text, whitewater};
 
-const RELEASES: [&str; 2] = ["0.1.2", "0.1.3"];
+const RELEASES: [&str; 3] = ["0.1.2", "0.1.3", "0.1.4"];
+
+/// These also stored Raft traces, minimal plans and accepted problems.
+const RELEASES_WITH_TRACES: &[&str] = RELEASES.split_at(1).1;
 
 /// Returns a store with the release's `run`, `deterministic` and `campaign`.
 fn unpacked(release: &str) -> TempDir {
@@ -118,15 +121,16 @@ fn a_stored_deterministic_run_is_replayed_with_its_plan_and_compared() {
 
 #[test]
 fn stored_traces_and_accepted_problems_keep_their_verdicts() {
-    let store = unpacked("0.1.3");
-    let [valid, invalid, accepted] =
-        ["run", "deterministic", "accepted"].map(|name| store.path().join(name));
-    whitewater(&["check", "--raft-trace", text(&valid)]).expect(0);
-    let broken = whitewater(&["check", "--raft-trace", text(&invalid), "--json"]).expect(1);
-    assert_eq!(broken.json()["violations"][0]["rule"], "read-index");
-    whitewater(&["check", text(&accepted)])
-        .expect(0)
-        .says(&["ACCEPTED", "stale read"]);
+    for store in RELEASES_WITH_TRACES.iter().copied().map(unpacked) {
+        let [valid, invalid, accepted] =
+            ["run", "deterministic", "accepted"].map(|name| store.path().join(name));
+        whitewater(&["check", "--raft-trace", text(&valid)]).expect(0);
+        let broken = whitewater(&["check", "--raft-trace", text(&invalid), "--json"]).expect(1);
+        assert_eq!(broken.json()["violations"][0]["rule"], "read-index");
+        whitewater(&["check", text(&accepted)])
+            .expect(0)
+            .says(&["ACCEPTED", "stale read"]);
+    }
 }
 
 #[test]
@@ -134,19 +138,21 @@ fn a_stored_minimal_plan_still_finds_its_bug() {
     if !deterministic::is_possible() {
         return;
     }
-    let (_lock, store) = (cluster_lock(), unpacked("0.1.3"));
-    let [plan, accepted, again] = ["deterministic/minimal.toml", "accepted.toml", "again"]
-        .map(|name| store.path().join(name));
-    whitewater(&[
-        "regress",
-        text(&plan),
-        "--accepted",
-        text(&accepted),
-        "--store",
-        text(&again),
-    ])
-    .expect(1)
-    .says(&["a read waits for a quorum"]);
+    let _lock = cluster_lock();
+    for store in RELEASES_WITH_TRACES.iter().copied().map(unpacked) {
+        let [plan, accepted, again] = ["deterministic/minimal.toml", "accepted.toml", "again"]
+            .map(|name| store.path().join(name));
+        whitewater(&[
+            "regress",
+            text(&plan),
+            "--accepted",
+            text(&accepted),
+            "--store",
+            text(&again),
+        ])
+        .expect(1)
+        .says(&["a read waits for a quorum"]);
+    }
 }
 
 #[test]
