@@ -2,8 +2,7 @@
 //!
 //! This binary is the test runner, the program of every node, and every hidden stage of the
 //! sandbox. Root's second pass, as an ordinary user, and the tests in [`SLOW`] need `--include-ignored`.
-//! Where a machine refuses namespaces the tests that need them are skipped with the reason, unless
-//! `WHITEWATER_NO_SKIPS` is set: then they fail.
+//! Where a machine refuses namespaces the tests that need them are [skipped](skips).
 
 // Everything here is a test, though no `#[test]` says so: it fails by panicking.
 #![allow(clippy::unwrap_used)]
@@ -30,6 +29,7 @@ use std::process::{Command, ExitCode};
 use nix::mount::{MsFlags, mount};
 use nix::sched::{CloneFlags, unshare};
 use nix::sys::stat::{Mode, SFlag, makedev, mknod};
+use skips::{Lacks, skip};
 use support::Test;
 
 /// Any user that is not root and owns nothing.
@@ -134,13 +134,18 @@ fn run_suite(filters: &[&str]) -> ExitCode {
             match OpenOptions::new().read(true).write(true).open("/dev/fuse") {
                 Ok(_) => failed += run_tests("disk", user, disk::TESTS, filters),
                 // Most systems let all users open it, but that is not required.
-                Err(error) => println!("skipped as {user}: disks: cannot open /dev/fuse: {error}"),
+                Err(error) => skip(
+                    Lacks::Fuse,
+                    format!("{user} cannot open /dev/fuse: {error}"),
+                ),
             }
         }
         (cluster::Mode::Plain, why) => {
             let why = why.map(|why| why.to_string()).unwrap_or_default();
-            println!("skipped as {user}: no sandbox here: {why}");
-            failed += usize::from(std::env::var_os("WHITEWATER_NO_SKIPS").is_some());
+            skip(
+                Lacks::Namespaces,
+                format!("{user} has no sandbox here: {why}"),
+            );
         }
     }
     if failed == 0 {

@@ -52,8 +52,7 @@ fn on_both_backends(nodes: &[&str], test: impl Fn(&Cluster)) {
         match &started.cluster {
             Ok(cluster) => test(cluster),
             Err(error) if backend == Backend::Bridge && error.to_string().contains("nft") => {
-                assert!(std::env::var_os("WHITEWATER_NO_SKIPS").is_none(), "{error}");
-                println!("skipped on the bridge: {error}");
+                skips::skip(skips::Lacks::Program, error);
             }
             Err(error) => panic!("{error}"),
         }

@@ -181,8 +181,10 @@ mod tests {
     #[test]
     fn large_blocks_request_huge_pages() {
         if !fs::exists("/sys/kernel/mm/transparent_hugepage/enabled").unwrap_or(false) {
-            println!("skipped: this kernel has no transparent huge pages");
-            return;
+            return skips::skip(
+                skips::Lacks::HugePages,
+                "this kernel has no transparent huge pages",
+            );
         }
         let is_huge = |block: &[u8]| {
             let middle = block.as_ptr() as usize + block.len() / 2;

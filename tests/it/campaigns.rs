@@ -79,7 +79,7 @@ fn valid_runs_leave_only_the_summary_and_junit() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn the_evidence_of_a_violation_is_kept() {
     let (_lock, store) = (cluster_lock(), store());
     let junit = store.path().join("elsewhere.xml");

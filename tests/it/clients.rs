@@ -4,10 +4,10 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
 use serde_json::Value;
+use skips::{Lacks, skip};
 
 use crate::support::{
-    assert_nothing_left, cluster_lock, has_namespaces, only_run, run_in, skip, store, text,
-    there_is,
+    assert_nothing_left, cluster_lock, has_namespaces, only_run, run_in, store, text, there_is,
 };
 
 /// Returns the counters of a check in a JSON verdict.
@@ -157,7 +157,10 @@ fn redis_sentinels_report_the_leader() {
 fn transactions_are_as_isolated_as_postgresql_promises() {
     let is_there = fs::read_dir("/usr/lib/postgresql").is_ok();
     if !is_there || !has_namespaces() {
-        return skip("PostgreSQL in a sandbox is not possible here");
+        return skip(
+            Lacks::Program,
+            "PostgreSQL in a sandbox is not possible here",
+        );
     }
     let (_lock, store) = (cluster_lock(), store());
     let args = [

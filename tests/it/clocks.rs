@@ -5,9 +5,10 @@ use std::path::Path;
 
 use nix::sys::signal::Signal;
 use serde_json::Value;
+use skips::{Lacks, skip};
 
 use crate::support::{
-    Running, assert_nothing_left, cluster_lock, command, only_run, run_in, skip, store, text,
+    Running, assert_nothing_left, cluster_lock, command, only_run, run_in, store, text,
 };
 
 /// One fault of each kind, on both clocks. Some overlap, and a node restarts during them.
@@ -189,7 +190,7 @@ fn a_clock_fault_works_on_a_node_blocked_on_its_disk() {
         .open("/dev/fuse")
         .is_err()
     {
-        return skip("no disks here: /dev/fuse cannot be opened");
+        return skip(Lacks::Fuse, "no disks here: /dev/fuse cannot be opened");
     }
     let (_lock, store) = (cluster_lock(), store());
     let file = store.path().join("schedule.toml");

@@ -199,7 +199,7 @@ fn a_campaign_of_images_makes_one_problem_of_a_missing_fsync() {
 /// A follower that is down lacks the writes that the other two have acknowledged. Only with it, and
 /// without the third node, does a loss on one of them show.
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn the_stalest_peer_cannot_hide_a_loss() {
     if !has_disks() {
         return;

@@ -4,14 +4,16 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use skips::{Lacks, skip};
+
 use crate::support::{
     Output, User, assert_nothing_left, cluster_lock, has_namespaces, only_run, read_json, run_in,
-    skip, store, text, there_is, whitewater,
+    store, text, there_is, whitewater,
 };
 
 pub fn is_possible() -> bool {
     if !cfg!(target_arch = "x86_64") {
-        skip("deterministic runs need x86-64");
+        skip(Lacks::X86, "deterministic runs need x86-64");
         return false;
     }
     has_namespaces()
@@ -119,7 +121,7 @@ fn stalls_slow_the_nodes_down_and_repeat() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn a_replay_of_etcd_has_the_same_history_and_logs() {
     if is_possible() && there_is("etcd", "--version") {
         assert_repeats("--system etcd --seed 1 --time 5s");
@@ -130,7 +132,7 @@ fn a_replay_of_etcd_has_the_same_history_and_logs() {
 #[ignore = "slow"]
 fn a_replay_repeats_disk_faults() {
     if !Path::new("/dev/fuse").exists() {
-        skip("disk faults need /dev/fuse");
+        skip(Lacks::Fuse, "disk faults need /dev/fuse");
     } else if is_possible() {
         assert_repeats("--seed 2 --time 5s --profile disk");
     }

@@ -6,12 +6,13 @@ use std::path::Path;
 
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
+use skips::{Lacks, skip};
 
 use crate::inside;
 use crate::support::ssh_hosts::Lab;
 use crate::support::{
     Running, User, assert_nothing_left, cluster_lock, command, exclusive_lock, has_namespaces,
-    interfaces, mounts, only_run, run_in, skip, store, text,
+    interfaces, mounts, only_run, run_in, store, text,
 };
 
 /// Returns whether fault-injecting disks are available. Reports a skip if not.
@@ -23,7 +24,7 @@ pub fn has_disks() -> bool {
     match OpenOptions::new().read(true).write(true).open("/dev/fuse") {
         Ok(_) => true,
         Err(error) => {
-            skip(&format!("no disks here: /dev/fuse: {error}"));
+            skip(Lacks::Fuse, format!("no disks here: /dev/fuse: {error}"));
             false
         }
     }
@@ -87,7 +88,7 @@ const EACH: [(u64, &str); 9] = [
 ];
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn each_kind_of_fault_shows_its_effect() {
     if !has_disks() {
         return;
@@ -182,7 +183,7 @@ fn relays_calls(lab: Option<&Lab>, options: &[&str]) {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn syncfs_counts_and_a_refused_call_is_named() {
     if has_disks() {
         relays_calls(None, &["--time", "2s"]);
@@ -339,8 +340,13 @@ fn nothing_is_left_of_any_kind_when_the_run_is_killed() {
 fn where_the_device_cannot_be_opened_the_fault_is_refused_with_the_fix() {
     use std::os::unix::fs::MetadataExt;
     let is_closed = fs::metadata("/dev/fuse").is_ok_and(|facts| facts.mode() & 0o006 != 0o006);
-    if !has_namespaces() || !is_closed {
-        eprintln!("skipped: /dev/fuse is open to all users here, or to none");
+    if !is_closed {
+        return skip(
+            Lacks::ClosedFuse,
+            "/dev/fuse is missing, or open to all users",
+        );
+    }
+    if !has_namespaces() {
         return;
     }
     let (_lock, user) = (cluster_lock(), User::new());

@@ -58,7 +58,7 @@ fn state(pid: i32) -> Option<char> {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn a_run_in_containers_is_valid_with_each_fault_and_a_bug_is_found() {
     let Some(engine) = Engine::start() else {
         return;

@@ -6,9 +6,11 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use skips::{Lacks, skip};
+
 use crate::support::{
     BINARY, Running, assert_nothing_left, cluster_lock, command, exclusive_lock, only_run,
-    read_json, run_in, skip, store, text, whitewater,
+    read_json, run_in, store, text, whitewater,
 };
 
 /// A program that serves as a node, as a shell script.
@@ -144,7 +146,7 @@ fn a_full_disk_ends_the_run_and_loses_nothing() {
     fs::create_dir(&disk).unwrap();
     let may = Command::new("unshare").args(["-rm", "true"]).output();
     if !may.is_ok_and(|output| output.status.success()) {
-        return skip("unshare cannot make a mount namespace");
+        return skip(Lacks::Namespaces, "unshare cannot make a mount namespace");
     }
     let body = "mount -t tmpfs -o size=400k none \"$1\" || exit 99\n\
                 \"$0\" run --store \"$1/runs\" --nodes 3 --time 60s --faults none\n\

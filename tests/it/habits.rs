@@ -162,7 +162,7 @@ fn no_habit_is_blamed_under_any_definition() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn a_server_with_all_habits_is_not_blamed_under_any_definition() {
     expect_no_alarm(&HABITS.join("+"));
 }

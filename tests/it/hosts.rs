@@ -5,11 +5,11 @@ use std::path::Path;
 use std::process::Command;
 
 use nix::sys::signal::Signal;
+use skips::{Lacks, skip};
 
 use crate::support::ssh_hosts::Lab;
 use crate::support::{
-    ONE_OF_EACH, Running, cluster_lock, eventually, only_run, read_json, skip, store, text,
-    whitewater,
+    ONE_OF_EACH, Running, cluster_lock, eventually, only_run, read_json, store, text, whitewater,
 };
 
 #[test]
@@ -120,7 +120,7 @@ fn a_run_on_hosts_is_valid_with_a_kill_a_pause_and_a_partition_in_force() {
 /// Covers definitions with files, companion programs, preparation steps, a user or a start order,
 /// and one without any.
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn real_systems_run_on_hosts() {
     let Some(lab) = Lab::new(3) else {
         return;
@@ -160,7 +160,7 @@ fn real_systems_run_on_hosts() {
     ];
     for (needed, system, hosts, args) in rows {
         if !Path::new(needed).exists() {
-            skip(&format!("{system} on hosts needs {needed}"));
+            skip(Lacks::Program, format!("{system} on hosts needs {needed}"));
             continue;
         }
         let store = store();

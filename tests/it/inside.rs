@@ -6,12 +6,13 @@ use std::path::Path;
 use std::process::Command;
 
 use serde_json::{Value, json};
+use skips::{Lacks, skip};
 
 use crate::disks::has_disks;
 use crate::support::ssh_hosts::Lab;
 use crate::support::{
-    Output, assert_nothing_left, cluster_lock, has_namespaces, only_run, read_json, run_in, skip,
-    store, text,
+    Output, assert_nothing_left, cluster_lock, has_namespaces, only_run, read_json, run_in, store,
+    text,
 };
 use crate::systems::example;
 
@@ -126,13 +127,13 @@ fn an_assertion_that_fails_after_a_restart_ends_the_run() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn the_assertions_of_the_python_sdk_are_read() {
     let found = Command::new("python3")
         .args(["-c", "import antithesis"])
         .output();
     if !found.is_ok_and(|it| it.status.success()) {
-        skip("Python lacks the package antithesis");
+        skip(Lacks::Program, "Python lacks the package antithesis");
     } else if has_namespaces() {
         let statement = "from antithesis.assertions import always; \
             always(not again, '<b>first start', {'term': 3})";
@@ -143,7 +144,7 @@ fn the_assertions_of_the_python_sdk_are_read() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn the_assertions_of_the_rust_sdk_are_read() {
     let target = concat!(env!("CARGO_TARGET_TMPDIR"), "/rust-sdk");
     let built = Command::new(env!("CARGO"))

@@ -121,7 +121,7 @@ fn change_members(folder: &Path, system: &str) -> PathBuf {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn a_node_joins_by_being_started_with_the_leaders_address() {
     if !there_is("curl", "--version") {
         return;

@@ -4,9 +4,11 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
+use skips::{Lacks, skip};
+
 use crate::support::{
-    Running, assert_nothing_left, cluster_lock, command, has_namespaces, only_run, skip, store,
-    text, whitewater,
+    Running, assert_nothing_left, cluster_lock, command, has_namespaces, only_run, store, text,
+    whitewater,
 };
 
 #[test]
@@ -53,7 +55,7 @@ fn assert_as_known(name: &str) {
     let row = output.json()[0].clone();
     if row["status"] == "unavailable" {
         output.expect(3).says(&["apt-get install"]);
-        return skip(row["reason"].as_str().unwrap());
+        return skip(Lacks::Program, row["reason"].as_str().unwrap());
     }
     assert_eq!(row["status"], "as-known", "{output}");
     output.expect(0).says(&[": as known after"]);

@@ -6,10 +6,11 @@ use std::path::Path;
 use std::process::Command;
 
 use serde_json::Value;
+use skips::{Lacks, skip};
 use tempfile::TempDir;
 
 use crate::support::{
-    Output, cluster_lock, has_namespaces, only_run, read_json, run_in, skip, store, text, there_is,
+    Output, cluster_lock, has_namespaces, only_run, read_json, run_in, store, text, there_is,
     whitewater,
 };
 
@@ -129,7 +130,7 @@ fn faults_between_peers_on_localhost_hit_the_inferred_leader() {
 
 #[test]
 #[cfg(target_arch = "x86_64")]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn localhost_and_inference_work_in_a_deterministic_run() {
     fail_over(" --deterministic");
 }
@@ -210,7 +211,10 @@ fn grpc_works_by_file_and_by_reflection() {
         .status
         .success()
     {
-        return skip("no gRPC for Python (pip install grpcio-tools grpcio-reflection)");
+        return skip(
+            Lacks::Program,
+            "no gRPC for Python (pip install grpcio-tools grpcio-reflection)",
+        );
     }
     let _lock = cluster_lock();
     project.run("grpc.toml", CALM).expect(0);
@@ -224,7 +228,7 @@ fn grpc_works_by_file_and_by_reflection() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn etcd_serves_the_generic_grpc_client_over_tls() {
     if there_is("etcd", "--version") && has_namespaces() {
         let (_lock, system) = (
@@ -345,7 +349,7 @@ fn the_version_behind_a_wrapper_is_recorded_and_nodes_may_share_a_port() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn a_procfile_and_the_rules_that_doctor_prints_make_a_definition() {
     let Some(project) = Project::runnable() else {
         return;
@@ -392,7 +396,7 @@ fn a_procfile_and_the_rules_that_doctor_prints_make_a_definition() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn doctor_finds_rules_and_patterns_that_are_wrong() {
     let Some(project) = Project::runnable() else {
         return;

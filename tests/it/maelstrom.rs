@@ -8,10 +8,11 @@ use std::process::Command;
 
 use nix::sys::signal::Signal;
 use serde_json::Value;
+use skips::{Lacks, skip};
 
 use crate::support::{
     Output, Running, cluster_lock, command, eventually, only_run, processes_with, read_json, runs,
-    skip, store, text, whitewater,
+    store, text, whitewater,
 };
 
 /// Returns whether Python can run the examples. Reports a skip if not.
@@ -22,7 +23,7 @@ pub fn has_python() -> bool {
         .output();
     let is_there = tried.is_ok_and(|output| output.status.success());
     if !is_there {
-        skip("no python3 with its standard library here");
+        skip(Lacks::Program, "no python3 with its standard library here");
     }
     is_there
 }
@@ -218,7 +219,7 @@ fn runs_are_repeated_up_to_the_first_that_is_not_valid() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn each_requested_fault_is_injected() {
     if !has_python() {
         return;
@@ -266,7 +267,7 @@ fn each_requested_fault_is_injected() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn state_lost_in_a_kill_is_a_violation() {
     check(&[(
         "lin_kv.py",

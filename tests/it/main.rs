@@ -1,7 +1,6 @@
 //! End to end: the real binary, real clusters of real processes, on loopback and in namespaces.
 //!
-//! `cargo test --test it` runs them. What a machine does not allow is skipped with its reason, and
-//! fails if `WHITEWATER_NO_SKIPS` is set.
+//! `cargo test --test it` runs them. What a machine does not allow is [skipped](skips).
 
 #![allow(clippy::unwrap_used)]
 

@@ -6,10 +6,11 @@ use std::path::Path;
 
 use nix::sys::signal::Signal;
 use serde_json::Value;
+use skips::{Lacks, skip};
 
 use crate::support::{
     Running, assert_nothing_left, cluster_lock, command, has_namespaces, interfaces, mounts,
-    only_run, processes_with, run_in, skip, store, text, whitewater,
+    only_run, processes_with, run_in, store, text, whitewater,
 };
 
 /// Every kind, its parameters, and the evidence field that must be nonzero.
@@ -89,10 +90,10 @@ fn number(value: &Value, name: &str) -> Option<i64> {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn every_network_fault_takes_effect_and_records_evidence() {
     if !has_namespaces() {
-        return skip("no namespaces here");
+        return;
     }
     let (_lock, store) = (cluster_lock(), store());
     let file = store.path().join("schedule.toml");
@@ -139,7 +140,7 @@ fn every_network_fault_takes_effect_and_records_evidence() {
 #[ignore = "slow"]
 fn the_bridge_cuts_and_resets_and_refuses_the_rest() {
     if !has_namespaces() {
-        return skip("no namespaces here");
+        return;
     }
     let (_lock, store) = (cluster_lock(), store());
     let cuts = [
@@ -158,7 +159,7 @@ fn the_bridge_cuts_and_resets_and_refuses_the_rest() {
         run_in(store.path(), &cuts)
             .expect(4)
             .says(&["no program nft"]);
-        return skip("no program nft here");
+        return skip(Lacks::Program, "no program nft here");
     }
     run_in(store.path(), &cuts).expect(0).says(&["VALID"]);
     let run = only_run(store.path());
@@ -196,7 +197,7 @@ fn without_a_network_its_faults_are_unavailable() {
 #[ignore = "slow"]
 fn a_run_killed_during_any_network_fault_leaves_nothing() {
     if !has_namespaces() {
-        return skip("no namespaces here");
+        return;
     }
     for (kind, parameters, _) in KINDS {
         kill_in_the_middle(kind, parameters, "switch");
@@ -219,7 +220,7 @@ fn kill_in_the_middle(kind: &str, parameters: &str, network: &str) {
     let mut running = Running::start(command(&[&args[..], &files].concat()));
     if network == "bridge" && !has_nft() {
         running.finish().expect(4).says(&["no program nft"]);
-        return skip("no program nft here");
+        return skip(Lacks::Program, "no program nft here");
     }
     running.await_said(&format!("inject {kind}"));
     assert!(!processes_with(&folder).is_empty());

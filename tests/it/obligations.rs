@@ -14,7 +14,7 @@ fn run(left_out: &[&str], flaw: &str) -> Output {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn no_broken_server_is_valid_under_any_incomplete_definition() {
     if !there_is("python3", "--version") {
         return;

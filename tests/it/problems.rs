@@ -25,6 +25,9 @@ fn statuses(problems: &[Value]) -> Vec<&str> {
     )
 }
 
+/// In `.ci/run`, `the_search_goes_on_beside_the_experiments_whose_plan_later_shows_a_fix` follows a
+/// plan from NEW to FIXED, and `crashes::a_crash_is_known_by_its_message_and_its_frame` has KNOWN and
+/// QUIET. The unit tests of `explain` and `grouping` have the sentence, and every status.
 #[test]
 #[ignore = "slow"]
 fn a_problem_is_explained_and_then_followed_by_its_plan() {

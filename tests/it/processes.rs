@@ -146,7 +146,7 @@ fn check_evidence(command: Command, store: &Path, rows: &[Row]) {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn every_kind_shows_its_effect_and_blames_no_correct_server() {
     let (_lock, store) = (cluster_lock(), store());
     let rows: &[Row] = match has_namespaces() {

@@ -293,7 +293,7 @@ fn a_declared_trace_must_be_there() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn a_power_loss_tests_what_a_node_says_it_synced() {
     if !has_namespaces() || !has_disks() {
         return;
@@ -323,7 +323,7 @@ fn a_trace_is_checked_live_on_hosts() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 #[cfg(target_arch = "x86_64")]
 fn deterministic_runs_write_the_same_trace() {
     if !has_namespaces() {

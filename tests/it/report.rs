@@ -119,7 +119,7 @@ fn a_failing_run_shows_its_cause_its_logs_and_its_capture() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn keys_mouse_and_links_lead_through_a_report() {
     let (_lock, folder) = (cluster_lock(), store());
     let Some(mut browser) = Browser::start() else {

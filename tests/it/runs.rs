@@ -162,7 +162,7 @@ fn one_node_alone_recovers_from_kills_and_pauses() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn plain_mode_kills_and_pauses_and_says_that_it_cannot_partition() {
     let (_lock, store) = (cluster_lock(), store());
     let args = [&ONE_OF_EACH[..], &["--plain", "--json"]].concat();

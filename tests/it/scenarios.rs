@@ -84,7 +84,7 @@ fn operations_that_cannot_be_steered_are_refused() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn sole_holders_keep_their_writes_and_retired_keys_are_read_between_scenarios() {
     if !has_namespaces() {
         return;
@@ -145,7 +145,7 @@ fn a_scenario_waits_for_a_stuck_majority_until_a_long_liveness_limit_has_passed(
 /// In real time, a stall of the machine would start an election, and so end the outage.
 #[test]
 #[cfg(target_arch = "x86_64")]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn a_promise_of_check_quorum_is_held_against_a_leader_that_hears_nothing() {
     if !has_namespaces() {
         return;
@@ -236,7 +236,7 @@ fn rounds_depose_leader_after_leader_and_end_at_a_majority_that_is_stuck() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn a_campaign_plays_a_file_beside_generated_scenarios_and_counts_both() {
     if !has_namespaces() {
         return;

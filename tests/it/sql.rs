@@ -4,11 +4,12 @@ use std::fs;
 use std::path::Path;
 
 use histories::Outcome;
+use skips::{Lacks, skip};
 
 use crate::schema::assert_documented;
 use crate::support::{
-    Output, assert_nothing_left, cluster_lock, has_namespaces, only_run, read_json, run_in, skip,
-    store, text, whitewater,
+    Output, assert_nothing_left, cluster_lock, has_namespaces, only_run, read_json, run_in, store,
+    text, whitewater,
 };
 
 const POSTGRESQL: &str = "/usr/lib/postgresql";
@@ -17,7 +18,10 @@ const MARIADB: &str = "/usr/sbin/mariadbd";
 /// A run of `list-append` without faults; `None` if the database is not installed there.
 fn run(installed: &str, store: &Path, options: &str) -> Option<Output> {
     if !Path::new(installed).exists() || !has_namespaces() {
-        skip(&format!("this needs {installed} and a sandbox"));
+        skip(
+            Lacks::Program,
+            format!("this needs {installed} and a sandbox"),
+        );
         return None;
     }
     let _lock = cluster_lock();
@@ -57,7 +61,7 @@ fn write_skew_is_shown_with_its_sql_in_every_report() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn replicas_answer_read_only_transactions_and_no_others() {
     for (installed, system) in [(POSTGRESQL, "postgresql"), (MARIADB, "mariadb")] {
         let store = store();

@@ -35,7 +35,7 @@ fn etcd_and_redis_transactions_are_strictly_serializable() {
 
 /// Goal: the example client program and HTTP client find their server's anomalies, and no others.
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn a_custom_server_runs_transactions() {
     if !there_is("python3", "--version") {
         return;

@@ -11,13 +11,14 @@ use std::io::Read;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
-use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::{self, Signal};
 use nix::unistd::Pid;
 use serde_json::Value;
+use skips::{Lacks, skip};
 use tempfile::TempDir;
 
 /// The binary under test.
@@ -362,21 +363,13 @@ pub fn eventually(what: &str, mut is_true: impl FnMut() -> bool) {
     }
 }
 
-/// Reports why a test is skipped. Fails instead if `WHITEWATER_NO_SKIPS` is set.
-#[track_caller]
-pub fn skip(why: &str) {
-    let name = thread::current().name().unwrap_or("a test").to_owned();
-    let may_skip = std::env::var_os("WHITEWATER_NO_SKIPS").is_none();
-    assert!(may_skip, "{name}: {why}");
-    eprintln!("skipped {name}: {why}");
-}
-
 /// Returns whether the program is installed. If not, reports the skip, or fails where skips are not
 /// allowed.
+#[track_caller]
 pub fn there_is(program: &str, arg: &str) -> bool {
     let there = Command::new(program).arg(arg).output().is_ok();
     if !there {
-        skip(&format!("there is no {program}"));
+        skip(Lacks::Program, format!("there is no {program}"));
     }
     there
 }
@@ -384,17 +377,17 @@ pub fn there_is(program: &str, arg: &str) -> bool {
 /// Returns whether runs are sandboxed on this machine. Reports a skip if not.
 #[track_caller]
 pub fn has_namespaces() -> bool {
-    // Asked of the binary: a test cannot serve as a stage of a sandbox itself.
-    let output = Command::new(BINARY)
-        .args(["doctor", "--json"])
-        .output()
-        .unwrap();
-    let abilities: Value = serde_json::from_slice(&output.stdout).unwrap();
+    // Asked of the binary: a test cannot serve as a stage of a sandbox itself. It takes a second.
+    static ABILITIES: OnceLock<Value> = OnceLock::new();
+    let abilities = ABILITIES.get_or_init(|| whitewater(&["doctor", "--json"]).json());
     let sandbox = &abilities[0];
     assert_eq!(sandbox["name"], "sandbox");
     let available = sandbox["available"] == true;
     if !available {
-        skip(&format!("no sandbox here: {}", sandbox["cause"]));
+        skip(
+            Lacks::Namespaces,
+            format!("no sandbox here: {}", sandbox["cause"]),
+        );
     }
     available
 }

@@ -412,7 +412,7 @@ is_learner = '"learners":\[[^]]*"{node.name}"'
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn etcd_commands_run_during_the_workload() {
     if !there_is("etcd", "--version") || !there_is("etcdctl", "version") {
         return;

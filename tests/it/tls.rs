@@ -73,7 +73,7 @@ fn archive(run: &Path) -> Vec<u8> {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn etcd_runs_over_tls() {
     if !there_is("etcd", "--version") {
         return;
@@ -91,7 +91,7 @@ fn etcd_runs_over_tls() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn a_secret_is_in_no_file_or_message_and_a_replay_needs_it_again() {
     if !there_is("redis-server", "--version") {
         return;

@@ -150,7 +150,7 @@ args = ["--reads", "lease"]
 "#;
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn all_nodes_are_rolled_back_and_upgraded_again() {
     let (_lock, store) = (cluster_lock(), store());
     let definition = systems::BUILTIN.iter().find(|(name, _)| *name == "raft-kv");

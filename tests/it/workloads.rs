@@ -3,9 +3,10 @@
 use std::fs;
 
 use serde_json::Value;
+use skips::{Lacks, skip};
 
 use crate::schema::assert_documented;
-use crate::support::{cluster_lock, has_namespaces, run_in, skip, store, text, whitewater};
+use crate::support::{cluster_lock, has_namespaces, run_in, store, text, whitewater};
 
 /// An EDN history of these calls, one after the other: name, argument, result.
 fn edn(calls: &[(&str, &str, &str)]) -> String {
@@ -272,7 +273,10 @@ fn a_workload_that_the_system_cannot_do_is_refused() {
 #[ignore = "slow"]
 fn transactions_run_on_tables_of_any_shape() {
     if fs::read_dir("/usr/lib/postgresql").is_err() || !has_namespaces() {
-        return skip("PostgreSQL in a sandbox is not possible here");
+        return skip(
+            Lacks::Program,
+            "PostgreSQL in a sandbox is not possible here",
+        );
     }
     let _lock = cluster_lock();
     for (workload, shape) in [

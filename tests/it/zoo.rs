@@ -203,7 +203,7 @@ fn contradictions_between_replicas_and_between_positions_are_named() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow, in CI"]
 fn membership_changes_show_in_the_leaders_report() {
     let (_lock, store) = (cluster_lock(), store());
     let schedule = store.path().join("schedule.toml");

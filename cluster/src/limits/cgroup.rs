@@ -474,7 +474,7 @@ mod tests {
         // 9,999,999 exceeds the largest possible pid.
         let make = |pid: u32| Group::make(Controller::Cpu, Some(&format!("{pid}-0")), "n1");
         let (Ok(dead), Ok(living)) = (make(9_999_999), make(std::process::id())) else {
-            return eprintln!("skipped: no cgroup can be made here");
+            return skips::skip(skips::Lacks::Cgroups, "no cgroup can be made here");
         };
         sweep_orphans();
         assert_eq!(

@@ -285,7 +285,7 @@ mod tests {
     #[test]
     fn a_loopback_connection_is_listed_and_reset() {
         if let Err(error) = try_reset() {
-            println!("skipped: {error}");
+            skips::skip_unless_resets_are_broken(error);
         }
     }
 }

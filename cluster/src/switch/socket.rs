@@ -197,7 +197,7 @@ mod tests {
                     .status()
                     .is_ok_and(|it| it.success());
             if !is_ready {
-                return eprintln!("skipped: this takes root and ip(8)");
+                return skips::skip(skips::Lacks::Root, "this takes root and ip(8)");
             }
             // The usual net.core.rmem_max holds about a dozen of these frames.
             let port = PortSocket::open(1, 212_992, 8).unwrap();

@@ -86,16 +86,9 @@ pub fn build_go(source: &Path) -> Option<PathBuf> {
     }
 }
 
-/// Reports a skipped test. A missing C compiler fails in CI, since every build needs one.
-fn skip<T>(what: &str, why: &str) -> Option<T> {
-    println!(
-        "  skipped: {what}: {}",
-        why.trim().lines().next().unwrap_or_default()
-    );
-    assert!(
-        std::env::var_os("WHITEWATER_NO_SKIPS").is_none() || !why.starts_with("cc"),
-        "{what}: {why}"
-    );
+/// Skips the part of a test that needs this program.
+fn skip<T>(program: &str, why: &str) -> Option<T> {
+    skips::skip(skips::Lacks::Program, format!("{program}: {why}"));
     None
 }
 

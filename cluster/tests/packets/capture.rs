@@ -59,27 +59,22 @@ pub fn a_capture_has_every_frame() {
     // A truncated file loses only its last frame.
     assert!(frames(&bytes[..bytes.len() - 5]).len() >= 4);
 
-    match Command::new("tcpdump")
-        .args(["-nn", "-r"])
+    if let Err(error) = Command::new("tcpdump").arg("--version").output() {
+        return skips::skip(skips::Lacks::Program, format!("tcpdump: {error}"));
+    }
+    // As root, tcpdump would change its user, which it cannot do in the sandbox.
+    let output = Command::new("unshare")
+        .args(["--user", "tcpdump", "-nn", "-r"])
         .arg(&path)
         .arg(format!("udp port {port}"))
         .output()
-    {
-        Ok(output) => {
-            let text = String::from_utf8_lossy(&output.stdout);
-            let stderr = String::from_utf8_lossy(&output.stderr);
-            if stderr.contains("Couldn't change to") {
-                // tcpdump tries to drop privileges, which root in a user namespace cannot do.
-                println!("skipped what tcpdump reads: {stderr}");
-                return;
-            }
-            assert_eq!(text.lines().count(), 5, "{text}{stderr}");
-            let address = Ipv4Addr::new(10, 77, 0, 2);
-            assert!(
-                text.lines()
-                    .all(|line| line.contains(&format!("> {address}.{port}")))
-            );
-        }
-        Err(error) => println!("skipped what tcpdump reads: {error}"),
-    }
+        .unwrap();
+    let text = String::from_utf8_lossy(&output.stdout);
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(text.lines().count(), 5, "{text}{stderr}");
+    let address = Ipv4Addr::new(10, 77, 0, 2);
+    assert!(
+        text.lines()
+            .all(|line| line.contains(&format!("> {address}.{port}")))
+    );
 }

@@ -55,8 +55,7 @@ pub fn live_connections_are_reset() {
         let network = cluster.network().unwrap();
         if let Err(unavailable) = network.can(NetworkAbility::ResetConnections) {
             assert!(unavailable.to_string().contains("end a TCP connection"));
-            println!("skipped: {unavailable}");
-            return;
+            return skips::skip_unless_resets_are_broken(unavailable);
         }
         let mut connections = [("n1", "n2"), ("n1", "n2"), ("n2", "n1"), (CLIENTS, "n1")]
             .map(|(from, to)| connect(cluster, from, to));

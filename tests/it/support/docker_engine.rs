@@ -6,9 +6,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use skips::{Lacks, skip};
 use tempfile::TempDir;
 
-use crate::support::{BINARY, Output, Running, eventually, processes_with, skip, text};
+use crate::support::{BINARY, Output, Running, eventually, processes_with, text};
 
 /// Programs that an engine of our own needs.
 const PROGRAMS: [&str; 4] = ["dockerd", "docker", "unshare", "nsenter"];
@@ -46,10 +47,15 @@ impl Engine {
                 _turn,
             });
         }
-        skip(&match missing {
-            Some(program) => format!("no Docker engine answers, and there is no program {program}"),
-            None => "no Docker engine answers, and one of the test's own needs root".to_owned(),
-        });
+        skip(
+            Lacks::Docker,
+            match missing {
+                Some(program) => {
+                    format!("no Docker engine answers, and there is no program {program}")
+                }
+                None => "no Docker engine answers, and one of the test's own needs root".to_owned(),
+            },
+        );
         None
     }
 
@@ -90,7 +96,10 @@ impl Engine {
         let said = fs::read_to_string(&log).unwrap_or_default();
         // The machine may forbid an engine even though all programs are installed.
         let last = said.lines().last().unwrap_or_default();
-        eprintln!("skipped: an engine of the test's own does not start here: {last}");
+        skip(
+            Lacks::Docker,
+            format!("an engine of the test's own does not start here: {last}"),
+        );
         None
     }
 
@@ -155,7 +164,10 @@ impl Engine {
     pub fn image_of(&self, name: &str, programs: &[&str], package: &str) -> Option<String> {
         let missing = programs.iter().find(|program| !Path::new(program).exists());
         if let Some(program) = missing {
-            skip(&format!("{program} is not here (package {package})"));
+            skip(
+                Lacks::Program,
+                format!("{program} is not here (package {package})"),
+            );
             return None;
         }
         let listed = Command::new("ldd").args(programs).output().unwrap();

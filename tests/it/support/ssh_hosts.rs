@@ -10,9 +10,10 @@ use std::process::{Child, Command, Stdio};
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use skips::{Lacks, skip};
 use tempfile::TempDir;
 
-use crate::support::{BINARY, Output, Running, eventually, skip, text};
+use crate::support::{BINARY, Output, Running, eventually, text};
 
 /// Where hosts listen for ssh.
 const SSH_PORT: u16 = 2222;
@@ -83,17 +84,17 @@ impl Lab {
     #[track_caller]
     pub fn new(count: u8) -> Option<Self> {
         if !nix::unistd::geteuid().is_root() {
-            skip("a lab of hosts needs root");
+            skip(Lacks::Root, "a lab of hosts needs root");
             return None;
         }
         let missing = PROGRAMS.iter().find(|program| !Path::new(program).exists());
         if let Some(program) = missing {
-            skip(&format!("a lab of hosts needs {program}"));
+            skip(Lacks::Program, format!("a lab of hosts needs {program}"));
             return None;
         }
         let tried = Command::new("unshare").args(["--net", "true"]).output();
         if !tried.is_ok_and(|tried| tried.status.success()) {
-            skip("a lab of hosts needs network namespaces");
+            skip(Lacks::Namespaces, "a lab of hosts needs network namespaces");
             return None;
         }
         let folder = tempfile::tempdir().unwrap();

@@ -189,7 +189,10 @@ mod tests {
     fn an_executables_loader_can_be_replaced() {
         let mut own = fs::read(OWN_EXECUTABLE).unwrap();
         let Some((_, loader)) = interpreter(&own).unwrap() else {
-            return;
+            return skips::skip(
+                skips::Lacks::DynamicLinking,
+                "this executable has no loader",
+            );
         };
         let rest = own.len();
         replace_loader(&mut own, Path::new(&loader), "/x/ld.so").unwrap();

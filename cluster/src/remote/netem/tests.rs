@@ -168,7 +168,7 @@ struct Host {
 /// Runs `test` on a host of its own, or skips it if the machine does not allow that.
 fn on_host(test: impl FnOnce(&mut Host) + Send) {
     if let Err(unavailable) = available().and(duplicates::available()) {
-        return eprintln!("skipped: {unavailable}");
+        return skips::skip(skips::Lacks::Netem, unavailable);
     }
     let far = Arc::new(namespace::create().unwrap());
     let far_path = format!("/proc/{}/fd/{}", std::process::id(), far.as_raw_fd());

@@ -378,13 +378,7 @@ async fn the_example_in_python_works() {
 #[tokio::test]
 #[ignore = "slow, in CI"]
 async fn the_example_in_go_works() {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let go = std::env::split_paths(&path)
-        .map(|folder| folder.join("go"))
-        .find(|go| go.is_file());
-    // Go is always optional: it takes half a gigabyte, and only one example needs it.
-    let Some(go) = go else {
-        eprintln!("left out: go is not installed (hint: apt-get install golang-go)");
+    let Some(go) = program("go", "golang-go") else {
         return;
     };
     let folder = tempfile::tempdir().expect("a folder");

@@ -15,7 +15,7 @@ const READY_TIMEOUT_S: u64 = 60;
 /// Where Debian puts programs that an ordinary user's path may lack.
 const FOLDERS: [&str; 4] = ["/usr/bin", "/usr/sbin", "/usr/local/bin", "/sbin"];
 
-/// Finds a program. If it is missing, prints why the test is skipped, or panics in CI.
+/// Finds a program. If it is missing, reports a skip.
 pub fn program(name: &str, package: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let found = std::env::split_paths(&path)
@@ -24,8 +24,7 @@ pub fn program(name: &str, package: &str) -> Option<PathBuf> {
         .find(|program| program.is_file());
     if found.is_none() {
         let why = format!("{name} is not installed (hint: apt-get install {package})");
-        assert!(std::env::var_os("WHITEWATER_NO_SKIPS").is_none(), "{why}");
-        eprintln!("left out: {why}");
+        skips::skip(skips::Lacks::Program, why);
     }
     found
 }
