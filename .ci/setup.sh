@@ -1,74 +1,42 @@
 # shellcheck shell=bash
-# What .ci/run and .ci/full begin with: settings, Debian's packages and a scratch folder.
+# What .ci/quick, .ci/run and .ci/full begin with: settings, a scratch folder, and the summary at their end.
 export CARGO_TERM_COLOR=never
-# Everything is built once: nothing needs to be kept for the next build.
-export CARGO_INCREMENTAL=0
-# All that the tests need is installed below, so a test that would be skipped fails.
-export WHITEWATER_NO_SKIPS=1
+# After a small change, this saves most of the build. Set it to 0 where `target` is not kept.
+export CARGO_INCREMENTAL=${CARGO_INCREMENTAL:-1}
+# A test with a cluster waits more than half of the time.
+export RUST_TEST_THREADS=${RUST_TEST_THREADS:-$((2 * $(nproc)))}
 # The tests' campaigns find bugs on purpose. They must not annotate the job.
 unset GITHUB_ACTIONS
-
-say() { printf '\n== %s (%ss) ==\n' "$*" "$SECONDS"; }
-
-say "packages"
-wanted=()
-command -v cc >/dev/null || wanted+=(gcc libc6-dev)
-command -v gdb >/dev/null || wanted+=(gdb)
-command -v runuser >/dev/null || wanted+=(util-linux)
-command -v useradd >/dev/null || wanted+=(passwd)
-# The network's other back end, a reader of captures, and a program in one more language.
-command -v nft >/dev/null || [ -x /usr/sbin/nft ] || wanted+=(nftables)
-command -v tcpdump >/dev/null || wanted+=(tcpdump)
-# Hosts by ssh, in namespaces on a bridge.
-command -v ssh >/dev/null || wanted+=(openssh-client)
-[ -x /usr/sbin/sshd ] || wanted+=(openssh-server)
-command -v ip >/dev/null || wanted+=(iproute2)
-# Containers, of an engine that the tests start in namespaces.
-command -v docker >/dev/null && [ -x /usr/sbin/dockerd ] || wanted+=(docker.io iptables)
-command -v python3 >/dev/null && python3 -c "import http.server" || wanted+=(python3)
-python3 -c "import ensurepip" 2>/dev/null || wanted+=(python3-venv)
-command -v parallel >/dev/null || wanted+=(parallel)
-command -v git >/dev/null || wanted+=(git)
-command -v curl >/dev/null || wanted+=(curl)
-command -v sudo >/dev/null || wanted+=(sudo)
-# Reports are tried in a browser.
-command -v chromium >/dev/null || wanted+=(chromium)
-# Systems under test.
-command -v etcd >/dev/null || wanted+=(etcd-server)
-command -v etcdctl >/dev/null || wanted+=(etcd-client)
-command -v redis-server >/dev/null || wanted+=(redis-server redis-sentinel)
-[ -f /usr/share/java/zookeeper.jar ] || wanted+=(zookeeper)
-ls /usr/lib/postgresql/*/bin/postgres >/dev/null 2>&1 || wanted+=(postgresql)
-[ -x /usr/sbin/mariadbd ] || wanted+=(mariadb-server)
-if [ "${#wanted[@]}" -gt 0 ]; then
-  export DEBIAN_FRONTEND=noninteractive
-  apt-get update
-  apt-get install -y --no-install-recommends "${wanted[@]}"
-fi
 # The tests start hundreds of Python nodes, and a version manager's shim takes ten times as long to start as Python.
-PATH=$(dirname "$(command -v cargo)"):$(python3 -c 'import os, sys; print(os.path.dirname(sys.executable))'):$PATH
-# The SDK for assertions and gRPC, for nodes in Python.
-export PYTHONPATH=$PWD/target/python-sdk
-if [ ! -d "$PYTHONPATH/grpc_reflection" ]; then
-  python3 -m venv target/python-pip
-  target/python-pip/bin/pip install --quiet --disable-pip-version-check --upgrade --target "$PYTHONPATH" \
-    antithesis==0.4.0 grpcio==1.76.0 grpcio-tools==1.76.0 grpcio-reflection==1.76.0
+if command -v python3 >/dev/null; then
+  PATH=$(dirname "$(command -v cargo)"):$(python3 -c 'import os, sys; print(os.path.dirname(sys.executable))'):$PATH
 fi
 
-# Readable for the ordinary user.
+# Ordinary users read the folder, and their tests append to the log.
 area=$(mktemp -d)
 chmod 755 "$area"
-background=
-trap '[ -z "$background" ] || kill -- "-$background"; rm -rf "$area"' EXIT
+export WHITEWATER_SKIP_LOG=$area/skips
+install -m 666 /dev/null "$WHITEWATER_SKIP_LOG"
+mkdir -p target/ci
 
-# Tests with clusters often wait. Work that only computes uses that time, in a process group of its own.
+step='' step_began_s=0 step_times='' background=''
+
+# Begins a step, and notes the seconds of the one before.
+say() {
+  [ -z "$step" ] || step_times+=$(printf '%6d s  %s' $((SECONDS - step_began_s)) "$step")$'\n'
+  step=$1 step_began_s=$SECONDS
+  printf '\n== %s (%ss) ==\n' "$step" "$SECONDS"
+}
+
+# Usage: skip LACKING STEP WHY. It is for a step what tests/skips is for a test.
+skip() { printf '%s\t%s\t%s\n' "$@" >>"$WHITEWATER_SKIP_LOG"; }
+
+# Usage: in_background FOLDER COMMAND...
+# Work that only computes gets the time that the tests leave, in a process group of its own. It builds in target/FOLDER, so
+# that it never holds the lock that the tests need.
 in_background() {
-  # A copy reuses what is built, without holding the lock that the tests need.
-  rm -rf target/background
-  mkdir target/background
-  cp -a target/debug target/background
   set -m
-  CARGO_TARGET_DIR=$PWD/target/background nice -n 19 "$@" >target/background.log 2>&1 </dev/null &
+  CARGO_TARGET_DIR=$PWD/target/$1 nice -n 19 "${@:2}" >"$area/background.log" 2>&1 </dev/null &
   background=$!
   set +m
 }
@@ -77,10 +45,30 @@ await_background() {
   local status=0
   wait "$background" || status=$?
   background=
-  cat target/background.log
+  cat "$area/background.log"
   return "$status"
 }
 
-# The exact names of the slow tests that .ci/run runs.
-# shellcheck disable=SC2034 # The callers use it.
-mapfile -t sample < <(grep '^[a-z]' .ci/sample.txt)
+# Usage: marked_tests MARK. Fills `marked` with the tests that the last `cargo test` of .ci/run ignored for that reason.
+marked_tests() {
+  mapfile -t marked < <(sed -n "s/^test \(\S*\) \.\.\. ignored, $1\$/\1/p" target/ci/tests.log)
+  # Output in another form must not pass for a run of them.
+  if [ "${#marked[@]}" -lt "$(git grep -h "^ *#\[ignore = \"$1\"\]" -- '*.rs' | wc -l)" ]; then
+    echo "the output of cargo test names only ${#marked[@]} of the tests marked \"$1\"" >&2
+    exit 1
+  fi
+}
+
+# Set by a script that has installed what the tests need: the file that lists what its machine may still lack.
+may_lack=
+
+finish() {
+  local status=$?
+  [ -z "$background" ] || kill -- "-$background" 2>/dev/null || true
+  say "summary"
+  printf '%s%6d s  in all\n\n' "$step_times" "$SECONDS"
+  .ci/skips "$WHITEWATER_SKIP_LOG" ${may_lack:+"$may_lack"} || status=1
+  rm -rf "$area"
+  exit "$status"
+}
+trap finish EXIT

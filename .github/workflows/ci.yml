@@ -4,6 +4,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
   workflow_dispatch:
     inputs:
       full:
@@ -20,24 +22,38 @@ concurrency:
 jobs:
   ci:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: ${{ (inputs.full || github.event.schedule) && 330 || 90 }}
     # The scripts install Debian's packages. The tests make namespaces, cgroups and FUSE mounts.
     container:
       image: rust:1.95-bookworm
       options: --privileged --init
+    env:
+      # A checkout gives every file a new time, and the cache keeps only the first build of a lock file.
+      CARGO_INCREMENTAL: "0"
+      SCRIPT: ${{ (inputs.full || github.event.schedule) && 'full' || 'run' }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       # Debian's Go is too old for the current Raft libraries.
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v7
         with:
           go-version-file: examples/rafts/etcd-raft/go.mod
           cache: false
       - run: rustup component add clippy rustfmt
       - run: rustup target add aarch64-unknown-linux-gnu
-      - run: .ci/run
-        if: ${{ !inputs.full }}
-      - run: .ci/full
-        if: ${{ inputs.full }}
+      - uses: actions/cache@v5
+        with:
+          path: |
+            /usr/local/cargo/registry/cache
+            /usr/local/cargo/registry/index
+            ~/go/pkg/mod
+            target/debug
+            target/lint
+            target/linters
+            target/mdbook
+            target/rafts
+          key: build-rust-1.95-${{ hashFiles('**/Cargo.lock', '**/go.sum', 'Cargo.toml', '.ci/lint*') }}
+          restore-keys: build-rust-1.95-
+      - run: .ci/"$SCRIPT"

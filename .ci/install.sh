@@ -1,0 +1,49 @@
+# shellcheck shell=bash
+# Installs what the tests need, which takes root if something is missing. Source it after .ci/setup.sh.
+# shellcheck disable=SC2034 # The summary reads it.
+may_lack=.ci/may-lack.txt
+
+say "packages"
+wanted=()
+command -v cc >/dev/null || wanted+=(gcc libc6-dev)
+command -v gdb >/dev/null || wanted+=(gdb)
+command -v runuser >/dev/null || wanted+=(util-linux)
+command -v useradd >/dev/null || wanted+=(passwd)
+# The network's other back end, a reader of captures, and a program in one more language.
+command -v nft >/dev/null || [ -x /usr/sbin/nft ] || wanted+=(nftables)
+command -v tcpdump >/dev/null || wanted+=(tcpdump)
+# Hosts by ssh, in namespaces on a bridge.
+command -v ssh >/dev/null || wanted+=(openssh-client)
+[ -x /usr/sbin/sshd ] || wanted+=(openssh-server)
+command -v ip >/dev/null || wanted+=(iproute2)
+# Containers, of an engine that the tests start in namespaces.
+command -v docker >/dev/null && [ -x /usr/sbin/dockerd ] || wanted+=(docker.io iptables)
+command -v python3 >/dev/null && python3 -c "import http.server" || wanted+=(python3)
+python3 -c "import ensurepip" 2>/dev/null || wanted+=(python3-venv)
+command -v parallel >/dev/null || wanted+=(parallel)
+command -v git >/dev/null || wanted+=(git)
+command -v go >/dev/null || wanted+=(golang-go)
+command -v curl >/dev/null || wanted+=(curl)
+command -v sudo >/dev/null || wanted+=(sudo)
+# Reports are tried in a browser.
+command -v chromium >/dev/null || wanted+=(chromium)
+# Systems under test.
+command -v etcd >/dev/null || wanted+=(etcd-server)
+command -v etcdctl >/dev/null || wanted+=(etcd-client)
+command -v redis-server >/dev/null || wanted+=(redis-server redis-sentinel)
+[ -f /usr/share/java/zookeeper.jar ] || wanted+=(zookeeper)
+ls /usr/lib/postgresql/*/bin/postgres >/dev/null 2>&1 || wanted+=(postgresql)
+[ -x /usr/sbin/mariadbd ] || wanted+=(mariadb-server)
+if [ "${#wanted[@]}" -gt 0 ]; then
+  export DEBIAN_FRONTEND=noninteractive
+  apt-get update
+  apt-get install -y --no-install-recommends "${wanted[@]}"
+fi
+# The SDK for assertions and gRPC, for nodes in Python.
+export PYTHONPATH=$PWD/target/python-sdk
+if [ ! -d "$PYTHONPATH/grpc_reflection" ]; then
+  python3 -m venv target/python-pip
+  target/python-pip/bin/pip install --quiet --disable-pip-version-check --upgrade --target "$PYTHONPATH" \
+    antithesis==0.4.0 grpcio==1.76.0 grpcio-tools==1.76.0 grpcio-reflection==1.76.0
+fi
+source .ci/go.sh
