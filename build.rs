@@ -45,7 +45,7 @@ fn list_pages() -> io::Result<()> {
         .lines()
         .filter_map(|line| line.split_once("](")?.1.strip_suffix(')'));
     let rows = Vec::from_iter(links.map(|link| {
-        let path = packaged_path(link);
+        let path = page_path(link);
         format!(r#"({link:?}, include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/", {path:?})))"#)
     }));
     let folder = env::var_os("OUT_DIR").unwrap_or_default();
@@ -55,19 +55,15 @@ fn list_pages() -> io::Result<()> {
     )
 }
 
-/// Returns where a page is found in a package too. Cargo leaves out each folder that has a manifest
-/// of its own, but follows symbolic links, so `release/pages/` has one to each page in such a folder.
-fn packaged_path(link: &str) -> String {
+/// Returns the path of a page. Cargo leaves each folder with a manifest of its own out of a package, but
+/// follows symbolic links, so `release/pages/` has one to each page in such a folder.
+fn page_path(link: &str) -> String {
     let own = format!("docs/{link}");
-    let flattened = link.trim_start_matches("../").replace('/', "-");
-    let linked = format!("release/pages/{flattened}");
-    // Where Git makes no symbolic links, as on Windows, the file has only the name of its target.
-    match Path::new(&linked).is_symlink()
-        || (Path::new(&linked).exists() && !Path::new(&own).exists())
-    {
-        true => linked,
-        false => own,
+    if Path::new(&own).exists() {
+        return own;
     }
+    let flattened = link.trim_start_matches("../").replace('/', "-");
+    format!("release/pages/{flattened}")
 }
 
 fn set_linker_options() {
