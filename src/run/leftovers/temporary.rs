@@ -68,7 +68,7 @@ impl Owner {
         let create_in = |parent: &Path| {
             let created = create_numbered(parent);
             let warn =
-                |error: &io::Error| tracing::warn!(%error, ?parent, "no temporary directory");
+                |error: &io::Error| tracing::warn!(%error, ?parent, "cannot make a directory");
             created.inspect_err(warn).ok()
         };
         let parents = [env::temp_dir(), "/tmp".into()];
