@@ -7,7 +7,7 @@ use nix::sys::signal::Signal;
 
 use crate::hosts::{cut_in_force, on_three};
 use crate::support::ssh_hosts::Lab;
-use crate::support::{Running, cluster_lock, eventually, only_run, store, text, there_is};
+use crate::support::{BINARY, Running, cluster_lock, eventually, only_run, store, text, there_is};
 
 #[test]
 #[ignore = "slow"]
@@ -17,7 +17,9 @@ fn leftovers_are_found_without_a_ledger_and_on_a_full_disk() {
     let leave = "nft add table inet whitewater_0123456789; nft add table inet whitewater_mine; \
                  tc qdisc add dev eth0 root handle 5757: htb; \
                  WHITEWATER_AGENT=whitewater-0123456789 setsid sleep 100 > /dev/null 2>&1 &";
-    lab.mount_tmp(1, "size=100m");
+    // It has room for the agent, which is a copy of the program.
+    let bytes = fs::metadata(BINARY).unwrap().len() + (20 << 20);
+    lab.mount_tmp(1, &format!("size={bytes}"));
     lab.shell(1, leave);
     lab.whitewater(&["doctor", "--hosts", "h1"])
         .says(&["no   nothing left", "3 found"]);

@@ -159,14 +159,16 @@ fn a_nightly_failure_is_merged_shrunk_and_bisected() {
         printf '#!/bin/sh\nexec %s raft-kv "$@" %s\n#%s\n' "$(command -v whitewater)" "${version#?}" "$version" > source
         git add source; git -c user.name=a -c user.email=a@example.org commit -qm "$version"; done; install source node"#;
     sh(here, history).expect(0);
-    let campaign = "binary = './node'\nruns = 2\nreplays = 1\nfixed = true\nnodes = 3\nclients = 4\nfaults = 'none'\nrun-time = '1s'";
+    let campaign = "binary = './node'\nruns = 2\nreplays = 1\nexplain = '0%'\nfixed = true\nnodes = 3\nclients = 4\nfaults = 'none'\nrun-time = '1s'";
     fs::write(here.join("nightly.toml"), campaign).unwrap();
     sh(
         here,
         "whitewater campaign nightly.toml --emit parallel --shards 2 > job; sh job 7",
     )
     .expect(1)
-    .says(&["shard 2/2: 1 runs", "NEW ", "1 of 1 replays"]);
+    .says(&["shard 2/2: 1 runs", "NEW "]);
+    let summary = fs::read_to_string(here.join("runs/night-7/merged/summary.txt")).unwrap();
+    assert!(summary.contains("1 of 1 replays"), "{summary}");
     sh(here, "GITHUB_ACTIONS=true whitewater merge runs/night-7/shards --against runs/night-7/merged --summary s.md").expect(1).says(&["::warning title=KNOWN", "merged/F1"]);
     assert!(
         fs::read_to_string(here.join("s.md"))

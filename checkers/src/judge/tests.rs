@@ -466,7 +466,7 @@ fn a_violation_ends_the_searches_of_later_keys() {
 }
 
 /// Goal: local refutation finds a violation that the full search cannot. Method: forty concurrent
-/// puts and a read of an unwritten value. A string that is later appended twice and read has an
+/// puts and a read of an unwritten value. A string that two clients later append at once has an
 /// ambiguous source, which rules out the specialized engines.
 #[test]
 #[ignore = "slow"]
@@ -475,7 +475,7 @@ fn local_refutation_succeeds_where_the_full_search_cannot() {
     for n in 0..40 {
         row += &format!("{n} p@k v{n} {} {};", n + 10, n + 200);
     }
-    row += "50 r@k nowhere 90 190; 52 a@k z 300 301; 51 p@k y 302 303; 52 a@k z 304 305; 51 r@k yz 306 307";
+    row += "50 r@k nowhere 90 190; 52 a@k z 300 305; 53 a@k z 301 306; 51 p@k y 302 303; 51 r@k yz 307 308";
     let operations = operations(&row);
     let options = ModelOptions::new(ModelKind::Kv);
     let limits = Limits {

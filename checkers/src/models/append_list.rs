@@ -381,7 +381,7 @@ mod tests {
         let reads: [&[i64]; 7] = [&[], &[1], &[2], &[1, 2], &[2, 1], &[1, 1], &[1, 2, 3]];
         ops.extend(reads.into_iter().map(read));
         let mut seen = [0_u32; 4];
-        for (count, stride) in [(3, 1), (4, 97)] {
+        for (count, stride) in [(3, 1), (4, 47)] {
             each_history(count, stride, &ops, |_, intervals| {
                 let (view, valid) = compare(intervals);
                 seen[usize::from(view) * 2 + usize::from(valid)] += 1;

@@ -131,7 +131,7 @@ fn every_history_of_few_operations_has_the_verdict_of_its_view() {
         (3, 5, "g- g ga gb gab gba aa ab p pa d m- mab c-:a ca:ab"),
         (3, 3, "ga gaa gb gab pa aa aab mb D n ab"),
         (4, 61, "g- ga gab gb gba aa ab pa cab:b m- d"),
-        (4, 61, "ga gab gabc gac aa ab ac pb"),
+        (4, 43, "ga gab gabc gac aa ab ac pb"),
     ];
     let mut all = Seen::default();
     for (row, (count, stride, words)) in rows.into_iter().enumerate() {
