@@ -11,7 +11,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use histories::Value;
-use tokio::net::TcpListener;
+use tokio::net::TcpSocket;
 
 use crate::client::Client;
 use crate::clients::Node;
@@ -95,10 +95,12 @@ pub fn pair(old: impl Into<Value>, new: impl Into<Value>) -> Value {
 
 /// Returns an address that refuses connections.
 pub async fn refusing() -> SocketAddr {
-    let listener = TcpListener::bind("127.0.0.1:0")
-        .await
-        .expect("a free loopback port");
-    listener.local_addr().expect("it is bound")
+    let socket = TcpSocket::new_v4().expect("a socket");
+    (socket.bind(([127, 0, 0, 1], 0).into())).expect("a free loopback port");
+    let address = socket.local_addr().expect("it is bound");
+    // It keeps its port, so that no other test comes to listen there.
+    std::mem::forget(socket);
+    address
 }
 
 /// Formats a completion as `ok VALUE`, `fail WHY` or `info WHY`, followed by its path, if any.

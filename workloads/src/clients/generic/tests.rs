@@ -10,6 +10,7 @@ use tokio::net::TcpListener;
 use crate::client::Client;
 use crate::clients::http::{Http, HttpOptions};
 use crate::clients::scripted::{Act, Scripted, answer, http, redirect};
+use crate::clients::testing::refusing;
 use crate::clients::{Login, Node, Setting, protocol};
 use crate::operation::{Completion, Invocation, Outcome};
 
@@ -96,12 +97,6 @@ fn short(completion: &Completion) -> String {
     } else {
         format!("{outcome_text} via {path}")
     }
-}
-
-/// Returns an address that refuses connections.
-async fn refusing() -> SocketAddr {
-    let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
-    listener.local_addr().expect("it is bound")
 }
 
 #[tokio::test]
