@@ -167,6 +167,19 @@ fn a_variant_that_does_harm_is_invalid_at_its_faulty_step() {
     assert!(variants.len() >= 150 && harmful >= 60);
 }
 
+/// With this seed, a follower believes the commit index, and the entry is written only later.
+#[test]
+fn a_commit_index_beyond_the_log_of_its_leader_is_invalid() {
+    let (seed, mut harmful) = (1_253_817, 0);
+    for (number, variant) in variants().into_iter().enumerate() {
+        if variant.to_string().ends_with("`self.commit` is 1 more") {
+            harmful += usize::from(World::new(seed).run(Some(variant), &[]).harm.is_some());
+            assert_eq!(miss(variant, number, seed), None);
+        }
+    }
+    assert!(harmful > 0);
+}
+
 #[test]
 #[ignore = "slow, in CI"]
 fn the_verdict_is_the_same_in_any_order_and_any_files() {

@@ -96,11 +96,19 @@ impl Step<'_> {
                 .as_ref()
                 .map_or(0, |snapshot| snapshot.index),
         );
-        let index = claimed.min(self.node.disk.written.log.last().index);
-        if self.may_commit(index) {
-            return None;
-        }
+        let last = self.node.disk.written.log.last().index;
+        let index = claimed.min(last);
+        // Other traces may show the write of an entry after the message that commits it.
+        let is_beyond_log = self.node.traced.has(Complete)
+            && message.commit > last
+            && !self.may_commit(message.commit);
         let suspicion = match self.node.process.leaderships.get(&message.term) {
+            Some(leadership) if is_beyond_log => Some(
+                Suspicion::of(Rule::CommitQuorum, UNACKNOWLEDGED)
+                    .citing(&leadership.elected.event)
+                    .but(format!("its own log ends at index {last}")),
+            ),
+            _ if self.may_commit(index) => None,
             Some(leadership) => self.commit_without_quorum(leadership, message.term, index),
             None => self.commit_without_word(index),
         }?;
