@@ -154,12 +154,19 @@ fn a_plain_run_has_room_for_sockets_under_a_long_tmpdir() {
 #[test]
 #[ignore = "slow, in CI"]
 fn a_jvm_gets_its_own_directory_inside_the_one_that_its_arguments_name() {
-    if has_python() {
-        let (_lock, litterer) = (cluster_lock(), Litterer::new("a name", ""));
+    if !has_python() {
+        return;
+    }
+    let option = r#"options.jvm = { default = "own", values.own.args = ["-Djava.io.tmpdir={here}/a name"] }"#;
+    for (argument, more) in [
+        ("-Djava.io.tmpdir={here}/a name", ""),
+        ("{option.jvm.args}", option),
+    ] {
+        let (_lock, litterer) = (cluster_lock(), Litterer::new("a name", more));
         let file = litterer.user.folder().join("system.toml");
         let definition = fs::read_to_string(&file).unwrap();
-        let named = r#"/shared", "-Djava.io.tmpdir={here}/a name"]"#;
-        fs::write(file, definition.replace(r#"/shared"]"#, named)).unwrap();
+        let named = format!(r#"/shared", "{argument}"]"#);
+        fs::write(file, definition.replace(r#"/shared"]"#, &named)).unwrap();
         let run = litterer.run("");
         litterer.assert_had_own_directories(&run);
         assert!(tmpdir_of(&run, "n1").starts_with(&litterer.tmpdir));

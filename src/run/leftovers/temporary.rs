@@ -15,7 +15,7 @@ use std::{env, process};
 use basics::{Context, Result};
 use cluster::NodeCommand;
 use serde::{Deserialize, Serialize};
-use systems::definition::Definition;
+use systems::definition::{Definition, Piece};
 use walkdir::WalkDir;
 
 use crate::plan::format::SystemPlan;
@@ -177,11 +177,22 @@ fn jvm_option(directory: &Path) -> OsString {
     OsString::from_iter([JVM_OPTION.as_ref(), directory.as_os_str()])
 }
 
-/// Returns the shared directories that the nodes' arguments name for a JVM. Those below `{data}`
+/// Returns the shared directories that the nodes' arguments or options name for a JVM. Those below `{data}`
 /// or the like are a node's own already.
 fn named_for_jvms(system: &SystemPlan) -> BTreeSet<String> {
     let definitions = system.definitions().into_iter();
-    let arguments = definitions.flat_map(|group| programs::filled(&group.node.args, system.here()));
+    let arguments = definitions.flat_map(|group| {
+        let mut arguments = group.node.args.clone();
+        let values = (group.options.values()).flat_map(|option| option.values.values());
+        for piece in values.flat_map(BTreeMap::values) {
+            arguments.extend_from_slice(match piece {
+                Piece::Text(word) => std::slice::from_ref(word),
+                Piece::Words(words) => words,
+                _ => &[],
+            });
+        }
+        programs::filled(&arguments, system.here())
+    });
     let named = arguments.filter_map(|text| Some(text.strip_prefix(JVM_OPTION)?.to_owned()));
     BTreeSet::from_iter(named.filter(|path| path.starts_with('/') && Path::new(path).is_dir()))
 }
