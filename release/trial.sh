@@ -24,6 +24,8 @@ if [ "$(uname -m)" = x86_64 ]; then
   echo "-- from the archive to the first verdict: $(($(date +%s) - start_s)) s"
   expect 0 '^VALID' run --faults clock-jump --rate 50 --time 10s --seed 7
   expect 0 '^VALID' run --deterministic --rate 50 --time 10s --seed 7
+  expect 0 '2 valid' campaign --runs 2 --nodes 3 --rate 50 --seed 7 --store night
+  expect 0 '2 valid' merge night
 else
   expect 4 x86-64 run --faults clock-jump
   expect 4 x86-64 run --deterministic
