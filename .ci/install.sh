@@ -25,6 +25,8 @@ command -v git >/dev/null || wanted+=(git)
 command -v go >/dev/null || wanted+=(golang-go)
 command -v curl >/dev/null || wanted+=(curl)
 command -v sudo >/dev/null || wanted+=(sudo)
+# The disk's model is compared with ext4.
+command -v mkfs.ext4 >/dev/null || [ -x /usr/sbin/mkfs.ext4 ] || wanted+=(e2fsprogs)
 # Reports are tried in a browser.
 command -v chromium >/dev/null || wanted+=(chromium)
 # Systems under test.

@@ -8,6 +8,7 @@
 pub(crate) mod accepted;
 pub(crate) mod criteria;
 pub(crate) mod deterministic;
+pub(crate) mod disks;
 pub(crate) mod drivers;
 pub(crate) mod elections;
 pub(crate) mod for_maelstrom;

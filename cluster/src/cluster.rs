@@ -23,7 +23,7 @@ use faults::{
 use histories::Value;
 
 use crate::cluster::keeper::Keeper;
-use crate::disk::NodeDisk;
+use crate::disk::{Model, NodeDisk};
 use crate::error::ClusterError;
 use crate::exit::{ExitCallback, tail_text};
 use crate::interfaces::Interfaces;
@@ -85,8 +85,11 @@ pub struct ClusterOptions {
     pub restarts: BTreeMap<Name, Vec<NodeCommand>>,
     /// How each node joins after it was emptied. If this is empty, none can be replaced.
     pub joining: BTreeMap<Name, Joining>,
-    /// Whether a file's fsync also makes the earlier directory changes on its disk durable, as on ext4.
+    /// Whether a file's fsync also makes the earlier directory changes on its disk durable.
     pub ordered_disks: bool,
+    /// Whether the disks guarantee what ext4 does, and no more. This overrides `ordered_disks`.
+    #[doc(hidden)]
+    pub ext4_disks: bool,
     /// Whether segmentation offload stays on under packet faults.
     #[doc(hidden)]
     pub keeps_offload: bool,
@@ -229,8 +232,10 @@ impl Cluster {
         };
         watch_crashes(&cluster.nodes, crashes)?;
         supervisor::watch(&cluster.nodes, exits)?;
-        if options.ordered_disks {
-            cluster.set_disks_ordered();
+        if options.ext4_disks {
+            cluster.set_disk_model(Model::Ext4);
+        } else if options.ordered_disks {
+            cluster.set_disk_model(Model::Ordered);
         }
         Ok(cluster)
     }
@@ -282,11 +287,11 @@ impl Cluster {
         Ok(())
     }
 
-    pub(crate) fn set_disks_ordered(&self) {
+    pub(crate) fn set_disk_model(&self, model: Model) {
         self.nodes
             .iter()
             .filter_map(Node::disk)
-            .for_each(NodeDisk::order);
+            .for_each(|disk| disk.set_model(model));
     }
 
     /// Enables membership changes through the interface of the system under test.

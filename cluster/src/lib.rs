@@ -15,12 +15,12 @@
 //! | `switch`, `clock`, `disk`, `limits` | the faults of packets, time, files and resources |
 //! | `process`, `sdk`, `raft_trace` | starts, finds, signals and waits for processes; the files for their assertions and traces |
 //! | `error` | the errors |
-//! | `crash`, `exit`, `interfaces`, `mode`, `programs`, `trace` | what all of these share |
+//! | `crash`, `exit`, `interfaces`, `mode`, `programs`, `selection`, `trace` | what all of these share |
 //!
 //! A program that uses this crate must call `hidden::run` first in `main`. The crate re-executes
 //! the program for the sandbox stages, the node inits and the doctor's trials.
 //!
-//! Other systems than Linux get only `crash`, `programs`, `trace`, `remote::Host` and the rules of a link.
+//! Other systems than Linux get only `crash`, `programs`, `selection`, `trace`, `remote::Host` and the rules of a link.
 
 // Portable modules have parts that only a run uses.
 #![cfg_attr(not(target_os = "linux"), allow(dead_code))]
@@ -53,6 +53,8 @@ pub mod sandbox;
 #[cfg(target_os = "linux")]
 #[doc(hidden)]
 pub mod sdk;
+#[doc(hidden)]
+pub mod selection;
 #[cfg_attr(not(target_os = "linux"), path = "switch/elsewhere.rs")]
 #[doc(hidden)]
 pub mod switch;
@@ -90,7 +92,8 @@ pub use {
         replacements::{Incarnation, Joining},
         versions::VersionSpec,
     },
-    disk::{DISK_GAPS_LOG, images},
+    compat::images,
+    disk::{DISK_GAPS_LOG, images as crash_images},
     error::{ClusterError, SystemCall},
     exit::RestartPolicy,
     files::write_file,

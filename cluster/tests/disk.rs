@@ -7,7 +7,7 @@ use std::fs;
 use std::process::ExitCode;
 
 use cluster::Sandbox;
-use faults::target::{Harm, Trap};
+use faults::target::{Harm, Reordering, Trap};
 use faults::{Crash, Damage, DiskOperation, DiskRule, Spot, Target};
 use histories::Value;
 
@@ -34,6 +34,7 @@ tests![
     a_power_loss_drops_unsynced_data,
     names_are_durable_after_a_directory_fsync,
     a_crash_hits_the_chosen_operation,
+    a_synchronous_write_can_overtake_an_earlier_one,
     each_kind_in_the_census_can_be_crashed_at,
     files_are_cut_deleted_and_restored,
     a_torn_write_keeps_a_prefix,
@@ -233,6 +234,29 @@ fn crash(operation: DiskOperation, path: &str, nth: u64, after: bool, crash: Cra
         nth,
         after,
         crash,
+    }
+}
+
+fn a_synchronous_write_can_overtake_an_earlier_one() {
+    let node = Node::new();
+    let shell = &node.shell;
+    // Only an fsync that the node calls makes the first page durable.
+    for (fault, sync, first_byte) in [(1, "sync .", "x"), (2, "datasync log", "y")] {
+        shell.all(&["fill log 8192", "write log 0 x", "sync log", "sync ."]);
+        shell.all(&["write log 0 y", "append log end dsync", sync]);
+        let mut trap = Trap::new("mkdir *".parse().unwrap(), 1, false, Crash::PowerLoss);
+        trap.reorder = Some(Reordering::AllButOne);
+        node.disks().set_trap("n1", fault, &trap).unwrap();
+        node.crash_on("mkdir d");
+        let evidence = node.lift(fault);
+        node.restart();
+        let log = shell.ask("read log");
+        assert!(
+            log.starts_with(first_byte) && log.ends_with("end"),
+            "{sync}"
+        );
+        let reordered = evidence.get("crash").unwrap().get("reordered");
+        assert_eq!(reordered.is_some(), first_byte == "x");
     }
 }
 

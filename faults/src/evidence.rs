@@ -5,6 +5,7 @@
 
 mod gaps;
 mod losses;
+mod reordered;
 
 use histories::{Fault, FaultSpan, Value, from_value};
 use serde::{Deserialize, Serialize};
@@ -12,6 +13,8 @@ use serde::{Deserialize, Serialize};
 #[doc(hidden)]
 pub use gaps::DiskGap;
 pub use losses::{Losses, NameChange};
+#[doc(hidden)]
+pub use reordered::{FileChange, Reordered};
 
 use crate::aim::Shape;
 use crate::kinds::Kind;

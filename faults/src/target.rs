@@ -8,6 +8,7 @@ pub(crate) mod fake;
 mod files;
 mod names;
 mod network;
+mod reordering;
 mod threads;
 mod versions;
 
@@ -29,6 +30,7 @@ pub use network::CountedCuts;
 pub use network::{
     Checksums, Delays, Distribution, Link, Network, NetworkAbility, Rule, RuleCounts, Treatment,
 };
+pub use reordering::Reordering;
 pub use threads::{Threads, no_threads};
 pub use versions::{Versions, no_versions};
 

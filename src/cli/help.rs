@@ -165,7 +165,7 @@ const CAMPAIGN_DEFAULTS: &[(&str, &str)] = &[
     ),
     ("scenarios", "all"),
     ("election-timeout", "the definition's, otherwise measured"),
-    ("disk", "ordered; strict with --disk-faults or --faults"),
+    ("disk", "ext4; strict with --disk-faults or --faults"),
 ];
 
 /// Returns the command line with its help arranged.

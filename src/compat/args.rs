@@ -18,6 +18,7 @@ use crate::import::options::CheckOptions;
 pub use crate::import::options::{FailedCasArg, KeysArg, NilReadsArg};
 use crate::options::GlobalArgs;
 pub use crate::options::{LimitArgs, OutputArgs, StoreArgs};
+use crate::plan::disks::DiskModel;
 use crate::plan::for_maelstrom::options::{MaelstromArgs, MaelstromCommand};
 pub use crate::plan::options::{MixArgs, ScenarioArgs, TransactionArgs};
 use crate::plan::{self, options as planned};
@@ -250,6 +251,20 @@ check_args! {
     numbers_by_value: bool, limits: LimitArgs
 }
 
+/// For `--disk ext4`, a released program gets the kind that it has known as that of ext4.
+impl Released for plan::DiskKind {
+    type Successor = DiskModel;
+    type Error = Infallible;
+
+    fn into_successor(self) -> DiskModel {
+        DiskModel::of(self)
+    }
+
+    fn from_successor(model: DiskModel) -> Result<Self, Infallible> {
+        Ok(model.kind())
+    }
+}
+
 released! {
     #[derive(Debug, Clone, Default)]
     pub struct PlanArgs => planned::PlanArgs {
@@ -265,7 +280,7 @@ released! {
         values: Option<String>, mix: MixArgs, transactions: TransactionArgs, timeout: Option<u64>,
         recovery_limit: Option<u64>, availability: Option<maelstrom::Availability>,
         settle: Option<u64>, keep_going: bool, consistency_models: Vec<String>, disk_faults: bool,
-        disk: Option<plan::DiskKind>, plain: bool, history_format: Option<plan::HistoryFormat>,
+        disk: Option<plan::DiskKind> as _, plain: bool, history_format: Option<plan::HistoryFormat>,
         network: Option<plan::NetworkBackend>, pcap: bool, limits: LimitArgs,
     }
     and { ..Default::default() }

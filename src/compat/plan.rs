@@ -26,8 +26,7 @@ fn released_plan(
     file: Option<&Path>,
     typed_scenarios: Option<&str>,
 ) -> Result<at_root::Plan, PlanError> {
-    let text = file.and_then(|file| std::fs::read_to_string(file).ok());
-    let is_stored = text.is_some_and(|text| parse::has_field(&text, "schedule"));
+    let is_stored = file.is_some_and(|file| has_field(file, "schedule"));
     let is_drawn =
         !is_stored && !plan.faults.explicit && whole::<at_root::Plan>(plan.clone()).is_err();
     let faults = &mut plan.faults;
@@ -47,6 +46,10 @@ fn released_plan(
     whole(on_whole_nodes(plan))
 }
 
+fn has_field(file: &Path, name: &str) -> bool {
+    std::fs::read_to_string(file).is_ok_and(|text| parse::has_field(&text, name))
+}
+
 /// Lets drawn faults hit whole nodes, since a released fault can name neither a program nor operations.
 fn on_whole_nodes(mut plan: format::Plan) -> format::Plan {
     let is_drawn = !plan.faults.explicit;
@@ -61,7 +64,16 @@ fn make_released(
     time_ms: Option<u64>,
     seed: u64,
 ) -> Result<at_root::Plan, PlanError> {
-    let plan = format::Plan::make(args, time_ms, seed)?;
+    let mut plan = format::Plan::make(args, time_ms, seed)?;
+    // A released plan cannot say ext4, so its default stays `ordered`.
+    if args.disk.is_none()
+        && !args
+            .plan
+            .as_deref()
+            .is_some_and(|file| has_field(file, "disk"))
+    {
+        plan.exact_disk = None;
+    }
     released_plan(
         plan,
         args.plan.as_deref(),

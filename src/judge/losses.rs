@@ -1,5 +1,7 @@
 //! Describes data lost in crashes and power failures, which often explains a violation.
 
+mod reordered;
+
 use std::sync::LazyLock;
 
 use checkers::Verdict;
@@ -13,7 +15,7 @@ use super::diagnosis::Scene;
 use super::record::Record;
 use crate::notes::ending::Nodes;
 use crate::notes::setup::Disk;
-use crate::plan::DiskKind;
+use crate::plan::disks::DiskModel;
 use crate::units::seconds;
 
 /// The maximum number of names or files listed per loss.
@@ -40,13 +42,13 @@ fn losses(record: &Record<'_>, faults: &[&FaultSpan]) -> Vec<String> {
     let faults = faults.iter().copied();
     let mut losses: Vec<String> = faults.clone().flat_map(of_fault).collect();
     let count = losses.len();
-    let is_strict = matches!(record.note(), Some(Disk(DiskKind::Strict)));
+    let is_strict = matches!(record.note(), Some(Disk(DiskModel::Strict)));
     let mut lost = faults.clone().flat_map(Losses::of);
     let names = lost.any(|(_, loss)| unsynced_names(&loss).is_some());
     losses.truncate(LOSSES_MAX);
     if is_strict && names {
         losses.push(
-            "the disks were strict: on ext4 a file's fsync keeps names too (--disk ordered)"
+            "the disks were strict: on ext4 a new file's fsync keeps its name too (--disk ext4)"
                 .to_owned(),
         );
     }
@@ -98,6 +100,10 @@ pub(crate) fn of_node(fault: &FaultSpan, node: &str) -> Option<String> {
 }
 
 fn described(loss: &Losses) -> Option<String> {
+    if let Some(reordered) = &loss.reordered {
+        let sentence = reordered::sentence(reordered);
+        return Some(format!("some unsynced changes: {sentence}"));
+    }
     let parts = [unsynced_names(loss), unsynced_bytes(loss)];
     let parts: Vec<String> = parts.into_iter().flatten().collect();
     (!parts.is_empty()).then(|| parts.join("; "))

@@ -10,8 +10,8 @@ use systems::definition::Documented;
 use workloads::clients::sql::Script;
 
 use super::Note;
-use crate::plan::DiskKind;
 use crate::plan::accepted::Accepted;
+use crate::plan::disks::DiskModel;
 use crate::plan::lacks::checks::OffCheck;
 use crate::plan::obligations::Obligation;
 
@@ -65,7 +65,7 @@ impl Note for Documentation {
 
 /// The durability mode of the fault-injecting disks, if the run has them.
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Disk(pub DiskKind);
+pub(crate) struct Disk(pub DiskModel);
 
 impl Note for Disk {
     const NAME: &str = "disk";

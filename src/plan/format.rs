@@ -1,5 +1,6 @@
 //! The parts of a plan, as `plan.toml` has them.
 
+mod stored;
 mod system;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,6 +17,7 @@ use workloads::{Mix, TransactionOptions};
 
 use super::accepted::Accepted;
 use super::deterministic::DeterministicPlan;
+use super::disks::DiskModel;
 use super::drivers::TestPlan;
 use super::images::ImagePlan;
 use super::make::{self, parse_options};
@@ -29,8 +31,7 @@ pub use system::SystemPlan;
 pub const PLAN_VERSION: u32 = 1;
 
 /// The complete description of a run.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields, default)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Plan {
     /// The format's version.
@@ -43,35 +44,31 @@ pub struct Plan {
     pub sandbox: SandboxMode,
     /// Whether each node has a fault-injecting disk. Any disk fault in the plan implies this.
     pub disk_faults: bool,
-    /// The durability mode of those disks.
-    #[serde(skip_serializing_if = "DiskKind::is_strict")]
+    /// The durability mode of those disks. For `--disk ext4` it is `Ordered`.
     pub disk: DiskKind,
+    /// Their model, if `disk` cannot name it.
+    pub(crate) exact_disk: Option<DiskModel>,
     /// How the history is recorded.
     pub history_format: HistoryFormat,
     /// The network between the nodes.
     pub network: NetworkPlan,
     /// Set if the seed repeats the whole run.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub deterministic: Option<DeterministicPlan>,
     /// The system under test.
     pub system: SystemPlan,
     /// The client workload.
     pub workload: WorkloadPlan,
     /// The user's own tests. With them, the workload may have no clients.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub tests: Option<TestPlan>,
     /// The parameters for generating faults.
     pub faults: FaultPlan,
     /// How the history is judged.
     pub check: CheckPlan,
     /// The options of a Maelstrom run, or `None` for other runs.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub maelstrom: Option<MaelstromOptions>,
     /// The crash images that are booted after the run, if any.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) images: Option<ImagePlan>,
     /// The failure that the plan was made to reproduce, if any.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) reproduces: Option<Reproduces>,
     /// The time, kind, targets and duration of each fault.
     pub schedule: Schedule,
@@ -104,14 +101,8 @@ pub enum DiskKind {
     /// Persists only the file, as POSIX guarantees. Its name needs an fsync of its directory.
     #[default]
     Strict,
-    /// Also persists all earlier directory entries, as ext4 does.
+    /// Also persists all earlier directory entries.
     Ordered,
-}
-
-impl DiskKind {
-    fn is_strict(&self) -> bool {
-        *self == DiskKind::Strict
-    }
 }
 
 /// How the history is recorded.
@@ -366,6 +357,7 @@ impl Default for Plan {
             sandbox: SandboxMode::Auto,
             disk_faults: false,
             disk: DiskKind::Strict,
+            exact_disk: None,
             history_format: HistoryFormat::Jsonl,
             network: NetworkPlan::default(),
             system: SystemPlan::default(),

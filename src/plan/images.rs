@@ -5,14 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use faults::kinds::Kind;
-use faults::target::FileAccess;
+use faults::target::{FileAccess, Reordering};
 use serde::{Deserialize, Serialize};
 use workloads::Workload;
 use workloads::kinds::Draws;
 
+use super::disks::DiskModel;
 use super::format::Plan;
 use super::options::PlanArgs;
-use super::{DiskKind, PlanError, SandboxMode};
+use super::{PlanError, SandboxMode};
 
 /// The faults of a tour.
 pub(crate) const TOUR_KINDS: [Kind; 4] =
@@ -64,6 +65,12 @@ pub(crate) enum ImageCrash {
 #[serde(deny_unknown_fields)]
 pub(crate) struct Window {
     pub crash: ImageCrash,
+    /// Which unsynced changes survive a power loss. By default none does.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reorder: Option<Reordering>,
+    /// The change that `all-but-one` loses, counted back from the crash. The last one is 1.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lost: Option<u64>,
     pub after: FileAccess,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub before: Option<FileAccess>,
@@ -107,6 +114,13 @@ impl fmt::Display for Window {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.crash {
             ImageCrash::TornWrite => write!(f, "a power loss that tears `{}`", self.after)?,
+            _ if self.reorder.is_some() => {
+                write!(
+                    f,
+                    "a power loss that reorders writes after `{}`",
+                    self.after
+                )?;
+            }
             crash => write!(f, "{crash} after `{}`", self.after)?,
         }
         (self.before.iter()).try_for_each(|next| write!(f, ", before `{next}`"))?;
@@ -130,7 +144,7 @@ pub(crate) struct Booted {
     /// The kinds of files whose unsynced data a failed image needed to lose.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub missing_syncs: BTreeSet<BTreeSet<String>>,
-    /// The classes of the failed images, by crash and kind of operation.
+    /// The classes of the failed images, by crash and kind of operation. All reorderings count as one crash.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub failed_classes: BTreeSet<u32>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -289,8 +303,8 @@ impl Plan {
     /// Makes the run record its disks, and boot images for so long afterwards.
     pub(crate) fn boot_images(&mut self, images: ImagePlan, typed: &PlanArgs) {
         if !self.disk_faults {
-            // Implicitly enabled disks are no stricter than a common file system.
-            (self.disk_faults, self.disk) = (true, typed.disk.unwrap_or(DiskKind::Ordered));
+            self.disk_faults = true;
+            self.set_disk_model(typed.disk.unwrap_or(DiskModel::IMPLICIT));
         }
         if self.workload.rate_per_s == 0 && typed.rate.is_none() {
             self.workload.rate_per_s = TOUR_RATE_PER_S;

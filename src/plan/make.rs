@@ -11,10 +11,11 @@ use systems::parse;
 use workloads::{Workload, kinds};
 
 use super::accepted::Accepted;
+use super::disks::DiskModel;
 use super::format::Plan;
 use super::options::{PlanArgs, RunArgs, overlay, set};
 use super::origin::Origin;
-use super::{DiskKind, PlanError, for_maelstrom, scenarios, versions};
+use super::{PlanError, for_maelstrom, scenarios, versions};
 
 impl Plan {
     /// Builds a plan from the options, filling in defaults and generating the schedule.
@@ -61,7 +62,7 @@ impl Plan {
         };
         let from_file = args.plan.is_some();
         plan.disk_faults |= args.disk_faults;
-        set(&mut plan.disk, args.disk);
+        plan.set_disk_model(args.disk.unwrap_or(plan.disk_model()));
         let schedule_inputs = schedule_inputs(&plan);
         overlay(&mut plan, args)?;
         scenarios::narrow_explored(&mut plan);
@@ -100,8 +101,7 @@ impl Plan {
         if !plan.disk_faults && plan.faults.kinds.keys().any(|kind| kind.needs_disk()) {
             plan.disk_faults = true;
             if plan.faults.profile == Profile::Explore && !plan.faults.required {
-                // Implicitly enabled disks are no stricter than a common file system.
-                plan.disk = args.disk.unwrap_or(DiskKind::Ordered);
+                plan.set_disk_model(args.disk.unwrap_or(DiskModel::IMPLICIT));
             }
         }
         if args.disk.is_some() && !plan.disk_faults {
@@ -109,6 +109,7 @@ impl Plan {
             return Err(error.with_hint("add --disk-faults, or --faults with a fault of disks"));
         }
         plan.validate_from(Origin::Run)?;
+        plan.refuse_excluded_reordering()?;
         Ok(plan)
     }
 
@@ -133,7 +134,8 @@ impl Plan {
             && self.schedule.awaited_operations().is_empty()
             && self.images.is_none()
         {
-            (self.disk_faults, self.disk) = (false, Default::default());
+            self.disk_faults = false;
+            self.set_disk_model(DiskModel::default());
             self.faults.kinds.retain(|kind, _| !kind.needs_disk());
         }
     }
@@ -383,7 +385,7 @@ pub(crate) fn draw(plan: &mut Plan) -> Result<(), PlanError> {
     for fault in &mut plan.schedule.faults {
         match &mut fault.action {
             Action::CrashPoint(point) if !crashes.contains(&point.crash) => {
-                point.crash = CrashKind::Kill;
+                (point.crash, point.reorder) = (CrashKind::Kill, None);
             }
             Action::MemberChange(change) if lacks_learners => change.learner = false,
             // Without a name it would take its turn among all commands.

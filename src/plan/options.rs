@@ -11,10 +11,11 @@ use faults::Profile;
 use faults::kinds::Kind;
 
 use super::accepted::Accepted;
+use super::disks::DiskModel;
 use super::drivers::{self, TestArgs};
 use super::format::{FaultPlan, Plan};
 use super::model_program::ModelProgram;
-use super::{DiskKind, HistoryFormat, NetworkBackend, PlanError, SandboxMode, versions};
+use super::{HistoryFormat, NetworkBackend, PlanError, SandboxMode, versions};
 use crate::options::{LimitArgs, OutputArgs, StoreArgs};
 use crate::units::{size_bytes, size_mib, time_ms};
 pub use transactions::TransactionArgs;
@@ -204,10 +205,9 @@ pub struct PlanArgs {
     /// restore-data
     #[arg(long)]
     pub disk_faults: bool,
-    /// Whether fsync on a fault-injecting disk persists only the file, or also earlier directory
-    /// entries as ext4 does [default: strict]
+    /// What a fault-injecting disk guarantees about directory changes [default: strict]
     #[arg(long, value_name = "KIND")]
-    pub disk: Option<DiskKind>,
+    pub disk: Option<DiskModel>,
     /// Run on loopback addresses without namespaces; supports process faults only
     #[arg(long)]
     pub plain: bool,

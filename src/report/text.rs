@@ -22,7 +22,7 @@ use crate::notes::groups::Declared;
 use crate::notes::setup::{Disk, OffChecks};
 use crate::notes::versions::{VersionSpan, told, versions};
 use crate::notice::UnavailableFault;
-use crate::plan::DiskKind;
+use crate::plan::disks::DiskModel;
 use crate::plan::lacks::checks::OffCheck;
 use crate::terminal::{hanging, harmless, one_line, one_message};
 use crate::units::{amount, listed};
@@ -368,12 +368,13 @@ fn raft_group_lines(history: &History) -> String {
 /// Describes the durability mode of the fault-injecting disks, if any.
 fn disk_line(history: &History) -> &'static str {
     match Disk::last(history.events.nemesis()).and_then(|it| it.ok()) {
-        Some(Disk(DiskKind::Strict)) => {
+        Some(Disk(DiskModel::Strict)) => {
             "  disks: strict, a file's fsync does not make its name durable\n"
         }
-        Some(Disk(DiskKind::Ordered)) => {
-            "  disks: ordered, a file's fsync makes names durable too, as on ext4\n"
+        Some(Disk(DiskModel::Ordered)) => {
+            "  disks: ordered, a file's fsync makes names durable too\n"
         }
+        Some(Disk(DiskModel::Ext4)) => "  disks: ext4, directory changes persist in order\n",
         None => "",
     }
 }

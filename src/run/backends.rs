@@ -6,13 +6,12 @@ mod local;
 mod pipes;
 mod remote;
 
-use std::path::Path;
 use std::time::Instant;
 
 use basics::{Error, Result};
 use cluster::{Entrance, Interfaces, Mode};
+use faults::Target;
 use faults::evidence::Losses;
-use faults::{Crash, Target};
 use histories::Recorder;
 use systems::Place;
 
@@ -22,7 +21,7 @@ use super::system::commands::SystemCommands;
 use super::system::failpoints::SystemFailpoints;
 use super::system::{System, members};
 use crate::plan::format::Plan;
-use crate::store::RunFolder;
+use crate::store::{RunFolder, boot::Boot};
 
 /// The first that the plan asks for is chosen. Nodes are local if it asks for none.
 const ALL: &[Starter] = &[pipes::STARTER, containers::STARTER, hosts::STARTER];
@@ -102,8 +101,8 @@ pub trait Backend: Sync {
         None
     }
 
-    /// Gives a node that is only prepared the data that a crash at an instant of a recording would have left.
-    fn restore(&self, node: &str, _log: &Path, _instant_ns: u64, _: Crash) -> Result<Losses> {
+    /// Gives a node that is only prepared the data that the crash of this boot would have left.
+    fn restore(&self, node: &str, _: &Boot) -> Result<Losses> {
         Err(Error::failed(format!(
             "{node} cannot start on a crash image"
         )))

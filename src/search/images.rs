@@ -1,7 +1,7 @@
 //! Runs a plan, and then boots the crash images that it asks for. Each boot is a run of its own.
 //!
 //! `source` derives the images from the recording, with the labels of `activity`, and `pool` chooses among them.
-//! `trial` decides what one image shows, and `batch` tries many side by side.
+//! `trial` decides what one image shows, `shrink` makes a failed one smaller, and `batch` tries many side by side.
 
 #[cfg(target_os = "linux")]
 mod activity;
@@ -9,6 +9,8 @@ mod activity;
 mod batch;
 #[cfg(target_os = "linux")]
 mod pool;
+#[cfg(target_os = "linux")]
+mod shrink;
 #[cfg(target_os = "linux")]
 mod source;
 #[cfg(target_os = "linux")]

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use basics::{Context, Error, Result};
+use cluster::selection::Selection;
 use faults::Crash;
 use serde::{Deserialize, Serialize};
 
@@ -27,6 +28,8 @@ pub(crate) struct Boot {
     /// The crash comes just before this time of the disks' recordings.
     pub instant_ns: u64,
     pub crash: Crash,
+    /// Set if a power loss takes only some of the unsynced changes.
+    pub selection: Option<Selection>,
     pub image: CrashImage,
     /// Whether the run ends once the node has stayed up alone.
     pub is_brief: bool,
@@ -74,9 +77,11 @@ impl Boot {
     }
 
     /// Returns the recording of a node, and how that node crashes.
-    pub fn origin_of(&self, node: &str) -> (PathBuf, Crash) {
-        let is_own = self.image.node == node;
-        let crash = if is_own { self.crash } else { Crash::Kill };
-        (super::recording_in(&self.source, node), crash)
+    pub fn origin_of(&self, node: &str) -> (PathBuf, Crash, Option<&Selection>) {
+        let log = super::recording_in(&self.source, node);
+        match self.image.node == node {
+            true => (log, self.crash, self.selection.as_ref()),
+            false => (log, Crash::Kill, None),
+        }
     }
 }

@@ -42,6 +42,9 @@ faults.kinds = {}
 images = { time_ms = 600000, required = true, windows = [WINDOWS] }
 "#;
 
+/// A file that is overwritten in place has a second way to fail if writes are reordered.
+const NO_REORDERING: &str = "faults.exclude.torn-write = 'it has a battery'";
+
 /// `tests/programs/file_store.py`, with a plan that boots images like these windows, or else any.
 struct FileStore(TempDir);
 
@@ -50,12 +53,21 @@ impl FileStore {
         let folder = (has_disks() && there_is("python3", "--version")).then(store)?;
         for (name, text) in [
             ("store.py", include_str!("../programs/file_store.py")),
-            ("files.toml", DEFINITION),
+            ("files.toml", &format!("{DEFINITION}{NO_REORDERING}")),
             ("plan.toml", &PLAN.replace("WINDOWS", windows)),
         ] {
             fs::write(folder.path().join(name), text).unwrap();
         }
         Some(FileStore(folder))
+    }
+
+    /// The same with `tests/programs/page_store.py`, and with these lines added to the definition.
+    fn of_pages(windows: &str, lines: &str) -> Option<Self> {
+        let engine = FileStore::new(windows)?;
+        let program = include_str!("../programs/page_store.py");
+        fs::write(engine.path("store.py"), program).unwrap();
+        fs::write(engine.path("files.toml"), format!("{DEFINITION}{lines}")).unwrap();
+        Some(engine)
     }
 
     fn path(&self, name: &str) -> PathBuf {
@@ -107,6 +119,56 @@ fn a_failed_image_names_its_window_and_keeps_its_directory() {
     assert_eq!((reserved.len(), reserved.blocks()), (1 << 20, 0));
     assert_documented(&read_json(&failed.join("verdict.json")));
     whitewater(&["check", text(&failed)]).expect(1);
+}
+
+/// The store syncs only its header, so all its records are unsynced. One of them is enough to fail.
+#[test]
+#[ignore = "slow, in CI"]
+fn a_reordering_shrinks_to_one_lost_write_and_the_one_that_overtook_it() {
+    let window = "{ crash = 'power-loss', reorder = 'only-last', after = 'write db', before = 'fsync db', activity = 'serving' }";
+    let Some(engine) = FileStore::of_pages(window, "") else {
+        return;
+    };
+    let found = engine.run(&engine.path("plan.toml"), "only-the-header");
+    found.expect(1).says(&["INVALID: n1 crashed: ValueError"]);
+    let failed = engine.failed_run("only-the-header");
+    let verdict = read_json(&failed.join("verdict.json"));
+    assert_documented(&verdict);
+    let sentence = regex::Regex::new(
+        r"the write at offset 0 of `db` reached the disk; the earlier write of 4,096 bytes at offset [\d,]+ did not; no sync lay between them",
+    );
+    assert!(
+        sentence.unwrap().is_match(&verdict.to_string()),
+        "{verdict:#}"
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_search_finds_a_missing_barrier_and_its_plan_finds_it_again() {
+    let Some(engine) = FileStore::of_pages("", "") else {
+        return;
+    };
+    let found = engine.run(&engine.path("plan.toml"), "no-barrier");
+    found.expect(1).says(&["reorders"]);
+    let plan = engine.failed_run("no-barrier").join("plan.toml");
+    engine.run(&plan, "no-barrier").expect(1);
+    let mended = engine.run(&plan, "none");
+    mended.expect(0).says(&["crash images: 6 of"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_write_is_reordered_for_a_window_without_that_or_a_system_that_excludes_it() {
+    let window =
+        "crash = 'power-loss', after = 'write db', before = 'fsync db', activity = 'serving'";
+    for (reorder, lines) in [("", ""), (", reorder = 'only-last'", NO_REORDERING)] {
+        let Some(engine) = FileStore::of_pages(&format!("{{ {window}{reorder} }}"), lines) else {
+            return;
+        };
+        let spared = engine.run(&engine.path("plan.toml"), "only-the-header");
+        spared.expect(0).says(&["crash images: 6 of"]);
+    }
 }
 
 #[test]

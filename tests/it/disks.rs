@@ -427,6 +427,10 @@ fn an_ordered_disk_keeps_the_names_of_synced_files() {
     run_in(store.path(), &[&args[..], &["--disk", "ordered"]].concat())
         .expect(0)
         .says(&["disks: ordered"]);
+    // It appends to the renamed log, which commits the journal.
+    run_in(store.path(), &[&args[..], &["--disk", "ext4"]].concat())
+        .expect(0)
+        .says(&["disks: ext4"]);
     run_in(store.path(), &["--faults", "kill", "--disk", "ordered"])
         .expect(2)
         .says(&["the nodes have no disks of their own"]);

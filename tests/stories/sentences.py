@@ -227,6 +227,10 @@ def fault(claim, id, words, loser, loss):
 def verify_loss(claim, node, words):
     evidence = [(event["value"].get("evidence") or {}).get(node) for event in claim.cited]
     losses = [found.get("crash") or found for found in evidence if isinstance(found, dict)]
+    if words.startswith("some unsynced changes: "):
+        reordered = next((loss["reordered"] for loss in losses if "reordered" in loss), None)
+        require(reordered, "nothing was reordered")
+        return verify_reordering(reordered, words)
     for size, path in re.findall(r"(?:(\d+) bytes of )?`([^`]*)`", words):
         require(not TEMPORARY.search(path), "no node relies on a temporary or removed file")
         if size:
@@ -235,6 +239,17 @@ def verify_loss(claim, node, words):
             changes = [change for loss in losses for change in loss.get("names", []) if f" {path} " in f"{change} "]
             require(changes, "that name was not lost")
             require(changes[-1].endswith((f"create {path}", f" to {path}")), "the node itself had dropped that name")
+
+
+def verify_reordering(reordered, words):
+    kept, _, lost = words.rpartition(" reached the disk; ")
+    require(bool(kept) == ("kept" in reordered), "no later change was kept")
+    for said, facts in (kept, reordered.get("kept")), (lost, [reordered["lost"], reordered["others"]]):
+        recorded = json.dumps(facts, ensure_ascii=False)
+        require(all(path in recorded for path in re.findall(r"`([^`]*)`", said)), "it was another file")
+        numbers = re.findall(r"\d+", re.sub(r"`[^`]*`|,", "", said))
+        require(set(numbers) <= set(re.findall(r"\d+", recorded)), "it was another change")
+    require("no sync lay" not in lost or not reordered["has_later_sync"], "something was synced")
 
 
 # What the nodes reported

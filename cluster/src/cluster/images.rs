@@ -11,6 +11,7 @@ use super::replacements::renew;
 use crate::disk::images;
 use crate::error::ClusterError;
 use crate::node::running::Node;
+use crate::selection::Selection;
 
 impl Cluster {
     pub(super) fn begin_recording(&self, node: &Node) -> Result<(), ClusterError> {
@@ -27,12 +28,19 @@ impl Cluster {
     /// Replaces the data of a node that was only prepared by the image of a crash just before
     /// `instant_ns` of a recording. Its next start is a restart.
     #[doc(hidden)]
-    pub fn restore(&self, name: &str, log: &Path, instant_ns: u64, crash: Crash) -> Result<Losses> {
+    pub fn restore_image(
+        &self,
+        name: &str,
+        log: &Path,
+        instant_ns: u64,
+        crash: Crash,
+        selection: Option<&Selection>,
+    ) -> Result<Losses> {
         let (node, disk) = self.disk(name)?;
         let (data, mut losses) = (&node.spec.data_dir, Losses::default());
         let restored = disk.rewrite(|| {
             renew(data, &[])?;
-            losses = images::derive(log, instant_ns, crash, data)?;
+            losses = images::derive(log, instant_ns, crash, selection, data)?;
             Ok(())
         });
         restored.or_failed(format!("failed to make the crash image of {name}"))?;

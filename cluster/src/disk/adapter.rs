@@ -22,16 +22,17 @@ use nix::errno::Errno;
 use nix::sys::statvfs::statvfs;
 use parking_lot::{Mutex, MutexGuard};
 
-use super::content::Extent;
 use super::conversions::{
     GENERATION, TTL, attributes, file_type, fuse_errno, owner, reply_empty, reply_entry,
     system_time,
 };
+use super::durability::Extent;
 use super::files::{Attributes, Files, UNNAMED};
 use super::gate::{Shared, State};
 use super::journal::Ino;
 use super::recording::Edit;
 use super::relay;
+use super::synchronous::SynchronousWrites;
 use super::tree::{FileKind, ROOT};
 use super::unsynced::Route;
 
@@ -46,6 +47,7 @@ pub(super) struct Adapter {
     /// A snapshot of each open directory, taken when reading began.
     listings: Mutex<HashMap<u64, Vec<Listed>>>,
     listing_last: AtomicU64,
+    synchronous: Mutex<SynchronousWrites>,
     has_tmpfile: bool,
 }
 
@@ -65,6 +67,7 @@ impl Adapter {
             life,
             listings: Mutex::default(),
             listing_last: AtomicU64::new(0),
+            synchronous: Mutex::default(),
             has_tmpfile: false,
         }
     }
@@ -166,6 +169,7 @@ impl Adapter {
                 state.rules.refuse_growth(&path);
                 return Err(Errno::ENOSPC);
             }
+            state.files.update_modification_time(ino);
             act(&mut state.files)
         })
     }
@@ -463,7 +467,7 @@ impl Filesystem for Adapter {
 
     fn write(
         &self,
-        _: &Request,
+        request: &Request,
         ino: INodeNo,
         _: FileHandle,
         offset: u64,
@@ -486,8 +490,12 @@ impl Filesystem for Adapter {
             }
             files.write(ino, offset, data, route)
         };
-        // A file that is open for synchronous writes gets an fsync from the kernel after each.
         let done = self.write_to(Write, ino, grows, write);
+        // O_SYNC includes this bit, and the kernel also sets it for RWF_DSYNC.
+        if done.is_ok() && !is_mapped && opened.0 & libc::O_DSYNC != 0 {
+            let range = offset..offset + data.len() as u64;
+            self.synchronous.lock().note(request.pid(), ino, range);
+        }
         if done.is_err() && is_mapped {
             // The node has written this mapped page already, and a real page cache would keep it
             // through a failed writeback or a kill.
@@ -522,8 +530,16 @@ impl Filesystem for Adapter {
         reply.ok();
     }
 
-    fn fsync(&self, _: &Request, ino: INodeNo, _: FileHandle, _: bool, reply: ReplyEmpty) {
-        self.sync(Extent::One(ino.0), reply);
+    fn fsync(
+        &self,
+        request: &Request,
+        ino: INodeNo,
+        _: FileHandle,
+        is_data_only: bool,
+        reply: ReplyEmpty,
+    ) {
+        let written = self.synchronous.lock().take(request.pid(), ino.0);
+        self.sync(Extent::of(ino.0, written, is_data_only), reply);
     }
 
     fn fsyncdir(&self, _: &Request, ino: INodeNo, _: FileHandle, _: bool, reply: ReplyEmpty) {

@@ -1,32 +1,21 @@
-//! Reading and writing files, and making them durable.
+//! Reading and writing files.
 
-use std::collections::BTreeSet;
 use std::io;
 use std::os::unix::fs::FileExt;
 
 use nix::errno::Errno;
 use nix::fcntl::{FallocateFlags, fallocate};
-use serde::{Deserialize, Serialize};
 
 use super::files::Files;
 use super::journal::Ino;
 use super::recording::Edit;
 use super::sparse::{for_filled_blocks, read_at};
-use super::tree::{FileKind, ROOT};
 use super::unsynced::{Content, Old, Route, Unsynced};
 use crate::trace::OrWarn;
 
 /// The memory limit for the undo data of unsynced writes. Above it all writes become durable, like
 /// kernel writeback under memory pressure.
 const HELD_BYTES_MAX: u64 = 256 << 20;
-
-/// What a sync is to make durable.
-#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
-pub(super) enum Extent {
-    /// A file or a folder.
-    One(Ino),
-    Disk,
-}
 
 impl Files {
     pub fn read(&self, ino: Ino, offset: u64, length: usize) -> Result<Vec<u8>, Errno> {
@@ -73,6 +62,7 @@ impl Files {
         self.record_change(ino, size, |unsynced| {
             unsynced.truncated(size, new_size, old);
         });
+        self.truncated_at = self.changes;
         if is_too_large {
             self.write_back()?;
         }
@@ -119,76 +109,9 @@ impl Files {
             self.record_change(ino, size, |unsynced| {
                 unsynced.truncated(size, end, Vec::new());
             });
+            self.truncated_at = self.changes;
         }
         Ok(())
-    }
-
-    /// Makes a file's writes durable. Its name need not become durable unless the disk is ordered.
-    pub fn sync(&mut self, ino: Ino) -> Result<(), Errno> {
-        if self.is_ordered {
-            self.sync_names();
-        }
-        if self.tree.kind(ino)? == FileKind::Directory {
-            let durable = self.journal.commit(ino);
-            self.made_durable(durable);
-            return Ok(());
-        }
-        let Some(mut unsynced) = self.unsynced.remove(&ino) else {
-            return Ok(());
-        };
-        let size = self.size(ino)?;
-        self.held_bytes = self.held_bytes.saturating_sub(unsynced.held_bytes());
-        unsynced.commit(size);
-        if !unsynced.is_empty(size) {
-            self.held_bytes += unsynced.held_bytes();
-            self.unsynced.insert(ino, unsynced);
-        }
-        Ok(())
-    }
-
-    /// Returns the files and folders that a sync covers. The one that stands for it comes last.
-    pub fn covered(&self, extent: Extent) -> Vec<Ino> {
-        match extent {
-            Extent::One(ino) => vec![ino],
-            Extent::Disk => {
-                let files = BTreeSet::from_iter(self.unsynced.keys().copied());
-                files.into_iter().chain([ROOT]).collect()
-            }
-        }
-    }
-
-    /// Makes a part of the disk durable, except for what a failed sync has stranded.
-    pub fn sync_extent(&mut self, extent: Extent) -> Result<(), Errno> {
-        self.record(&Edit::Sync(extent), &[]);
-        let Extent::One(ino) = extent else {
-            self.sync_names();
-            let mut files = self.covered(extent);
-            // A removed file may be gone from the real folder before the kernel forgets it.
-            files.retain(|ino| self.tree.has_name(*ino));
-            return files.into_iter().try_for_each(|ino| self.sync(ino));
-        };
-        self.sync(ino)
-    }
-
-    /// Makes everything durable.
-    pub fn sync_all(&mut self) {
-        self.record(&Edit::Settle(self.is_ordered), &[]);
-        self.sync_names();
-        self.unsynced.clear();
-        self.held_bytes = 0;
-    }
-
-    /// Returns whether a power failure would lose anything.
-    pub fn has_unsynced(&self) -> bool {
-        !self.unsynced.is_empty() || self.journal.len() > 0
-    }
-
-    /// Records a failed fsync. A later fsync writes only the pages that change again.
-    pub fn fail_sync(&mut self, ino: Ino) {
-        self.record(&Edit::FailSync(ino), &[]);
-        if let Some(unsynced) = self.unsynced.get_mut(&ino) {
-            unsynced.fail();
-        }
     }
 
     /// Overwrites bytes of a file without recording an unsynced write.
@@ -223,7 +146,8 @@ impl Files {
             .unsynced
             .entry(ino)
             .or_insert_with(|| Unsynced::new(size));
-        self.held_bytes += unsynced.record(change);
+        self.changes += 1;
+        self.held_bytes += unsynced.record(self.changes, change);
         if self.held_bytes > HELD_BYTES_MAX {
             // This fails only for files that are no longer readable, so nothing is lost.
             self.write_back().or_warn("write changes back");

@@ -19,6 +19,7 @@ use nix::fcntl::AT_FDCWD;
 use nix::sys::stat::{Mode as NixMode, SFlag, UtimensatFlags, mknod, utimensat};
 use nix::sys::time::{TimeSpec, TimeValLike};
 
+use super::durability::Model;
 use super::journal::{Change, Ino, Journal};
 use super::recording::{Edit, Recorder, foreign};
 use super::tree::{FileKind, KEPT, Tree};
@@ -67,8 +68,15 @@ pub(super) struct Files {
     pub(super) kept_bytes: u64,
     /// How often a memory limit forced a writeback.
     pub(super) written_back: u64,
-    /// Whether an fsync of any file or directory makes all earlier directory changes durable.
-    pub(super) is_ordered: bool,
+    pub(super) model: Model,
+    /// How many writes, truncations and directory changes there have been.
+    pub(super) changes: u64,
+    /// How many of them came before the last sync of anything.
+    pub(super) synced_after: u64,
+    /// The number of the last truncation.
+    pub(super) truncated_at: u64,
+    /// The journal is durable up to the change with this number.
+    pub(super) committed_at: u64,
     pub(super) recorder: Option<Recorder>,
 }
 
@@ -96,7 +104,11 @@ impl Files {
             kept_last: 0,
             kept_bytes: 0,
             written_back: 0,
-            is_ordered: false,
+            model: Model::Strict,
+            changes: 0,
+            synced_after: 0,
+            truncated_at: 0,
+            committed_at: 0,
             recorder: None,
         })
     }
@@ -108,7 +120,7 @@ impl Files {
             _ => {}
         }
         *self = Files {
-            is_ordered: self.is_ordered,
+            model: self.model,
             ..Files::load(&self.data, &self.kept)?
         };
         Ok(())
@@ -138,6 +150,11 @@ impl Files {
             Ok((KEPT, _)) | Err(_) => "(removed)".into(),
             Ok((_, path)) => path.to_string_lossy().into_owned(),
         }
+    }
+
+    /// Returns whether a file can exist after a crash.
+    pub(super) fn may_survive(&self, ino: Ino) -> bool {
+        self.tree.has_name(ino) && !self.unnamed.contains_key(&ino)
     }
 
     /// Like `visible_path`, for a name that may not exist yet.
@@ -263,6 +280,9 @@ impl Files {
         self.record_creation((dir, name.into()), ino);
         let at = (dir, name.into());
         self.changed(Change::Added { at, ino }, false);
+        if let Some(inode) = self.tree.inode(ino) {
+            inode.made_at = self.changes;
+        }
         self.record_lookup(ino)
     }
 
@@ -403,17 +423,14 @@ impl Files {
     }
 
     fn changed(&mut self, change: Change, is_barrier: bool) {
-        self.journal.push(change, is_barrier);
+        self.changes += 1;
+        self.note_inode_change(change.ino());
+        let is_of_directory = self.tree.kind(change.ino()) == Ok(FileKind::Directory);
+        (self.journal).push(self.changes, change, is_of_directory, is_barrier);
         if self.journal.len() > CHANGES_MAX || self.kept_bytes > KEPT_BYTES_MAX {
             self.written_back += 1;
             self.sync_names();
         }
-    }
-
-    /// Makes all directory changes durable.
-    pub(super) fn sync_names(&mut self) {
-        let all = self.journal.take();
-        self.made_durable(all);
     }
 
     /// Deletes the files that were kept to undo these changes, which are now durable.
@@ -495,17 +512,19 @@ impl Files {
         let path = self.real_path(ino)?;
         fs::set_permissions(path, Permissions::from_mode(mode & 0o7777)).map_err(errno)?;
         self.record(&Edit::SetMode(ino, mode), &[]);
+        self.note_inode_change(ino);
         Ok(())
     }
 
     pub fn set_owner(&mut self, ino: Ino, uid: Option<u32>, gid: Option<u32>) -> Result<(), Errno> {
         lchown(self.real_path(ino)?, uid, gid).map_err(errno)?;
         self.record(&Edit::SetOwner(ino, foreign(uid, gid)), &[]);
+        self.note_inode_change(ino);
         Ok(())
     }
 
     /// Sets the access and modification times.
-    pub fn set_times(&self, ino: Ino, times: [Option<SystemTime>; 2]) -> Result<(), Errno> {
+    pub fn set_times(&mut self, ino: Ino, times: [Option<SystemTime>; 2]) -> Result<(), Errno> {
         let [read, written] = times.map(|time| match time {
             None => TimeSpec::UTIME_OMIT,
             Some(time) => match time.duration_since(UNIX_EPOCH) {
@@ -516,7 +535,9 @@ impl Files {
             },
         });
         let (path, link) = (self.real_path(ino)?, UtimensatFlags::NoFollowSymlink);
-        utimensat(AT_FDCWD, &path, &read, &written, link)
+        utimensat(AT_FDCWD, &path, &read, &written, link)?;
+        self.touch(ino);
+        Ok(())
     }
 
     pub fn target_of(&self, ino: Ino) -> Result<PathBuf, Errno> {

@@ -4,14 +4,14 @@ use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
 
 use faults::Crash;
-use faults::target::FileOperation;
+use faults::target::{FileOperation, Reordering};
 use fuser::{Notifier, ReplyEmpty};
 use nix::errno::Errno;
 use parking_lot::{Condvar, Mutex, MutexGuard};
 use tracing::debug;
 
 use super::census::Activity;
-use super::content::Extent;
+use super::durability::Extent;
 use super::files::Files;
 use super::gaps::Gaps;
 use super::journal::Ino;
@@ -53,6 +53,7 @@ pub(super) struct State {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Crashing {
     pub what: Crash,
+    pub reorder: Option<Reordering>,
     /// The fault and the file that triggered the crash.
     pub by: Option<(u64, Ino)>,
 }
@@ -107,6 +108,7 @@ impl Shared {
         let (fault, what) = (sprung.fault, sprung.crash);
         state.crash = Some(Crashing {
             what,
+            reorder: sprung.reorder,
             by: Some((fault, ino)),
         });
         debug!(fault, ?what, "the disk crashes its node");
@@ -198,6 +200,7 @@ impl State {
             self.is_armed = false;
             self.crash = Some(Crashing {
                 what: Crash::PowerLoss,
+                reorder: None,
                 by: None,
             });
         }

@@ -4,31 +4,27 @@
 //! durability model of a live crash.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::ffi::OsStr;
 use std::path::Path;
 use std::sync::Arc;
 use std::{fs, io};
 
 use faults::Crash;
 use faults::evidence::Losses;
-use faults::target::{FileAccess, FileOperation};
-use nix::errno::Errno;
-use nix::unistd::{getegid, geteuid};
+use faults::target::{FileAccess, FileOperation, Reordering};
 
-use super::content::Extent;
-use super::files::{Files, Owner};
-use super::journal::{Ino, Name};
+use super::durability::Extent;
+use super::journal::Ino;
 use super::pattern::kind_of;
 pub use super::recording::RECORDING_BYTES_MAX;
-use super::recording::{Edit, Record, Records};
+use super::recording::{Edit, Records};
+use super::replay::Replay;
 use super::tree::{FileKind, KEPT, ROOT};
-use super::unsynced::Torn;
-
-/// Disks write sectors atomically, and systems may rely on that.
-const SECTOR_BYTES: u64 = 512;
+use super::unsynced::{SECTOR_BYTES, Torn, Unsynced};
+use crate::selection::Selection;
 
 /// What a node did to its files.
 #[derive(Debug, Default)]
+#[non_exhaustive]
 pub struct Survey {
     /// Its operations, in order.
     pub steps: Vec<Step>,
@@ -43,6 +39,7 @@ pub struct Survey {
 
 /// One operation, and the state of the folder after it.
 #[derive(Debug)]
+#[non_exhaustive]
 pub struct Step {
     /// When it took effect.
     pub time_ns: u64,
@@ -58,143 +55,75 @@ pub struct Step {
     pub unsynced: Arc<BTreeSet<String>>,
     /// The crash that keeps only a part of it, if it is a write to several sectors.
     pub tear: Option<Crash>,
+    /// The patterns that can leave another image than the other crashes do.
+    pub reorderings: Vec<Reordering>,
+    /// The number of the last change so far, as a [`Selection`] counts them.
+    pub changes: u64,
 }
 
 /// Lists the steps of a recording. `scratch` must not exist, and is removed again.
 pub fn survey(log: &Path, scratch: &Path) -> io::Result<Survey> {
-    scratch.parent().map_or(Ok(()), fs::create_dir_all)?;
-    fs::create_dir(scratch)?;
-    let surveyed = Replay::new(scratch).and_then(|replay| replay.survey(Records::open(log)?));
-    let _ = fs::remove_dir_all(scratch);
-    surveyed
+    in_scratch(scratch, |replay| replay.survey(Records::open(log)?))
 }
 
-/// Fills the empty folder `data` with what a crash just before `instant_ns` would have left.
-pub fn derive(log: &Path, instant_ns: u64, crash: Crash, data: &Path) -> io::Result<Losses> {
-    let (mut replay, mut records) = (Replay::new(data)?, Records::open(log)?);
-    let mut written = None;
-    loop {
-        let record = records.read()?;
-        match record.edit {
-            _ if record.time_ns >= instant_ns => break,
-            Edit::Cut(_) => return Err(io::Error::other("the recording ends too early")),
-            Edit::Write(ino, ..) => written = Some(replay.ino(ino)),
-            _ => {}
-        }
-        replay.apply(&record)?;
-    }
-    let torn = written.zip(Torn::of(crash));
+/// Fills the empty folder `data` with what a crash just before `instant_ns` would have left. With a
+/// `selection`, a power loss takes only those changes.
+pub fn derive(
+    log: &Path,
+    instant_ns: u64,
+    crash: Crash,
+    selection: Option<&Selection>,
+    data: &Path,
+) -> io::Result<Losses> {
+    let mut replay = Replay::new(data)?;
+    let torn = replay.advance(log, instant_ns)?.zip(Torn::of(crash));
     // The loss of the whole file is what the power loss at this instant tries.
     torn.iter()
         .for_each(|(ino, _)| replay.files.keep_name(*ino));
-    match crash {
-        Crash::Kill => Ok(Losses::default()),
-        _ => Ok(replay.files.lose_unsynced(torn)?),
-    }
+    let losses = match (crash, selection) {
+        (Crash::Kill, _) => Losses::default(),
+        (Crash::PowerLoss, Some(selection)) => replay.files.lose_selected(selection)?,
+        _ => replay.files.lose_unsynced(torn)?,
+    };
+    replay.restore_modes()?;
+    Ok(losses)
 }
 
-struct Replay {
-    files: Files,
-    /// Our number for each file of the recording.
-    inos: HashMap<Ino, Ino>,
+/// Returns the changes that a selection takes from that image. `scratch` is as for [`survey`].
+pub fn draw(
+    log: &Path,
+    instant_ns: u64,
+    selection: &Selection,
+    scratch: &Path,
+) -> io::Result<Selection> {
+    in_scratch(scratch, |mut replay| {
+        replay.advance(log, instant_ns)?;
+        Ok(replay.files.draw(selection))
+    })
+}
+
+fn in_scratch<T>(scratch: &Path, act: impl FnOnce(Replay) -> io::Result<T>) -> io::Result<T> {
+    scratch.parent().map_or(Ok(()), fs::create_dir_all)?;
+    fs::create_dir(scratch)?;
+    let result = Replay::new(scratch).and_then(act);
+    let _ = fs::remove_dir_all(scratch);
+    result
 }
 
 impl Replay {
-    fn new(data: &Path) -> io::Result<Self> {
-        Ok(Replay {
-            files: Files::load(data, &data.with_extension("replayed"))?,
-            inos: HashMap::from([(ROOT, ROOT)]),
-        })
-    }
-
-    /// A file that had no name when the recording began gets a number that no file has.
-    fn ino(&self, recorded: Ino) -> Ino {
-        self.inos.get(&recorded).copied().unwrap_or(Ino::MAX)
-    }
-
-    fn name<'a>(&self, (dir, name): &'a Name) -> (Ino, &'a OsStr) {
-        (self.ino(*dir), name)
-    }
-
-    fn extent(&self, extent: Extent) -> Extent {
-        match extent {
-            Extent::One(ino) => Extent::One(self.ino(ino)),
-            Extent::Disk => Extent::Disk,
+    /// Applies the edits before this instant. Returns the file that was written last.
+    fn advance(&mut self, log: &Path, instant_ns: u64) -> io::Result<Option<Ino>> {
+        let (mut records, mut written) = (Records::open(log)?, None);
+        loop {
+            let record = records.read()?;
+            match record.edit {
+                _ if record.time_ns >= instant_ns => return Ok(written),
+                Edit::Cut(_) => return Err(io::Error::other("the recording ends too early")),
+                Edit::Write(ino, ..) => written = Some(self.ino(ino)),
+                _ => {}
+            }
+            self.apply(&record)?;
         }
-    }
-
-    fn apply(&mut self, record: &Record) -> Result<(), Errno> {
-        match self.try_apply(&record.edit, &record.bytes) {
-            // The node kept a removed file open. No crash brings that back.
-            Err(Errno::ESTALE) => Ok(()),
-            applied => applied,
-        }
-    }
-
-    fn try_apply(&mut self, edit: &Edit, bytes: &[u8]) -> Result<(), Errno> {
-        match edit {
-            Edit::Make {
-                at,
-                ino,
-                kind,
-                mode,
-                owner: (uid, gid),
-                target,
-            } => {
-                let owner = Owner {
-                    uid: uid.unwrap_or(geteuid().as_raw()),
-                    gid: gid.unwrap_or(getegid().as_raw()),
-                    mode: *mode,
-                };
-                let (dir, name) = self.name(at);
-                let made = match kind {
-                    _ if at.0 == KEPT => self.files.create_unnamed(ROOT, owner),
-                    FileKind::Directory => self.files.make_folder(dir, name, owner),
-                    FileKind::Symlink => self.files.make_symlink(dir, name, target, owner),
-                    _ => self.files.make_node(dir, name, owner),
-                };
-                let made = made?.ino;
-                self.inos.insert(*ino, made);
-                // No kernel holds on to the file, so it is dropped with its last name.
-                self.files.forget(made, 1);
-            }
-            Edit::Link(ino, at) => {
-                let (dir, name) = self.name(at);
-                let linked = self.files.link(self.ino(*ino), dir, name)?;
-                self.files.forget(linked.ino, 1);
-            }
-            Edit::Remove(at) => {
-                let (dir, name) = self.name(at);
-                match self.files.unlink(dir, name) {
-                    Err(Errno::EISDIR) => self.files.remove_folder(dir, name)?,
-                    removed => removed?,
-                }
-            }
-            Edit::Discard(ino) => self.files.discard_if_unnamed(self.ino(*ino)),
-            Edit::Rename(from, to) => self.files.rename(self.name(from), self.name(to), true)?,
-            Edit::Write(ino, offset, route) => {
-                self.files.write(self.ino(*ino), *offset, bytes, *route)?;
-            }
-            Edit::Truncate(ino, size) => self.files.truncate(self.ino(*ino), *size)?,
-            Edit::Allocate(ino, offset, length, mode) => {
-                (self.files).allocate(self.ino(*ino), *offset, *length, *mode)?;
-            }
-            Edit::Sync(extent) => self.files.sync_extent(self.extent(*extent))?,
-            Edit::FailSync(ino) => self.files.fail_sync(self.ino(*ino)),
-            Edit::SetMode(ino, mode) => self.files.set_mode(self.ino(*ino), *mode)?,
-            Edit::SetOwner(ino, (uid, gid)) => self.files.set_owner(self.ino(*ino), *uid, *gid)?,
-            Edit::KeepName(ino) => self.files.keep_name(self.ino(*ino)),
-            Edit::LosePower(torn) => {
-                let torn = torn.map(|(ino, torn)| (self.ino(ino), torn));
-                self.files.lose_unsynced(torn)?;
-            }
-            Edit::Settle(is_ordered) => {
-                self.files.is_ordered = *is_ordered;
-                self.files.sync_all();
-            }
-            Edit::Mapped | Edit::Cut(_) => {}
-        }
-        Ok(())
     }
 
     /// Names an edit that is still to be applied, if it is an operation of the node.
@@ -218,7 +147,7 @@ impl Replay {
             Edit::Rename(_, to) => named(Rename, to),
             Edit::Write(ino, ..) => on(Write, *ino),
             Edit::Truncate(ino, _) | Edit::Allocate(ino, ..) => on(Truncate, *ino),
-            Edit::Sync(Extent::One(ino)) => on(Fsync, *ino),
+            Edit::Sync(Extent::One(ino) | Extent::Part { ino, .. }) => on(Fsync, *ino),
             Edit::Sync(Extent::Disk) => on(Fsync, ROOT),
             _ => return None,
         })
@@ -241,11 +170,13 @@ impl Replay {
                     return Ok(survey);
                 }
                 Edit::Mapped => survey.has_mapped_writes = true,
-                Edit::Sync(_) => {}
+                Edit::Sync(_) | Edit::Touch(_) => {}
                 Edit::Write(ino, offset, _) => {
                     let (ino, length) = (self.ino(ino), record.bytes.len() as u64);
                     let bytes = pending.entry(ino).or_default();
-                    *bytes = length + *bytes * u64::from(self.files.unsynced.contains_key(&ino));
+                    let has_earlier =
+                        (self.files.unsynced.get(&ino)).is_some_and(Unsynced::is_at_risk);
+                    *bytes = length + *bytes * u64::from(has_earlier);
                     tear = tear_of(offset, length, *bytes);
                     shape.take_if(|_| self.files.size(ino) == Ok(0));
                 }
@@ -266,6 +197,8 @@ impl Replay {
                 shape: shape.get_or_insert_with(|| self.shape().into()).clone(),
                 unsynced: unsynced.clone(),
                 tear,
+                reorderings: self.files.telling_patterns(tear.is_some()),
+                changes: self.files.changes,
             });
         }
     }
@@ -286,20 +219,13 @@ impl Replay {
 
     fn unsynced_kinds(&self) -> BTreeSet<String> {
         let files = &self.files;
-        let named = files
-            .unsynced
-            .keys()
-            .filter(|ino| files.tree.has_name(**ino));
+        let named = (files.unsynced.iter())
+            .filter(|(ino, unsynced)| unsynced.is_at_risk() && files.tree.has_name(**ino))
+            .map(|(ino, _)| ino);
         let names = (files.journal.len() > 0).then_some(&ROOT);
         (named.chain(names))
             .map(|ino| kind_of(&files.visible_path(*ino)))
             .collect()
-    }
-}
-
-impl Drop for Replay {
-    fn drop(&mut self) {
-        self.files.close();
     }
 }
 

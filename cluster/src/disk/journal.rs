@@ -5,8 +5,14 @@
 //! links, and the removal of a directory. When one of these becomes durable, so do all changes
 //! before it. Otherwise a file could vanish from both places, which no journaling file system
 //! allows.
+//!
+//! A power failure may also keep any other change. That needs only the earlier changes of its names.
+//! If it moves a file, it needs those of the file and of all directories too.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
+
+use crate::selection::Lost;
 
 /// An inode number.
 pub(super) type Ino = u64;
@@ -49,9 +55,22 @@ pub(super) enum Change {
 impl Change {
     /// Whether it changed this directory.
     fn touches(&self, dir: Ino) -> bool {
+        self.names().iter().any(|name| name.0 == dir)
+    }
+
+    fn names(&self) -> [&Name; 2] {
         match self {
-            Change::Added { at, .. } | Change::Removed { at, .. } => at.0 == dir,
-            Change::Renamed { from, to, .. } => from.0 == dir || to.0 == dir,
+            Change::Added { at, .. } | Change::Removed { at, .. } => [at, at],
+            Change::Renamed { from, to, .. } => [from, to],
+        }
+    }
+
+    /// Returns the file or directory whose name it changed.
+    pub fn ino(&self) -> Ino {
+        match self {
+            Change::Added { ino, .. }
+            | Change::Removed { ino, .. }
+            | Change::Renamed { ino, .. } => *ino,
         }
     }
 
@@ -73,14 +92,31 @@ pub(super) struct Journal {
 
 #[derive(Debug)]
 struct Pending {
+    /// Its place among all changes of the disk.
+    number: u64,
     change: Change,
+    is_of_directory: bool,
     /// Whether making this change durable also makes all earlier changes durable.
     is_barrier: bool,
 }
 
 impl Journal {
-    pub fn push(&mut self, change: Change, is_barrier: bool) {
-        self.changes.push(Pending { change, is_barrier });
+    pub fn push(&mut self, number: u64, change: Change, is_of_directory: bool, is_barrier: bool) {
+        self.changes.push(Pending {
+            number,
+            change,
+            is_of_directory,
+            is_barrier,
+        });
+    }
+
+    pub fn numbers(&self) -> impl Iterator<Item = u64> {
+        self.changes.iter().map(|pending| pending.number)
+    }
+
+    pub fn get(&self, number: u64) -> Option<&Change> {
+        let place = (self.changes).binary_search_by_key(&number, |pending| pending.number);
+        Some(&self.changes[place.ok()?].change)
     }
 
     pub fn len(&self) -> usize {
@@ -119,10 +155,37 @@ impl Journal {
             .collect()
     }
 
-    /// Removes and returns all changes, in order, to be committed or undone.
-    pub fn take(&mut self) -> Vec<Change> {
-        let all = std::mem::take(&mut self.changes);
-        all.into_iter().map(|pending| pending.change).collect()
+    /// Removes and returns the changes up to this number, in order, to be committed or undone.
+    pub fn take_up_to(&mut self, number: u64) -> Vec<Change> {
+        let count = (self.changes).partition_point(|pending| pending.number <= number);
+        let taken = self.changes.drain(..count);
+        taken.map(|pending| pending.change).collect()
+    }
+
+    /// Makes all changes durable that are not lost. Returns them, in order.
+    pub fn commit_all_but(&mut self, lost: &Lost) -> Vec<Change> {
+        let kept = (self.changes).extract_if(.., |pending| !lost.contains_key(&pending.number));
+        kept.map(|pending| pending.change).collect()
+    }
+
+    /// Takes each change out of `lost` that a later one needs which is not lost.
+    pub fn keep_needed(&self, lost: &mut Lost) {
+        let (mut names, mut moved, mut needs_all) = (BTreeSet::new(), BTreeSet::new(), false);
+        for pending in self.changes.iter().rev() {
+            let change = &pending.change;
+            if needs_all
+                || change.names().iter().any(|name| names.contains(name))
+                || moved.contains(&change.ino())
+                || pending.is_of_directory && !moved.is_empty()
+            {
+                lost.remove(&pending.number);
+            }
+            if !lost.contains_key(&pending.number) {
+                names.extend(change.names());
+                moved.extend(pending.is_barrier.then_some(change.ino()));
+                needs_all |= pending.is_barrier && pending.is_of_directory;
+            }
+        }
     }
 }
 
@@ -150,11 +213,11 @@ mod tests {
     fn a_directory_fsync_commits_its_changes_and_all_before_a_barrier() {
         let journal = || {
             let mut journal = Journal::default();
-            journal.push(added(1, "a"), false);
-            journal.push(added(2, "b"), false);
-            journal.push(renamed(2, 3), true);
-            journal.push(added(1, "c"), false);
-            journal.push(added(3, "d"), false);
+            journal.push(1, added(1, "a"), false, false);
+            journal.push(2, added(2, "b"), false, false);
+            journal.push(3, renamed(2, 3), false, true);
+            journal.push(4, added(1, "c"), false, false);
+            journal.push(5, added(3, "d"), false, false);
             journal
         };
         let rows = [

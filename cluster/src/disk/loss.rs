@@ -6,6 +6,7 @@ use std::os::unix::fs::FileExt;
 use faults::evidence::{Losses, NameChange};
 use nix::errno::Errno;
 
+use super::durability::Model;
 use super::files::{Files, errno};
 use super::journal::{Change, Ino, Name};
 use super::recording::Edit;
@@ -28,6 +29,10 @@ impl Files {
     /// unsynced writes.
     pub fn lose_unsynced(&mut self, torn: Option<(Ino, Torn)>) -> Result<Losses, Errno> {
         self.record(&Edit::LosePower(torn), &[]);
+        if torn.is_some() && self.model == Model::Ext4 {
+            // The file may get longer, and ext4 commits that after all earlier entries of its journal.
+            self.sync_names();
+        }
         let mut loss = Losses::default();
         loss.written_back = self.written_back;
         let mut unsynced: Vec<_> = std::mem::take(&mut self.unsynced).into_iter().collect();
@@ -52,7 +57,7 @@ impl Files {
                 self.reverse(ino, reversal)?;
             }
         }
-        let changes = self.journal.take();
+        let changes = self.journal.take_up_to(self.changes);
         loss.files.truncate(LISTED_MAX);
         loss.stranded.truncate(LISTED_MAX);
         loss.lost_names = changes.len() as u64;
@@ -128,7 +133,7 @@ impl Files {
         Ok(())
     }
 
-    fn describe(&self, change: &Change) -> NameChange {
+    pub(super) fn describe(&self, change: &Change) -> NameChange {
         let name = |(dir, name): &Name| self.visible_name(*dir, name);
         match change {
             Change::Added { at, .. } => NameChange::Create(name(at)),

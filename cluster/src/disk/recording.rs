@@ -13,12 +13,13 @@ use std::time::Instant;
 use nix::unistd::{getegid, geteuid};
 use serde::{Deserialize, Serialize};
 
-use super::content::Extent;
+use super::durability::{Extent, Model};
 use super::files::Files;
 use super::journal::{Ino, Name};
 use super::sparse::for_filled_blocks;
 use super::tree::{FileKind, ROOT};
 use super::unsynced::{Route, Torn};
+use crate::selection::Selection;
 use crate::trace::OrWarn;
 
 /// A node's recording stops at this size.
@@ -48,10 +49,14 @@ pub(super) enum Edit {
     FailSync(Ino),
     SetMode(Ino, u32),
     SetOwner(Ino, Foreign),
+    /// The file's times have changed.
+    Touch(Ino),
     KeepName(Ino),
+    /// All other changes have reached the disk.
+    Select(Selection),
     LosePower(Option<(Ino, Torn)>),
-    /// All so far is durable. Says whether the disk is ordered from now on.
-    Settle(bool),
+    /// All so far is durable. Names the disk's model from now on.
+    Settle(Model),
     /// The kernel has written back a page that the node had mapped.
     Mapped,
     /// Later changes are missing. Says whether that is for the size of the recording.
@@ -113,7 +118,7 @@ impl Files {
             bytes: 0,
         };
         self.record_content(&mut recorder)?;
-        recorder.append(0, &Edit::Settle(self.is_ordered), &[])?;
+        recorder.append(0, &Edit::Settle(self.model), &[])?;
         self.recorder = Some(recorder);
         self.cut_if_full();
         Ok(())

@@ -1,6 +1,6 @@
 //! The active faults of a node's disk, and their effect on operations.
 
-use faults::target::{FileAccess, FileOperation, Trap};
+use faults::target::{FileAccess, FileOperation, Reordering, Trap};
 use faults::{Crash, DiskRule};
 use histories::Value;
 
@@ -77,6 +77,7 @@ pub(super) struct Sprung {
     pub after: bool,
     pub stall_ms: u64,
     pub crash: Crash,
+    pub reorder: Option<Reordering>,
 }
 
 #[derive(Debug)]
@@ -184,6 +185,7 @@ impl Rules {
                             after: trap.after,
                             stall_ms: trap.stall_ms,
                             crash: trap.crash,
+                            reorder: trap.reorder,
                         });
                     }
                     now

@@ -27,6 +27,7 @@ use tracing::debug;
 use super::adapter::Adapter;
 use super::census::Activity;
 use super::damage;
+use super::durability::Model;
 use super::files::Files;
 use super::gaps::Gaps;
 use super::gate::{CRASH_LIMIT, Crashing, Shared, State};
@@ -36,6 +37,7 @@ use super::rules::{Rule, Rules};
 use super::unsynced::Torn;
 use crate::error::{CallContext, SystemCall};
 use crate::process::namespaces::make_mounts_private;
+use crate::selection::Selection;
 
 /// How long the kernel may take to write back the mapped pages of a dead node.
 const WRITEBACK_LIMIT: Duration = Duration::from_secs(10);
@@ -123,10 +125,10 @@ impl NodeDisk {
         })
     }
 
-    /// Makes directory changes durable now, and on every later fsync of a file.
-    pub fn order(&self) {
+    /// Makes directory changes durable now, and follows this model from then on.
+    pub fn set_model(&self, model: Model) {
         let files = &mut self.shared.state.lock().files;
-        files.is_ordered = true;
+        files.model = model;
         files.sync_names();
     }
 
@@ -202,10 +204,10 @@ impl NodeDisk {
         let is_pending = |state: &mut State| state.is_armed && state.crash.is_none();
         let mut state = self.shared.wait_while(is_pending, limit);
         state.is_armed = false;
-        let by = state.crash.and_then(|crash| crash.by);
         state.crash = Some(Crashing {
             what: Crash::PowerLoss,
-            by,
+            reorder: state.crash.and_then(|crash| crash.reorder),
+            by: state.crash.and_then(|crash| crash.by),
         });
     }
 
@@ -231,7 +233,16 @@ impl NodeDisk {
             Some(Crashing {
                 what: Crash::Kill, ..
             }) => Ok(Some(Losses::default())),
-            Some(Crashing { what, by }) => {
+            Some(Crashing {
+                reorder: Some(pattern),
+                by: Some((fault, _)),
+                ..
+            }) => {
+                let seed = self.chances(fault).next_u64();
+                let selection = Selection::drawn(pattern, seed, None);
+                state.files.lose_selected(&selection).map(Some)
+            }
+            Some(Crashing { what, by, .. }) => {
                 let torn = by.map(|(_, ino)| ino).zip(Torn::of(what));
                 if let (Some((fault, ino)), Some(_)) = (by, torn)
                     && self.keeps_torn_name(fault)
@@ -259,7 +270,11 @@ impl NodeDisk {
 
     /// Mostly so, since the loss of the whole file is what any other power loss tries.
     fn keeps_torn_name(&self, fault: u64) -> bool {
-        Stream::new(self.seed, Purpose::Services, fault as u32).chance(3, 4)
+        self.chances(fault).chance(3, 4)
+    }
+
+    fn chances(&self, fault: u64) -> Stream {
+        Stream::new(self.seed, Purpose::Services, fault as u32)
     }
 
     /// Activates a fault's rule.

@@ -2,6 +2,9 @@
 //! folder.
 
 mod images;
+mod linux;
+mod programs;
+mod reorder;
 
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
@@ -16,7 +19,7 @@ use nix::unistd::{getegid, geteuid};
 use proptest::collection::vec;
 use proptest::prelude::*;
 
-use super::content::Extent;
+use super::durability::{Extent, Model as DiskModel};
 use super::files::{Files, Owner};
 use super::journal::Ino;
 use super::tree::{FileKind, ROOT};
@@ -188,11 +191,11 @@ struct Trial {
 }
 
 impl Trial {
-    fn new(folder: &Path, is_ordered: bool) -> Self {
+    fn new(folder: &Path, model: DiskModel) -> Self {
         let [data, kept, plain] = ["data", "kept", "plain"].map(|name| folder.join(name));
         fs::create_dir(&plain).unwrap();
         let mut files = Files::load(&data, &kept).unwrap();
-        files.is_ordered = is_ordered;
+        files.model = model;
         Trial {
             files,
             model: Model::new(),
@@ -389,7 +392,7 @@ impl Trial {
 
     /// On an ordered disk, any fsync makes all names durable.
     fn order_names(&mut self) {
-        if self.files.is_ordered {
+        if self.files.model == DiskModel::Ordered {
             self.model.durable.folders = self.model.live.folders.clone();
             self.model.moves.clear();
         }
@@ -463,9 +466,10 @@ proptest! {
 
     #[test]
     fn files_match_the_host_and_the_durability_model(steps in steps(), is_ordered: bool) {
+        let model = if is_ordered { DiskModel::Ordered } else { DiskModel::Strict };
         let folder = tempfile::tempdir().unwrap();
         let [data, kept] = ["data", "kept"].map(|name| folder.path().join(name));
-        let mut trial = Trial::new(folder.path(), is_ordered);
+        let mut trial = Trial::new(folder.path(), model);
         for step in &steps {
             trial.act(step);
             let seen = on_disk(&data);

@@ -50,6 +50,18 @@ struct Node {
     names: BTreeSet<Name>,
     /// The kernel's FUSE lookup count.
     lookups: u64,
+    inode: Inode,
+}
+
+/// When a file's inode changed, as numbers of the disk's changes. A sync on ext4 waits for that entry of
+/// its journal, and so for all earlier ones.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Inode {
+    pub made_at: u64,
+    /// The last change of its names, mode, owner or times.
+    pub changed_at: u64,
+    /// Its modification time, in ticks of the kernel's clock.
+    pub tick: u128,
 }
 
 /// Maps between names and inode numbers. Numbers are never reused.
@@ -146,6 +158,10 @@ impl Tree {
 
     pub fn kind(&self, ino: Ino) -> Result<FileKind, Errno> {
         Ok(self.node(ino)?.kind)
+    }
+
+    pub fn inode(&mut self, ino: Ino) -> Option<&mut Inode> {
+        self.nodes.get_mut(&ino).map(|node| &mut node.inode)
     }
 
     pub fn entries(&self, dir: Ino) -> Result<&BTreeMap<OsString, Ino>, Errno> {
@@ -262,6 +278,7 @@ impl Node {
             entries: BTreeMap::new(),
             names: BTreeSet::new(),
             lookups: 0,
+            inode: Inode::default(),
         }
     }
 }

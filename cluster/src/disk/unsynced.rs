@@ -8,10 +8,14 @@
 //! stay in the page cache, marked clean, so no later fsync writes them. A later change anywhere in
 //! such a page makes it dirty again, and the next fsync writes the whole page.
 
+mod partial;
+
 use std::ops::Range;
 
 use faults::Crash;
 use serde::{Deserialize, Serialize};
+
+pub(super) use partial::{SECTOR_BYTES, whole_sectors};
 
 /// The unit in which Linux writes a file back.
 const PAGE_BYTES: u64 = 4096;
@@ -22,6 +26,8 @@ pub(super) struct Unsynced {
     /// The file's size after a power failure.
     durable_size: u64,
     changes: Vec<Change>,
+    /// How many of the first changes only a reordering loses, and the file's size after those.
+    spared: Option<(usize, u64)>,
     /// Whether an fsync of the file failed.
     has_failed: bool,
     /// Whether the node changed or synced the file after that.
@@ -40,6 +46,8 @@ pub(super) enum Route {
 /// One write or truncation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Change {
+    /// Its place among all changes of the disk.
+    number: u64,
     /// The start of the affected range.
     offset: u64,
     /// The end of the range, or `u64::MAX` for a truncation.
@@ -120,13 +128,33 @@ impl Unsynced {
         Self {
             durable_size: size,
             changes: Vec::new(),
+            spared: None,
             has_failed: false,
             went_on: false,
         }
     }
 
-    pub fn is_empty(&self, size: u64) -> bool {
-        self.changes.is_empty() && self.durable_size == size
+    pub fn is_empty(&self) -> bool {
+        self.changes.is_empty()
+    }
+
+    /// Lets the changes so far survive any power failure but a reordering. The file has `size` bytes.
+    /// No fsync of it may have failed.
+    pub fn spare(&mut self, size: u64) {
+        self.spared = Some((self.changes.len(), size));
+    }
+
+    pub fn has_spared(&self) -> bool {
+        self.spared.is_some()
+    }
+
+    /// Returns whether a power failure without a reordering would lose anything.
+    pub fn is_at_risk(&self) -> bool {
+        self.changes.len() > self.spared_count()
+    }
+
+    fn spared_count(&self) -> usize {
+        self.spared.map_or(0, |(count, _)| count)
     }
 
     /// Returns whether a failed fsync may have stranded writes.
@@ -139,11 +167,13 @@ impl Unsynced {
         self.changes.iter().map(Change::held_bytes).sum()
     }
 
-    /// Notes a change and returns how many bytes of memory it takes.
-    pub fn record(&mut self, change: impl FnOnce(&mut Self)) -> u64 {
+    /// Notes a change under this number, and returns how many bytes of memory it takes.
+    pub fn record(&mut self, number: u64, change: impl FnOnce(&mut Self)) -> u64 {
         let known = self.changes.len();
         change(self);
-        self.changes[known..].iter().map(Change::held_bytes).sum()
+        let added = &mut self.changes[known..];
+        added.iter_mut().for_each(|change| change.number = number);
+        added.iter().map(Change::held_bytes).sum()
     }
 
     /// Records a write to a file of `size` bytes. `old` holds the replaced bytes, up to the
@@ -153,6 +183,7 @@ impl Unsynced {
         let end = offset + length;
         old.extend(Old::zeros(size..end));
         self.changes.push(Change {
+            number: 0,
             offset,
             end,
             size_before: size,
@@ -166,6 +197,7 @@ impl Unsynced {
     /// Records a resize from `size` to `new_size`. `old` holds the bytes that were cut off.
     pub fn truncated(&mut self, size: u64, new_size: u64, old: Vec<Old>) {
         self.changes.push(Change {
+            number: 0,
             offset: size.min(new_size),
             end: u64::MAX,
             size_before: size,
@@ -191,19 +223,24 @@ impl Unsynced {
         }
         left.retain(|change| change.lost_bytes() > 0);
         self.changes = left;
-        self.durable_size = size;
+        (self.durable_size, self.spared) = (size, None);
     }
 
     /// Records a failed fsync.
     pub fn fail(&mut self) {
         self.has_failed = true;
-        for change in &mut self.changes {
+        let spared = self.spared_count();
+        for change in &mut self.changes[spared..] {
             change.has_failed = true;
         }
     }
 
     /// Returns the effect of a power failure on the file.
     pub fn revert(mut self, torn: Option<Torn>) -> Reversal {
+        if let Some((count, size)) = self.spared {
+            self.changes.drain(..count);
+            self.durable_size = size;
+        }
         let kept_bytes = torn.map_or(0, |torn| self.keep(torn));
         let mut reversal = Reversal {
             writes: Vec::new(),
@@ -256,7 +293,11 @@ impl Unsynced {
             if bytes <= budget {
                 budget -= bytes;
                 supersede(&mut left, begin, end);
-                self.durable_size = change.size_after;
+                self.durable_size = match change.is_truncation() {
+                    true => change.size_after,
+                    // A later write with O_DSYNC may have made it longer already.
+                    false => self.durable_size.max(change.size_after),
+                };
                 continue;
             }
             let boundary = torn.boundary_bytes.max(1);
@@ -335,6 +376,10 @@ impl Old {
             Content::Bytes(bytes) => bytes.len() as u64,
             Content::Zeros(length) => *length,
         }
+    }
+
+    fn range(&self) -> Range<u64> {
+        self.offset..self.offset + self.length()
     }
 
     /// Returns the part `from..to`, relative to `self.offset`.

@@ -55,8 +55,11 @@ pub struct HostOptions {
     pub programs: ProgramNames,
     /// Whether each node gets a FUSE disk. That needs root.
     pub disk_faults: bool,
-    /// Whether a file's fsync on those disks also makes names durable, as on ext4.
+    /// Whether a file's fsync on those disks also makes names durable.
     pub ordered_disks: bool,
+    /// Whether they guarantee what ext4 does, and no more. This overrides `ordered_disks`.
+    #[doc(hidden)]
+    pub ext4_disks: bool,
     /// Decides what those disks leave to chance.
     pub seed: u64,
     /// Whether the parent of each node's data folder is a new folder outside the agent's.
@@ -122,6 +125,7 @@ pub(super) fn launch(
         teardown: on_wire(options.teardown.get(&spec.name).map_or(&[], Vec::as_slice))?,
         disk_faults: options.disk_faults,
         ordered_disk: options.ordered_disks,
+        ext4_disk: options.ext4_disks,
         seed: options.seed,
         data_home: spec
             .data_dir

@@ -131,9 +131,10 @@ pub(super) struct Launch {
     pub prepare: Vec<Command>,
     /// Commands that run after its last stop.
     pub teardown: Vec<Command>,
-    /// Whether it gets a FUSE disk, and whether that is ordered like ext4.
+    /// Whether it gets a FUSE disk, and which model that follows.
     pub disk_faults: bool,
     pub ordered_disk: bool,
+    pub ext4_disk: bool,
     pub seed: u64,
     /// A new folder for the data outside the agent's own, and whether it stays.
     pub data_home: Option<PathBuf>,

@@ -6,7 +6,7 @@ use histories::{FaultSpan, Value, from_value};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::{DiskHits, entries};
+use super::{DiskHits, Reordered, entries};
 
 /// The unsynced changes that one node lost. The lists may be cut short, the counts are not.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,6 +34,10 @@ pub struct Losses {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[serde(serialize_with = "write_files", deserialize_with = "read_files")]
     pub stranded: Vec<(String, u64)>,
+    /// Set if the failure kept some of the unsynced changes, in any order.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reordered: Option<Reordered>,
 }
 
 impl Losses {

@@ -12,7 +12,7 @@ use super::common::{
 };
 use crate::aim::{Aim, Prepared, Role};
 use crate::names::by_name;
-use crate::target::{Crash, FileAccess, FileOperation, Name, Trap};
+use crate::target::{Crash, FileAccess, FileOperation, Name, Reordering, Trap};
 
 pub(super) const ABOUT: About = About {
     family: Family::Disk,
@@ -122,6 +122,9 @@ pub struct CrashPoint {
     /// network still leaves.
     #[serde(skip_serializing_if = "is_zero")]
     pub stall_ms: u64,
+    /// Which unsynced changes survive a power loss. By default none does.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reorder: Option<Reordering>,
 }
 
 fn is_zero(number: &u64) -> bool {
@@ -147,6 +150,7 @@ impl Default for CrashPoint {
             crash: CrashKind::PowerLoss,
             later: 0,
             stall_ms: 0,
+            reorder: None,
         }
     }
 }
@@ -183,6 +187,14 @@ impl FaultKind for CrashPoint {
             .or_else(|| range_problem("nth", self.nth, 1..=NTH_MAX))
             .or_else(|| range_problem("later", self.later, 0..=NTH_MAX))
             .or_else(|| range_problem("stall_ms", self.stall_ms, 0..=STALL_MS_MAX))
+            .or_else(|| {
+                (self.reorder.is_some() && self.crash == CrashKind::Kill).then(|| {
+                    (
+                        "crash",
+                        "\"power-loss\", since a kill reorders nothing".into(),
+                    )
+                })
+            })
     }
 
     fn aim(&self) -> Aim<'_> {
@@ -205,6 +217,7 @@ impl FaultKind for CrashPoint {
             later: self.later,
             after: self.moment == Moment::After,
             stall_ms: self.stall_ms,
+            reorder: self.reorder,
             crash: match self.crash {
                 CrashKind::Kill => Crash::Kill,
                 CrashKind::PowerLoss => Crash::PowerLoss,

@@ -50,7 +50,8 @@ pub trait Disks {
     /// Installs a crash for `fault`, like [`impose`](Disks::impose). After the crash, the evidence
     /// of [`lift`](Disks::lift) names the kind of operation: `{"at" "rename snap/#"}`.
     fn set_trap(&self, node: &str, fault: u64, trap: &Trap) -> Result<Value, TargetError> {
-        let (Ok(operation), 0, 0) = (trap.access.operation.try_into(), trap.later, trap.stall_ms)
+        let operation = trap.access.operation.try_into();
+        let (Ok(operation), 0, 0, None) = (operation, trap.later, trap.stall_ms, trap.reorder)
         else {
             return Err(cannot("crash a node in this way"));
         };

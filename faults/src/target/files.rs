@@ -7,7 +7,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray};
 
-use super::Crash;
+use super::{Crash, Reordering};
 use crate::names::by_name;
 
 /// An operation that a node performs on its disk.
@@ -112,6 +112,9 @@ pub struct Trap {
     pub stall_ms: u64,
     /// The kind of crash.
     pub crash: Crash,
+    /// Which unsynced changes survive, if the crash is a [`Crash::PowerLoss`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reorder: Option<Reordering>,
 }
 
 impl Trap {
@@ -124,6 +127,7 @@ impl Trap {
             after,
             stall_ms: 0,
             crash,
+            reorder: None,
         }
     }
 }

@@ -12,9 +12,9 @@ use cluster::network::Network;
 use cluster::{
     Addresses, CaptureSpec, Cluster, ClusterOptions, ClusterSpec, Entrance, Mode, NetworkSpec, sdk,
 };
+use faults::Target;
 use faults::evidence::Losses;
 use faults::kinds::Kind;
-use faults::{Crash, Target};
 use histories::Recorder;
 use procfs::process::Process;
 use systems::Place;
@@ -23,9 +23,10 @@ use systems::definition::Moment;
 use super::{Backend, Setup, Started, Starter};
 use crate::notes::Note;
 use crate::notes::incidents::Disturbance;
-use crate::plan::{DiskKind, NetworkPlan};
+use crate::plan::NetworkPlan;
+use crate::plan::disks::DiskModel;
 use crate::run::system::{System, groups};
-use crate::store::recording_in;
+use crate::store::{boot::Boot, recording_in};
 
 pub const STARTER: Starter = Starter {
     name: "local",
@@ -96,7 +97,8 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
     options.supervision = groups::supervision(&groups, exits);
     options.names = groups::names(&groups, folder);
     options.localhost = groups.iter().flat_map(System::localhost).collect();
-    options.ordered_disks = plan.disk == DiskKind::Ordered;
+    options.ordered_disks = plan.disk_model() == DiskModel::Ordered;
+    options.ext4_disks = plan.disk_model() == DiskModel::Ext4;
     for node in plan.system.nodes.iter().filter(|_| plan.images.is_some()) {
         (options.recordings).insert(node.clone(), (recording_in(folder.path(), node), origin));
     }
@@ -160,8 +162,9 @@ impl Backend for Local {
         self.cluster.packet_network()
     }
 
-    fn restore(&self, node: &str, log: &Path, instant_ns: u64, crash: Crash) -> Result<Losses> {
-        self.cluster.restore(node, log, instant_ns, crash)
+    fn restore(&self, node: &str, boot: &Boot) -> Result<Losses> {
+        let (log, crash, selection) = boot.origin_of(node);
+        (self.cluster).restore_image(node, &log, boot.instant_ns, crash, selection)
     }
 
     fn must_recover(&self) -> bool {

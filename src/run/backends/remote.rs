@@ -13,7 +13,7 @@ use systems::definition::Moment;
 use super::{Backend, Setup, Started};
 use crate::notes::Note;
 use crate::notes::incidents::Disturbance;
-use crate::plan::DiskKind;
+use crate::plan::disks::DiskModel;
 use crate::run::system::{System, groups};
 use crate::store::RunFolder;
 
@@ -40,7 +40,8 @@ pub fn start(setup: &Setup<'_>, mut remote: Remote, places: &[NodePlace]) -> Res
     options.programs = groups.iter().flat_map(System::program_names).collect();
     options.supervision = groups::supervision(&groups, setup.exits);
     options.disk_faults = plan.disk_faults;
-    options.ordered_disks = plan.disk == DiskKind::Ordered;
+    options.ordered_disks = plan.disk_model() == DiskModel::Ordered;
+    options.ext4_disks = plan.disk_model() == DiskModel::Ext4;
     options.seed = plan.seed;
     options.own_data_dir = plan.system.data_dir.is_some();
     options.keep_data = plan.system.keep_data;

@@ -23,9 +23,10 @@ use super::efforts::Efforts;
 use super::rare::Rare;
 use super::untried::THIN_PERCENT;
 use super::{Detour, Untried, measure, settings};
+use crate::plan::disks::DiskModel;
 use crate::plan::format::Plan;
 use crate::plan::options::PlanArgs;
-use crate::plan::{self, DiskKind, PlanError, scenario_files, scenarios};
+use crate::plan::{self, PlanError, scenario_files, scenarios};
 use crate::search::inside::Inside;
 use crate::search::run_summary::RunSummary;
 use crate::search::signature::Signature;
@@ -238,7 +239,7 @@ impl Experiments {
     fn remark_on_disks(&self) -> Option<String> {
         let has_lost_power = self.exercised.contains(&Kind::PowerLoss) || self.images.has_recorded;
         (has_lost_power && self.has_ordered_disks && self.typed.disk.is_none()).then(|| {
-            "a missing fsync of a directory may go unseen: as on ext4, any fsync made names durable (hint: --disk strict)"
+            "a missing fsync of a directory may go unseen: as on ext4, the fsync of a file could make names durable (hint: --disk strict)"
                 .to_owned()
         })
     }
@@ -372,6 +373,10 @@ impl Experiments {
         }
         plan.validate()?;
         plan::draw(&mut plan)?;
+        // The crash points of a scenario file stay as the user wrote them.
+        if (plan.faults.scenarios.as_ref()).is_none_or(|drawn| drawn.files.is_empty()) {
+            plan.draw_reorderings();
+        }
         self.accounts.book(topic, &plan);
         let drawn_kinds = plan.schedule.faults.iter().map(|fault| fault.action.kind());
         for kind in BTreeSet::from_iter(drawn_kinds) {
@@ -388,7 +393,7 @@ impl Experiments {
         // A scenario file may have brought the first fault of disks.
         plan.disk_faults |= plan.faults.kinds.keys().any(|kind| kind.needs_disk());
         self.drop_unused_disks(&mut plan);
-        self.has_ordered_disks |= plan.disk_faults && plan.disk == DiskKind::Ordered;
+        self.has_ordered_disks |= plan.disk_faults && plan.disk_model() != DiskModel::Strict;
         plan.validate()?;
         Ok(plan)
     }

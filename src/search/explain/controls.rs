@@ -162,9 +162,11 @@ fn milder_kind(action: &Action) -> Option<Action> {
     let target = words::Aim::of(action).target?;
     Some(match action {
         Action::CrashPoint(point) if point.crash == CrashKind::PowerLoss => {
-            let mut killed = point.clone();
-            killed.crash = CrashKind::Kill;
-            Action::CrashPoint(killed)
+            let mut milder = point.clone();
+            if milder.reorder.take().is_none() {
+                milder.crash = CrashKind::Kill;
+            }
+            Action::CrashPoint(milder)
         }
         Action::TornWrite(_) => Action::PowerLoss(PowerLoss {
             target,

@@ -84,6 +84,7 @@ pub(super) fn boot(
                 controls,
                 set_aside,
                 objections: Default::default(),
+                shrunk: Default::default(),
             };
             batch.run(&trials);
             batch.note_companies(&trials);
@@ -150,7 +151,7 @@ impl Batch<'_> {
                         // The run may have ended meanwhile.
                         let _ = std::fs::write(folder.join(STOP_FILE), "");
                     }
-                } else if self.goes_on(ms(begun.elapsed())) {
+                } else if self.goes_on(trials, ms(begun.elapsed())) {
                     // A new boot has booked too little of the room, until it has been measured.
                     let clusters = under_way.range(..Turn::Alone(0)).count() as u64;
                     let has_room = pace.room.admits(&demand)
@@ -213,16 +214,17 @@ impl Batch<'_> {
     }
 
     fn has_failed_like(&self, image: &Image) -> bool {
-        image.would_fail_alike(image.classes()[0], &self.known)
+        image.would_fail_alike(image.failure_class(), &self.known)
     }
 
-    fn goes_on(&self, elapsed_ms: u64) -> bool {
+    fn goes_on(&self, trials: &Trials<'_>, elapsed_ms: u64) -> bool {
         let images = self.images;
         let has_time = self.begun == 0
             || elapsed_ms < images.time_ms
             || !self.suspects.is_empty() && elapsed_ms < 2 * images.time_ms
             || !images.windows.is_empty();
-        let has_violation = self.failures.iter().any(is_invalid);
+        let has_violation =
+            self.failures.iter().any(is_invalid) || !trials.shrunk.lock().is_empty();
         self.booted.obstacle.is_none() && has_time && (images.keeps_going || !has_violation)
     }
 
@@ -294,6 +296,11 @@ impl Batch<'_> {
                 image.count_in(&mut self.booted.served);
                 self.count_failure(&failed.0, failed.1);
             }
+            Shown::FailedAgain => {
+                image.count_in(&mut self.booted.served);
+                self.booted.failed += 1;
+                self.known.failed_classes.insert(image.failure_class());
+            }
             Shown::Nothing(why) => drop(self.booted.remarks.insert(why.to_owned())),
         }
     }
@@ -302,9 +309,10 @@ impl Batch<'_> {
     fn count_failure(&mut self, image: &Image, mut run: Outcome) {
         for booted in [&mut self.booted, &mut self.known] {
             booted.failed += 1;
-            booted.failed_classes.insert(image.classes()[0]);
+            booted.failed_classes.insert(image.failure_class());
             // One missing fsync spoils most later power losses, each perhaps in another way.
-            if image.window.crash == ImageCrash::PowerLoss && is_invalid(&run) {
+            let crash = (image.window.crash, image.window.reorder);
+            if crash == (ImageCrash::PowerLoss, None) && is_invalid(&run) {
                 booted.missing_syncs.insert(image.unsynced().clone());
             }
         }

@@ -23,6 +23,9 @@ const SIMILAR_MAX: usize = 6;
 const LEADING_MAX: usize = 2;
 /// One in so many boots with clients goes to a node that [relieves another](Image::is_relieving).
 const RELIEVING_ONE_IN: u64 = 3;
+/// One in so many of the other boots goes to a reordering. Those have most of the classes, and would
+/// otherwise delay all the rest.
+const REORDERED_ONE_IN: u64 = 3;
 
 /// For each window, and whether its node relieves another: how many images it has, and some of them.
 type Samples = BTreeMap<(Window, bool), (u64, Vec<Image>)>;
@@ -32,6 +35,7 @@ struct Candidate {
     image: Image,
     kind: u32,
     classes: [u32; 3],
+    failure_class: u32,
     /// Breaks ties. Risky windows come first, and then rare kinds of operations, since a short batch would never draw them.
     lot: (u8, u32, u64),
     /// Whether it was taken to be booted with clients, and to be booted alone.
@@ -89,13 +93,13 @@ impl Pool {
         let election_ms = run.plan.election_ms().unwrap_or(USUAL_MS);
         let source = Arc::new(Source {
             folder: run.folder.path().to_owned(),
+            seed: run.plan.seed,
             timeline: Timeline::new(history, election_ms, recording.start_ms),
             recording,
             windows: Vec::from_iter(parent.map(|image| image.window.clone())),
             surveys: surveys(run)?,
         });
-        let crashes = run.plan.image_crashes();
-        if crashes == [ImageCrash::Kill]
+        if run.plan.image_crashes() == [ImageCrash::Kill]
             && source.surveys.iter().any(|(_, it)| it.has_mapped_writes)
         {
             return Err(Error::failed(
@@ -108,7 +112,7 @@ impl Pool {
             &mut booted.remarks,
         );
         let mut samples = Samples::new();
-        for image in source.images(&crashes, end_ns) {
+        for image in source.images(&run.plan, end_ns) {
             let is_wanted = parent.is_none_or(|parent| image.node() == parent.node());
             let is_spared = image.window.activity == Activity::FirstStart
                 && run.plan.why_first_start_is_spared().is_some();
@@ -142,6 +146,7 @@ impl Pool {
         }
         for ((window, _), (count, kept)) in samples {
             let (kind, classes) = (kept[0].kind(), kept[0].classes());
+            let failure_class = kept[0].failure_class();
             kept[0].count_in(recorded);
             recorded.images += count - 1;
             self.candidates
@@ -149,6 +154,7 @@ impl Pool {
                     image,
                     kind,
                     classes,
+                    failure_class,
                     lot: (
                         safety(&window),
                         by_kind[&window.after].ilog10(),
@@ -164,12 +170,13 @@ impl Pool {
     pub fn take(&mut self, is_alone: bool, known: &Booted) -> Option<Image> {
         let way = usize::from(is_alone);
         let wants_relieving = !is_alone && self.stream.chance(1, RELIEVING_ONE_IN);
+        let wants_reordered = self.stream.chance(1, REORDERED_ONE_IN);
         let turns = &mut self.turns[way];
         let is_open = |candidate: &&mut Candidate| {
             !candidate.is_taken[way]
                 && !candidate
                     .image
-                    .would_fail_alike(candidate.classes[0], known)
+                    .would_fail_alike(candidate.failure_class, known)
         };
         let next = self
             .candidates
@@ -180,11 +187,19 @@ impl Pool {
                 let [by_kind, by_shape, by_activity] = candidate.classes.map(count);
                 let is_known =
                     [count(candidate.kind), by_kind, by_activity, by_shape].map(|turns| turns > 0);
+                let is_reordered = candidate.image.window.reorder.is_some();
                 let is_wanted = wants_relieving
+                    && !is_reordered
                     && candidate.image.is_relieving
                     && !self.relieving.contains(&candidate.classes[0]);
                 // A failure that one crash can show should not be found with two.
-                let usual_rank = (is_known, candidate.image.depth(), by_shape.min(by_activity));
+                let usual_rank = (
+                    is_known == [true; 4],
+                    is_reordered != wants_reordered,
+                    is_known,
+                    candidate.image.depth(),
+                    by_shape.min(by_activity),
+                );
                 ((!is_wanted).then_some(usual_rank), candidate.lot)
             })?;
         next.take(way, turns);
@@ -210,11 +225,13 @@ impl Pool {
     /// Takes the image that is most like one of a plan's windows, the later window first. After a fix
     /// the very same may not exist.
     pub fn take_like(&mut self, windows: &[Window]) -> Option<Image> {
+        // A window without a reordering never gets one.
+        let fits = |candidate: &Candidate, depth: usize| {
+            candidate.image.depth() == depth
+                && (windows[depth].reorder.is_some() || candidate.image.window.reorder.is_none())
+        };
         let (depth, wanted) = windows.iter().enumerate().rfind(|(depth, _)| {
-            let all = self
-                .candidates
-                .iter()
-                .filter(|candidate| candidate.image.depth() == *depth);
+            let all = (self.candidates.iter()).filter(|candidate| fits(candidate, *depth));
             let taken = all
                 .clone()
                 .filter(|candidate| candidate.is_taken[0])
@@ -227,7 +244,7 @@ impl Pool {
             taken < most.min(all.count())
         })?;
         let open = (self.candidates.iter_mut())
-            .filter(|candidate| candidate.image.depth() == depth && !candidate.is_taken[0]);
+            .filter(|candidate| fits(candidate, depth) && !candidate.is_taken[0]);
         let next = open.min_by_key(|candidate| {
             (
                 distance(&candidate.image.window, wanted),
@@ -238,6 +255,9 @@ impl Pool {
         next.is_taken[0] = true;
         let mut image = next.image.clone();
         image.window.alone = wanted.alone;
+        image.window.lost = wanted
+            .lost
+            .filter(|_| image.window.reorder == wanted.reorder);
         Some(image)
     }
 }
@@ -245,8 +265,11 @@ impl Pool {
 /// Returns 0 for the windows that leave a file half made, which recovery most often does not expect.
 /// The first start comes later: it has no data to lose, and needs all nodes for a boot.
 fn safety(window: &Window) -> u8 {
-    use FileOperation::{Create, Rename, Truncate, Unlink};
+    use FileOperation::{Create, Fsync, Rename, Truncate, Unlink};
+    // Most changes are unsynced just before a sync.
+    let is_before_sync = (window.before.as_ref()).is_some_and(|next| next.operation == Fsync);
     let of_files = match (window.crash, window.after.operation) {
+        _ if window.reorder.is_some() => u8::from(!is_before_sync),
         (ImageCrash::Kill, Create | Truncate) | (ImageCrash::TornWrite, _) => 0,
         (_, Rename | Unlink) => 1,
         (ImageCrash::PowerLoss, _) => 2,
@@ -262,6 +285,8 @@ fn distance(own: &Window, wanted: &Window) -> impl Ord + use<> {
         own.after != wanted.after,
         Reverse(paths.take_while(|(one, other)| one == other).count()),
         own.crash != wanted.crash,
+        own.reorder.is_some() != wanted.reorder.is_some(),
+        own.reorder != wanted.reorder,
         own.activity != wanted.activity,
         own.degraded != wanted.degraded,
         own.before != wanted.before,

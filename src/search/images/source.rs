@@ -7,7 +7,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use basics::{Context, Result};
-use cluster::images::{self, Step, Survey};
+use cluster::crash_images::{self as images, Step, Survey};
+use cluster::selection::Selection;
+use faults::target::Reordering;
 use faults::{Crash, Name};
 use histories::{History, Outcome as Ended};
 use workloads::Workload;
@@ -27,10 +29,13 @@ const RECENT_STEPS: usize = 10;
 /// A control must find so many acknowledged updates, if the run has them.
 const CONTROL_UPDATES: usize = 10;
 const CONTROLS: usize = 2;
+/// Stands for any pattern in the checksum of a class.
+const REORDERED: &str = "reordered";
 
 /// A recorded run.
 pub(super) struct Source {
     pub folder: PathBuf,
+    pub seed: u64,
     pub recording: Recording,
     /// The crashes that it began with.
     pub windows: Vec<Window>,
@@ -49,6 +54,8 @@ pub(super) struct Image {
     /// Whether the node was catching up while another was away. Their states then differ most, so an election
     /// between them shows what it has promised without having it on disk.
     pub is_relieving: bool,
+    /// The changes that it loses, once they are no longer left to the window's pattern.
+    pub lost: Option<Selection>,
 }
 
 impl Image {
@@ -70,6 +77,36 @@ impl Image {
             ImageCrash::PowerLoss => Crash::PowerLoss,
             ImageCrash::TornWrite => self.steps()[self.step].tear.unwrap_or(Crash::PowerLoss),
         }
+    }
+
+    /// Returns what a reordering loses.
+    pub fn selection(&self) -> Option<Selection> {
+        let seed = self.source.seed ^ self.instant_ns;
+        let drawn = |pattern| Selection::drawn(pattern, seed, self.window.lost);
+        self.lost.clone().or(self.window.reorder.map(drawn))
+    }
+
+    /// Returns the changes that its reordering takes from the disk.
+    pub fn lost_changes(&self) -> Option<Selection> {
+        let log = recording_in(&self.source.folder, self.node());
+        let scratch = log.with_extension(format!("drawn-{:?}", std::thread::current().id()));
+        images::draw(&log, self.instant_ns, &self.selection()?, &scratch).ok()
+    }
+
+    /// Returns the image of another crash at the same instant.
+    pub fn with(&self, crash: ImageCrash, reorder: Option<Reordering>) -> Image {
+        let mut image = self.clone();
+        (image.window.crash, image.window.reorder) = (crash, reorder);
+        (image.window.lost, image.lost) = (None, None);
+        image
+    }
+
+    /// Returns the image of the same crash after an earlier step.
+    pub fn at(&self, step: usize) -> Image {
+        let shape = checksum(&self.steps()[step].shape);
+        let mut killed = (self.source).kill_image(self.node, step, shape, self.instant_ns);
+        killed.window.alone = self.window.alone;
+        killed.with(self.window.crash, self.window.reorder)
     }
 
     /// Returns the other nodes, the stalest first. It can repair the least.
@@ -109,7 +146,8 @@ impl Image {
         checksum(&self.window.after)
     }
 
-    /// Returns its classes by kind, by shape, and by kind and activity.
+    /// Returns its classes by kind, by shape, and by kind and activity. Only the first tells the
+    /// patterns of reordering apart.
     pub fn classes(&self) -> [u32; 3] {
         let Window {
             after,
@@ -119,14 +157,29 @@ impl Image {
             ..
         } = &self.window;
         let crash = (self.window.crash, self.depth());
-        [
-            checksum(&(crash, after)),
-            checksum(&(crash, shape)),
-            checksum(&(crash, after, activity, degraded)),
-        ]
+        match self.window.reorder {
+            None => [
+                checksum(&(crash, after)),
+                checksum(&(crash, shape)),
+                checksum(&(crash, after, activity, degraded)),
+            ],
+            Some(pattern) => [
+                checksum(&(crash, pattern, after)),
+                checksum(&(crash, REORDERED, shape)),
+                checksum(&(crash, REORDERED, after, activity, degraded)),
+            ],
+        }
     }
 
-    /// Returns whether it would only fail like an earlier one. `class` is the first of its classes, which are slow to compute.
+    /// Returns the class of the images that tend to fail together.
+    pub fn failure_class(&self) -> u32 {
+        match self.window.reorder {
+            None => self.classes()[0],
+            Some(_) => checksum(&(self.depth(), REORDERED, &self.window.after)),
+        }
+    }
+
+    /// Returns whether it would only fail like an earlier one. `class` is its [`Image::failure_class`], which is slow to compute.
     pub fn would_fail_alike(&self, class: u32, known: &Booted) -> bool {
         let lacks_the_same = |files: &BTreeSet<String>| {
             self.window.crash != ImageCrash::Kill && files.is_subset(self.unsynced())
@@ -194,46 +247,58 @@ impl Source {
     /// Returns an image for each operation and each crash that makes a difference there.
     ///
     /// The crash comes as late as the files allow, so that all that was acknowledged meanwhile counts.
-    pub fn images(self: &Arc<Self>, crashes: &[ImageCrash], end_ns: u64) -> Vec<Image> {
+    pub fn images(self: &Arc<Self>, plan: &Plan, end_ns: u64) -> Vec<Image> {
         let (mut images, mut shapes) = (Vec::new(), HashMap::new());
-        for (node, (name, Survey { steps, .. })) in self.surveys.iter().enumerate() {
+        let (crashes, may_reorder) = (plan.image_crashes(), plan.why_no_reordering().is_none());
+        for (node, (_, Survey { steps, .. })) in self.surveys.iter().enumerate() {
             for (place, step) in steps
                 .iter()
                 .enumerate()
                 .take_while(|(_, step)| step.time_ns < end_ns)
             {
-                let at_ns = self.recording.history_ns(step.time_ns);
-                let window = Window {
-                    crash: ImageCrash::Kill,
-                    after: step.kind.clone(),
-                    before: steps.get(place + 1).map(|next| next.kind.clone()),
-                    activity: self.timeline.activity(name, at_ns),
-                    degraded: self.timeline.disturbed(at_ns).any(|other| other != name),
-                    shape: *shapes
-                        .entry(Arc::as_ptr(&step.shape))
-                        .or_insert_with(|| checksum(&step.shape)),
-                    alone: false,
-                };
+                let shape = *shapes
+                    .entry(Arc::as_ptr(&step.shape))
+                    .or_insert_with(|| checksum(&step.shape));
+                let killed = self.kill_image(node, place, shape, end_ns);
                 let telling = crashes.iter().filter(|crash| match crash {
                     ImageCrash::Kill => true,
                     ImageCrash::PowerLoss => !step.unsynced.is_empty(),
                     ImageCrash::TornWrite => step.tear.is_some(),
                 });
-                images.extend(telling.map(|&crash| Image {
-                    source: self.clone(),
-                    node,
-                    step: place,
-                    is_relieving: self.windows.is_empty()
-                        && self.timeline.is_relieving(name, at_ns),
-                    instant_ns: step.until_ns.min(end_ns),
-                    window: Window {
-                        crash,
-                        ..window.clone()
-                    },
-                }));
+                images.extend(telling.map(|&crash| killed.with(crash, None)));
+                let patterns = step.reorderings.iter().filter(|_| may_reorder);
+                images.extend(
+                    patterns.map(|&pattern| killed.with(ImageCrash::PowerLoss, Some(pattern))),
+                );
             }
         }
         images
+    }
+
+    /// Returns the image of a kill after a step of a node, but not later than `end_ns`.
+    fn kill_image(self: &Arc<Self>, node: usize, place: usize, shape: u32, end_ns: u64) -> Image {
+        let (name, Survey { steps, .. }) = &self.surveys[node];
+        let step = &steps[place];
+        let at_ns = self.recording.history_ns(step.time_ns);
+        Image {
+            source: self.clone(),
+            node,
+            step: place,
+            is_relieving: self.windows.is_empty() && self.timeline.is_relieving(name, at_ns),
+            instant_ns: step.until_ns.min(end_ns),
+            window: Window {
+                crash: ImageCrash::Kill,
+                reorder: None,
+                lost: None,
+                after: step.kind.clone(),
+                before: steps.get(place + 1).map(|next| next.kind.clone()),
+                activity: self.timeline.activity(name, at_ns),
+                degraded: self.timeline.disturbed(at_ns).any(|other| other != name),
+                shape,
+                alone: false,
+            },
+            lost: None,
+        }
     }
 }
 

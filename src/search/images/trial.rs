@@ -7,8 +7,10 @@ use std::sync::OnceLock;
 
 use basics::{Context, Error, Result};
 use checkers::Verdict;
+use parking_lot::Mutex;
 
 use super::holds_but_for_exercise;
+use super::shrink::shrink;
 use super::source::Image;
 use crate::interrupt::{Interrupt, STOP_FILE};
 use crate::judge::checks::replicas;
@@ -47,6 +49,8 @@ pub(super) enum Shown {
     ServedAtSecondTry,
     /// It is not valid, although a control is. The image may be a milder one than was tried.
     Failed(Box<(Image, Outcome)>),
+    /// It fails like a reordering that is being shrunk, or has been.
+    FailedAgain,
     /// It is invalid for this reason, but a stop came before its control or its second try.
     Unconfirmed(String),
     /// Says why this image tells nothing.
@@ -104,6 +108,8 @@ pub(super) struct Trials<'a> {
     pub set_aside: Option<Accepted>,
     /// For each company, why no control works in it.
     pub objections: [OnceLock<Option<String>>; 3],
+    /// The failures of the reorderings whose shrinking has begun.
+    pub shrunk: Mutex<Vec<Option<Fingerprint>>>,
 }
 
 impl Trials<'_> {
@@ -201,18 +207,57 @@ impl Trials<'_> {
                 return Ok(Shown::ServedAtSecondTry);
             }
         }
-        if image.window.crash != ImageCrash::Kill && !self.is_stopped() {
-            let mut killed = image.clone();
-            killed.window.crash = ImageCrash::Kill;
-            let milder = self.boot(&killed, company)?;
-            let is_alike =
-                |run: &Outcome| attempt.is(|first| fingerprint(first) == fingerprint(run));
-            if milder.is(|run| !holds_but_for_exercise(run) && is_alike(run)) && !self.is_stopped()
-            {
-                (image, attempt) = (killed, milder);
-            }
+        self.simplest(image, attempt)
+    }
+
+    /// Returns the mildest crash that still fails: a kill, a plain power loss, or the fewest lost changes.
+    fn simplest(&self, image: Image, attempt: Attempt) -> Result<Shown> {
+        let failed = |(image, attempt): (Image, Attempt)| {
+            Ok(Shown::Failed(Box::new((image, attempt.keep()?))))
+        };
+        let found = attempt.0.as_ref().and_then(fingerprint);
+        let is_alike = |run: &Outcome| !holds_but_for_exercise(run) && fingerprint(run) == found;
+        let fails = |image: &Image, counts: &dyn Fn(&Outcome) -> bool| {
+            let booted = (!self.is_stopped()).then(|| self.boot(image, self.company_of(image)));
+            (booted?.ok()).filter(|attempt| attempt.is(counts) && !self.is_stopped())
+        };
+        let killed = image.with(ImageCrash::Kill, None);
+        if image.window.crash != ImageCrash::Kill
+            && let Some(milder) = fails(&killed, &is_alike)
+        {
+            return failed((killed, milder));
         }
-        Ok(Shown::Failed(Box::new((image, attempt.keep()?))))
+        if image.window.reorder.is_none() || !attempt.is(is_invalid) {
+            return failed((image, attempt));
+        }
+        // A missing fsync fails in many ways under a reordering, and is still one problem.
+        let plain = image.with(ImageCrash::PowerLoss, None);
+        let is_enough = |run: &Outcome| is_alike(run) || is_invalid(run) && !may_be_slowness(run);
+        if !image.unsynced().is_empty()
+            && let Some(milder) = fails(&plain, &is_enough)
+        {
+            return failed((plain, milder));
+        }
+        let mut shrunk = self.shrunk.lock();
+        if shrunk.contains(&found) {
+            return Ok(Shown::FailedAgain);
+        }
+        shrunk.push(found.clone());
+        drop(shrunk);
+        // An exit shows at once if the node is booted alone. With clients it costs the recovery limit.
+        let exits = |image: &Image| matches!(self.alone(image), Ok(Shown::Exited));
+        let is_exit = exits(&image) && !exits(&killed);
+        let smallest = image.lost_changes().and_then(|lost| {
+            shrink(&image, &lost, |smaller| match is_exit {
+                true => !self.is_stopped() && exits(smaller),
+                false => fails(smaller, &is_alike).is_some(),
+            })
+        });
+        let confirmed = smallest.and_then(|smallest| {
+            let attempt = fails(&smallest, &is_alike)?;
+            Some((smallest, attempt))
+        });
+        failed(confirmed.unwrap_or((image, attempt)))
     }
 
     /// Returns why a system is not to blame for failing in this company: it fails on the controls too.
@@ -292,6 +337,7 @@ fn order(image: &Image, company: Company) -> Boot {
         recording: image.source.recording.clone(),
         instant_ns: image.instant_ns,
         crash: image.crash(),
+        selection: image.selection(),
         image: CrashImage {
             node: image.node().to_string(),
             window: image.window.clone(),
@@ -311,10 +357,10 @@ fn order(image: &Image, company: Company) -> Boot {
 pub(super) fn preserve(image: &Image, run: &mut Outcome) {
     let boot = order(image, Company::All);
     let written = run.plan.system.nodes.iter().try_for_each(|node| {
-        let (log, crash) = boot.origin_of(node);
+        let (log, crash, selection) = boot.origin_of(node);
         let _ = fs::remove_file(store::recording_in(run.folder.path(), node));
         let data = run.folder.path().join(IMAGES).join(&**node);
-        let derived = cluster::images::derive(&log, boot.instant_ns, crash, &data);
+        let derived = cluster::crash_images::derive(&log, boot.instant_ns, crash, selection, &data);
         crate::run::leftovers::blocks::free_below(&data);
         derived
             .map(drop)

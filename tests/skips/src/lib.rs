@@ -25,6 +25,8 @@ pub enum Lacks {
     Fuse,
     /// A `/dev/fuse` that refuses ordinary users.
     ClosedFuse,
+    /// A loop device, and the permission to mount it.
+    LoopDevice,
     /// The permission to make cgroups.
     Cgroups,
     /// The kernel's queueing discipline `netem`.

@@ -136,8 +136,7 @@ proptest! {
             let reversal = unsynced.clone().revert(None);
             prop_assert!(reversed(live.clone(), reversal) == reference.durable);
         }
-        let empty = unsynced.is_empty(live.len() as u64);
-        prop_assert!(!empty || live == reference.durable);
+        prop_assert!(!unsynced.is_empty() || live == reference.durable);
     }
 
     #[test]
@@ -197,10 +196,13 @@ fn a_torn_write_saves_the_start_of_its_page() {
 #[test]
 fn an_append_needs_little_undo_memory() {
     let mut unsynced = Unsynced::new(0);
-    let cost = unsynced.record(|unsynced| unsynced.wrote(0, 0, 1 << 20, Vec::new(), Route::Cached));
+    let cost = unsynced.record(1, |unsynced| {
+        unsynced.wrote(0, 0, 1 << 20, Vec::new(), Route::Cached)
+    });
     assert!(cost < 200, "{cost}");
     assert_eq!(unsynced.held_bytes(), cost);
-    let cost = unsynced
-        .record(|unsynced| unsynced.wrote(1 << 20, 0, 1000, old_at(0, &[1; 1000]), Route::Cached));
+    let cost = unsynced.record(2, |unsynced| {
+        unsynced.wrote(1 << 20, 0, 1000, old_at(0, &[1; 1000]), Route::Cached)
+    });
     assert!((1000..1200).contains(&cost), "{cost}");
 }

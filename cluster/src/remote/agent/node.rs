@@ -51,6 +51,7 @@ impl Agent {
         let options = ClusterOptions {
             teardown: [(Arc::clone(&name), commands(launch.teardown)?)].into(),
             ordered_disks: launch.ordered_disk,
+            ext4_disks: launch.ext4_disk,
             supervision: Supervision {
                 policies: launch
                     .restart

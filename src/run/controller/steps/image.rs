@@ -56,10 +56,7 @@ impl Run<'_> {
         let (own, peers) = ([Name::from(&*image.node)], names(&image.peers));
         let mut absent = self.plan.system.nodes.clone();
         absent.retain(|node| !own.contains(node) && !peers.contains(node));
-        let restore = |node: &Name| {
-            let (log, crash) = boot.origin_of(node);
-            self.backend.restore(node, &log, boot.instant_ns, crash)
-        };
+        let restore = |node: &Name| self.backend.restore(node, boot);
         let losses = restore(&own[0])?;
         self.logs.end_startup();
         if boot.is_brief {

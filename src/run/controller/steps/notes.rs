@@ -46,7 +46,7 @@ impl Run<'_> {
             self.note(Documentation(self.plan.documented()));
         }
         if self.plan.disk_faults && self.backend.target().disks().is_ok() {
-            self.note(Disk(self.plan.disk));
+            self.note(Disk(self.plan.disk_model()));
         }
         if self.groups.len() > 1 {
             let noted = |Group { system, .. }: &Group<'_>| groups::Group {

@@ -232,8 +232,8 @@ fn for_cell(old: Plan, base: &Plan) -> Result<Plan> {
     (plan.faults, plan.images, plan.check.set_aside) =
         (old.faults, old.images, old.check.set_aside);
     (plan.faults.kinds, plan.faults.required) = (kinds.map(|kind| (kind, 1)).collect(), true);
-    (plan.seed, plan.duration_ms, plan.disk_faults, plan.disk) =
-        (old.seed, old.duration_ms, old.disk_faults, old.disk);
+    (plan.seed, plan.duration_ms) = (old.seed, old.duration_ms);
+    (plan.disk_faults, plan.disk, plan.exact_disk) = (old.disk_faults, old.disk, old.exact_disk);
     (
         plan.system.nodes,
         plan.workload,

@@ -1,0 +1,232 @@
+//! Runs random programs on a real ext4, and checks that the model can leave each state that ext4 leaves.
+
+use std::fs::File;
+use std::os::fd::AsRawFd;
+use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::process::Command;
+
+use nix::sched::{CloneFlags, unshare};
+use nix::sys::stat::{major, minor};
+use nix::time::{ClockId, clock_gettime};
+use seeds::{Purpose, Stream};
+use skips::{Lacks, skip};
+
+use super::programs::{Call, FILES, Played, State, initial_state, state_of};
+use super::*;
+use crate::disk::reorder::What;
+use crate::process::namespaces::make_mounts_private;
+use crate::selection::{Lost, Remnant};
+
+const INITIAL_BYTES: usize = 10_000;
+
+fn setting(name: &str, default: u64) -> u64 {
+    std::env::var(name).map_or(default, |text| text.parse().unwrap())
+}
+
+fn random_program(stream: &mut Stream) -> Vec<Call> {
+    let count = 3 + stream.below(10);
+    let call = |_| {
+        // The first two exist from the start.
+        let [file, other] = [5, 3].map(|bound| FILES[stream.below(bound) as usize % 3]);
+        let unit = *stream.pick(&[1, 512, 4096]).unwrap();
+        let start = stream.below(20_000) / unit * unit;
+        let bytes = (1 + stream.below(6_000)).next_multiple_of(unit);
+        let range = start..start + bytes;
+        match stream.below(24) {
+            0..3 => Call::Write(file, range),
+            3..5 => Call::WriteLater(file, range),
+            5..7 => Call::WriteSynced(file, range),
+            7..9 => Call::Append(file, bytes),
+            9..11 => Call::Truncate(file, start),
+            11..13 => Call::Fsync(file),
+            13..15 => Call::Fdatasync(file),
+            15 => Call::SyncFolder,
+            16..18 => Call::Rename(file, other),
+            18 => Call::Unlink(other),
+            19 => Call::Create(other),
+            _ => Call::WriteBack(file, range),
+        }
+    };
+    (0..count).map(call).collect()
+}
+
+fn call_linux(folder: &Path, call: &Call, byte: u8) -> std::io::Result<()> {
+    let open =
+        |name, flags| (File::options().write(true).custom_flags(flags)).open(folder.join(name));
+    let write = |name, flags, range: std::ops::Range<u64>| {
+        open(name, flags)?.write_all_at(&vec![byte; range.clone().count()], range.start)
+    };
+    match call.clone() {
+        Call::Create(name) => File::create_new(folder.join(name)).map(drop),
+        Call::Write(name, range) => write(name, 0, range),
+        Call::WriteSynced(name, range) => write(name, libc::O_DSYNC, range),
+        Call::WriteLater(name, range) => {
+            // A fine-grained time may be up to a tick ahead of the coarse clock.
+            let now = clock_gettime(ClockId::CLOCK_REALTIME)?;
+            while clock_gettime(ClockId::CLOCK_REALTIME_COARSE)? <= now {
+                std::thread::yield_now();
+            }
+            write(name, 0, range)
+        }
+        Call::Append(name, bytes) => write(name, libc::O_APPEND, 0..bytes),
+        Call::Truncate(name, size) => open(name, 0)?.set_len(size),
+        Call::Fsync(name) => open(name, 0)?.sync_all(),
+        Call::Fdatasync(name) => open(name, 0)?.sync_data(),
+        Call::SyncFolder => File::open(folder)?.sync_all(),
+        Call::Rename(from, to) => fs::rename(folder.join(from), folder.join(to)),
+        Call::Unlink(name) => fs::remove_file(folder.join(name)),
+        Call::WriteBack(name, range) => {
+            let (file, start) = (open(name, 0)?, range.start.cast_signed());
+            let bytes = (range.end - range.start).cast_signed();
+            let flags = libc::SYNC_FILE_RANGE_WRITE | libc::SYNC_FILE_RANGE_WAIT_AFTER;
+            // SAFETY: The descriptor is open, and the call takes no pointer.
+            let result = unsafe { libc::sync_file_range(file.as_raw_fd(), start, bytes, flags) };
+            Ok(Errno::result(result).map(drop)?)
+        }
+    }
+}
+
+/// An image of ext4, mounted on a loop device until this is dropped.
+struct Mounted(PathBuf);
+
+impl Mounted {
+    fn new(image: &Path) -> Result<Self, String> {
+        let place = image.with_extension("mounted");
+        fs::create_dir_all(&place).unwrap();
+        let mut mount = Command::new("mount");
+        let output = mount.arg("-oloop").args([image, &place]).output().unwrap();
+        match output.status.success() {
+            true => Ok(Mounted(place)),
+            false => Err(String::from_utf8_lossy(&output.stderr).into_owned()),
+        }
+    }
+
+    /// Reads the image, again if the device was not idle all the while.
+    fn snapshot(&self, image: &Path) -> Vec<u8> {
+        let device = fs::metadata(&self.0).unwrap().dev();
+        let stat = format!("/sys/dev/block/{}:{}/stat", major(device), minor(device));
+        loop {
+            let before = fs::read_to_string(&stat).unwrap();
+            let (bytes, in_flight) = (fs::read(image).unwrap(), before.split_whitespace().nth(8));
+            if in_flight == Some("0") && fs::read_to_string(&stat).unwrap() == before {
+                return bytes;
+            }
+        }
+    }
+}
+
+impl Drop for Mounted {
+    fn drop(&mut self) {
+        nix::mount::umount(&self.0).unwrap();
+    }
+}
+
+/// Returns the changes that would have to be lost for this state, if the journal ends with change `last`.
+fn losses_for(played: &Played, last: u64, state: &State) -> Option<Lost> {
+    let pending = played.files.pending();
+    let is_lost = |number, what: &What| number > last || matches!(what, What::Write { .. });
+    let lost = (pending.iter()).filter(|change| is_lost(change.number, &change.what));
+    let mut lost = Lost::from_iter(lost.map(|change| (change.number, Remnant::default())));
+    for (name, found) in state {
+        let (ino, _) = played.versions[last as usize].get(name)?;
+        let own = Vec::from_iter(pending.iter().filter(|change| change.file == Some(*ino)));
+        for (start, sector) in (0..).step_by(512).zip(found.chunks(512)) {
+            let has_it = |number: u64| {
+                let mut files = played.versions[number as usize].values();
+                let (_, bytes) = files.find(|(other, _)| other == ino).unwrap();
+                let padded = bytes.iter().chain(std::iter::repeat(&0));
+                padded.skip(start as usize).take(sector.len()).eq(sector)
+            };
+            let up_to_match = own.iter().rev().skip_while(|change| !has_it(change.number));
+            let mut carriers = up_to_match.filter(|change| is_lost(change.number, &change.what));
+            if let Some(carrier) = carriers.next() {
+                (lost.get_mut(&carrier.number)?.sectors).push(start..start + 512);
+            }
+        }
+        let found_length = found.len() as u64;
+        let extends = own.iter().rfind(|change| {
+            change.number <= last
+                && matches!(change.what, What::Write { length, .. } if length >= found_length)
+        });
+        if let Some(write) = extends {
+            lost.get_mut(&write.number)?.length = found_length;
+        }
+    }
+    Some(lost)
+}
+
+/// Guesses what the crash has lost, and lets the model prove it by leaving the very same files.
+fn allows(model: DiskModel, program: &[Call], state: &State) -> bool {
+    let play = || Played::new(model, &initial_state(INITIAL_BYTES), program);
+    let played = play();
+    let mut guesses =
+        (0..=played.files.changes).filter_map(|last| losses_for(&played, last, state));
+    guesses.any(|lost| play().without(lost) == *state)
+}
+
+/// Shows each file as runs of equal bytes.
+fn summary(state: &State) -> String {
+    let file = |(name, bytes): (&String, &Vec<u8>)| {
+        let runs = bytes.chunk_by(|one, next| one == next);
+        let runs = Vec::from_iter(runs.map(|run| format!("{} of {}", run.len(), run[0])));
+        format!("{name}: {}", runs.join(", "))
+    };
+    Vec::from_iter(state.iter().map(file)).join("; ")
+}
+
+/// `EXT4_PROGRAMS` says how many programs run, and `PROPTEST_RNG_SEED` which.
+#[test]
+#[ignore = "slow"]
+fn the_model_allows_every_state_that_ext4_leaves() {
+    if !geteuid().is_root() || unshare(CloneFlags::CLONE_NEWNS).is_err() {
+        return skip(Lacks::LoopDevice, "only root can mount ext4");
+    }
+    make_mounts_private().unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let [live, crashed] = ["live", "crashed"].map(|name| folder.path().join(name));
+    // The smallest size that gets a journal. Background initialization would keep the device busy.
+    File::create(&live).unwrap().set_len(8 << 20).unwrap();
+    let options = "-q -b 4096 -I 256 -E lazy_itable_init=0,lazy_journal_init=0".split(' ');
+    let Ok(made) = Command::new("mkfs.ext4").args(options).arg(&live).status() else {
+        return skip(Lacks::Program, "there is no mkfs.ext4");
+    };
+    assert!(made.success());
+    match Mounted::new(&live) {
+        Err(why) => return skip(Lacks::LoopDevice, why),
+        Ok(mounted) => (initial_state(INITIAL_BYTES).iter())
+            .for_each(|(name, bytes)| fs::write(mounted.0.join(name), bytes).unwrap()),
+    }
+    let (initial, seed) = (fs::read(&live).unwrap(), setting("PROPTEST_RNG_SEED", 1));
+    let (programs, mut differences) = (setting("EXT4_PROGRAMS", 1_000), Vec::new());
+    let mut beyond_ordered = 0;
+    for number in 0..programs {
+        let program = random_program(&mut Stream::new(seed, Purpose::Client, number as u32));
+        fs::write(&live, &initial).unwrap();
+        let mounted = Mounted::new(&live).unwrap();
+        for (byte, call) in (1..).zip(&program) {
+            if let Err(error) = call_linux(&mounted.0, call, byte) {
+                assert!(matches!(
+                    error.raw_os_error(),
+                    Some(libc::ENOENT | libc::EEXIST)
+                ));
+            }
+        }
+        fs::write(&crashed, mounted.snapshot(&live)).unwrap();
+        let state = state_of(&Mounted::new(&crashed).unwrap().0);
+        if !allows(DiskModel::Ext4, &program, &state) {
+            differences.push(format!("{program:?} left {}", summary(&state)));
+        }
+        beyond_ordered += u64::from(!allows(DiskModel::Ordered, &program, &state));
+    }
+    // Unlike `eprintln!`, this shows although the test passes.
+    let count = differences.len();
+    let report = format!(
+        "ext4, seed {seed}: {programs} programs, {count} states beyond the model, {beyond_ordered} beyond `ordered`\n"
+    );
+    std::io::stderr().write_all(report.as_bytes()).unwrap();
+    assert!(differences.is_empty(), "{}", differences.join("\n"));
+    assert!(
+        beyond_ordered > 0,
+        "the test cannot tell a kinder model from ext4"
+    );
+}

@@ -1,0 +1,167 @@
+//! The model that the nodes' disks follow, and whether a power loss may reorder their writes.
+
+use faults::kinds::{Action, CrashKind, Kind};
+use faults::target::Reordering;
+use seeds::{Purpose, Stream};
+use serde::{Deserialize, Serialize};
+
+use super::format::Plan;
+use super::{DiskKind, PlanError};
+
+/// The successor of [`DiskKind`].
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub enum DiskModel {
+    /// What POSIX guarantees: a file's name needs an fsync of its directory
+    #[default]
+    Strict,
+    /// Any fsync makes all earlier directory changes durable
+    Ordered,
+    /// What ext4 guarantees with its default options: directory changes persist in order
+    Ext4,
+}
+
+impl DiskModel {
+    /// The default for disks that are enabled implicitly. They are no stricter than a common file system.
+    pub(crate) const IMPLICIT: DiskModel = DiskModel::Ext4;
+
+    /// Returns the released kind that is most like it.
+    pub(crate) fn kind(self) -> DiskKind {
+        match self {
+            DiskModel::Strict => DiskKind::Strict,
+            DiskModel::Ordered | DiskModel::Ext4 => DiskKind::Ordered,
+        }
+    }
+
+    pub(crate) fn of(kind: DiskKind) -> Self {
+        match kind {
+            DiskKind::Strict => DiskModel::Strict,
+            DiskKind::Ordered => DiskModel::Ordered,
+        }
+    }
+}
+
+impl Plan {
+    /// A program that has set the public field `disk` to another kind gets that kind.
+    pub(crate) fn disk_model(&self) -> DiskModel {
+        let exact = self.exact_disk.filter(|model| model.kind() == self.disk);
+        exact.unwrap_or(DiskModel::of(self.disk))
+    }
+
+    pub(crate) fn set_disk_model(&mut self, model: DiskModel) {
+        self.disk = model.kind();
+        self.exact_disk = Some(model).filter(|model| *model != DiskModel::of(self.disk));
+    }
+
+    /// Returns the exclusion that rules out reordered writes, and its reason. They need a power loss,
+    /// and can leave a write in part.
+    pub(crate) fn why_no_reordering(&self) -> Option<(Kind, String)> {
+        let definition = self.system.definition().ok()?;
+        let of_groups = definition.groups.values().map(|group| &group.faults);
+        of_groups.chain([&definition.faults]).find_map(|faults| {
+            let excluded = |kind| Some((kind, faults.exclude.get(&kind)?.clone()));
+            excluded(Kind::PowerLoss).or_else(|| excluded(Kind::TornWrite))
+        })
+    }
+
+    /// Refuses a schedule that reorders the writes of a system that excludes that.
+    pub(super) fn refuse_excluded_reordering(&self) -> Result<(), PlanError> {
+        let reorders = (self.schedule.faults.iter()).any(
+            |fault| matches!(&fault.action, Action::CrashPoint(point) if point.reorder.is_some()),
+        );
+        match reorders.then(|| self.why_no_reordering()).flatten() {
+            None => Ok(()),
+            Some((kind, reason)) => {
+                let name = &self.system.name;
+                let error =
+                    format!("{name} takes no reordered writes, since it excludes {kind}: {reason}");
+                Err(PlanError::new(error).with_hint("leave out `reorder`"))
+            }
+        }
+    }
+
+    /// Lets half of the crash points that cut the power reorder the writes.
+    pub(crate) fn draw_reorderings(&mut self) {
+        if self.why_no_reordering().is_some() {
+            return;
+        }
+        let mut stream = Stream::new(self.seed, Purpose::Campaign, 6);
+        for fault in &mut self.schedule.faults {
+            if let Action::CrashPoint(point) = &mut fault.action
+                && point.crash == CrashKind::PowerLoss
+                && stream.chance(1, 2)
+            {
+                point.reorder = stream.pick(Reordering::ALL).copied();
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    fn read(text: &str) -> Plan {
+        toml::from_str(text).unwrap()
+    }
+
+    #[test]
+    fn each_model_is_stored_under_its_name() {
+        for (line, kind) in [
+            ("disk = \"ext4\"\n", DiskKind::Ordered),
+            ("disk = \"ordered\"\n", DiskKind::Ordered),
+            ("", DiskKind::Strict),
+        ] {
+            let plan = read(line);
+            let stored = plan.to_toml();
+            let lines = stored.split_inclusive('\n');
+            assert_eq!(
+                String::from_iter(lines.filter(|line| line.starts_with("disk ="))),
+                line
+            );
+            assert_eq!((plan.disk, read(&stored)), (kind, plan));
+        }
+    }
+
+    #[test]
+    fn the_released_field_still_sets_the_model() {
+        let mut plan = read("disk = 'ext4'");
+        plan.disk = DiskKind::Strict;
+        assert_eq!(read(&plan.to_toml()).disk_model(), DiskModel::Strict);
+        plan = read("");
+        plan.disk = DiskKind::Ordered;
+        assert_eq!(read(&plan.to_toml()).disk_model(), DiskModel::Ordered);
+    }
+
+    #[test]
+    fn power_losses_are_reordered_in_every_way_unless_the_system_excludes_it() {
+        let point = "{ fault = 'crash-point', at = '1s', for = '1s' }, ";
+        let mut plan = read(&format!("schedule = [{}]", point.repeat(200)));
+        let drawn = |mut plan: Plan| {
+            plan.draw_reorderings();
+            let patterns = plan
+                .schedule
+                .faults
+                .iter()
+                .map(|fault| match &fault.action {
+                    Action::CrashPoint(point) => point.reorder,
+                    _ => unreachable!(),
+                });
+            (BTreeSet::from_iter(patterns), plan)
+        };
+        let (patterns, mut reordered) = drawn(plan.clone());
+        assert_eq!(patterns.len(), Reordering::ALL.len() + 1);
+        assert!(reordered.refuse_excluded_reordering().is_ok());
+        for kind in [Kind::PowerLoss, Kind::TornWrite] {
+            let mut definition = (*Plan::default().system.definition().unwrap()).clone();
+            definition.faults.exclude.insert(kind, "no reason".into());
+            plan.system.definition = Some(definition.into());
+            assert_eq!(drawn(plan.clone()).0, [None].into());
+            reordered.system = plan.system.clone();
+            let refusal = reordered.refuse_excluded_reordering().unwrap_err();
+            assert!(refusal.to_string().contains("no reason"), "{refusal}");
+        }
+    }
+}
