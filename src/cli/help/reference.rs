@@ -90,7 +90,8 @@ fn row(option: &Arg) -> String {
     if takes_values && !values.iter().all(|it| help.contains(it)) {
         help += &format!(" ({})", values.join(", "));
     }
-    if let ([default], true) = (option.get_default_values(), takes_values) {
+    let shows_default = takes_values && !option.is_hide_default_value_set();
+    if let ([default], true) = (option.get_default_values(), shows_default) {
         help += &format!(" [default: {}]", default.display());
     }
     for alias in option.get_visible_aliases().unwrap_or_default() {
