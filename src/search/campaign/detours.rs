@@ -1,4 +1,7 @@
 //! How a campaign searches behind a frequent problem: some runs go without what that problem needs.
+//!
+//! They leave out optional operations, a class of faults or a check. If the problem keeps showing,
+//! the campaign tries the next of these. A check is left out by the mechanism of accepted problems.
 
 use std::cmp::Reverse;
 use std::fmt;

@@ -1,6 +1,9 @@
 //! The retests and studies that go on beside a campaign's search, each on a thread of its own.
 //!
 //! They often need one run's result to choose the next, and would leave the machine idle on their own.
+//! They and the search together make only as many runs at a time as the machine or `--jobs` allows.
+//! A study is charged only for its part: a minute in which it has three of four runs counts as 45 s.
+//! The study of a problem that looks like an earlier one waits for the first runs of that one's plan.
 
 use std::panic::resume_unwind;
 use std::thread::{self, JoinHandle};

@@ -1,4 +1,8 @@
 //! The order in which the plans of a campaign's inherited problems are run.
+//!
+//! Each plan first gets about three runs, in which a bug that is still there usually shows. The
+//! plans that have passed then run on to show their fix, the quickest first. Plans that are fixed
+//! already, or whose proof would take too long, share a small part of the time.
 
 use crate::search::campaign::Status;
 use crate::search::campaign::problem::Inherited;
