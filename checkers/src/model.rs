@@ -163,7 +163,7 @@ pub trait Model: Send + Sync {
     }
 
     /// Returns for each distinct `open` update (outcome unknown) whether it can be dropped, because
-    /// no `completed` operation and no remaining open one could observe it (`checker.md` R4).
+    /// no `completed` operation and no remaining open one could observe it (R4 in `engines`).
     ///
     /// The history begins in one of `starts`: the initial state, or states from `states_after` or
     /// `leaves`.
@@ -214,7 +214,7 @@ pub trait Model: Send + Sync {
 
     /// Returns the values that the operation requires and writes, if the state maps locations to
     /// values. After a write to a location, an operation that requires another value there must be
-    /// illegal until that value is written (`checker.md` R6).
+    /// illegal until that value is written (R6 in `engines`).
     #[doc(hidden)]
     fn touches(&self, _op: &Self::Op) -> Option<Touches> {
         None

@@ -1,8 +1,22 @@
 //! Chooses the engine for a part: a specialized one if it applies, otherwise the general search.
 //!
 //! As far as the budget allows, a specialized engine is cross-checked by a second engine that
-//! shares no code with it. A disagreement is a bug in the checker and makes the verdict unknown
-//! (`checker.md` sections 4 and 6.3).
+//! shares no code with it. A disagreement is a bug in the checker and makes the verdict unknown.
+//!
+//! | part | decided by | cross-checked by |
+//! |---|---|---|
+//! | up to eight operations, among a hundred parts or more; an element of a set without full reads | a replay in the order of invocation, if that fits | |
+//! | a register with unique values; lists and strings whose appends are read | zones | a replay of the order if valid, otherwise the register search |
+//! | a register where a value is read before it can have been written | one pass | the register search |
+//! | any other register, lock or set element | the register search, alternating with depth-first search | an exhaustive search of the counterexample |
+//! | `set`, `mutex`, `counter`, `versioned-register` | the model's monitor, if applicable | the general search, on all of a small part or a prefix of a large one |
+//! | `fifo-queue`, `stack`, `priority-queue`, `bank`, `counter` with different amounts | the model's monitor, if applicable | a replay if valid, otherwise the general search |
+//! | `kv` with deletes that report whether the key existed, or appends that failed compare-and-sets may have seen | a relaxed register, whose order is repaired at illegal steps | a replay if valid, otherwise the general search |
+//! | `multi-register` | tests for values overwritten, replaced too often or never written; then the general search | the general search |
+//! | everything else | the general search, with local refutation where it is stuck | an exhaustive search of the counterexample |
+//!
+//! Before a long part goes to the general search, its projections on single elements, or on one or
+//! two accounts, are checked. If one is not linearizable, neither is the part.
 
 use histories::{Operations, Value};
 
@@ -79,8 +93,8 @@ pub(crate) struct Excised {
 }
 
 impl Excised {
-    /// Cuts the window out of `problem` (`checker.md` section 5, local refutation). Returns `None`
-    /// if the model cannot list the start states, or if the last call to return began too early.
+    /// Cuts the window out of `problem`, for local refutation. Returns `None` if the model cannot
+    /// list the start states, or if the last call to return began too early.
     pub(crate) fn of<'m, M: Model>(self, problem: &Problem<'m, M>) -> Option<Problem<'m, M>> {
         let last = problem.moments.get(self.event)?;
         let source = problem.calls[last.call as usize].source;

@@ -4,8 +4,7 @@
 //! with an illegal step. The cause is usually nearby, so the general search reorders a window
 //! around that step. The window ends with an operation that determines the state
 //! ([`Model::leaves`]), which leaves the rest of the order unaffected. The search may insert open
-//! operations that the order omitted. It uses the view's accesses to prune dead ends
-//! (`checker.md` R6).
+//! operations that the order omitted. It uses the view's accesses to prune dead ends (R6).
 //!
 //! The result is untrusted, and callers must replay it ([`crate::engines::replay`]). A failed
 //! repair proves nothing.

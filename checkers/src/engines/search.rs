@@ -1,6 +1,6 @@
 //! The general search: a depth-first search over the steps of any model.
 //!
-//! To *place* a call is to linearize it. The search uses these rules (`checker.md` section 2):
+//! To *place* a call is to linearize it. The search uses these rules of the module `engines`:
 //!
 //! - R1: an observer is placed as soon as it is legal.
 //! - R2: among equal operations, the one that returns first is placed first.

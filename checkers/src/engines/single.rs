@@ -15,7 +15,7 @@ use crate::results::Verdict;
 pub enum Engine {
     /// Zones of unique values (Gibbons and Korach, 1997): linear time.
     Zones,
-    /// The set of configurations with overwrites decided late (`checker.md` section 2.1).
+    /// The set of configurations with overwrites decided late.
     Set,
 }
 

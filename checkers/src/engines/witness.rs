@@ -4,6 +4,9 @@
 //! completed operations. The open ones can only have taken effect in the gaps, at the positions
 //! that no completed update has (`gaps`). The positions are untrusted: the order is verified like
 //! any other, and an order that does not fit proves nothing.
+//!
+//! A read that reports a position in a gap shows that the gap was filled. A read without a position
+//! is placed as early as real time allows, so it may not fit.
 
 mod gaps;
 

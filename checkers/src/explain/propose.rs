@@ -1,4 +1,10 @@
 //! Proposes candidates for a core: weakened pieces of a history that are still not linearizable.
+//!
+//! They are cut from the end of the shortest non-linearizable prefix:
+//!
+//! - a stale read with the write that overwrote its value;
+//! - the last operation with one that determines the state;
+//! - a *local refutation*: a few final operations that conflict from any earlier state.
 
 use histories::Operations;
 use rustc_hash::FxHashSet;

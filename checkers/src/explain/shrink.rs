@@ -2,7 +2,7 @@
 //!
 //! Simply deleting an operation can create a violation, such as a read whose write is gone. So
 //! *weakening* gives a completed update an unknown outcome, and deletes only observers. Both steps
-//! preserve linearizability (`checker.md` R7). Open updates that no call can observe are then
+//! preserve linearizability (R7 in `engines`). Open updates that no call can observe are then
 //! dropped too (R4). The rest is delta debugging (Zeller and Hildebrandt, "Simplifying and
 //! isolating failure-inducing input", 2002).
 

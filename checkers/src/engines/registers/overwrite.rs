@@ -9,10 +9,9 @@
 //! orders would visit exponentially many.
 //!
 //! Calls are placed only when a return forces it (Lowe, "Testing for linearizability", 2017). Rules
-//! R1 to R6 and R9 are proved in the checker's design, sections 2 and 2.1. The terms used here are:
+//! R1 to R6 and R9 are stated in the module `engines`. The terms used here are:
 //!
 //! - *placed*: linearized.
-//! - *cover*: tau in the design.
 //! - *hide*: insert just before the last write.
 //! - *dead*: a value that no remaining call observes (R5).
 //! - *doomed*: a configuration that the rest of the history cannot complete (R6).

@@ -1,4 +1,4 @@
-//! Look-ahead (R6) for models that have facts (`checker.md` section 2).
+//! Look-ahead (R6) for models that have facts.
 //!
 //! A configuration cannot be completed if some call must still read a destroyed fact and no
 //! remaining call writes it.

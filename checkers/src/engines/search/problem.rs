@@ -134,8 +134,7 @@ impl<'m, M: Model> Problem<'m, M> {
     /// Returns the prefix before `end`. A call becomes open unless it returns within the prefix and
     /// either matches `bounded` or is pinned.
     ///
-    /// This only removes constraints. If the result is not linearizable, neither is `self`
-    /// (`checker.md` R7).
+    /// This only removes constraints. If the result is not linearizable, neither is `self` (R7).
     pub(crate) fn weakened(&self, end: usize, bounded: impl Fn(u32) -> bool) -> Self {
         let fate = |call, _| match bounded(call) || self.is_pinned(call) {
             true => Fate::Unchanged,
@@ -440,7 +439,7 @@ impl Timeline {
 /// That is at most the possible insertions minus the completed takes. A take that finds nothing has
 /// no effect, so a linearization can omit it. The successful takes can be assumed to be the earliest
 /// invoked: in any linearization, replace the n-th successful take with the n-th invoked. The
-/// replacement was invoked no later, has the same effect and never returns (`checker.md` R4).
+/// replacement was invoked no later, has the same effect and never returns (R4).
 pub(crate) fn drop_surplus<M: Model>(problem: &Problem<'_, M>, keep: &mut [bool]) {
     let model = problem.model;
     let held = problem.starts.iter().map(|start| model.contents(start));

@@ -6,6 +6,9 @@
 //! Likely changes come first. Changing the n-th gap before the illegal step, or the one with the
 //! n-th latest insertion, divides an *allowance* by n. Inserting the n-th latest open operation
 //! divides it by n + 1. The allowance doubles until a change is found or the budget is spent.
+//!
+//! The search can miss an order if many open operations show their effect only much later, as in a
+//! deep stack.
 
 use std::collections::BTreeSet;
 
@@ -95,7 +98,7 @@ pub(super) fn fill<M: Model>(
     Ok(order.into_iter().map(|(_, call)| call).collect())
 }
 
-/// Returns the open updates that a result may depend on (`checker.md` R4).
+/// Returns the open updates that a result may depend on (R4).
 fn observed_open<M: Model>(
     model: &M,
     initial: &M::State,

@@ -1,4 +1,9 @@
 //! A beam that widens whenever it runs empty, and the checkpoints that the search returns to.
+//!
+//! The register search starts exact. On a hard part it keeps only the configurations with the
+//! fewest open calls and the fewest updates placed early. One that reaches the end proves
+//! linearizability, but failure proves nothing once some were dropped. The search then returns to
+//! a checkpoint with a wider beam, and finally with all configurations.
 
 use super::config::Config;
 

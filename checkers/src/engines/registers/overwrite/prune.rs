@@ -7,7 +7,7 @@ use crate::engines::search::{Mask, UsedSets};
 /// The maximum number of comparisons per configuration. It avoids quadratic time on large sets.
 const COMPARED_MAX: usize = 512;
 
-/// Removes dominated configurations (`checker.md` section 2.1, R9).
+/// Removes dominated configurations (R9).
 ///
 /// A dominates B if they have the same value and the same placed CAS calls, and:
 ///

@@ -6,7 +6,7 @@ use crate::engines::registers::{OPEN, RegisterHistory};
 use crate::model::Access;
 
 /// Returns the open calls that can be dropped: observers, and updates whose value no call observes
-/// (`checker.md` section 2, R4).
+/// (R4).
 pub(crate) fn unobserved(history: &RegisterHistory) -> Vec<u32> {
     let calls = (0..).zip(&history.calls);
     let open = calls.filter(|(_, call)| call.returns == OPEN);
