@@ -89,7 +89,7 @@ pub fn printed(line: &str) -> Cow<'_, str> {
         None => without_colours(line),
     };
     // Spares almost all lines the parser.
-    let has_lines = line.starts_with('{') && line.contains("\\n");
+    let has_lines = line.contains("\\n");
     let entry = has_lines.then(|| structured(&line)).flatten();
     let lines = entry.and_then(|entry| {
         let nested = ERRORS

@@ -179,8 +179,10 @@ static JVM_SIGNS: [(Pattern, Reach); 1] = [(pattern(r"\AException in thread "), 
 const FIRST_LINE: &str = r"\A(.+)";
 
 #[rustfmt::skip]
-pub(super) static FORMATS: [Format; 25] = [
+pub(super) static FORMATS: [Format; 26] = [
     format(r"^panic: ", r"\A(.+?)(?: \[recovered.*\])?$", &GO, Reach::Unclear).unless(&GO_SIGNS),
+    // A handler gives the panic and its stack to a logger, which puts its own prefix first.
+    format(r"\S.*\bpanic: ", r"\A.*?\b(panic: .+)\n+goroutine \d", &GO, Reach::Unclear),
     format(r"^(?:fatal error|SIG[A-Z]+): ", r"\A(.+)(?:\n\[signal (SIG\w+))?(?s:.*?)^goroutine ", &GO, Reach::Process),
     format(r"http2?: panic serving ", r"serving \S+ (.+)", &GO, Reach::Unclear).labelled("panic:"),
     format(r"^WARNING: DATA RACE", r"(DATA RACE)", &GO, Reach::Warning),
@@ -252,6 +254,7 @@ impl Format {
         }
         // The frames above a JVM's last cause belong to the exceptions that wrap it.
         let cause = text.rfind("\nCaused by: ").filter(|at| *at < message_end);
+        let cause = cause.or_else(|| go_panic_frame(text));
         let top = frames.iter().min_by_key(|frame| {
             let is_foreign = self.stack.foreign.regex().is_match(&frame[0]);
             (is_foreign, Some(frame.get_match().start()) < cause)
@@ -267,6 +270,14 @@ impl Format {
         let crash = Crash::new(&message, top.map(describe), class);
         Some((crash, reach, text.get(end..)?))
     }
+}
+
+/// Returns where the first goroutine's stack has its call of `panic`. The frames above that are those
+/// of the handler that recovered.
+fn go_panic_frame(text: &str) -> Option<usize> {
+    let begin = text.find("\ngoroutine ")?;
+    let stack = text[begin..].split("\n\n").next()?;
+    stack.rfind("\npanic(").map(|at| begin + at)
 }
 
 /// Names a frame without the directories, which differ between builds.
