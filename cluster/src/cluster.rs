@@ -3,6 +3,7 @@
 mod disks;
 mod images;
 mod keeper;
+mod patience;
 pub(crate) mod replacements;
 mod simulated;
 mod supervisor;
@@ -12,6 +13,7 @@ pub(crate) mod versions;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
+use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use std::thread;
@@ -39,6 +41,7 @@ use basics::{Context, Error, Result};
 pub(crate) use disks::no_disks;
 use disks::{check_disks, open_disk, watch_crashes};
 use parking_lot::Mutex;
+use patience::Patience;
 use replacements::{Joining, Renewal};
 use simulated::Simulated;
 use tracing::debug;
@@ -247,18 +250,28 @@ impl Cluster {
         one_by_one: bool,
         limit_ms: u64,
     ) -> Result<(), ClusterError> {
-        let limit = Duration::from_millis(limit_ms);
+        self.launch_within(nodes, one_by_one, &(limit_ms..=limit_ms))
+    }
+
+    /// Like [`Cluster::launch`], with a limit that grows within `limits_ms` while the nodes are at work.
+    #[doc(hidden)]
+    pub fn launch_within(
+        &self,
+        nodes: &[Name],
+        one_by_one: bool,
+        limits_ms: &RangeInclusive<u64>,
+    ) -> Result<(), ClusterError> {
         for name in nodes {
             let node = self.node(name)?;
             self.prepare(std::slice::from_ref(name))?;
             node.start()?;
             self.end_first_start(node);
             if one_by_one {
-                self.await_node(node, Instant::now() + limit, limit_ms)?;
+                self.await_node(node, &mut Patience::new(Instant::now(), limits_ms))?;
             }
         }
-        let deadline = Instant::now() + limit;
-        (nodes.iter()).try_for_each(|name| self.await_node(self.node(name)?, deadline, limit_ms))
+        let mut patience = Patience::new(Instant::now(), limits_ms);
+        (nodes.iter()).try_for_each(|name| self.await_node(self.node(name)?, &mut patience))
     }
 
     /// Prepares these nodes for their first start, and leaves that to the caller.
@@ -333,6 +346,17 @@ impl Cluster {
             .collect())
     }
 
+    /// Returns whether a thread of a node is running, or waits for a processor.
+    #[doc(hidden)]
+    pub fn is_busy(&self, node: &str) -> bool {
+        let pids = self.node_pids(node).unwrap_or_default().into_iter();
+        let threads = pids.filter_map(|pid| procfs::process::Process::new(pid).ok()?.tasks().ok());
+        let mut stats = threads
+            .flatten()
+            .filter_map(|thread| thread.ok()?.stat().ok());
+        stats.any(|stat| stat.state == 'R')
+    }
+
     /// Returns whether a node has exited, and no policy starts it again.
     pub fn stays_down(&self, node: &str) -> bool {
         let stays =
@@ -347,8 +371,8 @@ impl Cluster {
 
     /// Waits until a node is ready. Fails at once if it exits.
     pub fn await_ready(&self, node: &str, limit_ms: u64) -> Result<(), ClusterError> {
-        let deadline = Instant::now() + Duration::from_millis(limit_ms);
-        self.await_node(self.node(node)?, deadline, limit_ms)
+        let mut patience = Patience::new(Instant::now(), &(limit_ms..=limit_ms));
+        self.await_node(self.node(node)?, &mut patience)
     }
 
     /// Distorts a node's clock as described in [`faults::Clocks`]. Does not check first whether
@@ -425,18 +449,13 @@ impl Cluster {
         )
     }
 
-    fn await_node(
-        &self,
-        node: &Node,
-        deadline: Instant,
-        limit_ms: u64,
-    ) -> Result<(), ClusterError> {
+    fn await_node(&self, node: &Node, patience: &mut Patience) -> Result<(), ClusterError> {
         let name = &node.spec.name;
         let address = self
             .addresses
             .of(name)
             .ok_or_else(|| ClusterError::NoSuchNode(name.to_string()))?;
-        debug!(node = %name, limit_ms, "waiting until it is ready");
+        debug!(node = %name, limit_ms = patience.limit_ms(), "waiting until it is ready");
         self.control_entrance().run(|| {
             let (begun, mut last_exit) = (Instant::now(), None);
             loop {
@@ -451,13 +470,16 @@ impl Cluster {
                 let Err(why) = try_ready(&node.spec.readiness, address) else {
                     return Ok(());
                 };
-                if Instant::now() >= deadline {
+                // An idle node may be waiting for a peer that is still starting.
+                let is_busy = || self.nodes.iter().any(|peer| self.is_busy(&peer.spec.name));
+                if patience.is_over(Instant::now(), is_busy) {
                     return Err(ClusterError::NotReady {
                         node: name.to_string(),
-                        limit_ms,
+                        limit_ms: patience.limit_ms(),
                         why: format!(
-                            "{why}{}",
-                            self.other_addresses(node, address).unwrap_or_default()
+                            "{why}{}{}",
+                            self.other_addresses(node, address).unwrap_or_default(),
+                            patience::hint()
                         ),
                         tail: match last_exit {
                             Some(exit) => format!("; restarts did not help: {exit}"),
@@ -465,7 +487,7 @@ impl Cluster {
                         },
                     });
                 }
-                thread::sleep(exact::probe_pause(READINESS_POLL, begun..deadline));
+                thread::sleep(exact::probe_pause(READINESS_POLL, begun..patience.deadline));
             }
         })?
     }

@@ -388,7 +388,8 @@ pub struct Ready {
     /// A probe that must also succeed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ask: Option<Probe>,
-    /// How long a node may take to become ready, in milliseconds.
+    /// How long a node may take to become ready, in milliseconds. In the first start on this
+    /// machine, the default grows to as much as two minutes while a node is using the CPU.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub limit_ms: u64,
     /// How long the cluster may take to recover after all faults are healed, in milliseconds.
@@ -466,6 +467,20 @@ pub struct Crashes {
     /// crash's message and top stack frame, as the verdict prints them. For any other exit, they
     /// are matched against the last log line.
     pub tolerate: Vec<Pattern>,
+}
+
+impl Ready {
+    /// Returns the range within which the limit of the first start may grow.
+    #[doc(hidden)]
+    pub fn limits_ms(&self) -> std::ops::RangeInclusive<u64> {
+        const GROWN_MS_MAX: u64 = 120_000;
+        let is_default = self.limit_ms == Ready::default().limit_ms;
+        self.limit_ms..=if is_default {
+            GROWN_MS_MAX
+        } else {
+            self.limit_ms
+        }
+    }
 }
 
 impl Default for Ready {

@@ -16,7 +16,6 @@ use faults::Target;
 use faults::evidence::Losses;
 use faults::kinds::Kind;
 use histories::Recorder;
-use procfs::process::Process;
 use systems::Place;
 use systems::definition::Moment;
 
@@ -111,7 +110,12 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
             return (cluster.prepare(group.names())).or_failed("failed to start the cluster");
         }
         let (start, ready) = (&group.definition.start, &group.definition.ready);
-        let launched = cluster.launch(group.names(), start.one_by_one, ready.limit_ms);
+        // Under the supervisor, computing takes no time.
+        let limits_ms = match plan.deterministic {
+            Some(_) => ready.limit_ms..=ready.limit_ms,
+            None => ready.limits_ms(),
+        };
+        let launched = cluster.launch_within(group.names(), start.one_by_one, &limits_ms);
         launched.or_failed("failed to start the cluster")?;
         cluster
             .control_entrance()
@@ -184,14 +188,7 @@ impl Backend for Local {
     }
 
     fn is_busy(&self, node: &str) -> bool {
-        let pids = self.cluster.node_pids(node).unwrap_or_default();
-        let threads = pids
-            .into_iter()
-            .filter_map(|pid| Process::new(pid).ok()?.tasks().ok());
-        let mut stats = threads
-            .flatten()
-            .filter_map(|thread| thread.ok()?.stat().ok());
-        stats.any(|stat| stat.state == 'R')
+        self.cluster.is_busy(node)
     }
 
     fn lost(&self) -> Option<Error> {
