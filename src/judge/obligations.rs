@@ -50,12 +50,21 @@ pub(super) fn unaddressed(check: &Checker, owed: &BTreeSet<Obligation>) -> Optio
         Obligation::Consistency => {
             Check::unknown(NO_CRITERIA, "the workload has neither a model nor a check")
         }
-        _ => Check::unknown(
-            check.name,
-            format!("the run ended before {obligation} could be checked"),
-        )
-        .with_hint("remove what ended it early, and run it again"),
+        _ => unreached(check.name, obligation),
     })
+}
+
+fn unreached(name: &'static str, obligation: Obligation) -> Check {
+    Check::unknown(
+        name,
+        format!("the run ended before {obligation} could be checked"),
+    )
+    .with_hint("remove what ended it early, and run it again")
+}
+
+/// Returns whether a result is undecided only because its run ended before the check could be made.
+pub(crate) fn is_unreached(result: &Check) -> bool {
+    subject(result).is_some_and(|owed| result.reason == unreached(result.name, owed).reason)
 }
 
 /// Returns the obligation that a result is about.

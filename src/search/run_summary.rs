@@ -140,7 +140,7 @@ pub struct RunSummary {
     /// The number of operations in the counterexample.
     #[serde(skip)]
     pub counterexample_operations: Option<usize>,
-    /// Whether the run was refused because this machine lacks a requested capability.
+    /// Whether other seeds would fail alike, as when this machine lacks a requested capability.
     #[serde(skip)]
     pub is_refused: bool,
     /// What the history of an invalid run shows, unless an earlier release made the run.
@@ -369,6 +369,10 @@ impl RunSummary {
 
     pub(crate) fn is_valid(&self) -> bool {
         self.verdict == Verdict::Valid
+    }
+
+    pub(crate) fn has_failed_to_start(&self) -> bool {
+        self.exit() == Exit::NotRun && self.operations == 0
     }
 
     pub(crate) fn exit(&self) -> Exit {

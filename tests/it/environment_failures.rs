@@ -33,6 +33,29 @@ fn a_missing_program_is_named() {
 }
 
 #[test]
+fn a_campaign_whose_cluster_never_starts_gives_up() {
+    let (_lock, store) = (cluster_lock(), store());
+    let campaign = [
+        "campaign",
+        "--binary",
+        "/nonexistent/node",
+        "--jobs",
+        "1",
+        "--runs",
+        "50",
+    ];
+    let ended = whitewater(&[&campaign[..], &["--store", text(store.path()), "--json"]].concat());
+    let summary = ended.expect(4).json();
+    assert_eq!(summary["runs"].as_array().unwrap().len(), 4);
+    assert!(
+        summary["reason"]
+            .to_string()
+            .contains("there is no program"),
+        "{summary}"
+    );
+}
+
+#[test]
 fn a_file_that_is_not_executable_is_named() {
     let (_lock, store) = (cluster_lock(), store());
     let file = store.path().join("node.txt");

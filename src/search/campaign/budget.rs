@@ -25,7 +25,12 @@ impl Overheads {
 
     /// Returns the longest workload of a run that must be over in `left_ms`.
     pub fn playable_ms(&self, left_ms: u64) -> u64 {
-        left_ms.saturating_sub(self.usual_ms(0).unwrap_or(START_MS) + self.end_ms())
+        left_ms.saturating_sub(self.whole_ms(0))
+    }
+
+    /// Returns the time of a whole run with a workload of this length.
+    pub fn whole_ms(&self, workload_ms: u64) -> u64 {
+        self.usual_ms(0).unwrap_or(START_MS) + workload_ms + self.end_ms()
     }
 
     /// Returns the time that a run needs after its workload.
@@ -44,6 +49,21 @@ impl Overheads {
 /// Returns whether a run that had to wait for room may still start. Scenarios can be stopped early.
 pub(super) fn still_fits(plan: &Plan, playable_ms: u64) -> bool {
     plan.duration_ms <= playable_ms * if plan.scenes().is_empty() { 1 } else { 2 }
+}
+
+/// Writes a time as a value of `--time`, rounded up.
+pub(super) fn as_option(time_ms: u64) -> String {
+    match time_ms {
+        ..120_000 => format!("--time {}s", time_ms.div_ceil(10_000) * 10),
+        _ => format!("--time {}m", time_ms.div_ceil(60_000)),
+    }
+}
+
+pub(super) fn one_run_needs(time_ms: u64) -> String {
+    format!(
+        "a single one needs about {} (hint: or a shorter --run-time)",
+        as_option(time_ms)
+    )
 }
 
 #[cfg(test)]

@@ -12,13 +12,14 @@ use std::time::{Duration, Instant};
 
 use checkers::Verdict;
 
-use super::budget::{Overheads, still_fits};
+use super::budget::{Overheads, one_run_needs, still_fits};
 use super::experiments::Purpose;
 use super::sequence::Sequence;
 use super::{CampaignError, Cell, Detour, Summary, Untried};
 use crate::exit::Exit;
 use crate::interrupt::Interrupt;
 use crate::judge::checks::{assumptions, drivers, failover};
+use crate::judge::obligations;
 use crate::judge::outcome::Outcome;
 use crate::notes::drivers::{Obstacle, TestsOver};
 use crate::notes::{Note, Noted};
@@ -34,6 +35,8 @@ use background::Background;
 
 /// Replays may take one part in this many of the time.
 const REPLAY_SHARE: u64 = 4;
+/// After this many first runs without a single operation, no other seed is expected to do better.
+const FAILED_STARTS_MAX: usize = 4;
 /// How often the clock and the machine's room are looked at.
 const TICK: Duration = Duration::from_millis(100);
 
@@ -81,8 +84,8 @@ pub(crate) struct Campaign {
     has_searched: bool,
     /// Whether the campaign has stopped its runs, and not the user.
     is_ending: bool,
-    /// How many runs were stopped before they had a verdict.
-    abandoned: u64,
+    /// The runs that were stopped before they had a verdict.
+    abandoned: Vec<RunSummary>,
     error: Option<CampaignError>,
 }
 
@@ -154,7 +157,7 @@ impl Campaign {
             is_late: false,
             has_searched: false,
             is_ending: false,
-            abandoned: 0,
+            abandoned: Vec::new(),
             error: None,
             cells,
             rules,
@@ -414,14 +417,28 @@ impl Campaign {
             return finished.close(self.rules.keep_all).map(drop);
         }
         if run.interrupted && self.is_ending {
-            // That it was stopped before it showed enough says nothing about the system.
-            if !run.is_valid() && showed_too_little && !self.summary.runs.is_empty() {
-                self.abandoned += 1;
-                self.is_late |= !self.has_failed_fast();
-                return finished.close(self.rules.keep_all).map(drop);
-            }
             run.interrupted = false;
+            // That it was stopped before it showed enough says nothing about the system.
+            if !run.is_valid() && showed_too_little {
+                let needed_ms = self.overheads.whole_ms(job.plan.duration_ms);
+                run.reason = Some(format!(
+                    "the campaign's time ended before any run had a verdict; {}",
+                    one_run_needs(needed_ms)
+                ));
+                self.is_late |= !self.has_failed_fast();
+                // It may turn out to be the only one.
+                let is_evidence = self.rules.keep_all || self.summary.runs.is_empty();
+                self.abandoned.push(finished.close(is_evidence)?);
+                return Ok(());
+            }
         }
+        let earlier = self
+            .summary
+            .runs
+            .iter()
+            .filter(|other| other.cell == run.cell);
+        run.is_refused |= earlier.clone().count() + 1 >= FAILED_STARTS_MAX
+            && earlier.chain([&*run]).all(RunSummary::has_failed_to_start);
         if let Some(experiments) = &mut cell.experiments {
             experiments.learn(run);
             experiments
@@ -479,6 +496,9 @@ impl Campaign {
     pub fn finish(mut self, is_stopped: bool) -> (Summary, Option<CampaignError>) {
         let summary = &mut self.summary;
         summary.unfinished = is_stopped;
+        if summary.runs.is_empty() && !self.abandoned.is_empty() {
+            summary.add(self.abandoned.remove(0));
+        }
         for (at, cell) in self.cells.iter().enumerate() {
             let name = &cell.summary.name;
             let is_out_of_time = self.is_late || self.sequence.is_closed(at);
@@ -496,16 +516,21 @@ impl Campaign {
             };
             summary.untried.insert(name.clone(), untried);
         }
-        if self.abandoned > 0 {
+        if !self.abandoned.is_empty() {
             summary.remarks.push(format!(
                 "not counted: {} that the campaign's end stopped without a verdict",
-                amount(self.abandoned, "run")
+                amount(self.abandoned.len() as u64, "run")
             ));
         }
         if summary.runs.is_empty() && !summary.unfinished {
             let time_ms = self.rules.time_ms;
+            let lengths_ms = self.cells.iter().map(|cell| cell.plan.duration_ms);
+            let needed_ms = self
+                .overheads
+                .whole_ms(lengths_ms.min().unwrap_or_default());
             summary.problems.push(format!(
-                "no run was made: none fits into {time_ms} ms (hint: --run-time, --time)"
+                "no run was made: none fits into {time_ms} ms; {}",
+                one_run_needs(needed_ms)
             ));
         }
         summary.conclude();
@@ -523,7 +548,7 @@ fn only_showed_too_little(outcome: &Outcome) -> bool {
         judged.report.checks.iter().all(|check| match check.name {
             assumptions::NAME | failover::NAME | images::CHECK => true,
             drivers::NAME if has_cut_tests => true,
-            _ => check.verdict == Verdict::Valid,
+            _ => check.verdict == Verdict::Valid || obligations::is_unreached(check),
         })
     })
 }

@@ -454,7 +454,8 @@ impl Summary {
             return None;
         }
         let untried = self.untried.get(cell)?;
-        let (is_too_thin, text) = untried.judge(runs.len(), self.exercised(cell).len())?;
+        let exercised = self.exercised(cell).len();
+        let (is_too_thin, text) = untried.judge(runs.len(), exercised, self.elapsed_ms)?;
         Some((is_too_thin, self.about(cell, &text)))
     }
 

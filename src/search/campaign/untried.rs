@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use super::budget::as_option;
 use crate::plan::format::Plan;
 use crate::search::run_summary::RunSummary;
 use crate::units::amount;
@@ -59,13 +60,21 @@ impl Untried {
     }
 
     /// If the cell's runs have shown little, returns whether it is too little, and says how little.
-    pub(super) fn judge(&self, runs: usize, exercised: usize) -> Option<(bool, String)> {
+    pub(super) fn judge(
+        &self,
+        runs: usize,
+        exercised: usize,
+        elapsed_ms: u64,
+    ) -> Option<(bool, String)> {
         const NAMED_MAX: usize = 3;
         let (idle, all) = (self.faults.len(), self.faults.len() + exercised);
         let exceeds = |percent: &u64| 100 * idle as u64 > percent.saturating_mul(all as u64);
         let exceeded = self.allowed_percent.filter(exceeds);
         let policy = match exceeded {
-            Some(percent) => format!("; --untried allows {percent} % (hint: --time, --runs)"),
+            Some(percent) => format!(
+                "; --untried allows {percent} % (hint: at this pace, all need about {}, and enough --runs)",
+                as_option(elapsed_ms.saturating_mul(all as u64) / exercised.max(1) as u64)
+            ),
             None if exceeds(&THIN_PERCENT) => String::new(),
             None => return None,
         };
@@ -103,9 +112,10 @@ mod tests {
         run.exercised = vec!["partition".to_owned()];
         for is_out_of_time in [true, false] {
             let untried = Untried::of_fixed(&plan, [&run].into_iter(), is_out_of_time);
-            let (is_too_little, text) = untried.judge(1, 1).expect("it showed little");
+            let (is_too_little, text) = untried.judge(1, 1, 50_000).expect("it showed little");
             assert_eq!(is_too_little, is_out_of_time);
             assert!(text.contains("(kill, pause)"), "{text}");
+            assert_eq!(text.contains("about --time 3m"), is_out_of_time, "{text}");
         }
     }
 }

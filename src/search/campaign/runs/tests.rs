@@ -105,6 +105,29 @@ fn only_a_run_that_the_campaign_stopped_undecided_does_not_count() {
 }
 
 #[test]
+fn a_stopped_run_counts_only_if_no_other_has_a_verdict() {
+    for (other, exit) in [
+        (Verdict::Valid, Exit::Valid),
+        (Verdict::Unknown, Exit::Undecided),
+    ] {
+        let mut campaign = campaign("", 2);
+        let [first, second] = [(); 2].map(|()| campaign.next_job().unwrap());
+        campaign.is_ending = true;
+        end(&mut campaign, &first, Verdict::Unknown, true);
+        end(&mut campaign, &second, other, true);
+        let (mut summary, _) = campaign.finish(false);
+        summary.allow_untried(Some(100.0));
+        assert_eq!((summary.runs.len(), summary.exit), (1, exit));
+        let reason = summary.reason.unwrap_or_default();
+        assert_eq!(
+            reason.contains("needs about --time "),
+            exit != Exit::Valid,
+            "{reason}"
+        );
+    }
+}
+
+#[test]
 fn a_run_without_overlap_is_valid_only_if_another_has_what_it_lacks() {
     for (other, lacking, expected) in [
         (Verdict::Valid, None, Verdict::Valid),
