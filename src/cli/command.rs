@@ -108,6 +108,9 @@ pub struct ExaminedArgs {
     /// Use this node program instead of the one in the definition
     #[arg(long, value_name = "PATH", requires = "system")]
     pub binary: Option<String>,
+    /// Try this workload's operations [default: `register` or `kv`, or else the definition's first]
+    #[arg(long, value_name = "NAME", requires = "system")]
+    pub workload: Option<String>,
     /// The system's election timeout; doctor waits five times this long for a leader [default: 3s]
     #[arg(long, value_name = "TIME", requires = "system")]
     pub election_timeout: Option<String>,

@@ -2,6 +2,7 @@
 
 mod compose;
 mod procfile;
+mod requests;
 
 use std::ffi::OsString;
 use std::fs::File;
@@ -183,21 +184,28 @@ impl Answers {
         }
     }
 
-    fn client_table(&self) -> &'static str {
-        match (self.transport, self.client) {
+    fn client_table(&self) -> String {
+        let workload = workloads::kinds::find(&self.workload);
+        if let Some(workload) = workload.filter(|workload| workload.name != "register")
+            && self.client != InitClient::Program
+        {
+            return requests::tables(workload, self.transport);
+        }
+        let template = match (self.transport, self.client) {
             (Some(InitTransport::Grpc), _) => include_str!("init/grpc.toml"),
             (Some(InitTransport::Lines), _) => include_str!("init/lines.toml"),
             (Some(InitTransport::Resp), _) => include_str!("init/resp.toml"),
             (Some(InitTransport::Command), _) => include_str!("init/command.toml"),
             (None, InitClient::Http) => include_str!("init/http.toml"),
             (None, InitClient::Program) => include_str!("init/program.toml"),
-        }
+        };
+        template.to_owned()
     }
 
     /// Returns the whole definition, given the tables that start the nodes.
     fn around(&self, start: &str) -> String {
         let single_node = if self.nodes == 1 { SINGLE_NODE } else { "" };
-        let rest = [MONITORING, single_node, self.client_table()].concat();
+        let rest = [MONITORING, single_node, &self.client_table()].concat();
         filled(HEAD, self) + start + &filled(&rest, self)
     }
 }
@@ -261,7 +269,7 @@ fn from_compose(options @ InitOptions { args, .. }: &InitOptions, file: &Path) -
     if !converted.has_client {
         converted
             .text
-            .push_str(&filled(answers.client_table(), &answers));
+            .push_str(&filled(&answers.client_table(), &answers));
     }
     remark(&Vec::from_iter(converted.remarks));
     finish(args, &answers, converted.text)
@@ -276,6 +284,8 @@ fn finish(args: &InitArgs, answers: &Answers, text: String) -> Result<Exit> {
         let client = args.dir.join(format!("{}-client.py", answers.name));
         files.push((client, filled(CLIENT, answers)));
     }
+    std::fs::create_dir_all(&args.dir)
+        .or_usage(format!("failed to create {}", args.dir.display()))?;
     write(&files, args.force)?;
     let shown = match path.has_root() || path.components().count() > 1 {
         true => path.display().to_string(),

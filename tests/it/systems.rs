@@ -268,6 +268,64 @@ fn what_init_writes_runs() {
 }
 
 #[test]
+fn init_and_doctor_serve_a_workload_without_plain_writes() {
+    if !there_is("python3", "--version") {
+        return;
+    }
+    let (_lock, folder) = (cluster_lock(), store());
+    let here = folder.path().join("new");
+    let server = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/programs/id_server.py");
+    let command = format!("python3 '{}' {{node.ip}}", server.display());
+    let init = [
+        "init",
+        "ids",
+        "--workload",
+        "unique-ids",
+        "--nodes",
+        "1",
+        "--transport",
+        "lines",
+    ];
+    whitewater(&[&init[..], &["--dir", text(&here), "--command", &command]].concat()).expect(0);
+    let definition = here.join("ids.toml");
+    let doctor = || whitewater(&["doctor", "--system", text(&definition)]);
+
+    // The server answers with a bare number, which the template's rule does not take.
+    let refused = doctor()
+        .expect(2)
+        .says(&["no   each operation of the workload unique-ids"]);
+    let rule = refused
+        .stdout
+        .lines()
+        .find(|line| line.contains("ok = \"body\""))
+        .unwrap();
+    let written = fs::read_to_string(&definition).unwrap();
+    let (head, _) = written.rsplit_once("answers = ").unwrap();
+    fs::write(&definition, format!("{head}answers = [{rule}]\n")).unwrap();
+    doctor()
+        .expect(0)
+        .says(&["yes  each operation of the workload unique-ids"]);
+    let args = [
+        "--system",
+        text(&definition),
+        "--time",
+        "2s",
+        "--faults",
+        "none",
+        "--rate",
+        "50",
+    ];
+    run_in(&here.join("runs"), &args).expect(0);
+
+    // `run` refuses this, although no workload of the definition uses it.
+    let unused = "[client.lines.operations.read]\nsend = 'GET'\n";
+    fs::write(&definition, format!("{head}answers = [{rule}]\n{unused}")).unwrap();
+    doctor()
+        .expect(2)
+        .says(&["no   every operation has `answers`"]);
+}
+
+#[test]
 #[ignore = "slow"]
 fn the_program_that_init_writes_is_a_client_of_the_tutorials_server() {
     if !there_is("python3", "--version") {

@@ -21,6 +21,7 @@ pub mod kinds;
 mod operation;
 mod options;
 mod pattern;
+mod signature;
 #[doc(hidden)]
 pub mod template;
 mod workload;
@@ -36,5 +37,6 @@ pub use {
     kinds::bank::{ACCOUNTS, INITIAL_BALANCE},
     options::{KeyChoice, Mix, Options, TransactionOptions, UnknownValues, Values},
     pattern::Pattern,
+    signature::Signature,
     workload::{FINAL_READS_MAX, Workload},
 };

@@ -50,7 +50,8 @@ pub(super) fn examine(system: &str, args: &ExaminedArgs, is_json: bool) -> Resul
         }
         None => {}
     }
-    let findings = examination::read(&folder)?;
+    let mut findings = examination::read(&folder)?;
+    findings.extend(operations_without_rules(&plan));
     let is_sound = findings.iter().all(|finding| finding.holds != Some(false));
     store.disable_cleanup(!is_sound);
     if is_json {
@@ -73,6 +74,16 @@ pub(super) fn examine(system: &str, args: &ExaminedArgs, is_json: bool) -> Resul
     Ok(if is_sound { Exit::Valid } else { Exit::Usage })
 }
 
+/// `run` refuses these, also if they belong to a workload that was not tried.
+fn operations_without_rules(plan: &Plan) -> Option<Finding> {
+    let definition = plan.system.definition().ok()?;
+    let name = definition.client.generic()?.operation_without_rules()?;
+    let why = format!(
+        "`{name}` has none; to see its answers, name a workload that uses it with --workload"
+    );
+    Some(Finding::unless("every operation has `answers`", [why]))
+}
+
 /// Returns the options that choose the same system for a run or a campaign.
 fn system_options<'a>(system: &'a str, args: &'a ExaminedArgs) -> Vec<&'a str> {
     let mut options = vec!["--system", system];
@@ -81,6 +92,7 @@ fn system_options<'a>(system: &'a str, args: &'a ExaminedArgs) -> Vec<&'a str> {
             .iter()
             .flat_map(|option| ["--system-option", option]),
     );
+    options.extend(args.workload.iter().flat_map(|name| ["--workload", name]));
     options.extend(args.binary.iter().flat_map(|path| ["--binary", path]));
     options.extend(
         args.election_timeout
@@ -104,7 +116,7 @@ fn plan(system: &str, args: &ExaminedArgs) -> Result<Plan> {
     let offered = make(&options)?.system.definition()?.workloads.clone();
     let plain = ["register", "kv"]
         .into_iter()
-        .find(|name| offered.iter().any(|workload| workload == name));
+        .find(|name| args.workload.is_none() && offered.iter().any(|workload| workload == name));
     options.extend(plain.into_iter().flat_map(|name| ["--workload", name]));
     make(&options)
 }

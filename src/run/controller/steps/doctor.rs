@@ -7,6 +7,7 @@ mod operations;
 mod probes;
 mod quorum;
 mod session;
+mod workload;
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -141,11 +142,12 @@ pub(super) fn examine(
     let off = OffCheck::of_plan(plan)
         .into_iter()
         .filter(|check| !has_traced(check));
-    findings.extend(
-        off.map(|check| {
-            Finding::open(format!("the check of {} is on", check.name), check.remedy())
-        }),
-    );
+    findings.extend(off.map(|check| {
+        Finding::open(
+            format!("the check of {} is on", check.name),
+            format!("it is off: {}", check.remedy()),
+        )
+    }));
     match load.complaints.first() {
         Some(complaint) => Err(Error::usage(complaint)),
         None if doctor.is_stopped() => Err(Error::failed("the examination was interrupted")),
@@ -154,16 +156,22 @@ pub(super) fn examine(
 }
 
 impl Doctor<'_> {
-    fn try_all(&self, mut session: Option<Session<'_>>) -> Result<Vec<Finding>> {
+    fn try_all(&self, mut session: Session<'_>) -> Result<Vec<Finding>> {
         let mut findings = vec![Finding::unless("every node starts and is ready", [])];
         findings.extend(self.unnamed_ports());
-        match &mut session {
-            Some(session) => findings.extend(self.try_operations(session)),
-            None => findings.push(Finding::open(
+        let mut session = if session.has_plain_writes() {
+            findings.extend(self.try_operations(&mut session));
+            Some(session)
+        } else {
+            findings.push(self.try_workload(&mut session));
+            session.answers.names = self.own_words();
+            findings.extend(std::mem::take(&mut session.answers).finding());
+            findings.push(Finding::open(
                 "a write is read back",
                 "not tried: it needs the workload `register` or `kv`",
-            )),
-        }
+            ));
+            None
+        };
         if let Some(exit) = self.exit_among(&self.plan.system.nodes) {
             let hint = "if a connection without a request has killed it, set `ask` and `only_ask = true` in [ready]";
             findings[0] = Finding::unless(

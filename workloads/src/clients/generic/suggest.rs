@@ -29,6 +29,11 @@ static SOURCE_LINE: LazyLock<Regex> = LazyLock::new(|| {
         .expect("a valid expression")
 });
 
+static ERROR_WORDS: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"(?i)\berr|fail|\bnot?\b|not_|moved|redirect|timeout|unavailable|leader")
+        .expect("a valid expression")
+});
+
 /// What a response has turned out to mean.
 #[derive(Debug, Clone, Copy)]
 #[non_exhaustive]
@@ -43,6 +48,8 @@ pub enum Meant<'a> {
     Swapped(bool),
     /// The node did not serve the request, while another did.
     Refused,
+    /// An operation returned a result that nobody knew before, such as a new id.
+    Returned,
 }
 
 impl Response {
@@ -59,6 +66,29 @@ impl Response {
         }
     }
 
+    /// Returns whether neither its status nor its words are those of an error.
+    pub fn looks_served(&self) -> bool {
+        !self.is_error && !ERROR_WORDS.is_match(&self.text)
+    }
+
+    /// Guesses where the result is: in a field with a usual name, or else in the first.
+    fn likely_result(&self) -> Source {
+        let fields = match &self.json {
+            Some(Json::Object(fields)) => fields,
+            Some(Json::Array(_)) => return Source::Pointer(String::new()),
+            _ => return Source::Body,
+        };
+        let is_usual = |name: &&String| {
+            ["value", "values", "result", "id"]
+                .iter()
+                .any(|usual| name.to_lowercase().ends_with(usual))
+        };
+        let name = fields.keys().find(is_usual).or(fields.keys().next());
+        name.map_or(Source::Nil, |name| {
+            Source::Pointer(format!("/{}", escaped(name)))
+        })
+    }
+
     /// Returns a narrow rule that gives this meaning to responses like this one. Whatever has a
     /// digit is taken to vary, as keys, values, terms and addresses do.
     pub fn rule_for(&self, meant: Meant<'_>) -> Answer {
@@ -69,6 +99,7 @@ impl Response {
         match meant {
             Meant::Written | Meant::Absent(_) => rule.ok = Some(Source::Nil),
             Meant::Found(value) => rule.ok = self.source_of(value),
+            Meant::Returned => rule.ok = Some(self.likely_result()),
             Meant::Swapped(true) => rule.ok = Some(Source::True),
             Meant::Swapped(false) => rule.ok = Some(Source::False),
             // A client or server that has crashed may have done anything before.

@@ -21,11 +21,20 @@ pub(super) enum Occasion {
     Written,
     #[strum(to_string = "with the value")]
     Found,
+    /// The effects of other operations than reads and writes are not verified.
+    #[strum(to_string = "which looks like a success; make sure that it is one")]
+    SeemsDone,
+    #[strum(
+        to_string = "which looks like a success; make sure of that, and of where its result is"
+    )]
+    SeemsReturned,
     /// A write that took effect only later, or a read that did not return the value.
     #[strum(to_string = "without a majority")]
     WithoutQuorum,
     #[strum(to_string = "while no write could be read back")]
     Unclear,
+    #[strum(to_string = "which looks like an error")]
+    SeemsRefused,
 }
 
 struct Heard {
@@ -101,11 +110,15 @@ impl Answers {
         let pointer = found.find_map(|other| other.response.pointer_to(&other.value));
         let mut rule = heard.response.rule_among(
             match heard.occasion {
-                Occasion::Refused | Occasion::WithoutQuorum | Occasion::Unclear => Meant::Refused,
+                Occasion::Refused
+                | Occasion::WithoutQuorum
+                | Occasion::Unclear
+                | Occasion::SeemsRefused => Meant::Refused,
                 Occasion::Absent => Meant::Absent(pointer.as_deref()),
                 Occasion::NotSwapped => Meant::Swapped(false),
                 Occasion::Swapped => Meant::Swapped(true),
-                Occasion::Written => Meant::Written,
+                Occasion::Written | Occasion::SeemsDone => Meant::Written,
+                Occasion::SeemsReturned => Meant::Returned,
                 Occasion::Found => Meant::Found(&heard.value),
             },
             &self.names,

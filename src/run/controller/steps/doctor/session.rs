@@ -20,7 +20,7 @@ const VALUES_FROM: i64 = 73_519_000;
 
 pub(super) struct Session<'a> {
     client: Box<dyn Client>,
-    load: &'a Load,
+    pub load: &'a Load,
     tally: &'a Tally,
     tasks: LocalSet,
     runtime: Runtime,
@@ -55,30 +55,30 @@ pub(super) struct Tried {
 }
 
 impl<'a> Session<'a> {
-    /// Returns `None` for a workload without plain reads and writes.
-    pub fn open(load: &'a Load, tally: &'a Tally) -> Result<Option<Self>> {
-        let name = load.workload.name();
-        if !["register", "kv"].contains(&name) {
-            return Ok(None);
-        }
+    pub fn open(load: &'a Load, tally: &'a Tally) -> Result<Self> {
         let (runtime, tasks, mut client) = (runtime()?, LocalSet::new(), load.factory.client(0));
         tasks.block_on(&runtime, async {
             client.open(0);
             client.get_ready().await;
         });
-        Ok(Some(Session {
+        Ok(Session {
             client,
             load,
             tally,
             tasks,
             runtime,
-            is_kv: name == "kv",
+            is_kv: load.workload.name() == "kv",
             process: 0,
             entries: 0,
             can_choose: true,
             written: None,
             answers: Answers::default(),
-        }))
+        })
+    }
+
+    /// Returns whether the workload has the plain reads and writes that most statements are tried with.
+    pub fn has_plain_writes(&self) -> bool {
+        self.is_kv || self.load.workload.name() == "register"
     }
 
     /// Returns a key that is not written yet. Runs use the same keys, so what they have left outside
@@ -142,16 +142,25 @@ impl<'a> Session<'a> {
     }
 
     fn send(&mut self, node: &Name, operation: &'static str, entry: &Entry, value: Value) -> Tried {
-        let _inside = self.runtime.enter();
-        self.can_choose &= self.client.keep_to(Some(node), false);
         let invocation = Invocation {
             f: operation.into(),
             key: Some(entry.key.clone()),
             value,
         };
+        self.invoke(node, operation, &invocation)
+    }
+
+    pub fn invoke(
+        &mut self,
+        node: &Name,
+        operation: &'static str,
+        invocation: &Invocation,
+    ) -> Tried {
+        let _inside = self.runtime.enter();
+        self.can_choose &= self.client.keep_to(Some(node), false);
         let completion = self
             .tasks
-            .block_on(&self.runtime, self.client.invoke(&invocation));
+            .block_on(&self.runtime, self.client.invoke(invocation));
         let answer = self.client.last_answer().cloned();
         if completion.outcome == Outcome::Info {
             self.process += 1;

@@ -1,0 +1,135 @@
+//! Writes a client's requests for any workload. `register` has a commented template for each transport instead.
+
+use workloads::kinds::{KV, WorkloadKind};
+use workloads::{Signature, Workload};
+
+use super::InitTransport;
+
+const HEADING: &str = "\
+# Each operation is one request (`whitewater docs http`), and `whitewater docs workloads` says what it takes and returns.
+# Adapt the requests. `whitewater doctor --system ./NAME.toml` then prints each real answer that has no rule.
+";
+const THROUGH_KV: &str = "\
+# Requests cannot express the operations of WORKLOAD, so Whitewater builds them from those of a key-value store.
+# If your server has these operations itself, use `init --client program`.
+";
+
+/// Returns the tables of the client. `None` is HTTP.
+pub(super) fn tables(workload: &WorkloadKind, transport: Option<InitTransport>) -> String {
+    let all = |workload: &WorkloadKind| -> Option<String> {
+        let operations = workload.operations().into_iter();
+        operations
+            .map(|operation| table(workload, operation, transport))
+            .collect()
+    };
+    match all(workload) {
+        Some(tables) => [HEADING, &tables].concat(),
+        None => [HEADING, THROUGH_KV, &all(&KV).unwrap_or_default()].concat(),
+    }
+}
+
+/// Returns `None` if a request of this transport cannot express the operation.
+fn table(
+    workload: &WorkloadKind,
+    operation: &str,
+    transport: Option<InitTransport>,
+) -> Option<String> {
+    let signature = Signature::of(workload.name, operation);
+    // Each is the name of a field, and its placeholder.
+    let arguments: &[(&str, &str)] = match (signature, operation) {
+        (Signature::Structured, _) => return None,
+        (Signature::Transaction, _) if transport == Some(InitTransport::Resp) => return None,
+        (Signature::Transaction, _) => &[("steps", "steps")],
+        (Signature::Update | Signature::Exchange, _) => &[("key", "key"), ("value", "value")],
+        (Signature::Swap, _) => &[("key", "key"), ("old", "old"), ("new", "new")],
+        (_, "acquire" | "release") => &[("key", "key"), ("owner", "session")],
+        (_, "generate") => &[],
+        _ => &[("key", "key")],
+    };
+    let fields = arguments
+        .iter()
+        .map(|(field, name)| format!("{field} = \"{{{name}}}\""));
+    let json = format!("json = {{ {} }}", Vec::from_iter(fields).join(", "));
+    let words = |before: &str, after: &str| -> String {
+        arguments
+            .iter()
+            .map(|(_, name)| format!("{before}{{{name}}}{after}"))
+            .collect()
+    };
+    let (capitals, program) = (
+        operation.to_uppercase(),
+        r#""{here}/client", "{node.ip}:{port.client}""#,
+    );
+    let has_steps = signature == Signature::Transaction;
+    let (name, request) = match transport {
+        None => (
+            "http",
+            format!("method = \"POST\"\npath = \"/{operation}\"\n{json}"),
+        ),
+        Some(InitTransport::Grpc) => (
+            "grpc",
+            format!("method = \"{}{}\"\n{json}", &capitals[..1], &operation[1..]),
+        ),
+        Some(InitTransport::Lines) if has_steps => ("lines", json),
+        Some(InitTransport::Lines) => ("lines", format!("send = \"{capitals}{}\"", words(" ", ""))),
+        Some(InitTransport::Resp) => (
+            "resp",
+            format!("command = [\"{capitals}\"{}]", words(", \"", "\"")),
+        ),
+        Some(InitTransport::Command) if has_steps => (
+            "command",
+            format!("command = [{program}, \"{operation}\"]\n{json}"),
+        ),
+        Some(InitTransport::Command) => (
+            "command",
+            format!(
+                "command = [{program}, \"{operation}\"{}]",
+                words(", \"", "\"")
+            ),
+        ),
+    };
+    let has_fields = matches!(transport, None | Some(InitTransport::Grpc));
+    let rule = match (signature, transport) {
+        (Signature::Transaction, _) => r#"ok.pointer = "/results/*""#,
+        (Signature::Update, None) => r#"status = 200, ok = "nil""#,
+        (Signature::Update, Some(InitTransport::Grpc)) => r#"equals."/success" = true, ok = "nil""#,
+        (Signature::Update, _) => r#"matches = '^OK$', ok = "nil""#,
+        _ if has_fields => r#"ok.pointer = "/value""#,
+        (Signature::FetchAll | Signature::Exchange, _) => r#"ok.pointer = """#,
+        (Signature::Swap | Signature::Attempt, _) => "ok.pattern = '^(true|false)$'",
+        _ => r"ok.pattern = '^VALUE (.*)$'",
+    };
+    let result = match operation {
+        "acquire" | "release" => "result = \"truth\"\n",
+        "generate" => "result = \"text\"\n",
+        _ => "",
+    };
+    Some(format!(
+        "\n[client.{name}.operations.{operation}]\n{request}\n{result}answers = [{{ {rule} }}]\n"
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::ValueEnum;
+    use systems::definition::Definition;
+
+    use super::*;
+
+    #[test]
+    fn every_workload_gets_a_sound_definition_on_every_transport() {
+        let others = InitTransport::value_variants().iter().copied().map(Some);
+        for transport in others.chain([None]) {
+            for workload in workloads::kinds::BUILT_IN {
+                let text = format!(
+                    "name = 'a'\nworkloads = ['{}']\nprogram.candidates = ['a']\nports.client = 1\nnode.args = []\n{}",
+                    workload.name,
+                    tables(workload, transport)
+                );
+                if let Err(mistake) = Definition::parse(&text) {
+                    panic!("{mistake}\n{text}");
+                }
+            }
+        }
+    }
+}
