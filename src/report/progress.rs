@@ -66,6 +66,8 @@ pub(crate) struct Outline {
     has_only_tests: bool,
     /// Whether a violation was announced. That of a trace or an assertion is on no key.
     is_violated: bool,
+    /// Whether an earlier line has said why there is no live check.
+    is_known_unchecked: bool,
 }
 
 impl Outline {
@@ -74,6 +76,7 @@ impl Outline {
             duration_ms: plan.duration_ms,
             has_only_tests: plan.has_only_tests(),
             is_violated: false,
+            is_known_unchecked: false,
         }
     }
 
@@ -82,6 +85,7 @@ impl Outline {
             duration_ms,
             has_only_tests: false,
             is_violated: false,
+            is_known_unchecked: false,
         }
     }
 }
@@ -126,7 +130,9 @@ impl Display {
                 } else if *hosts > 0 {
                     self.line(&format!("{hosts} hosts by ssh, a node on each"));
                 } else if !namespaces {
-                    self.line("plain mode: nodes on loopback addresses, process faults only");
+                    self.line(
+                        "plain mode: nodes on loopback addresses, without network and disk faults",
+                    );
                 }
                 for fault in unavailable {
                     self.line(&format!(
@@ -179,6 +185,10 @@ impl Display {
             if due {
                 self.last_line_ms = Some(progress.at_ms);
                 inform(text);
+                self.outline.is_known_unchecked = progress
+                    .online
+                    .as_ref()
+                    .is_some_and(|live| live.ended.is_some());
             }
         } else {
             self.bar.set_message(folded(&text));
@@ -217,7 +227,10 @@ pub(crate) fn describe(progress: &Progress, outline: Outline) -> String {
     } else {
         progress.faults.join(" + ")
     };
-    let live = progress.online.as_ref().filter(|_| !outline.has_only_tests);
+    let live = progress
+        .online
+        .as_ref()
+        .filter(|_| !outline.has_only_tests && !outline.is_known_unchecked);
     let live = live.map_or_else(String::new, |live| {
         format!("  {}", checked(live, outline.is_violated))
     });

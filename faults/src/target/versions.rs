@@ -25,7 +25,7 @@ pub fn no_versions() -> Unavailable {
     Unavailable {
         cause: "the nodes have one version of their program".into(),
         remedy: "name two or more, the oldest first: --binary OLD=FILE --binary NEW=FILE, or \
-                 [versions] in the system's definition (see `whitewater docs systems`)"
+                 [versions] in the system's definition (see `whitewater docs upgrades`)"
             .into(),
     }
 }

@@ -153,7 +153,7 @@ pub struct SummaryArgs {
     /// Compare with an earlier campaign, whose problems count as known
     ///
     /// Give the directory, archive or URL of a campaign or a merge. A campaign runs the plans of
-    /// the known problems first.
+    /// the known problems beside its search, or before it with --fail-fast.
     #[arg(long, value_name = "SOURCE")]
     pub against: Option<String>,
     /// Percentage of undecided runs to tolerate, e.g. 2% [default: 0%; in a merge, the shards'
