@@ -28,6 +28,8 @@ mod pace;
 #[cfg(target_os = "linux")]
 mod phase;
 #[cfg(target_os = "linux")]
+mod stacks;
+#[cfg(target_os = "linux")]
 mod system;
 
 use std::path::Path;

@@ -5,6 +5,7 @@ mod formats;
 mod reader;
 #[cfg(test)]
 mod tests;
+pub mod threads;
 
 use std::fmt;
 

@@ -65,7 +65,7 @@ const PLAN: &[Group] = &[
         "Where nodes run",
         "hosts data-dir keep-data docker plain network deterministic",
     ),
-    ("Output", "store json history-format log-limit pcap"),
+    ("Output", "store json history-format log-limit pcap stacks"),
 ];
 
 const GUIDES: &[Guide] = &[

@@ -27,6 +27,7 @@ use serde::{Deserialize, Serialize};
 use systems::definition::Documented;
 
 use super::checks::{linearizability, positions, raft};
+use crate::notes::ending::Stacks;
 use crate::notes::images::{CrashImage, IMAGES};
 use crate::notes::setup::Documentation;
 use crate::notes::{Note, Noted};
@@ -83,6 +84,8 @@ impl Diagnosis {
             outside
                 .map(|other| format!("The check {} failed too: {}.", other.check, other.symptom)),
         );
+        let stacks = Stacks::last(&scene.nemesis).and_then(Noted::ok);
+        remarks.extend(stacks.iter().flat_map(Stacks::sentences));
         remarks.extend((omitted > 0).then(|| {
             format!(
                 "The story leaves out {} of these nodes.",

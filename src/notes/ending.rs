@@ -171,3 +171,58 @@ pub(crate) struct LargeValues {
 impl Note for LargeValues {
     const NAME: &str = "large-values";
 }
+
+/// Where the threads of the nodes were at the end of a run in which one was stuck. No check reads it.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Stacks {
+    /// Those that are likeliest to be a deadlock.
+    pub waiting: Vec<WaitingThreads>,
+    /// What would give the stacks of a process that gave none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub remedy: Option<String>,
+}
+
+/// Threads of one node with the same stack.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct WaitingThreads {
+    pub node: String,
+    pub count: u64,
+    /// The program's own frames, innermost first.
+    pub frames: Vec<String>,
+}
+
+impl Note for Stacks {
+    const NAME: &str = "stacks";
+}
+
+impl Stacks {
+    /// The file of the run folder that has every thread.
+    pub const FILE: &str = "stacks.txt";
+
+    pub fn sentences(&self) -> impl Iterator<Item = String> {
+        const CALLERS_MAX: usize = 3;
+        let waiting = self.waiting.iter().filter_map(|threads| {
+            let (innermost, callers) = threads.frames.split_first()?;
+            // A package's name would take the room of the next function.
+            let callers = callers
+                .iter()
+                .take(CALLERS_MAX)
+                .filter_map(|frame| frame.split(" (").next()?.rsplit(['.', ':']).next());
+            Some(format!(
+                "At the end, {} of {} waited in {innermost}{}.",
+                crate::units::amount(threads.count, "thread"),
+                threads.node,
+                String::from_iter(callers.map(|caller| format!(", from {caller}")))
+            ))
+        });
+        let remedy = String::from_iter(
+            self.remedy
+                .iter()
+                .map(|remedy| format!(" For their stacks, {remedy}.")),
+        );
+        waiting.chain([format!(
+            "The run directory lists every thread in {}.{remedy}",
+            Stacks::FILE
+        )])
+    }
+}

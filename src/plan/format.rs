@@ -48,6 +48,8 @@ pub struct Plan {
     pub disk: DiskKind,
     /// Their model, if `disk` cannot name it.
     pub(crate) exact_disk: Option<DiskModel>,
+    /// Whether the nodes' stacks are taken at the end even if no node is stuck.
+    pub(crate) stacks: bool,
     /// How the history is recorded.
     pub history_format: HistoryFormat,
     /// The network between the nodes.
@@ -90,7 +92,7 @@ pub enum SandboxMode {
     /// In namespaces where this machine allows them, else plain.
     #[default]
     Auto,
-    /// As ordinary processes on loopback addresses: process faults only.
+    /// As ordinary processes on loopback addresses, without network and disk faults.
     Plain,
 }
 
@@ -356,6 +358,7 @@ impl Default for Plan {
             duration_ms: 30_000,
             sandbox: SandboxMode::Auto,
             disk_faults: false,
+            stacks: false,
             disk: DiskKind::Strict,
             exact_disk: None,
             history_format: HistoryFormat::Jsonl,

@@ -62,6 +62,7 @@ impl Plan {
         };
         let from_file = args.plan.is_some();
         plan.disk_faults |= args.disk_faults;
+        plan.stacks |= args.stacks;
         plan.set_disk_model(args.disk.unwrap_or(plan.disk_model()));
         let schedule_inputs = schedule_inputs(&plan);
         overlay(&mut plan, args)?;

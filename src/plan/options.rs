@@ -208,7 +208,10 @@ pub struct PlanArgs {
     /// What a fault-injecting disk guarantees about directory changes [default: strict]
     #[arg(long, value_name = "KIND")]
     pub disk: Option<DiskModel>,
-    /// Run on loopback addresses without namespaces; supports process faults only
+    /// Take the stacks of all threads when the run ends or is stopped, even if no node is stuck
+    #[arg(long, conflicts_with = "deterministic")]
+    pub stacks: bool,
+    /// Run on loopback addresses without namespaces, and so without network and disk faults
     #[arg(long)]
     pub plain: bool,
     /// Run one thread at a time in virtual time, so that the same seed gives the same history

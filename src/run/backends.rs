@@ -134,6 +134,11 @@ pub trait Backend: Sync {
         None
     }
 
+    /// Returns the processes of a node, if they are on this machine.
+    fn pids(&self, _node: &str) -> Vec<i32> {
+        Vec::new()
+    }
+
     /// Returns whether a thread of a node is known to be running, or waiting for a processor.
     fn is_busy(&self, _node: &str) -> bool {
         false

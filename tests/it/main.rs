@@ -69,6 +69,7 @@ mod schema;
 mod screen;
 mod serve;
 mod sql;
+mod stacks;
 mod stores;
 mod stories;
 mod support;

@@ -35,7 +35,7 @@ pub(super) struct Format {
 }
 
 /// How a runtime prints frames.
-struct Stack {
+pub(super) struct Stack {
     /// Each matches a frame, with any of the groups `function`, `file`, `line` and `module`.
     frames: &'static [&'static Pattern],
     /// Matches the frames of the runtime, its standard library and its loggers.
@@ -44,14 +44,14 @@ struct Stack {
 }
 
 /// A regular expression on ASCII lines, which is compiled when a report first needs it.
-struct Pattern(&'static str, OnceLock<Regex>);
+pub(super) struct Pattern(&'static str, OnceLock<Regex>);
 
-const fn pattern(source: &'static str) -> Pattern {
+pub(super) const fn pattern(source: &'static str) -> Pattern {
     Pattern(source, OnceLock::new())
 }
 
 impl Pattern {
-    fn regex(&self) -> &Regex {
+    pub fn regex(&self) -> &Regex {
         self.1.get_or_init(|| {
             let built = RegexBuilder::new(self.0)
                 .unicode(false)
@@ -61,7 +61,7 @@ impl Pattern {
         })
     }
 
-    fn is_in(&self, text: &str) -> bool {
+    pub fn is_in(&self, text: &str) -> bool {
         self.regex().is_match(text.as_bytes())
     }
 
@@ -80,7 +80,7 @@ macro_rules! stack {
     };
 }
 
-static GO: Stack = stack!(
+pub(super) static GO: Stack = stack!(
     [r"^(?: *(?:\S*/)?(?<function>\S+)\([^()\n]*\)\n)?[ \t]+(?<file>\S+\.go):(?<line>\d+)"],
     r"(?x) \A\ *(?: panic\( | (?: runtime | internal | sync | log | reflect | bytes | strings | slices
         | maps | sort | encoding | container | math | bufio | io | os | net | time | context | fmt
@@ -113,13 +113,20 @@ const PYTHON_FRAME: &str = r#"File "(?<file>.+)", line (?<line>\d+),?(?: in (?<f
 /// Installed packages count as the system's own code, since its Raft library is one.
 const PYTHON_LIBRARY: &str = r#"<frozen|/lib(?:64)?/python[\d.]+/[^-"]*""#;
 static PYTHON: Stack = stack!([PYTHON_FRAME], PYTHON_LIBRARY, true);
-static PYTHON_FAULT: Stack = stack!([PYTHON_FRAME], PYTHON_LIBRARY, false);
-static JVM: Stack = stack!(
+pub(super) static PYTHON_FAULT: Stack = stack!([PYTHON_FRAME], PYTHON_LIBRARY, false);
+pub(super) static JVM: Stack = stack!(
     [
         r"^\s+at (?:\S*/)?(?<function>[^\s(]+)\((?<file>[^:)\n]+)(?::(?<line>\d+))?\)",
         r"^# [CVJj] +(?:\[\S+\] +|\d+%? \w+ )?(?<function>[\w.:$]+)"
     ],
     r"[ /](?:javax?|jdk|sun|com\.sun|kotlin|scala|clojure)\.|\.Preconditions\.",
+    false
+);
+pub(super) static GDB: Stack = stack!(
+    [
+        r"^#\d+ +(?:0x\w+ in )?(?<function>.+?)(?:::h[0-9a-f]{16})? \(.*?\)(?: at (?<file>\S+):(?<line>\d+)| from \S+)?$"
+    ],
+    r"(?: in|#\d+) +(?:\?\?|_|<?(?:std|core|alloc|tokio|mio|parking_lot\w*)::|<?[^ ]+ as (?:std|core)::|(?:syscall|clone3?|start_thread|futex\w*|pthread_\w+|epoll_p?wait) )|/lib(?:c|pthread|stdc\+\+)\.so|sysdeps/|nptl/",
     false
 );
 static NODE: Stack = stack!(
@@ -269,6 +276,15 @@ impl Format {
         };
         let crash = Crash::new(&message, top.map(describe), class);
         Some((crash, reach, text.get(end..)?))
+    }
+}
+
+impl Stack {
+    /// Names the frames of one thread that are not the runtime's, in the order of the text.
+    pub fn own_frames(&self, text: &str) -> Vec<String> {
+        let frames = self.frames[0].regex().captures_iter(text.as_bytes());
+        let own = frames.filter(|frame| !self.foreign.regex().is_match(&frame[0]));
+        own.map(|frame| describe(&frame)).collect()
     }
 }
 

@@ -26,6 +26,8 @@ struct Stored {
     disk: DiskKind,
     #[serde(rename = "disk", skip_serializing_if = "Option::is_none")]
     exact_disk: Option<DiskModel>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    stacks: bool,
     history_format: HistoryFormat,
     network: NetworkPlan,
     #[serde(skip_serializing_if = "Option::is_none")]

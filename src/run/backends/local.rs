@@ -187,6 +187,10 @@ impl Backend for Local {
         self.cluster.exit_of(node)
     }
 
+    fn pids(&self, node: &str) -> Vec<i32> {
+        self.cluster.node_pids(node).unwrap_or_default()
+    }
+
     fn is_busy(&self, node: &str) -> bool {
         self.cluster.is_busy(node)
     }

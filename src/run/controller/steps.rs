@@ -16,6 +16,7 @@ mod setup;
 mod testing;
 
 use std::fs::File;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, mpsc};
 use std::thread::{self, Scope, ScopedJoinHandle};
 use std::time::Instant;
@@ -30,7 +31,9 @@ use workloads::clients::Node;
 
 use crate::interrupt::STOP_FILE;
 use crate::notes::Note;
+use crate::notes::ending::Stacks;
 use crate::notes::incidents::Disturbance;
+use crate::notes::watch::Outage;
 use crate::notice::{Failure, Notice, Notifier};
 use crate::plan::format::Plan;
 use crate::run::backends::{self, Backend, Setup, Started};
@@ -47,6 +50,7 @@ use crate::run::monitors::replicas::Probes;
 use crate::run::monitors::starts::Starts;
 use crate::run::pace::Pace;
 use crate::run::phase::{Phase, Signal};
+use crate::run::stacks;
 use crate::run::system::System;
 use crate::store::boot::Boot;
 use crate::store::{RunFolder, TESTS, examination};
@@ -169,6 +173,8 @@ fn start_run_and_stop(
         quiet: quiet.transpose()?,
         led: Mutex::default(),
         reconnected: Mutex::new(begun),
+        has_stuck_node: AtomicBool::new(false),
+        had_long_outage: AtomicBool::new(false),
         excuses: &exits.excuses,
         starts: &exits.starts,
         signal,
@@ -217,7 +223,23 @@ fn start_run_and_stop(
     }
     let zero = clock.beginning();
     exits.excuses.note_end(Instant::now());
+    // The live check stops a run whose outage has no excuse.
+    let is_stuck = run.has_stuck_node.load(Ordering::Relaxed)
+        || run.had_long_outage.load(Ordering::Relaxed) && matches!(stopped, Ok(true));
+    // A debugger could not attach under the supervisor, and images come by the hundred.
+    let can_dump = !exact::is_inside() && boot.is_none() && plan.images.is_none();
     drop(run);
+    let searched = (can_dump && unformed.is_none() && (is_stuck || plan.stacks)).then(|| {
+        // Neither what the nodes print now, nor that some end with it, is evidence.
+        exits.end();
+        let searched = logs.finish(zero);
+        if let Some(stacks) = stacks::take(&*backend, folder) {
+            let file = folder.path().join(Stacks::FILE);
+            notifier.phase(format!("the stacks of the nodes are in {}", file.display()));
+            stacks.record(&recorder);
+        }
+        searched
+    });
     tracing::info!("stopping the nodes");
     let ended = backend.stop();
     let stopped = match unformed {
@@ -227,7 +249,7 @@ fn start_run_and_stop(
         None => stopped,
     };
     // Only now are the logs complete.
-    let logs = logs.finish(zero);
+    let logs = searched.unwrap_or_else(|| logs.finish(zero));
     for text in logs.cuts {
         Disturbance(text).record(&recorder);
     }
@@ -278,6 +300,10 @@ struct Run<'a> {
     led: Mutex<testing::Led>,
     /// When the nodes will have tried again to reach each other, after the faults so far.
     reconnected: Mutex<Instant>,
+    /// Whether a node did not serve, join or catch up in time. Only the judge can tell if it had to.
+    has_stuck_node: AtomicBool,
+    /// Whether no update succeeded for as long as the limit of liveness.
+    had_long_outage: AtomicBool,
     /// The log ranges in which a fault explains failures.
     excuses: &'a Excuses,
     starts: &'a Starts,
@@ -526,7 +552,15 @@ impl Run<'_> {
     }
 
     fn watch_outages(&self) {
-        let (folder, note) = (self.folder.path(), |outage| self.note(outage));
+        let folder = self.folder.path();
+        let limit_ms = self
+            .liveness()
+            .map_or(u64::MAX, |liveness| liveness.limit_ms);
+        let note = |outage: Outage| {
+            let is_long = ms(self.clock.elapsed()).saturating_sub(outage.since_ms) >= limit_ms;
+            self.had_long_outage.fetch_or(is_long, Ordering::Relaxed);
+            self.note(outage);
+        };
         let raft_groups = Vec::from_iter(self.main().into_iter().flat_map(Group::must_be_led));
         outages::watch(
             &self.clients,
@@ -536,6 +570,11 @@ impl Run<'_> {
             folder,
             &note,
         );
+    }
+
+    /// Asks for the nodes' stacks at the end of the run, if a wait for them was in vain.
+    fn suspect(&self, is_stuck: bool) {
+        self.has_stuck_node.fetch_or(is_stuck, Ordering::Relaxed);
     }
 
     /// Returns whether a broken client or a lost cluster keeps the run from continuing.

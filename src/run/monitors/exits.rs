@@ -1,6 +1,7 @@
 //! Unexpected node exits.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
@@ -30,6 +31,7 @@ pub struct Exits {
     definitions: Arc<Mutex<BTreeMap<String, Arc<Definition>>>>,
     /// The exits that a restart followed before the history began.
     early: Arc<Mutex<Vec<incidents::NodeExit>>>,
+    is_over: Arc<AtomicBool>,
 }
 
 /// How many exits are kept from the start of a cluster.
@@ -88,8 +90,16 @@ impl Exits {
         }
     }
 
+    /// Ignores all later exits, since the run itself may cause them.
+    pub fn end(&self) {
+        self.is_over.store(true, Ordering::SeqCst);
+    }
+
     /// Records and reports a node's exit.
     pub fn report(&self, exit: &NodeExit) {
+        if self.is_over.load(Ordering::SeqCst) {
+            return;
+        }
         if let Some(prelude) = self.prelude.get() {
             prelude();
         }

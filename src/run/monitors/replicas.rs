@@ -344,6 +344,12 @@ impl Digests {
         !self.differ() && self.behind().is_empty()
     }
 
+    /// Returns whether a node is at an earlier position than another, and they differ for it.
+    pub fn has_laggard(&self) -> bool {
+        let positions = self.states.iter().filter_map(|state| state.position);
+        !self.are_level() && positions.clone().min() != positions.max()
+    }
+
     /// Returns the nodes that tell only their position, and have not caught up.
     fn behind(&self) -> Vec<String> {
         let placed = (self.states.iter()).filter(|it| it.digest == DigestResult::Unasked);

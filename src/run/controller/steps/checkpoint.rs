@@ -66,6 +66,7 @@ impl Run<'_> {
     /// now, and each further round might wait as long.
     pub(super) fn give_up_on_majority(&self, took_ms: u64) -> bool {
         let problem = self.liveness().map(|_| Problem::Majority);
+        self.suspect(problem.is_some());
         if problem.is_some() {
             self.note(Checkpoint { took_ms, problem });
             self.signal.advance(Phase::Heal);
@@ -89,6 +90,7 @@ impl Run<'_> {
             match lag {
                 Ok(Some(lag)) => {
                     let problem = lag.behind.iter().next().map(|_| Problem::Idle);
+                    self.suspect(problem.is_some());
                     let (group, raft_group) = (
                         probes.system.group().map(String::from),
                         probes.raft_group.map(String::from),

@@ -88,6 +88,7 @@ impl Run<'_> {
         });
         is_healed.then_some(()).ok_or_else(not_healed)?;
         let nodes = Vec::from_iter(injector.outsiders().map(Name::to_string));
+        self.suspect(!nodes.is_empty() && !is_over());
         Ok((!nodes.is_empty() && !is_over()).then(|| Unjoined {
             nodes,
             rejoined: self.plan.faults.rejoined.clone(),
@@ -168,6 +169,7 @@ impl Run<'_> {
             }
         });
         let (has_recovered, took_ms) = (has_recovered?, updated_ms.unwrap_or(ms(healed.elapsed())));
+        self.suspect(!has_recovered);
         self.note(Recovery {
             limit_ms,
             took_ms: has_recovered.then_some(took_ms),
@@ -259,6 +261,7 @@ impl Run<'_> {
             if problem.as_ref().is_some_and(|problem| problem.is_late) {
                 note.late.push(place.name.to_string());
             }
+            self.suspect(problem.is_some() && !self.backend.stays_down(&place.name));
             note.problems.push(&place.name, problem.map(|it| it.why));
         }
         self.note(note);
@@ -434,6 +437,7 @@ impl Run<'_> {
             let (digests, stall) = self.watching(|watch| self.settle(probes, watch, &|| false));
             let digests = digests?;
             note(probes.raft_group, Some(digests.to_note()), stall);
+            self.suspect(digests.has_laggard());
             all.push(digests);
             worst = if worst.is_severe() { worst } else { stall };
         }
