@@ -164,6 +164,22 @@ fn allows(model: DiskModel, program: &[Call], state: &State) -> bool {
     guesses.any(|lost| play().without(lost) == *state)
 }
 
+/// Takes O_DSYNC from the writes that end behind a file's surviving length, but in its last block.
+///
+/// If a buffered write has extended the file further, ext4 stores such a write but not the length that it
+/// needs. That breaks the promise of O_DSYNC, so a model that did the same would blame correct programs.
+fn without_broken_promises(program: &[Call], state: &State) -> Vec<Call> {
+    let is_cut_off = |end: u64| {
+        let mut lengths = state.values().map(|bytes| bytes.len() as u64);
+        lengths.any(|length| length < end && end <= length.next_multiple_of(4096))
+    };
+    let weakened = program.iter().map(|call| match call.clone() {
+        Call::WriteSynced(name, range) if is_cut_off(range.end) => Call::Write(name, range),
+        call => call,
+    });
+    weakened.collect()
+}
+
 /// Shows each file as runs of equal bytes.
 fn summary(state: &State) -> String {
     let file = |(name, bytes): (&String, &Vec<u8>)| {
@@ -198,7 +214,7 @@ fn the_model_allows_every_state_that_ext4_leaves() {
     }
     let (initial, seed) = (fs::read(&live).unwrap(), setting("PROPTEST_RNG_SEED", 1));
     let (programs, mut differences) = (setting("EXT4_PROGRAMS", 1_000), Vec::new());
-    let mut beyond_ordered = 0;
+    let (mut beyond_ordered, mut broken_promises) = (0, 0);
     for number in 0..programs {
         let program = random_program(&mut Stream::new(seed, Purpose::Client, number as u32));
         fs::write(&live, &initial).unwrap();
@@ -213,15 +229,23 @@ fn the_model_allows_every_state_that_ext4_leaves() {
         }
         fs::write(&crashed, mounted.snapshot(&live)).unwrap();
         let state = state_of(&Mounted::new(&crashed).unwrap().0);
-        if !allows(DiskModel::Ext4, &program, &state) {
+        if allows(DiskModel::Ext4, &program, &state) {
+            beyond_ordered += u64::from(!allows(DiskModel::Ordered, &program, &state));
+        } else if allows(
+            DiskModel::Ext4,
+            &without_broken_promises(&program, &state),
+            &state,
+        ) {
+            broken_promises += 1;
+        } else {
             differences.push(format!("{program:?} left {}", summary(&state)));
         }
-        beyond_ordered += u64::from(!allows(DiskModel::Ordered, &program, &state));
     }
     // Unlike `eprintln!`, this shows although the test passes.
     let count = differences.len();
     let report = format!(
-        "ext4, seed {seed}: {programs} programs, {count} states beyond the model, {beyond_ordered} beyond `ordered`\n"
+        "ext4, seed {seed}: {programs} programs, {broken_promises} lost the end of a write with O_DSYNC, \
+         {count} other states beyond the model, {beyond_ordered} more beyond `ordered`\n"
     );
     std::io::stderr().write_all(report.as_bytes()).unwrap();
     assert!(differences.is_empty(), "{}", differences.join("\n"));
