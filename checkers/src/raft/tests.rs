@@ -172,6 +172,7 @@ const VIOLATIONS: &[(Rule, &str)] = &[
     (FollowerCommit, "HEALTHY; REPLICATED; DEPOSED; b receive append c 2 previous=1:1 commit=2; b commit 2"),
     (FollowerCommit, "HEALTHY; a send append c 1 commit=1"),
     (FollowerCommit, "HEALTHY; REPLICATED; b boot term=3 entries=1:1,2:1 members=abc; b receive append c 2 previous=2:2 commit=2; b commit 2"),
+    (RecoverSynced, "HEALTHY; REPLICATED; b boot term=1 vote=a entries=1:1,2:1 commit=2"),
     (FollowerCommit, "b boot term=1 entries=1:1,2:1 commit=2 complete=true; b commit 1"),
     (ApplyCommitted, "HEALTHY; REPLICATED; b apply 2 term=1"),
     (ApplyInOrder, "HEALTHY; b apply 1 hash=x"),

@@ -132,6 +132,27 @@ impl Step<'_> {
             || index <= bootstrapped.index && self.node.disk.written.log.holds(bootstrapped)
     }
 
+    /// Returns true if a commit may have reached the disk without being traced. The entries may have
+    /// too, so it is enough that a leader has named the index, or that the followers had it.
+    pub(super) fn could_have_committed(&self, index: u64) -> bool {
+        let process = &self.node.process;
+        let is_acknowledged = |leadership: &Leadership| {
+            let has =
+                |voter: &Id| self.is_self(voter) || self.stored_by(leadership, voter) >= index;
+            self.members()
+                .is_none_or(|(members, _)| members.is_quorum(has))
+                || self
+                    .previous_members()
+                    .is_some_and(|(old, _)| old.is_quorum(has))
+        };
+        self.may_commit(index)
+            || process
+                .leaders
+                .values()
+                .any(|heard| heard.commit.value >= index)
+            || process.leaderships.values().any(is_acknowledged)
+    }
+
     /// So a heartbeat without `previous` may commit only what its receiver has acknowledged.
     pub(super) fn unmatched_commit_sent(&self, request: &Message) -> Option<Suspicion> {
         let leadership = self

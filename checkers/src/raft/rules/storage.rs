@@ -10,7 +10,7 @@ use crate::raft::log::TERMS_MAX;
 use crate::raft::members::Members;
 use crate::raft::node::{Mark, Node, Process, of_term};
 use crate::raft::rule::Rule;
-use crate::raft::traced::Traced::{Boot, BootTerm, Complete, Entries, OmitsZeros};
+use crate::raft::traced::Traced::{Boot, BootTerm, Complete, Entries, OmitsZeros, ReceiveAck};
 
 impl Step<'_> {
     pub(super) fn boot(
@@ -29,6 +29,9 @@ impl Step<'_> {
         state.write(recovered, self.event);
         self.node.disk.limit_promises();
         let was_followed = self.node.process.is_followed;
+        let unfounded = self
+            .unfounded_commit_recovered(commit, state.snapshot)
+            .filter(|_| was_followed && !is_fresh);
         let last_boot = self.node.process.boot.take();
         self.node.process = Process {
             is_followed: true,
@@ -62,7 +65,13 @@ impl Step<'_> {
                 ..Node::default()
             };
         }
+        let is_sound = self.suspicions.is_empty();
         self.suspect(lost_with_term);
+        self.suspect(
+            unfounded
+                .filter(|_| is_sound)
+                .map(|it| it.citing(&last_boot)),
+        );
         if !was_followed {
             self.node.acknowledged = Mark::default();
         }
@@ -141,18 +150,32 @@ impl Step<'_> {
 
     /// Only a complete trace shows each commit before it is stored.
     fn invented_commit(&self, commit: u64) -> Option<Suspicion> {
-        (commit > self.node.committable && self.node.traced.has(Complete)).then(|| {
-            Suspicion::of(
-                Rule::RecoverSynced,
-                format!(
-                    "recovered index {commit} as committed, although it had never committed it"
-                ),
-            )
-            .but(format!(
-                "it had reason to commit only up to index {}",
-                self.node.committable
-            ))
+        (commit > self.node.committable && self.node.traced.has(Complete))
+            .then(|| self.recovered_as_committed(commit))
+    }
+
+    /// In any other trace, the messages before a restart still show what may have been committed.
+    fn unfounded_commit_recovered(&self, commit: u64, snapshot: u64) -> Option<Suspicion> {
+        (commit > snapshot && !self.could_have_committed(commit)).then(|| {
+            let suspicion = self
+                .recovered_as_committed(commit)
+                .needing(Rule::FollowerCommit.needs());
+            match self.node.process.leaderships.is_empty() {
+                true => suspicion,
+                false => suspicion.also_needing(ReceiveAck),
+            }
         })
+    }
+
+    fn recovered_as_committed(&self, commit: u64) -> Suspicion {
+        Suspicion::of(
+            Rule::RecoverSynced,
+            format!("recovered index {commit} as committed, although it had never committed it"),
+        )
+        .but(format!(
+            "it had reason to commit only up to index {}",
+            self.node.committable
+        ))
     }
 
     /// Thesis §3.8: term and vote survive a restart.

@@ -45,6 +45,9 @@ pub(super) const VARIATIONS: &[(&str, &str)] = &[
         a read id=7 read_index=true; a serve 1 id=7"),
     ("a commit that a restart took before anyone saw it", "a write entries=2:1; a synced; a receive append_reply b 1 matched=2; a commit 2
         a boot term=1 vote=a entries=1:1,2:1 commit=1; a role leader 1; a read id=7 read_index=true; a serve 1 id=7"),
+    ("a commit that was stored before it was traced", "REPLICATED; b receive append a 1 previous=2:1 commit=2
+        b boot term=1 vote=a entries=1:1,2:1 commit=2; a write entries=2:1; a receive append_reply b 1 matched=2
+        a boot term=1 vote=a entries=1:1,2:1 commit=2"),
     ("an erased node", "b boot term=0 fresh=true"),
     ("a snapshot over a conflicting log", "REPLICATED; DEPOSED; b receive snapshot c 2 last=9:2; b write snapshot=9:2 compact=9; b synced
         b restore snapshot=9:2; b send append_reply c 2 matched=9; b boot term=2 snapshot=9:2"),
