@@ -13,6 +13,7 @@
 //! A line passes `reader`, `merge`, `cluster` and `rules`. `rule` lists the rules. A trace may leave
 //! out any kind of event, so a violation counts only once its node has shown all kinds that it rests on.
 
+mod clocks;
 mod cluster;
 mod continuity;
 mod coverage;
@@ -328,7 +329,10 @@ impl Checker {
             .reader
             .zeros
             .doubt(rule, &|slot, node| self.is_node(slot, node));
-        of_zeros.or_else(|| self.reader.sampling.doubt(rule))
+        let of_logger = || self.reader.sampling.doubt(rule);
+        of_zeros
+            .or_else(of_logger)
+            .or_else(|| self.reader.clocks.doubt(rule))
     }
 
     /// Whether the trace names a node, apart from the field in question.
@@ -346,6 +350,11 @@ impl Checker {
         zeros.describe(summary, &|slot, node| self.is_node(slot, node), at);
         self.reader.describe(summary, at);
         self.reader.etcd.describe(summary, at);
+        let is_shared = |(place, _): &(Place, _)| self.sources[place.source].settings.shared_clock;
+        let mismatch = self.reader.clocks.mismatch().filter(is_shared);
+        summary
+            .defects
+            .extend(mismatch.map(|(place, what)| at(place, what)));
         let mut violations = self
             .output
             .violations

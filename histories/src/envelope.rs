@@ -2,20 +2,24 @@
 //! Raft traces, histories and crash reports are all read through it.
 //!
 //! `carriers` takes a line out of what has stored it. `text` splits it into prose and fields, whose
-//! values `datum` reads. `entry` tells the logger's fields from the program's. `runners` follows a
-//! test runner.
+//! values `datum` reads. `entry` tells the logger's fields from the program's, and `prose` accounts
+//! for the words, with the times that `moment` finds. `runners` follows a test runner.
 
 mod carriers;
 mod datum;
 mod entry;
+pub(crate) mod moment;
+mod prose;
 mod runners;
 mod text;
 
 use std::borrow::Cow;
+use std::collections::HashMap;
 
+use carriers::carried;
 pub use carriers::without_colours;
-use carriers::{Carried, carried};
 pub use datum::{Datum, Members};
+pub(crate) use entry::is_zone;
 pub use entry::{Entry, Stamp};
 use runners::Tests;
 pub(crate) use runners::is_of_runner;
@@ -26,6 +30,14 @@ const JOINED_BYTES_MAX: usize = 16 << 20;
 /// The fields in which loggers put an exception with its stack.
 const STACKS: [&str; 5] = ["exc_info", "exception", "stack_trace", "stack", "backtrace"];
 const ERRORS: [&str; 2] = ["error", "err"];
+
+/// The names of the labels for what a line has no field for, and that was not read.
+pub(crate) const DATE: &str = "date";
+pub(crate) const ZONE: &str = "timezone";
+pub(crate) const WRITER: &str = "writer";
+const PREFIX: &str = "prefix";
+/// The name of the time at which a line was collected.
+pub(crate) const COLLECTED: &str = "collected";
 
 /// What a line of a log is.
 #[derive(Debug)]
@@ -44,29 +56,41 @@ pub enum Line {
 /// Reads the lines of one log, in order.
 #[derive(Debug, Default)]
 pub struct Reader {
-    /// The pieces of a line so far.
-    pieces: String,
+    /// The pieces of a line so far, by their writer.
+    pieces: HashMap<String, String>,
     tests: Tests,
 }
 
 impl Reader {
     /// Opens the next line. `is_wanted` recognises the program's fields, wherever they are nested.
     pub fn read(&mut self, line: &str, is_wanted: &dyn Fn(&Entry) -> bool) -> Line {
-        let (text, is_carried) = match carried(line) {
-            Some(Carried { text, is_whole }) => {
-                self.pieces.push_str(&text);
-                if !is_whole && self.pieces.len() < JOINED_BYTES_MAX {
-                    return Line::Nothing;
-                }
-                (Cow::Owned(std::mem::take(&mut self.pieces)), true)
+        let (mut entry, mut text) = (Entry::default(), Cow::Borrowed(line));
+        let mut carried = carried(line);
+        if let Some(carried) = &mut carried {
+            let Some(piece) = carried.text.take() else {
+                return Line::Damaged(Damage::Withheld);
+            };
+            let joined = self.pieces.remove(&carried.writer).unwrap_or_default() + &piece;
+            if carried.is_piece && joined.len() < JOINED_BYTES_MAX {
+                self.pieces.insert(carried.writer.clone(), joined);
+                return Line::Nothing;
             }
-            None => (Cow::Borrowed(line), false),
-        };
+            (text, entry.is_logged) = (joined.into(), true);
+            entry.label(WRITER, &carried.writer);
+            let time = carried
+                .time
+                .as_ref()
+                .map(|it| Stamp::of_text(COLLECTED, it));
+            entry.unread_times.extend(time);
+        }
         let text = without_colours(&text);
-        self.tests.follow(&text);
+        match carried.and_then(|carried| Some((carried.writer, carried.test?))) {
+            Some((package, test)) => self.tests.follow_package(&package, &test, &text),
+            None => self.tests.follow(&text),
+        }
         match text.trim() {
             "" => Line::Nothing,
-            text => Entry::open(text, is_carried, is_wanted),
+            text => entry.open(text, is_wanted),
         }
     }
 
@@ -84,8 +108,8 @@ impl Reader {
 /// Returns the lines that a program would have printed without its logger. A line of JSON may hold
 /// a whole stack trace. Any other line loses only its carrier and its colours.
 pub fn printed(line: &str) -> Cow<'_, str> {
-    let line = match carried(line) {
-        Some(carried) => Cow::Owned(without_colours(carried.text.trim_end()).into_owned()),
+    let line = match carried(line).and_then(|carried| carried.text) {
+        Some(text) => Cow::Owned(without_colours(text.trim_end()).into_owned()),
         None => without_colours(line),
     };
     // Spares almost all lines the parser.

@@ -84,7 +84,9 @@ pub(crate) fn write_number(number: impl Display, out: &mut Vec<u8>) {
 /// Writes a string with its quotes.
 pub(crate) fn write_text(text: &str, out: &mut Vec<u8>) {
     out.push(b'"');
-    for byte in text.bytes() {
+    let plain = text.bytes().take_while(|byte| is_plain(*byte)).count();
+    out.extend_from_slice(&text.as_bytes()[..plain]);
+    for byte in text.bytes().skip(plain) {
         match byte {
             b'"' => out.extend_from_slice(b"\\\""),
             b'\\' => out.extend_from_slice(b"\\\\"),

@@ -6,7 +6,7 @@ use checkers::Verdict;
 use checkers::models::ModelKind;
 use checkers::results::Report;
 use histories::records::{Guess, Origin};
-use histories::{History, Operation};
+use histories::{History, Operation, Outcome};
 
 use super::{dialects, readings};
 use crate::plan::criteria::Criteria;
@@ -17,7 +17,7 @@ struct Alternative {
     condition: String,
     /// The options that settle it either way.
     options: String,
-    apply: fn(&mut Operation),
+    apply: fn(&mut Operation, &Origin),
 }
 
 /// Returns the other reading, if it could change this verdict.
@@ -26,15 +26,26 @@ fn alternative(guess: &Guess, verdict: Verdict, criteria: &Criteria) -> Option<A
         (Guess::Success(path), Verdict::Invalid) => Some(Alternative {
             condition: format!("the field {path} reports errors"),
             options: format!("--field error={path} if it does, or else --field ignore={path}"),
-            apply: dialects::doubt,
+            apply: |operation, _| dialects::doubt(operation),
         }),
         (Guess::Echo(name), Verdict::Valid) if criteria.has_model(ModelKind::Counter) => {
             Some(Alternative {
                 condition: format!("each {name} returns the new total"),
                 options: format!("--op {name}=add-and-get if it does, or else --op {name}=add"),
-                apply: |addition| addition.f = "add-and-get".into(),
+                apply: |addition, _| addition.f = "add-and-get".into(),
             })
         }
+        (Guess::Timeout(status), Verdict::Valid) => Some(Alternative {
+            condition: format!("the status {status} is the system's answer"),
+            options: format!(
+                "--status '{status}=ok' if it is, or else --status '{status}=unknown'"
+            ),
+            apply: |operation, origin| {
+                let output = origin.withheld_outputs.get(&operation.invoked.index);
+                (operation.outcome, operation.output) =
+                    (Outcome::Ok, output.cloned().unwrap_or_default());
+            },
+        }),
         _ => None,
     }
 }
@@ -50,6 +61,16 @@ pub fn review(
     let (verdict, mut operations) = (report.verdict, None);
     let (mut conditions, mut options) = (Vec::new(), Vec::new());
     for (guess, indexes) in &origin.guesses {
+        // The orders within each second are too many to try.
+        if let (Guess::Ties(clock), Verdict::Valid) = (guess, verdict) {
+            let reason = "the logs were merged by a clock of whole seconds, and the history is valid \
+                          only as far as that can tell";
+            let hint = format!(
+                "log fractions of a second; --field time={clock} takes the operations within one \
+                 second for concurrent"
+            );
+            return readings::withhold(report, reason.to_owned(), &hint);
+        }
         let Some(other) = alternative(guess, verdict, criteria) else {
             continue;
         };
@@ -58,7 +79,7 @@ pub fn review(
         let guessed = all
             .iter_mut()
             .filter(|operation| indexes.contains(&operation.invoked.index));
-        guessed.for_each(other.apply);
+        guessed.for_each(|operation| (other.apply)(operation, origin));
         conditions.push(other.condition);
         options.push(other.options);
     }

@@ -197,3 +197,14 @@ fn the_registers_of_a_store_may_start_as_zero() {
             .says(&[words]);
     }
 }
+
+#[test]
+fn logs_that_are_merged_by_whole_seconds_are_not_valid_by_their_ties() {
+    let log = "10:00:01 client=1 event=call op=write value=1;10:00:03 client=1 event=return;\
+               10:00:02 client=2 event=call op=read;10:00:02 client=2 event=return;\
+               10:00:03 client=2 event=call op=read;10:00:04 client=2 event=return";
+    check(&[
+        (log, "--model register", 3, "whole seconds"),
+        (log, "--model register --field time=timestamp", 0, "VALID"),
+    ]);
+}

@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use histories::envelope::{self, Damage, Datum, Entry, Line, Members};
 
+use super::clocks::Clocks;
 use super::etcd::{self, Etcd};
 use super::event::{Evidence, Id, Place};
 use super::findings::Summary;
@@ -32,6 +33,7 @@ pub(super) struct Reader {
     /// For each field that is bound to a logger, the events that had it, and the first of them.
     bound: BTreeMap<String, (BTreeSet<&'static str>, Place)>,
     pub sampling: Sampling,
+    pub clocks: Clocks,
 }
 
 /// What the earlier lines of one source say about the next.
@@ -56,6 +58,7 @@ impl Reader {
             skipped: None,
             bound: BTreeMap::new(),
             sampling: Sampling::default(),
+            clocks: Clocks::default(),
         }
     }
 
@@ -69,7 +72,8 @@ impl Reader {
     ) {
         match parse::parse(line, place, written_ns.clone()) {
             Ok(mut event) => {
-                self.zeros.note(&event, &[], 0);
+                self.zeros.note(&event, &[]);
+                self.clocks.note(&event, None);
                 self.assign_test(&mut event);
                 queue.push_back(Ok(event));
             }
@@ -100,14 +104,21 @@ impl Reader {
             }
             Line::Damaged(Damage::EndsEarly) => return unreadable(Unreadable::Torn),
             Line::Damaged(_) if line.starts_with("{\"node\"") => return vec![Err(bad)],
+            Line::Damaged(Damage::Withheld) => {
+                return unreadable(Unreadable::Malformed(Damage::WITHHELD.to_owned()));
+            }
             Line::Nothing => return Vec::new(),
             _ => return unreadable(Unreadable::Malformed(DAMAGED.to_owned())),
         };
-        let time_ns = entry.time().and_then(envelope::Stamp::ns);
+        let time_ns = entry
+            .time()
+            .and_then(envelope::Stamp::ns)
+            .or_else(|| entry.time_of_day_ns());
         self.sampling.note(&entry, &mut log.burst);
+        let is_observed = written_ns.is_some();
         let written_ns = written_ns.or(time_ns.filter(|ns| *ns > 0).map(|ns| ns..=ns));
         if !etcd::is_event(&entry) {
-            return vec![self.event(entry, place, written_ns)];
+            return vec![self.event(entry, place, written_ns, is_observed)];
         }
         let group = self.test_group(place.source);
         match self.etcd.translate(&entry, group, place, written_ns) {
@@ -121,9 +132,15 @@ impl Reader {
         entry: Entry,
         place: Place,
         written_ns: Option<RangeInclusive<u64>>,
+        is_observed: bool,
     ) -> merge::Line {
         let log = &mut self.logs[place.source];
-        let mut fields = spelling::respell(entry.fields.clone());
+        // What lies around the event is the logger's, unless it may be meant for one of our fields.
+        let (outer, own) = entry.fields.split_at(entry.outer);
+        let outer = outer
+            .iter()
+            .filter(|(name, _)| spelling::may_be_field(name));
+        let mut fields = spelling::respell(outer.chain(own).cloned().collect());
         if fields.iter().any(|(name, _)| name == "event") {
             log.message = Some(entry.message.clone());
         }
@@ -169,22 +186,19 @@ impl Reader {
         if let Some(event) = Arc::get_mut(&mut event) {
             event.omits_zeros = is_padded || !absent.is_empty();
         }
-        let clock = if entry.is_logged {
-            entry.stamps.len()
-        } else {
-            0
-        };
-        self.zeros.note(&event, &absent, clock);
+        self.zeros.note(&event, &absent);
         self.assign_test(&mut event);
+        self.clocks.note(
+            &event,
+            Some(&entry).filter(|it| it.is_logged && !is_observed),
+        );
         Ok(event)
     }
 
     /// Removes the fields that were bound to the logger, such as `component`. A misspelt field is
     /// not in every event, or not with one value, and so is left for `parse` to refuse.
     fn remove_bound(&mut self, fields: &mut Members, place: Place) -> Result<(), Box<BadLine>> {
-        let may_be_bound = |(name, value): &&(String, Datum)| {
-            field_named(name).is_none() && value.word().is_some() && !spelling::is_near_field(name)
-        };
+        let may_be_bound = |(name, _): &&(String, Datum)| !spelling::may_be_field(name);
         let bound = self.logs[place.source]
             .bound
             .get_or_insert_with(|| fields.iter().filter(may_be_bound).cloned().collect());
@@ -259,6 +273,9 @@ impl Reader {
             )
         }));
         summary.remarks.extend(self.sampling.remark());
+        summary
+            .remarks
+            .extend(self.clocks.remark().map(|(place, text)| at(place, &text)));
     }
 }
 

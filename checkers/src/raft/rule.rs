@@ -126,6 +126,11 @@ rules! {
 }
 
 impl Rule {
+    /// Two lines that contradict each other do so in any order, and whatever else is lost.
+    pub(super) fn compares_two_lines(self) -> bool {
+        matches!(self, Rule::OneLeaderPerTerm | Rule::SameState)
+    }
+
     /// Whether a correct node breaks it if its own data was destroyed.
     pub fn rests_on_own_disk(self) -> bool {
         matches!(

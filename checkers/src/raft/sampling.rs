@@ -52,11 +52,9 @@ impl Sampling {
         self.has_reached_limit && !self.is_ruled_out
     }
 
-    /// Returns what the trace must have before a rule can be trusted. Two lines that contradict each
-    /// other do so whatever is lost.
+    /// Returns what the trace must have before a rule can be trusted.
     pub fn doubt(&self, rule: Rule) -> Option<String> {
-        let is_direct = matches!(rule, Rule::OneLeaderPerTerm | Rule::SameState);
-        (self.is_possible() && !is_direct)
+        (self.is_possible() && !rule.compares_two_lines())
             .then(|| "`seq`, as zap may have dropped lines".to_owned())
     }
 

@@ -65,8 +65,10 @@ fn variant(word: &str, variants: &[&'static str]) -> Option<&'static str> {
     variants.iter().copied().find(is_spelt)
 }
 
-pub(super) fn is_near_field(name: &str) -> bool {
-    name.len() <= TYPO_BYTES_MAX && nearest(&name.to_lowercase(), FIELDS.iter().copied()).is_some()
+/// Returns true if a name is one of ours, or may be one with a typo.
+pub(super) fn may_be_field(name: &str) -> bool {
+    let is_near = || nearest(&name.to_lowercase(), FIELDS.iter().copied()).is_some();
+    field_named(name).is_some() || name.len() <= TYPO_BYTES_MAX && is_near()
 }
 
 pub(super) fn is_near_event(word: &str) -> bool {

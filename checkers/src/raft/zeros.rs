@@ -210,14 +210,12 @@ pub(super) struct Zeros {
     has_bare_heartbeat: bool,
     /// Whether a request that names no entry looks like one that names index 0.
     blurs_previous: bool,
-    /// A bit for each source of the times of reads and answers.
-    clocks: u8,
 }
 
 impl Zeros {
-    /// Notes an event whose `absent` fields were filled in. `clock` tells whose time it has.
+    /// Notes an event whose `absent` fields were filled in.
     #[inline]
-    pub fn note(&mut self, event: &Event, absent: &[Slot], clock: usize) {
+    pub fn note(&mut self, event: &Event, absent: &[Slot]) {
         let mut note = |slot: Slot, is_zero: bool| {
             if !absent.contains(&slot) {
                 self.written |= slot.bit();
@@ -248,7 +246,6 @@ impl Zeros {
                 index,
                 ..
             } => note(Slot::ReadIndex, *index == 0),
-            Action::Read { .. } | Action::Serve { .. } => self.clocks |= 1 << clock.min(7),
             _ => {}
         }
         for slot in absent {
@@ -259,9 +256,6 @@ impl Zeros {
     /// Returns what the trace must show before a rule can be trusted. `is_node` tells whether the
     /// trace gives a name to some node, apart from the field in question.
     pub fn doubt(&self, rule: Rule, is_node: &dyn Fn(Slot, &Id) -> bool) -> Option<String> {
-        if rule == Rule::FreshRead && self.clocks.count_ones() > 1 {
-            return Some("a `time` of its own in every line, or in none".to_owned());
-        }
         // Such a heartbeat may or may not have made a consistency check.
         if rule == Rule::FollowerCommit && self.has_bare_heartbeat && self.blurs_previous {
             return Some("a `previous` of index 0 that differs from none".to_owned());

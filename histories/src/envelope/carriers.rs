@@ -8,15 +8,22 @@ use super::datum::Datum;
 const PIECE_BYTES_MIN: usize = 1_000;
 
 /// What a program has printed.
-pub(super) struct Carried<'a> {
-    pub text: Cow<'a, str>,
-    /// Whether the line ends here.
-    pub is_whole: bool,
+#[derive(Default)]
+pub(super) struct Carried {
+    /// `None` if the carrier has withheld it.
+    pub text: Option<String>,
+    /// Whether the line goes on in the next of the same writer.
+    pub is_piece: bool,
+    /// The stream, process or package. The lines of two writers are collected independently.
+    pub writer: String,
+    /// When it was collected, which may be long after it was written.
+    pub time: Option<String>,
+    /// Set for `go test`, with the name of the test or nothing.
+    pub test: Option<String>,
 }
 
-/// Returns `None` if the line has no carrier. A carrier's time is left behind: it tells when the
-/// line was collected, which may be long after it was written.
-pub(super) fn carried(line: &str) -> Option<Carried<'_>> {
+/// Returns `None` if the line has no carrier.
+pub(super) fn carried(line: &str) -> Option<Carried> {
     match line.as_bytes().first()? {
         b'{' => in_json(line),
         b'0'..=b'9' => in_cri(line),
@@ -25,42 +32,55 @@ pub(super) fn carried(line: &str) -> Option<Carried<'_>> {
 }
 
 /// Reads `2026-05-04T10:00:00.5Z stdout F text`.
-fn in_cri(line: &str) -> Option<Carried<'_>> {
-    let mut words = line.splitn(4, ' ').skip(1);
-    let (stream, tag) = (words.next()?, words.next()?);
+fn in_cri(line: &str) -> Option<Carried> {
+    let mut words = line.splitn(4, ' ');
+    let (time, stream, tag) = (words.next()?, words.next()?, words.next()?);
     (matches!(stream, "stdout" | "stderr") && matches!(tag, "F" | "P")).then(|| Carried {
-        text: words.next().unwrap_or_default().into(),
-        is_whole: tag == "F",
+        text: Some(words.next().unwrap_or_default().to_owned()),
+        is_piece: tag == "P",
+        writer: stream.to_owned(),
+        time: Some(time.to_owned()),
+        test: None,
     })
 }
 
-fn in_json(line: &str) -> Option<Carried<'_>> {
+fn in_json(line: &str) -> Option<Carried> {
     // Spares almost all lines the parser.
     let signs = ["\"stream\"", "\"Action\"", "\"MESSAGE\""];
     signs.iter().find(|sign| line.contains(**sign))?;
     let object = Datum::parse(line)?;
-    let text = |name| object.get(name).and_then(Datum::text);
-    let piece = |text: &str| Carried {
-        is_whole: text.ends_with('\n') || text.len() < PIECE_BYTES_MIN,
-        text: text.to_owned().into(),
+    let text = |name| Some(object.get(name)?.text()?.to_owned());
+    let piece = |piece: String, writer: Option<String>, test| Carried {
+        is_piece: !piece.ends_with('\n') && piece.len() >= PIECE_BYTES_MIN,
+        text: Some(piece),
+        writer: writer.unwrap_or_default(),
+        time: text("time"),
+        test,
     };
-    if text("stream").is_some() {
-        return text("log").map(piece);
+    if let stream @ Some(_) = text("stream") {
+        return Some(piece(text("log")?, stream, None));
     }
     if text("Action").is_some() && text("Package").or(text("Test")).is_some() {
-        return Some(piece(text("Output").unwrap_or_default()));
+        let [output, test] = ["Output", "Test"].map(|name| text(name).unwrap_or_default());
+        return Some(piece(output, text("Package"), Some(test)));
     }
-    let text = match object.get("MESSAGE")? {
+    let message = match object.get("MESSAGE")? {
         // journald lists the bytes of a text that has colours.
         Datum::List(bytes) => {
             let bytes = bytes.iter().map(|byte| byte.word()?.parse().ok());
-            String::from_utf8_lossy(&bytes.collect::<Option<Vec<u8>>>()?).into_owned()
+            let bytes = bytes.collect::<Option<Vec<u8>>>();
+            bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
         }
-        message => message.text()?.to_owned(),
+        // Without `--all`, journalctl gives this for a long text.
+        Datum::Null => None,
+        message => Some(message.text()?.to_owned()),
     };
     Some(Carried {
-        text: text.into(),
-        is_whole: true,
+        text: message.filter(|_| object.get("N_DROPPED").is_none()),
+        is_piece: text("_LINE_BREAK").is_some_and(|cause| cause == "line-max"),
+        writer: String::from_iter(["_HOSTNAME", "_PID"].into_iter().filter_map(text)),
+        time: text("__REALTIME_TIMESTAMP"),
+        test: None,
     })
 }
 

@@ -9,6 +9,7 @@ use crate::scanner::Scanner;
 use crate::value::Value;
 
 const DEPTH_MAX: usize = 128;
+const USUAL_MEMBERS: usize = 12;
 
 /// The fields of an object, in their order. A name may repeat.
 pub type Members = Vec<(String, Datum)>;
@@ -40,9 +41,10 @@ impl Datum {
 
     /// Reads a value without quotes or brackets.
     pub fn of_word(word: &str) -> Datum {
-        let is_number = || {
-            word.starts_with(|first: char| first.is_ascii_digit() || first == '-')
-                && json::parse(word).is_ok()
+        let is_number = || match word.as_bytes() {
+            [b'1'..=b'9', rest @ ..] if rest.iter().all(u8::is_ascii_digit) => true,
+            [b'0'..=b'9' | b'-', ..] => json::parse(word).is_ok(),
+            _ => false,
         };
         match word {
             "null" | "None" | "<nil>" => Datum::Null,
@@ -116,7 +118,7 @@ impl Datum {
         )
     }
 
-    fn write(&self, out: &mut Vec<u8>) {
+    pub(crate) fn write(&self, out: &mut Vec<u8>) {
         match self {
             Datum::Null | Datum::Bool(_) => json::write(&self.to_value(), out),
             Datum::Number(number) => out.extend_from_slice(number.as_bytes()),
@@ -158,16 +160,15 @@ pub(super) fn next(scanner: &mut Scanner<'_>) -> Option<Datum> {
 }
 
 fn is_of_name(byte: u8) -> bool {
-    byte.is_ascii_alphanumeric() || b"_.-@".contains(&byte)
+    byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'.' | b'-' | b'@')
 }
 
 /// Takes `name` and one of these marks, if they are next.
 pub(super) fn take_name<'a>(scanner: &mut Scanner<'a>, marks: &[u8]) -> Option<&'a str> {
+    (scanner.peek()).filter(|first| first.is_ascii_alphabetic() || matches!(first, b'_' | b'@'))?;
     let mut ahead = scanner.clone();
     let name = ahead.take_while(is_of_name);
-    let is_name =
-        name.starts_with(|first: char| first.is_ascii_alphabetic() || "_@".contains(first));
-    (is_name && marks.iter().any(|mark| ahead.take(*mark))).then(|| {
+    marks.iter().any(|mark| ahead.take(*mark)).then(|| {
         *scanner = ahead;
         name
     })
@@ -188,6 +189,9 @@ pub(super) fn is_delimited(scanner: &Scanner<'_>) -> bool {
 
 /// Skips the name before a bracket, as in `Entry { … }`, `Some(…)`, `&{…}` and `map[…]`.
 fn take_type<'a>(scanner: &mut Scanner<'a>) -> &'a str {
+    if !matches!(scanner.peek(), Some(b'A'..=b'Z' | b'&' | b'm')) {
+        return "";
+    }
     let mut ahead = scanner.clone();
     let name = ahead.take_while(|byte| byte.is_ascii_alphabetic() || b"&_.".contains(&byte));
     let is_type = name.starts_with(char::is_uppercase);
@@ -234,12 +238,17 @@ fn value(scanner: &mut Scanner<'_>, depth: usize) -> Option<Datum> {
 }
 
 fn word<'a>(scanner: &mut Scanner<'a>) -> &'a str {
-    scanner.take_while(|byte| !byte.is_ascii_whitespace() && !b",{}[]()\"".contains(&byte))
+    scanner.take_while(|byte| {
+        !byte.is_ascii_whitespace()
+            && !matches!(byte, b',' | b'{' | b'}' | b'[' | b']' | b'(' | b')' | b'"')
+    })
 }
 
 /// Reads up to the closing bracket. Returns what has a name, and what has none.
 fn contents(scanner: &mut Scanner<'_>, close: u8, depth: usize) -> Option<(Members, Vec<Datum>)> {
-    let (mut members, mut items) = (Members::new(), Vec::new());
+    // Only the outermost object is likely to have many.
+    let room = if depth == 1 { USUAL_MEMBERS } else { 0 };
+    let (mut members, mut items) = (Members::with_capacity(room), Vec::new());
     skip_space(scanner);
     while !scanner.take(close) {
         let is_quoted = matches!(scanner.peek()?, b'"' | b'\'');
@@ -299,9 +308,10 @@ fn after_bare_name(scanner: &mut Scanner<'_>, depth: usize) -> Option<Datum> {
 }
 
 fn string(scanner: &mut Scanner<'_>) -> Option<String> {
-    let (quote, mut text) = (scanner.take_char()?, String::new());
+    let quote = scanner.take_char()?;
+    let is_plain = |byte| byte != quote as u8 && byte != b'\\';
+    let mut text = scanner.take_while(is_plain).to_owned();
     loop {
-        text.push_str(scanner.take_while(|byte| byte != quote as u8 && byte != b'\\'));
         if scanner.take_char()? == quote {
             return Some(text);
         }
@@ -316,5 +326,6 @@ fn string(scanner: &mut Scanner<'_>) -> Option<String> {
             // Such as `\x00`. Different texts stay different.
             other => text.extend(['\\', other]),
         }
+        text.push_str(scanner.take_while(is_plain));
     }
 }

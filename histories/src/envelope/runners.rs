@@ -10,20 +10,43 @@ pub(super) struct Tests {
     current: Option<String>,
     /// How often each test has begun.
     starts: HashMap<String, u64>,
+    first_package: Option<String>,
+    /// The last test of each package.
+    latest: HashMap<String, Option<String>>,
 }
 
 impl Tests {
     pub fn follow(&mut self, line: &str) {
-        let Some((name, is_start)) = named(line) else {
-            return;
-        };
+        if let Some((name, is_start)) = named(line) {
+            self.enter(name.to_owned(), is_start);
+        }
+    }
+
+    /// Follows `go test -json`, which interleaves packages and names the test of most lines.
+    pub fn follow_package(&mut self, package: &str, test: &str, line: &str) {
+        let is_first = self.first_package.get_or_insert_with(|| package.to_owned()) == package;
+        let in_line = named(line);
+        let name = test.split('/').next().filter(|name| !name.is_empty());
+        let is_start = in_line.is_some_and(|(_, is_start)| is_start);
+        match name.or(in_line.map(|(name, _)| name)) {
+            Some(name) if is_first => self.enter(name.to_owned(), is_start),
+            Some(name) => self.enter(format!("{package}.{name}"), is_start),
+            None => {
+                let latest = self.latest.get(package).cloned().flatten();
+                self.current = latest.or((!is_first).then(|| package.to_owned()));
+            }
+        }
+        self.latest.insert(package.to_owned(), self.current.clone());
+    }
+
+    fn enter(&mut self, name: String, is_start: bool) {
         if self.starts.len() == NAMES_MAX {
             self.starts.clear();
         }
-        let starts = self.starts.entry(name.to_owned()).or_default();
+        let starts = self.starts.entry(name.clone()).or_default();
         *starts += u64::from(is_start);
         self.current = Some(match *starts {
-            0 | 1 => name.to_owned(),
+            0 | 1 => name,
             starts => format!("{name}#{starts}"),
         });
     }

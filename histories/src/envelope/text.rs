@@ -1,6 +1,7 @@
 //! Splits a line into its prose and its fields, which are objects or pairs such as `term=3`.
 
 use super::datum::{self, Datum, Members};
+use crate::formats::records::hints_at_failure;
 use crate::scanner::Scanner;
 
 /// After this many brackets that open no value, the rest of a line is prose. Each is a scan of it.
@@ -18,6 +19,14 @@ pub enum Damage {
     EndsEarly,
     /// It has a piece of an object, or bytes that are no text.
     Broken,
+    /// Its carrier has left out the text, or says that it has dropped lines.
+    Withheld,
+}
+
+impl Damage {
+    /// What to tell the user of [`Damage::Withheld`].
+    #[doc(hidden)]
+    pub const WITHHELD: &str = "journald has left out the text of this line, or dropped other lines (hint: journalctl --all prints long lines, and LogRateLimitIntervalSec=0 in the unit keeps all)";
 }
 
 #[derive(Debug, Default)]
@@ -27,6 +36,10 @@ pub(super) struct Parts {
     /// The fields of spans, as in `raft{node=1}:`.
     pub spans: Members,
     pub has_pairs: bool,
+    /// Whether a bracket around the pairs is never closed.
+    pub is_cut: bool,
+    /// The last pair, if its value has no quotes and seems to go on with other words.
+    pub overrun: Option<String>,
 }
 
 pub(super) fn split(line: &str) -> Result<Parts, Damage> {
@@ -34,10 +47,12 @@ pub(super) fn split(line: &str) -> Result<Parts, Damage> {
         scanner: Scanner::new(line),
         parts: Parts::default(),
         failures: 0,
+        closers: Vec::new(),
     };
     while splitter.scanner.peek().is_some() {
         splitter.step()?;
     }
+    splitter.parts.is_cut = !splitter.closers.is_empty() && splitter.parts.has_pairs;
     match is_fragment(&splitter.parts.prose) {
         true => Err(Damage::Broken),
         false => Ok(splitter.parts),
@@ -48,15 +63,19 @@ struct Splitter<'a> {
     scanner: Scanner<'a>,
     parts: Parts,
     failures: usize,
+    /// What closes the brackets that are open in the prose, as in `Step(`.
+    closers: Vec<u8>,
 }
 
 impl Splitter<'_> {
     /// Takes a pair, an object or a word.
     fn step(&mut self) -> Result<(), Damage> {
         if let Some(name) = datum::take_name(&mut self.scanner, b"=") {
-            let value = self.value_of_pair()?;
+            let value = self.value_of_pair(name)?;
             insert(&mut self.parts.members, name, value);
             self.parts.has_pairs = true;
+            self.scanner.take(b',');
+            self.scanner.take_while(|byte| byte == b' ');
             return Ok(());
         }
         let before = self.scanner.clone();
@@ -66,6 +85,10 @@ impl Splitter<'_> {
                     self.parts.spans.splice(..0, members);
                     return Ok(());
                 }
+                Some(Datum::Map(members)) if self.parts.members.is_empty() => {
+                    self.parts.members = members;
+                    return Ok(());
+                }
                 Some(Datum::Map(members)) => {
                     self.parts.members.extend(members);
                     return Ok(());
@@ -73,14 +96,27 @@ impl Splitter<'_> {
                 _ => self.scanner = before,
             }
         }
-        match self
-            .scanner
-            .take_while(|byte| byte.is_ascii_alphanumeric() || b"_.-/?&".contains(&byte))
-        {
-            "" => self.parts.prose.extend(self.scanner.take_char()),
+        match self.scanner.take_while(|byte| {
+            byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'.' | b'-' | b'/' | b'?' | b'&')
+        }) {
+            "" => self.take_mark(),
             word => self.parts.prose.push_str(word),
         }
         Ok(())
+    }
+
+    fn take_mark(&mut self) {
+        match self.scanner.peek() {
+            mark if mark == self.closers.last().copied() => drop(self.closers.pop()),
+            // An arrow opens nothing.
+            Some(b'<')
+                if !self
+                    .scanner
+                    .peek_ahead(1)
+                    .is_some_and(|it| it.is_ascii_alphabetic()) => {}
+            mark => self.closers.extend(mark.and_then(closer_of)),
+        }
+        self.parts.prose.extend(self.scanner.take_char());
     }
 
     /// Reads what begins with a quote or a bracket. Prose may have those too, but JSON must be whole.
@@ -111,34 +147,52 @@ impl Splitter<'_> {
         Ok(value)
     }
 
-    /// A value without quotes may have spaces, so it reaches to the next field.
-    fn value_of_pair(&mut self) -> Result<Datum, Damage> {
-        let before = self.scanner.clone();
+    /// A value without quotes may have spaces, so it reaches to the next field, or to the end of the
+    /// brackets that it is in.
+    fn value_of_pair(&mut self, name: &str) -> Result<Datum, Damage> {
+        let (before, closer) = (self.scanner.clone(), self.closers.last().copied());
+        self.parts.overrun = None;
         if datum::is_delimited(&self.scanner)
             && let Some(value) = self.delimited()?
-            && self
-                .scanner
-                .peek()
-                .is_none_or(|byte| b" \t,]".contains(&byte))
+            && (self.scanner.peek())
+                .is_none_or(|byte| b" \t,]".contains(&byte) || Some(byte) == closer)
         {
             return Ok(value);
         }
-        let from = before.offset();
+        let (from, mut depth) = (before.offset(), 0);
         self.scanner = before;
         loop {
-            self.scanner.take_while(|byte| !byte.is_ascii_whitespace());
-            let text = self.scanner.slice(from, self.scanner.offset());
-            self.scanner.take_while(|byte| byte.is_ascii_whitespace());
-            if matches!(self.scanner.peek(), None | Some(b'{'))
-                || datum::take_name(&mut self.scanner.clone(), b"=").is_some()
-            {
-                return match text.contains("{\"") {
-                    true => Err(Damage::Broken),
-                    false => Ok(Datum::of_word(text.trim_end_matches(','))),
-                };
+            match self.scanner.peek() {
+                None => break,
+                Some(byte) if Some(byte) == closer && depth == 0 => break,
+                Some(byte) if Some(byte) == closer => depth -= 1,
+                Some(byte) if byte.is_ascii_whitespace() => {
+                    self.scanner.take_while(|byte| byte.is_ascii_whitespace());
+                    match self.scanner.peek() == Some(b'{')
+                        || datum::take_name(&mut self.scanner.clone(), b"=").is_some()
+                    {
+                        true => break,
+                        false => continue,
+                    }
+                }
+                Some(byte) => depth += usize::from(closer.is_some() && closer_of(byte) == closer),
             }
+            self.scanner.take_char();
+        }
+        let text = self.scanner.slice(from, self.scanner.offset());
+        let text = text.trim_ascii_end().trim_end_matches(',');
+        let is_aside = |word: &str| word.starts_with(['(', '[', '|']) || hints_at_failure(word);
+        self.parts.overrun = (text.split(' ').skip(1).any(is_aside)).then(|| name.to_owned());
+        match text.contains("{\"") {
+            true => Err(Damage::Broken),
+            false => Ok(Datum::of_word(text)),
         }
     }
+}
+
+fn closer_of(opener: u8) -> Option<u8> {
+    let place = b"([{<".iter().position(|own| *own == opener)?;
+    Some(b")]}>"[place])
 }
 
 /// Adds a pair. `last.index=3` is a field of `last`.
@@ -159,6 +213,9 @@ fn insert(members: &mut Members, name: &str, value: Datum) {
 
 /// Returns true if prose has what is left of an object that has lost its beginning.
 fn is_fragment(prose: &str) -> bool {
+    if !prose.contains(['"', '}', '\0']) {
+        return false;
+    }
     let has_member = prose.match_indices("\":").any(|(at, _)| {
         let before = prose[..at]
             .trim_end_matches(|letter: char| letter.is_ascii_alphabetic() || letter == '_');

@@ -39,6 +39,7 @@ pub(super) fn plain(bytes: &[u8]) -> Option<String> {
         match is_prose || is_ignored(line) {
             // Lines keep their numbers.
             true => plain.push('\n'),
+            false if line.is_ascii() => plain.push_str(line),
             false => plain.extend(line.chars().map(|c| lookalike(c).unwrap_or(c))),
         }
     }

@@ -45,8 +45,8 @@ use crate::value::Value;
 #[doc(hidden)]
 pub use guesses::Guess;
 pub use mapping::Mapping;
+pub(crate) use outcomes::hints_at_failure;
 use table::{Row, Table};
-pub(crate) use times::since_1970;
 
 /// A format whose fields are mapped, or that lists the steps of transactions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
@@ -88,6 +88,9 @@ pub struct Origin {
     /// What had to be guessed, each with the indexes of the invocations that it is about.
     #[doc(hidden)]
     pub guesses: guesses::Guessed,
+    /// The outputs that [`Guess::Timeout`] is about, by the indexes of their invocations.
+    #[doc(hidden)]
+    pub withheld_outputs: HashMap<u64, Value>,
     /// Whether its events have another order than in the files.
     is_reordered: bool,
     files: Vec<String>,
@@ -116,6 +119,8 @@ struct Text<'a> {
     name: String,
     text: Cow<'a, str>,
     layout: Layout,
+    /// Whether it is a logger's output that only a clock of whole seconds puts in order.
+    is_coarse: bool,
 }
 
 /// What a file has around its rows.
@@ -130,7 +135,26 @@ struct Surroundings {
     lists: usize,
 }
 
-impl Text<'_> {
+impl<'a> Text<'a> {
+    fn new(name: String, text: Cow<'a, str>, layout: Layout) -> Self {
+        Text {
+            name,
+            text,
+            layout,
+            is_coarse: false,
+        }
+    }
+
+    /// Returns the same file with another text.
+    fn with<'t>(&self, text: Cow<'t, str>) -> Text<'t> {
+        Text {
+            name: self.name.clone(),
+            text,
+            layout: self.layout,
+            is_coarse: self.is_coarse,
+        }
+    }
+
     /// Passes each row to `add`.
     fn rows(
         &self,
@@ -187,18 +211,19 @@ pub fn open(
         let file = Opened::new(path).and_then(Opened::unwrapped);
         let mut file = file.map_err(blame)?;
         let is_table = ending == "csv" || ending == "tsv";
+        let (mut is_merged, mut is_coarse) = (false, false);
         if !is_table && logged::is_logged(file.beginning(), mapping) {
-            let (lines, note) =
-                logged::unwrap(&file.all().map_err(blame)?, mapping, paths.len() == 1)
-                    .map_err(blame)?;
-            let (bytes, rest) = (lines.into_bytes(), None);
+            let all = file.all().map_err(blame)?;
+            let log = logged::unwrap(&all, mapping, paths.len() == 1).map_err(blame)?;
+            let (bytes, rest, note) = (log.lines, None, log.note);
             file = Opened { path, bytes, rest };
+            (is_merged, is_coarse) = (log.is_merged, log.is_coarse);
             notes.push(match paths.len() {
                 1 => note,
                 _ => format!("{name}: {note}"),
             });
         }
-        let is_alone = paths.len() == 1 && !mapping.is_given();
+        let is_alone = paths.len() == 1 && !mapping.is_given() && !is_merged;
         let has_fields = !is_alone && standard::mappable(file.beginning()).is_some();
         let layout = layout.or_else(|| detect(file.beginning(), mapping, is_table));
         match layout.or(has_fields.then_some(Layout::JsonRecords)) {
@@ -208,7 +233,12 @@ pub fn open(
             Some(layout) => {
                 let text = decode(file.all().map_err(blame)?.into(), layout);
                 let text = text.map_err(blame)?;
-                texts.push(Text { name, text, layout });
+                texts.push(Text {
+                    name,
+                    text,
+                    layout,
+                    is_coarse,
+                });
             }
             None if is_alone => {
                 let (mut history, format) = file.read(None, mapping).map_err(blame)?;
@@ -264,7 +294,7 @@ pub fn read(
         false => Ok(Cow::Borrowed(bytes)),
     };
     match bytes.and_then(|bytes| decode(bytes, layout)) {
-        Ok(text) => read_texts(&mut [Text { name, text, layout }], mapping),
+        Ok(text) => read_texts(&mut [Text::new(name, text, layout)], mapping),
         Err(error) => Err(ReadError {
             file: name,
             ..error

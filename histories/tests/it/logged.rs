@@ -1,5 +1,6 @@
 //! Tests histories that were written through a logger.
 
+use histories::records::{self, Mapping};
 use histories::{History, ReadError};
 
 /// Two clients whose operations overlap.
@@ -20,8 +21,13 @@ fn read(text: &str) -> Result<History, ReadError> {
 fn logged(envelope: &str) -> String {
     let lines = EVENTS.iter().enumerate().map(|(number, fields)| {
         let pairs = fields.replace('"', "").replace(':', "=").replace(',', " ");
+        let keywords = fields
+            .replace("\":", "=")
+            .replace(",\"", ", ")
+            .replacen('"', "", 1);
         let line = envelope
             .replace('#', &number.to_string())
+            .replace("KEYWORDS", &keywords)
             .replace("PAIRS", &pairs);
         line.replace("QUOTED", &format!("{:?}", format!("{{{fields}}}")))
             .replace("FIELDS", fields)
@@ -50,6 +56,8 @@ fn no_envelope_changes_the_operations() {
         "time=2026-05-04T10:00:0#Z level=INFO msg=op PAIRS",
         "2026/05/04 10:00:00 connected\n2026/05/04 10:00:00 {FIELDS}",
         "[2026-05-04T10:00:0#Z INFO  load] {FIELDS}",
+        "10:00:0# CEST [main] INFO Step(KEYWORDS)",
+        "May  4 10:00:00 box load[7]: W0504 10:00:0#.5 7 load.go:9] <Step PAIRS>",
         "{FIELDS}\n--- PASS: TestKV (0.01s)",
     ] {
         assert_eq!(
@@ -114,4 +122,134 @@ fn a_line_that_may_be_an_operation_is_never_skipped() {
         assert!(refusal.contains(error), "{refusal}");
     }
     assert!(read(&text[..text.len() - 5]).unwrap().torn);
+}
+
+/// Two clients' logs, joined. The second wrote its value between the two operations of the first.
+fn joined(prefixes: [&str; 2]) -> String {
+    let operations = [(0, 1), (0, 5), (1, 3)].map(|(client, second)| {
+        let event = |kind, second: u32| {
+            let prefix = prefixes[client].replace('#', &second.to_string());
+            format!("{prefix} client={client} event={kind} op=write value={client}\n")
+        };
+        event("call", second) + &event("return", second + 1)
+    });
+    operations.concat()
+}
+
+fn read_with(text: &str, field: &str) -> History {
+    let file = tempfile::NamedTempFile::new().expect("a temporary file");
+    std::fs::write(&file, text).expect("it is written");
+    let mut mapping = Mapping::default();
+    mapping.field(field).expect(field);
+    records::open(&[file], None, &mapping).expect(text).0
+}
+
+fn clients(history: &History) -> Vec<u64> {
+    Vec::from_iter(history.operations().iter().map(|one| one.process))
+}
+
+#[test]
+fn an_order_that_is_in_doubt_is_refused_with_the_option_that_settles_it() {
+    for (prefixes, option) in [
+        (
+            [
+                "2026-05-04 10:00:0# CET INFO",
+                "2026-05-04 10:00:0# EST INFO",
+            ],
+            "ignore=timezone",
+        ),
+        (
+            [
+                "2026-05-04 10:00:0# INFO tz=1",
+                "2026-05-04 10:00:0# INFO tz=2",
+            ],
+            "ignore=timezone",
+        ),
+        (
+            ["05/04/2026 10:00:0#", "05/03/2026 10:00:0#"],
+            "ignore=date",
+        ),
+        (["INFO[000#]"; 2], "time=prefix1"),
+        (["0.00#s INFO"; 2], "time=prefix1"),
+        (["2026-05-04T10:00:0#Z stdout F"; 2], "time=collected"),
+    ] {
+        let text = joined(prefixes);
+        let refusal = read(&text).expect_err(&text).to_string();
+        assert!(
+            refusal.contains(":5: ") && refusal.contains(option),
+            "{refusal}"
+        );
+        assert_eq!(clients(&read_with(&text, option)), [0, 1, 0], "{text}");
+        assert_eq!(clients(&read_with(&text, "time=")), [0, 0, 1], "{text}");
+    }
+}
+
+#[test]
+fn a_clock_in_the_prefix_is_noticed_without_clients_too() {
+    let text = joined(["#0 MainThread"; 2]).replace("client=", "id=");
+    let refusal = read(&text).expect_err(&text).to_string();
+    assert!(refusal.contains("time=prefix1"), "{refusal}");
+}
+
+#[test]
+fn only_a_second_process_casts_doubt_on_a_log_without_times() {
+    let threads = joined(["[pool-2] INFO 17:", "[pool-1] INFO 12:"]);
+    assert_eq!(clients(&read(&threads).unwrap()), [0, 0, 1]);
+    for prefixes in [["INFO pid=7", "INFO pid=8"], ["kv-1 | INFO", "kv-2 | INFO"]] {
+        let refusal = read(&joined(prefixes)).expect_err(prefixes[0]).to_string();
+        assert!(
+            refusal.contains(":5: this operation has another"),
+            "{refusal}"
+        );
+    }
+}
+
+#[test]
+fn midnight_is_no_step_back_but_the_end_of_summer_time_may_be() {
+    let at = |times: [&str; 2]| {
+        read(
+            &times
+                .map(|time| logged(&format!("{time} {{FIELDS}}")))
+                .concat(),
+        )
+    };
+    assert_eq!(at(["23:59:5#", "00:00:0#"]).unwrap().operations().len(), 4);
+    for times in [
+        ["02:59:5#", "02:00:0#"],
+        ["2026-10-25 02:59:5#", "2026-10-25 02:00:0#"],
+    ] {
+        let refusal = at(times).expect_err(times[0]).to_string();
+        assert!(
+            refusal.contains("the time of client 1 steps back"),
+            "{refusal}"
+        );
+    }
+}
+
+#[test]
+fn no_word_beside_the_pairs_is_lost_or_taken_for_a_value() {
+    let call = "INFO client=1 event=call op=write value=3\n";
+    for (completion, error) in [
+        ("INFO Step(client=1, event='return', val", "broken piece"),
+        (
+            "INFO client=1 event=return value=3 (took 2ms)",
+            "--field ROLE=value",
+        ),
+        (
+            "INFO [TIMEOUT] client=1 event=return",
+            "--field ROLE=prefix",
+        ),
+    ] {
+        let refusal = read(&format!("{call}{completion}\n")).expect_err(completion);
+        assert!(refusal.to_string().contains(error), "{refusal}");
+    }
+}
+
+#[test]
+fn a_label_that_varies_only_late_in_a_log_is_kept() {
+    let event = |thread, kind| format!("INFO thread={thread} event={kind} op=write value=3\n");
+    let late = [(2, "call"), (1, "call"), (2, "return"), (1, "return")];
+    let text = (event(1, "call") + &event(1, "return")).repeat(600)
+        + &late.map(|(thread, kind)| event(thread, kind)).concat();
+    assert_eq!(clients(&read(&text).unwrap())[599..], [1, 2, 1]);
 }

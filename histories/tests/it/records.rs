@@ -443,3 +443,26 @@ fn dotted_columns_are_members_of_a_whole_input_and_output() {
         [Some(2), Some(9), Some(9), None]
     );
 }
+
+#[test]
+fn a_response_is_the_return_only_beside_an_invoke_that_has_no_other() {
+    let history = read(r#"{"op":"read","value":4,"invoke":30,"response":40}"#, &[]);
+    assert_eq!(summary(&history.unwrap()), "read nil > 4");
+    let history = read(r#"{"op":"read","invoke":30,"end":35,"response":40}"#, &[]);
+    assert_eq!(summary(&history.unwrap()), "read nil > 40");
+    assert!(read(r#"{"op":"read","start":30,"response":200}"#, &[]).is_err());
+}
+
+#[test]
+fn a_timeout_is_a_guess_only_among_the_systems_own_statuses() {
+    for (other, options, count) in [
+        ("PAID", &["whole"][..], 1),
+        ("ok", &["whole"], 0),
+        ("PAID", &["whole", "status timed_out=unknown"], 0),
+    ] {
+        let text = [other, "TIMED_OUT"]
+            .map(|status| format!(r#"{{"Input":1,"Output":{{"status":"{status}"}}}}"#));
+        let origin = read(&timed(&text.join("\n")), options).unwrap().origin();
+        assert_eq!(origin.unwrap().guesses.len(), count, "{other} {options:?}");
+    }
+}

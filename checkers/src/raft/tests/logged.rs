@@ -335,3 +335,22 @@ fn lines_that_zap_may_have_dropped_cause_no_alarm() {
         "{defects:?}"
     );
 }
+
+#[test]
+fn a_node_whose_time_steps_back_is_not_blamed_for_the_order_of_its_lines() {
+    let trace = |minutes: [u32; 2]| {
+        let steps = lines("a apply 2 term=1; a apply 1 term=1")
+            .into_iter()
+            .zip(minutes);
+        let logged = steps.map(|(line, minute)| format!("2026/05/04 10:0{minute}:00 {line}"));
+        rules(check(&Vec::from_iter(
+            lines("a boot; a commit 2").into_iter().chain(logged),
+        )))
+    };
+    assert_eq!(trace([1, 2]).0, [ApplyInOrder]);
+    let (broken, defects) = trace([2, 1]);
+    assert!(
+        broken.is_empty() && defects[0].contains("out of order"),
+        "{defects:?}"
+    );
+}

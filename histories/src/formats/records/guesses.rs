@@ -24,6 +24,10 @@ pub enum Guess {
     Success(String),
     /// They only repeat their amount, although that may be the new total. The log has this name for them.
     Echo(String),
+    /// Their outcome is unknown, although this status may be the system's answer.
+    Timeout(String),
+    /// Those in one second are concurrent, because a logger's clock, which has this name, does not tell.
+    Ties(String),
 }
 
 /// Each guess, with the numbers of its operations.
@@ -31,7 +35,11 @@ pub(super) type Guessed = BTreeMap<Guess, Vec<u64>>;
 
 #[derive(Default)]
 pub(super) struct Guesses {
-    echoes: Guessed,
+    noted: Guessed,
+    /// The outputs that a model does not get, by the numbers of their operations.
+    pub withheld: HashMap<u64, Value>,
+    /// Whether some status of an output is the system's own word.
+    pub has_own_statuses: bool,
     /// How many operations of each name count as successes without saying so.
     successes: FxHashMap<Symbol, usize>,
     /// The unread fields of those, by their paths.
@@ -100,14 +108,25 @@ impl Guesses {
             && path(Role::Result) != path(Role::Argument)
             && mapping.renamed(name).is_none()
         {
-            let echoes = self.echoes.entry(Guess::Echo(name.to_owned()));
+            let echoes = self.noted.entry(Guess::Echo(name.to_owned()));
             echoes.or_default().push(number);
         }
     }
 
+    /// Notes an output that was taken for a sign of an unknown outcome, by its status.
+    pub fn note_timeout(&mut self, number: u64, status: String, output: Value) {
+        self.noted
+            .entry(Guess::Timeout(status))
+            .or_default()
+            .push(number);
+        self.withheld.insert(number, output);
+    }
+
     /// A field may report an error if its value looks like one, or if like operations lack it.
     pub fn finish(self) -> Guessed {
-        let (mut guessed, total) = (self.echoes, self.successes.values().sum());
+        let (mut guessed, total) = (self.noted, self.successes.values().sum());
+        // Beside only `ok` and the like, a timeout is the client's.
+        guessed.retain(|guess, _| self.has_own_statuses || !matches!(guess, Guess::Timeout(_)));
         for (path, usage) in self.fields {
             let mut doubted = Vec::new();
             for (f, operations) in usage.silent {

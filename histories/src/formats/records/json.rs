@@ -111,11 +111,7 @@ pub(super) fn hides_records(value: &Value, mapping: &Mapping) -> bool {
 pub(super) fn without_torn_line<'a>(whole: &'a Text<'_>) -> Option<Text<'a>> {
     let (text, last) = whole.text.rsplit_once('\n')?;
     let is_torn = last.starts_with('{') && parse(last).is_err_and(|error| error.cut_off());
-    (is_torn && !whole.is_edn()).then(|| Text {
-        name: whole.name.clone(),
-        text: text.into(),
-        layout: whole.layout,
-    })
+    (is_torn && !whole.is_edn()).then(|| whole.with(text.into()))
 }
 
 /// Passes each row to `add`.

@@ -71,11 +71,7 @@ fn with_marks<'a>(file: &'a Text<'_>, bare: &HashSet<&str>) -> Text<'a> {
     let marked = rewrite(&file.text, quote, bare, |number| {
         format!("{quote}{number}{MARK}{quote}")
     });
-    Text {
-        name: file.name.clone(),
-        text: marked.map_or((*file.text).into(), Into::into),
-        layout: file.layout,
-    }
+    file.with(marked.map_or((*file.text).into(), Into::into))
 }
 
 /// The quotes of a cell say nothing of its type. Those of JSON inside a cell are doubled.

@@ -93,6 +93,11 @@ impl Mapping {
         fields.find(|it| it.0 == role).map(|(_, path)| &**path)
     }
 
+    /// Returns true if the user has given a role to this field.
+    pub(super) fn names(&self, name: &str) -> bool {
+        (self.fields.iter()).any(|(_, path)| plain(path).eq(plain(name)))
+    }
+
     /// Returns true if the user has said that this name does not count.
     pub(super) fn ignores(&self, name: &str) -> bool {
         (self.fields.iter())

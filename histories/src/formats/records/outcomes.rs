@@ -56,14 +56,15 @@ pub(super) fn is_bad_news(text: &str) -> bool {
 }
 
 /// Returns true if a text that is no status reads like the message or the log level of an error.
-pub(super) fn hints_at_failure(text: &str) -> bool {
-    const PARTS: &str = "error fail exception traceback warn fatal refused reset unavailable unreachable \
-                         notleader noleader brokenpipe cancel abort reject";
+pub(crate) fn hints_at_failure(text: &str) -> bool {
+    #[rustfmt::skip]
+    const PARTS: [&str; 16] = [
+        "error", "fail", "exception", "traceback", "warn", "fatal", "refused", "reset", "unavailable",
+        "unreachable", "notleader", "noleader", "brokenpipe", "cancel", "abort", "reject",
+    ];
     let letters = String::from_iter(plain(text));
-    PARTS
-        .split(' ')
-        .chain(TIMEOUTS)
-        .any(|part| letters.contains(part))
+    let mut parts = PARTS.iter().chain(&TIMEOUTS);
+    parts.any(|part| part.len() <= letters.len() && letters.contains(part))
 }
 
 /// Returns true if a result looks more like a status or a placeholder than like a value.
@@ -125,6 +126,10 @@ pub(super) struct Said {
     pub doubt: Option<String>,
     /// Whether it has an error that is left to the user's model.
     pub is_left_to_model: bool,
+    /// Whether only a status makes the outcome unknown, which may also be the system's answer.
+    pub may_be_answer: bool,
+    /// Whether it has a status that does not merely say whether the request worked.
+    pub has_own_status: bool,
 }
 
 /// Returns true if a word for an unknown outcome may be the system's answer, as when a job is
@@ -150,7 +155,12 @@ pub(super) fn add_shown(said: &mut Said, fields: &[(Role, Field<'_>)], f: &str, 
             Some(Meaning::Unknown) if may_be_answer(role, field, &word) => any.map(|rule| rule.1),
             usual => usual.filter(|it| *it == Meaning::Unknown),
         });
+        let is_open = role == Role::Status && given(mapping, f, &word).is_none();
+        said.has_own_status |= is_open
+            && usual(&word) < Some(Meaning::Negative)
+            && !is_in("ok success true false", &word.to_lowercase());
         if matches!(meaning, Some(Meaning::Fail | Meaning::Unknown)) {
+            said.may_be_answer = is_open && any.is_none() && said.meaning <= Some(Meaning::Ok);
             (said.meaning, said.error) = (said.meaning.max(meaning), Some(word.into_owned()));
         } else if meaning.is_none() && role != Role::Ok {
             said.is_left_to_model |=

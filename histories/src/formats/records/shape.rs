@@ -8,6 +8,7 @@ use super::mapping::Mapping;
 use super::names::{self, Role, is_in, plain};
 use super::outcomes::{self, word_of};
 use super::roles::follow;
+use super::times::Clock;
 use super::{Text, json, metadata};
 use crate::value::Value;
 
@@ -110,6 +111,21 @@ impl Shape {
             name => names::is_standard(name),
         };
         self.preamble == 0 && names::members(&self.first).all(is_standard)
+    }
+
+    /// Returns the name of a `response` that is the time of return: the counterpart of an `invoke`,
+    /// in records that have no other.
+    pub fn response_time(&self, mapping: &Mapping) -> Option<String> {
+        let is = |list, name: &str| is_in(list, &String::from_iter(plain(name)));
+        let (name, value) =
+            names::members(&self.first).find(|(name, _)| is("response resp res", name))?;
+        let time = |value| Clock::default().parse(value);
+        let is_open = !self.has_events
+            && is("invoke invocation inv", &self.marker)
+            && !mapping.names(name)
+            && mapping.path(Role::Return).is_none()
+            && mapping.name_in(&self.first, Role::Return).is_none();
+        (is_open && time(value)? >= time(self.first.get(&self.marker)?)?).then(|| name.to_owned())
     }
 
     /// Classifies the row with this number, which counts from 0.

@@ -78,7 +78,7 @@ pub(in crate::formats) fn review<'a>(
 fn map(name: &str, bytes: Cow<'_, [u8]>, was_parsed: bool, mapping: &Mapping) -> Option<Read> {
     let (format, layout) = (mappable(&bytes)?, Layout::JsonRecords);
     let (name, text) = (name.to_owned(), decode(bytes, layout).ok()?);
-    let text = Text { name, text, layout };
+    let text = Text::new(name, text, layout);
     let shape = Shape::of(&text, mapping)?;
     let read = read_texts(&mut [text], mapping).map(|history| (history, format));
     (read.is_ok() || was_parsed || !shape.is_standard()).then_some(read)

@@ -7,6 +7,8 @@ use super::names::Role;
 use super::outcomes::{is_unanswered, word_of};
 use super::roles::{Field, Record};
 use super::times::{Clock, Time};
+use crate::envelope::ZONE;
+use crate::envelope::moment::Moment;
 use crate::tuples::has_steps;
 use crate::value::Value;
 
@@ -24,7 +26,7 @@ struct Suspect {
     latest: Option<Time>,
     varies: bool,
     steps_back: bool,
-    /// Whether a completion had a later time in it than its invocation.
+    /// Whether a completion had a later time in it than its invocation, or both had a date.
     advances: bool,
     /// Whether a completion had another value than its invocation.
     changes: bool,
@@ -44,7 +46,9 @@ impl Suspects {
             let Some(suspect) = self.named(field.name) else {
                 continue;
             };
-            let may_be_key = !has_keys && matches!(field.value, Value::Int(_) | Value::Text(_));
+            let may_be_key = !has_keys
+                && matches!(field.value, Value::Int(_) | Value::Text(_))
+                && field.name != ZONE;
             suspect.varies |= may_be_key
                 && suspect.first.get_or_insert_with(|| field.value.clone()) != field.value;
         }
@@ -62,7 +66,9 @@ impl Suspects {
                 continue;
             };
             let ended = end.and_then(|end| end.unread().find(|other| other.to_string() == path));
-            suspect.advances |= ended.and_then(time_in) > time;
+            // A coarse clock may stand still throughout every operation.
+            suspect.advances |= ended.and_then(time_in) > time
+                || ended.is_some() && field.value.as_text().and_then(Moment::parse).is_some();
             suspect.steps_back |= time < suspect.latest;
             suspect.latest = time;
         }

@@ -93,18 +93,21 @@ impl<'m> Table<'m> {
         texts: &mut [Text<'_>],
         mapping: &'m Mapping,
     ) -> Result<(History, Origin), ReadError> {
+        if let Some(name) = texts
+            .iter()
+            .find_map(|text| Shape::of(text, mapping)?.response_time(mapping))
+        {
+            let mut mapping = mapping.clone();
+            mapping.fields.push((Role::Return, name));
+            return Table::read(texts, &mapping);
+        }
         let mut table = Table::pass(texts, mapping, FxHashSet::default())?;
         if let (None, Some(initial)) = (&mapping.initial, &table.metadata.initial) {
             // It decides what empty values mean, and may stand after the operations.
-            let initial = Some(initial.clone());
+            let mut mapping = mapping.clone();
+            mapping.initial = Some(initial.clone());
             drop(table);
-            return Table::read(
-                texts,
-                &Mapping {
-                    initial,
-                    ..mapping.clone()
-                },
-            );
+            return Table::read(texts, &mapping);
         }
         if table.calls.needs_second_pass() {
             let signs = std::mem::take(&mut table.calls.signs);
@@ -254,6 +257,8 @@ impl<'m> Table<'m> {
             false => self.interpret(row, &record, is_answered, &mut entry)?,
         }
         entry.call = self.time(call, row)?;
+        let is_named = self.mapping.path(Role::Call).is_some();
+        self.clock.require_one_setting(&record, is_named)?;
         entry.end = match end {
             Some(_) if is_endless && entry.kind == EventType::Ok => Time::MAX,
             Some(end) if entry.kind == EventType::Ok => {
@@ -343,7 +348,15 @@ impl<'m> Table<'m> {
                  otherwise)",
             );
         }
+        let (number, guesses) = (
+            self.timeline.entries.len() as u64,
+            &mut self.timeline.guesses,
+        );
+        guesses.has_own_statuses |= said.has_own_status;
         if said.meaning == Some(Meaning::Unknown) && is_answered {
+            if let Some(status) = said.error.clone().filter(|_| said.may_be_answer) {
+                guesses.note_timeout(number, status, parts[2].clone().into_owned());
+            }
             self.calls.assume(
                 "the model gets no output that indicates a timeout or another unknown outcome \
                  (--status WORD=ok if that is the system's answer)",

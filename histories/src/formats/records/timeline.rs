@@ -6,7 +6,7 @@ use basics::{Error, Result};
 use rustc_hash::FxHashMap;
 
 use super::Origin;
-use super::guesses::Guesses;
+use super::guesses::{Guess, Guesses};
 use super::times::{Clock, Time, UNIT};
 use crate::event::EventType;
 use crate::events::{EVENTS_MAX, Events, Packed, Symbol};
@@ -135,11 +135,13 @@ impl Timeline {
     }
 
     /// Makes the history. A time counts `unit_ns` nanoseconds for each of its units.
+    /// `coarse_clock` names a clock of whole seconds by which logs were merged.
     pub fn finish(
         mut self,
         files: usize,
         unit_ns: u64,
         clock: &Clock,
+        coarse_clock: Option<String>,
     ) -> Result<(History, Origin), (Option<Place>, String)> {
         let turns = self.turns();
         let (processes, overlaps) = self.assign_processes(&turns);
@@ -151,6 +153,8 @@ impl Timeline {
         let (mut last, mut time_ns, mut ties, mut calls) = (first, 0_u64, 0, 0);
         let nanosecond = UNIT / Time::from(unit_ns);
         self.events.reserve(turns.len());
+        // The process that first returned at the current time, and whether another has acted since.
+        let (mut returned, mut has_others, mut has_touch) = (None, false, false);
         let mut invoked = vec![0; self.entries.len()];
         for (index, &(ends, at)) in (0..).zip(&turns) {
             let (time, _) = self.moment((ends, at));
@@ -160,8 +164,12 @@ impl Timeline {
                 let scaled = scaled.map_or(0, |it| it / nanosecond);
                 // Times that differ by less than a nanosecond must stay different.
                 time_ns = (scaled.min(TIME_NS_MAX.into()) as u64).max(time_ns + 1);
-                (last, calls) = (time, 0);
+                (last, calls, returned, has_others) = (time, 0, None, false);
             }
+            let process = processes[at as usize];
+            has_others |= returned.is_some_and(|other| other != process);
+            has_touch |= !ends && has_others;
+            returned = returned.or(ends.then_some(process));
             if !ends {
                 calls += 1;
                 invoked[at as usize] = index;
@@ -177,7 +185,7 @@ impl Timeline {
             events
                 .errors
                 .extend(error.map(|error| (index as u32, error)));
-            let slot = events.processes.client_slot(processes[at as usize]);
+            let slot = events.processes.client_slot(process);
             events.push_row(slot, kind, entry.f, entry.key, value);
             events.stamp(index, time_ns, entry.line);
             if let Some(node) = entry.node {
@@ -191,7 +199,14 @@ impl Timeline {
         if let Some(why) = clock.rounding(first == last).filter(|_| ties > 0) {
             return Err((None, why));
         }
+        let withheld = self.guesses.withheld.drain();
+        origin.withheld_outputs = withheld
+            .map(|(at, it)| (invoked[at as usize], it))
+            .collect();
         origin.guesses = self.guesses.finish();
+        if let Some(name) = coarse_clock.filter(|_| ties > 0 || has_touch) {
+            origin.guesses.insert(Guess::Ties(name), Vec::new());
+        }
         for number in origin.guesses.values_mut().flatten() {
             *number = invoked[*number as usize];
         }

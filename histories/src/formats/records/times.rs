@@ -1,12 +1,12 @@
 //! Reads times exactly. Rounding could make two different times equal, and so hide a violation.
 
-use std::time::{Duration, UNIX_EPOCH};
-
 use basics::{Error, Result};
 
 use super::names;
 use super::outcomes::word_of;
-use super::roles::Field;
+use super::roles::{Field, Record};
+use crate::envelope::moment::{Form, HOUR_NS, Moment};
+use crate::envelope::{DATE, ZONE, is_zone};
 use crate::value::Value;
 
 /// A time in parts of its unit. It holds any 64-bit number with 18 decimals.
@@ -14,12 +14,16 @@ pub(super) type Time = i128;
 
 const DECIMALS: i32 = 18;
 pub(super) const UNIT: Time = 10_i128.pow(DECIMALS as u32);
+const NANOSECOND: Time = UNIT / 1_000_000_000;
 
 /// A spreadsheet keeps this many digits of a number.
 const SPREADSHEET_DIGITS: usize = 15;
 
 /// A spreadsheet shows numbers with this many digits or more as `1.7E+18`.
 const ABRIDGED_DIGITS: i32 = 12;
+
+/// Times without a date that lie further apart may be of different days, or of a clock of 12 hours.
+const UNDATED_SPAN_MAX: Time = 6 * HOUR_NS * NANOSECOND;
 
 const AS_TEXT: &str = "use the file as it was recorded, or import the column as text";
 
@@ -28,8 +32,7 @@ const AS_TEXT: &str = "use the file as it was recorded, or import the column as 
 pub(super) enum Kind {
     Number,
     Seconds,
-    Date,
-    DateWithoutZone,
+    Moment(Form),
 }
 
 /// Reads the times of a history, and remembers how they were written.
@@ -44,6 +47,10 @@ pub(super) struct Clock {
     has_local_dates: bool,
     /// What the current table shows of its decimal mark.
     marks: Marks,
+    /// The earliest and the latest time without a date.
+    undated: Option<[Time; 2]>,
+    /// What the first row has beside its time, in fields for the zone and the date.
+    setting: Option<[Value; 2]>,
 }
 
 #[derive(Debug, Default)]
@@ -157,7 +164,7 @@ impl Clock {
             true => Ok(time),
             false => Err(Error::usage(format!(
                 "{field} is {}, which cannot be compared with the earlier times: all must be \
-                 numbers, or all dates with a zone",
+                 numbers, or all dates with a zone (hint: for events in order, --field time=)",
                 field.value
             ))),
         }
@@ -167,15 +174,66 @@ impl Clock {
     pub fn parse(&mut self, value: &Value) -> Option<Time> {
         let text = word_of(value);
         self.number(&text, None)
-            .or_else(|| Some(date(&text)?.0))
+            .or_else(|| Some(Moment::parse(&text)?.ns * NANOSECOND))
             .or_else(|| of_parts(value))
     }
 
     fn date(&mut self, text: &str, is_in_table: bool) -> Option<(Time, Kind)> {
-        let (time, kind) = date(text)?;
+        let Moment { ns, form } = Moment::parse(text)?;
+        let time = ns * NANOSECOND;
         self.has_fractions |= time % UNIT != 0;
-        self.has_local_dates |= is_in_table && kind == Kind::DateWithoutZone && !text.contains('T');
-        Some((time, kind))
+        self.has_local_dates |= is_in_table && !form.has_zone && !text.contains('T');
+        if !form.has_date {
+            let [first, last] = self.undated.unwrap_or([time; 2]);
+            self.undated = Some([first.min(time), last.max(time)]);
+        }
+        // A spreadsheet may have cut a date down to its minutes, or to its time of day.
+        let is_whole = form.has_date && text.matches(':').nth(1).is_some();
+        (is_whole || !is_in_table).then_some((time, Kind::Moment(form)))
+    }
+
+    /// Returns what the times say of their date and zone, unless they are numbers.
+    pub fn form(&self) -> Option<Form> {
+        match self.kind? {
+            Kind::Moment(form) => Some(form),
+            _ => None,
+        }
+    }
+
+    /// Fails if the times so far leave out a zone or a date that may not be the same for all.
+    /// `is_named` says that the user has chosen them.
+    pub fn require_one_setting(&mut self, row: &Record<'_>, is_named: bool) -> Result<()> {
+        let Some(form) = self.form().filter(|it| !it.has_zone || !it.has_date) else {
+            return Ok(());
+        };
+        let unread = || row.others.iter();
+        let zone = unread().find(|it| !form.has_zone && is_zone(it.name, &word_of(it.value)));
+        let date = unread().find(|it| !form.has_date && it.name.eq_ignore_ascii_case(DATE));
+        let setting = [zone, date].map(|field| field.map_or(&Value::Nil, |it| it.value));
+        let first = self
+            .setting
+            .get_or_insert_with(|| setting.map(Value::clone));
+        if let Some(at) = (0..2).find(|at| first[*at] != *setting[*at]) {
+            let (what, here, first) = ([ZONE, DATE][at], setting[at], &first[at]);
+            let name = [zone, date][at].map_or(what, |field| field.name);
+            return Err(Error::usage(format!(
+                "the {what} is {here} here and {first} at first, so the times cannot be compared"
+            ))
+            .with_hint(format!(
+                "log times such as 2026-03-02T09:00:00.123+01:00; --field ignore={name} compares \
+                 them as they are; --field time= if the order of the file counts"
+            )));
+        }
+        match self.undated {
+            Some([first, last]) if last - first > UNDATED_SPAN_MAX && !is_named => Err(Error::usage(
+                "the times have no date and lie hours apart, so they may be of different days",
+            )
+            .with_hint(
+                "log the date; --field time=NAME if they are of one day, where a prefix has the \
+                 name timestamp; --field time= if the order of the file counts",
+            )),
+            _ => Ok(()),
+        }
     }
 
     fn number(&mut self, text: &str, line: Option<u32>) -> Option<Time> {
@@ -238,46 +296,6 @@ impl Clock {
             )
         })
     }
-}
-
-/// Reads a date. One without a zone is taken to be in UTC.
-pub(crate) fn since_1970(text: &str) -> Option<Duration> {
-    let ns = date(text)?.0 / (UNIT / 1_000_000_000);
-    Some(Duration::from_nanos(ns.try_into().ok()?))
-}
-
-/// Reads a date in seconds, as RFC 3339, Python or Go write it.
-fn date(text: &str) -> Option<(Time, Kind)> {
-    let clock_begins = "2026-01-01T".len();
-    let end = text.get(clock_begins..)?.find(['Z', 'z', '+', '-']);
-    let (local, zone) = text.split_at(end.map_or(text.len(), |end| clock_begins + end));
-    let offset_s = match zone {
-        "" | "Z" | "z" => 0,
-        _ => {
-            let digits = zone[1..].split(' ').next()?.replacen(':', "", 1);
-            let number = Time::from(digits.parse::<u16>().ok()?);
-            let minutes = match digits.len() {
-                2 => number * 60,
-                4 => number / 100 * 60 + number % 100,
-                _ => return None,
-            };
-            minutes * if zone.starts_with('-') { -60 } else { 60 }
-        }
-    };
-    let local = local.trim_end().replace(',', ".").replace('t', "T");
-    let since = humantime::parse_rfc3339_weak(&local)
-        .ok()?
-        .duration_since(UNIX_EPOCH)
-        .ok()?;
-    let time = since.as_nanos() as Time * (UNIT / 1_000_000_000) - offset_s * UNIT;
-    Some((
-        time,
-        if zone.is_empty() {
-            Kind::DateWithoutZone
-        } else {
-            Kind::Date
-        },
-    ))
 }
 
 fn unreadable(field: Field<'_>, text: &str) -> Error {

@@ -33,6 +33,8 @@ impl Table<'_> {
         refuse_repeats(row.record)?;
         let event = self.roles.assign_event(row.record, marker, phase);
         let time = self.time_of_event(&event, row, phase)?;
+        let is_named = self.mapping.path(Role::Time).is_some();
+        self.clock.require_one_setting(&event, is_named)?;
         if let Some(mut log) = self.in_order.take() {
             self.add_in_order(&mut log, row, event, (phase, marker), time)?;
             self.in_order = Some(log);

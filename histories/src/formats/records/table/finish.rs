@@ -99,7 +99,12 @@ impl Table<'_> {
         for file in texts.iter_mut().filter(|_| !self.mapping.is_whole) {
             file.text = "".into();
         }
-        let (mut history, mut origin) = self.timeline.finish(texts.len(), unit_ns, &self.clock)?;
+        let is_coarse =
+            self.mapping.path(Role::Time).is_none() && texts.iter().any(|text| text.is_coarse);
+        let coarse_clock = self.time_names.first().filter(|_| is_coarse).cloned();
+        let (mut history, mut origin) =
+            self.timeline
+                .finish(texts.len(), unit_ns, &self.clock, coarse_clock)?;
         history.passed_over =
             Vec::from_iter(self.metadata.ignored.into_iter().chain(self.roles.unknown));
         history.torn = self.is_torn;
@@ -145,8 +150,12 @@ impl Table<'_> {
                 "the events are merged by their times, which are taken to be from one clock",
             ),
             (
-                self.clock.kind == Some(Kind::DateWithoutZone),
+                self.clock.form().is_some_and(|form| !form.has_zone),
                 "the times name no zone, and are taken to be in the same one",
+            ),
+            (
+                self.clock.form().is_some_and(|form| !form.has_date),
+                "the times have no date, and are taken to be of the same day",
             ),
             (
                 has(Sign::DeleteMissing) && !has(Sign::DeleteFound),

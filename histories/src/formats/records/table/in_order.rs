@@ -189,11 +189,7 @@ mod tests {
     }
 
     fn read(text: &str, is_in_order: bool) -> Option<String> {
-        let text = Text {
-            name: String::new(),
-            text: text.into(),
-            layout: Layout::JsonRecords,
-        };
+        let text = Text::new(String::new(), text.into(), Layout::JsonRecords);
         let (mut texts, mapping) = ([text], Mapping::default());
         let table = Table::pass_as(&texts, &mapping, Default::default(), is_in_order).ok()?;
         let Ok((history, origin)) = table.finish(&mut texts) else {
