@@ -92,8 +92,10 @@ impl LogStore {
         } else {
             String::new()
         };
-        // Text after the last line break was torn by a crash, and never acknowledged.
-        let whole = text.rfind('\n').map_or(0, |last| last + 1);
+        // A power loss leaves zeros in place of unsynced text, or tears its last line. Nothing from
+        // there on was acknowledged.
+        let intact = text.find('\0').unwrap_or(text.len());
+        let whole = text[..intact].rfind('\n').map_or(0, |last| last + 1);
         let mut log = Log::default();
         for line in text[..whole].lines() {
             log.take(serde_json::from_str(line)?);

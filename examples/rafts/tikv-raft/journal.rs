@@ -2,6 +2,7 @@
 
 use std::error::Error;
 use std::fs::{self, File};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
@@ -162,19 +163,30 @@ impl Storage for Journal {
     }
 }
 
-/// Appends a record: its kind, a four-byte length, and the payload.
+/// Appends a record: its kind, a four-byte length, a checksum, and the payload.
 fn add_record(records: &mut Vec<u8>, kind: u8, record: &impl Message) -> io::Result<()> {
     let bytes = record.write_to_bytes()?;
     records.push(kind);
     records.extend((bytes.len() as u32).to_le_bytes());
+    records.extend(checksum(kind, &bytes));
     records.extend(bytes);
     Ok(())
 }
 
+/// Only the server that wrote a journal reads it, so the hash need not be the same in another build.
+fn checksum(kind: u8, payload: &[u8]) -> [u8; 8] {
+    let hasher = BuildHasherDefault::<DefaultHasher>::default();
+    hasher.hash_one((kind, payload)).to_le_bytes()
+}
+
+/// Returns `None` at a record that is not whole. A power loss can leave zeros in any part of an unsynced one.
 fn next_record<'a>(rest: &mut &'a [u8]) -> Option<(u8, &'a [u8])> {
-    let (head, tail) = rest.split_first_chunk::<5>()?;
+    let (head, tail) = rest.split_first_chunk::<13>()?;
     let length = u32::from_le_bytes([head[1], head[2], head[3], head[4]]) as usize;
     let (record, tail) = tail.split_at_checked(length)?;
+    if head[5..] != checksum(head[0], record) {
+        return None;
+    }
     *rest = tail;
     Some((head[0], record))
 }
