@@ -204,15 +204,20 @@ impl Stacks {
         let waiting = self.waiting.iter().filter_map(|threads| {
             let (innermost, callers) = threads.frames.split_first()?;
             // A package's name would take the room of the next function.
-            let callers = callers
-                .iter()
-                .take(CALLERS_MAX)
-                .filter_map(|frame| frame.split(" (").next()?.rsplit(['.', ':']).next());
+            let mut callers = Vec::from_iter(
+                callers
+                    .iter()
+                    .filter_map(|frame| frame.split(" (").next()?.rsplit(['.', ':']).next()),
+            );
+            // Overloads call each other, and Go's compiler starts a goroutine through a wrapper.
+            callers.dedup();
+            callers.retain(|caller| !caller.starts_with("gowrap"));
+            callers.truncate(CALLERS_MAX);
             Some(format!(
                 "At the end, {} of {} waited in {innermost}{}.",
                 crate::units::amount(threads.count, "thread"),
                 threads.node,
-                String::from_iter(callers.map(|caller| format!(", from {caller}")))
+                String::from_iter(callers.iter().map(|caller| format!(", from {caller}")))
             ))
         });
         let remedy = String::from_iter(
