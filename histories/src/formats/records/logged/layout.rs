@@ -247,6 +247,7 @@ impl<'m> Layouts<'m> {
             _ if is_named(name) => true,
             // Jepsen's events need it, even if there is only one.
             "process" if entry.field("f").is_some() => true,
+            ZONE | DATE if self.mapping.path(Role::Time) == Some("") => false,
             // Another file may have another.
             ZONE | DATE => habits.stamps.is_some() || *name == ZONE && roles.contains(&Role::Time),
             WRITER => false,
