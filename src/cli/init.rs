@@ -212,6 +212,7 @@ impl Answers {
 
 /// Writes the files. On a terminal, prompts for missing options.
 pub fn init(options @ InitOptions { args, .. }: &InitOptions) -> Result<Exit> {
+    requests::check(&args.workload, options.transport)?;
     if let Some(file) = &options.compose {
         return from_compose(options, file);
     }

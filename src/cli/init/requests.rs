@@ -1,6 +1,7 @@
 //! Writes a client's requests for any workload. `register` has a commented template for each transport instead.
 
-use workloads::kinds::{KV, WorkloadKind};
+use basics::{Error, Result};
+use workloads::kinds::{KV, WorkloadKind, find};
 use workloads::{Signature, Workload};
 
 use super::InitTransport;
@@ -13,6 +14,16 @@ const THROUGH_KV: &str = "\
 # Requests cannot express the operations of WORKLOAD, so Whitewater builds them from those of a key-value store.
 # If your server has these operations itself, use `init --client program`.
 ";
+
+/// Refuses transactions over RESP, since their steps are sent as JSON.
+pub(super) fn check(workload: &str, transport: Option<InitTransport>) -> Result<()> {
+    let has_steps = find(workload).is_some_and(|kind| kind.operations().contains(&"txn"));
+    if has_steps && transport == Some(InitTransport::Resp) {
+        let why = format!("a RESP command cannot carry the transactions of {workload}");
+        return Err(Error::usage(why).with_hint("use --client program"));
+    }
+    Ok(())
+}
 
 /// Returns the tables of the client. `None` is HTTP.
 pub(super) fn tables(workload: &WorkloadKind, transport: Option<InitTransport>) -> String {
@@ -28,7 +39,7 @@ pub(super) fn tables(workload: &WorkloadKind, transport: Option<InitTransport>) 
     }
 }
 
-/// Returns `None` if a request of this transport cannot express the operation.
+/// Returns `None` if a request cannot express the operation.
 fn table(
     workload: &WorkloadKind,
     operation: &str,
@@ -38,7 +49,6 @@ fn table(
     // Each is the name of a field, and its placeholder.
     let arguments: &[(&str, &str)] = match (signature, operation) {
         (Signature::Structured, _) => return None,
-        (Signature::Transaction, _) if transport == Some(InitTransport::Resp) => return None,
         (Signature::Transaction, _) => &[("steps", "steps")],
         (Signature::Update | Signature::Exchange, _) => &[("key", "key"), ("value", "value")],
         (Signature::Swap, _) => &[("key", "key"), ("old", "old"), ("new", "new")],
@@ -126,9 +136,9 @@ mod tests {
                     workload.name,
                     tables(workload, transport)
                 );
-                if let Err(mistake) = Definition::parse(&text) {
-                    panic!("{mistake}\n{text}");
-                }
+                let parsed = Definition::parse(&text).map(drop);
+                let is_offered = check(workload.name, transport).is_ok();
+                assert_eq!(parsed.is_ok(), is_offered, "{parsed:?}\n{text}");
             }
         }
     }
