@@ -212,7 +212,9 @@ pub fn open(
         let mut file = file.map_err(blame)?;
         let is_table = ending == "csv" || ending == "tsv";
         let (mut is_merged, mut is_coarse) = (false, false);
-        if !is_table && logged::is_logged(file.beginning(), mapping) {
+        // A row that has a time and then JSON looks like a logger's line.
+        let has_header = || detect(file.beginning(), mapping, false) == Some(Layout::Csv);
+        if !is_table && logged::is_logged(file.beginning(), mapping) && !has_header() {
             let all = file.all().map_err(blame)?;
             let log = logged::unwrap(&all, mapping, paths.len() == 1).map_err(blame)?;
             let (bytes, rest, note) = (log.lines, None, log.note);
