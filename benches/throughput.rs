@@ -1,7 +1,7 @@
 //! Measures the operations per second that `whitewater run` records against a healthy raft-kv. It
 //! compares the sandbox's packet switch, the switch with a rule on every packet, the kernel bridge,
-//! and plain mode on loopback. Node data goes to an in-memory file system if there is one, so that
-//! the disk is not the bottleneck.
+//! and plain mode on loopback, with its relay and without. Node data goes to an in-memory file system
+//! if there is one, so that the disk is not the bottleneck.
 //!
 //! `cargo bench --bench throughput`
 
@@ -27,11 +27,22 @@ target = \"all\"
 peers = \"all\"
 ";
 
+/// A fault that starts the relay, and comes too late to disturb operations.
+const RESET: &str = "\
+[[schedule]]
+at_ms = 9900
+for_ms = 50
+fault = \"reset-connections\"
+target = \"all\"
+peers = \"clients\"
+";
+
 /// The network configurations and their options.
-const ROWS: [(&str, &[&str]); 4] = [
+const ROWS: [(&str, &[&str]); 5] = [
     ("switch", &["--faults", "none"]),
     ("switch with a rule", &["--schedule", "RULE"]),
     ("bridge", &["--faults", "none", "--network", "bridge"]),
+    ("relay", &["--schedule", "RESET", "--plain"]),
     ("loopback", &["--faults", "none", "--plain"]),
 ];
 
@@ -48,7 +59,8 @@ fn main() -> ExitCode {
             return ExitCode::FAILURE;
         }
     };
-    if let Err(error) = std::fs::write(store.path().join("RULE"), RULE) {
+    let write = |name, schedule| std::fs::write(store.path().join(name), schedule);
+    if let Err(error) = write("RULE", RULE).and(write("RESET", RESET)) {
         eprintln!("no schedule: {error}");
         return ExitCode::FAILURE;
     }

@@ -8,6 +8,7 @@ pub(crate) mod replacements;
 mod simulated;
 mod supervisor;
 mod target;
+mod traffic;
 pub(crate) mod versions;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -33,6 +34,7 @@ use crate::limits::cgroup::TOKEN;
 use crate::limits::janitor::Janitor;
 use crate::mode::Mode;
 use crate::network::entrance::Entrance;
+use crate::network::relay::{Relay, Relaying};
 use crate::network::{Addresses, CONTROL, NameOptions, Network, NetworkSpec};
 use crate::node::running::Node;
 use crate::node::spec::{NodeCommand, NodeSpec, Readiness, Supervision};
@@ -100,8 +102,15 @@ pub struct ClusterOptions {
     pub supervision: Supervision,
     /// Whether nodes in a sandbox resolve each other by name.
     pub names: Option<NameOptions>,
-    /// The ports on which each node in a sandbox listens at 127.0.0.1, for all hosts to reach.
+    /// The ports on which each node listens at 127.0.0.1, for all hosts to reach. They need a sandbox
+    /// or a relay.
     pub localhost: BTreeMap<Name, Vec<u16>>,
+    /// The ports that every node has for itself.
+    #[doc(hidden)]
+    pub common_ports: BTreeSet<u16>,
+    /// Whether TCP goes through a relay in plain mode.
+    #[doc(hidden)]
+    pub relaying: Relaying,
     /// The programs that a fault can hit alone.
     pub programs: ProgramNames,
     /// The file in which each node's disk is recorded from its first start, and the time that the
@@ -126,6 +135,8 @@ pub struct Cluster {
     addresses: Addresses,
     nodes: Arc<[Node]>,
     network: Option<Network>,
+    /// The network of plain mode, or why there is none.
+    relay: Result<Relay, Unavailable>,
     /// The same nodes, in a deterministic run.
     simulated: Option<Simulated>,
     /// Whether nodes have FUSE disks, or why not.
@@ -190,6 +201,17 @@ impl Cluster {
                 None
             }
         };
+        let relay = match (&network, options.relaying) {
+            (None, Relaying::On) => Ok(Relay::start(
+                &addresses,
+                spec.network.seed,
+                &options.localhost,
+                &options.common_ports,
+            )?),
+            (_, Relaying::Impossible(why)) => Err(why),
+            _ => Err(target::no_relay()),
+        };
+        let entrance = |name: &str| entrance(network.as_ref(), relay.as_ref().ok(), name);
         let (janitor, token) = match addresses.mode() {
             Mode::Sandbox => (None, std::env::var(TOKEN).ok()),
             Mode::Plain => {
@@ -202,14 +224,14 @@ impl Cluster {
         let mut crashes = Vec::new();
         let (mut nodes, mut exits) = (Vec::new(), Vec::new());
         for node in spec.nodes {
-            let host = entrance(network.as_ref(), &node.name);
+            let host = entrance(&node.name);
             let disk = match disks {
                 Ok(()) => Some(open_disk(&node, spec.network.seed, &mut crashes)?),
                 Err(_) => None,
             };
             let (on_exit, heard) = supervisor::listen(spec.on_exit.clone());
             let mut node = Node::new(node, addresses.mode(), host, disk, on_exit, token.clone());
-            node.supervise(&options.supervision, entrance(network.as_ref(), CONTROL));
+            node.supervise(&options.supervision, entrance(CONTROL));
             nodes.push(node);
             exits.push(heard);
         }
@@ -219,6 +241,7 @@ impl Cluster {
             nodes,
             addresses,
             network,
+            relay,
             clock_keeper: Keeper::default(),
             clocks_tried: OnceLock::new(),
             boots_tried: OnceLock::new(),
@@ -324,12 +347,12 @@ impl Cluster {
 
     /// Returns the entrance to the clients' host.
     pub fn clients_entrance(&self) -> Entrance {
-        entrance(self.network.as_ref(), CLIENTS)
+        entrance(self.network.as_ref(), self.relay.as_ref().ok(), CLIENTS)
     }
 
     /// Returns the entrance to the control host, which reaches every node despite partitions.
     pub fn control_entrance(&self) -> Entrance {
-        entrance(self.network.as_ref(), CONTROL)
+        entrance(self.network.as_ref(), self.relay.as_ref().ok(), CONTROL)
     }
 
     /// Returns the network, if any, for access to counters and entrances.
@@ -432,10 +455,7 @@ impl Cluster {
 
     /// Says where a node listens, if its port refuses connections.
     fn other_addresses(&self, node: &Node, address: Ipv4Addr) -> Option<String> {
-        let (Readiness::TcpPort(port) | Readiness::Answer(port, _)) = node.spec.readiness else {
-            return None;
-        };
-        try_port(address, port).err()?;
+        try_port(address, node.spec.readiness.port()?).err()?;
         let listeners = self.network.as_ref()?.listeners(&node.spec.name);
         let listed = Vec::from_iter(listeners.iter().map(SocketAddr::to_string)).join(", ");
         Some(
@@ -468,6 +488,9 @@ impl Cluster {
                 }
                 last_exit = exit.or(last_exit);
                 let Err(why) = try_ready(&node.spec.readiness, address) else {
+                    if let (Ok(relay), Some(port)) = (&self.relay, node.spec.readiness.port()) {
+                        relay.note_service(name, port);
+                    }
                     return Ok(());
                 };
                 // An idle node may be waiting for a peer that is still starting.
@@ -505,9 +528,10 @@ fn find<'a>(nodes: &'a [Node], name: &str) -> Result<&'a Node, ClusterError> {
     found.ok_or_else(|| ClusterError::NoSuchNode(name.into()))
 }
 
-fn entrance(network: Option<&Network>, name: &str) -> Entrance {
+fn entrance(network: Option<&Network>, relay: Option<&Relay>, name: &str) -> Entrance {
     network
         .and_then(|network| network.entrance(name))
+        .or_else(|| relay?.entrance(name))
         .unwrap_or_else(Entrance::plain)
 }
 
@@ -537,14 +561,10 @@ fn try_port(address: Ipv4Addr, port: u16) -> Result<()> {
 /// Checks that the nodes' ports are free. Another listener would be mistaken for the node.
 fn check_ports(addresses: &Addresses, nodes: &[NodeSpec]) -> Result<(), ClusterError> {
     for node in nodes {
-        let port = match &node.readiness {
-            Readiness::Started => continue,
-            Readiness::TcpPort(port) | Readiness::Answer(port, _) => port,
-        };
-        let Some(ip) = addresses.of(&node.name) else {
+        let Some(address) = addresses.of(&node.name).zip(node.readiness.port()) else {
             continue;
         };
-        let address = SocketAddr::from((ip, *port));
+        let address = SocketAddr::from(address);
         // The node itself reports any other problem with the address.
         if TcpListener::bind(address).is_err_and(|error| error.kind() == ErrorKind::AddrInUse) {
             let node = node.name.to_string();

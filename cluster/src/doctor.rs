@@ -79,6 +79,13 @@ const CGROUP_TRIAL: Trial = Trial {
     topic: Topic::Cgroup,
 };
 
+const RELAY_TRIAL: Trial = Trial {
+    id: trials::RELAY,
+    name: "seccomp listener and TCP relay",
+    needed_for: "partitions, delays, resets and refusals without the sandbox",
+    topic: Topic::Relay,
+};
+
 const DETERMINISTIC_TRIAL: Trial = Trial {
     id: trials::DETERMINISTIC,
     name: "ptrace and seccomp in a sandbox, on x86-64",
@@ -143,6 +150,7 @@ pub fn examine() -> Vec<Ability> {
         .map(|trial| trial.ability(in_own_process(trial), &facts));
     abilities.extend(others);
     abilities.push(DETERMINISTIC_TRIAL.ability(in_sandbox(&DETERMINISTIC_TRIAL), &facts));
+    abilities.push(RELAY_TRIAL.ability(in_own_process(&RELAY_TRIAL), &facts));
     abilities
 }
 
@@ -154,6 +162,12 @@ impl Mode {
             Err(cause) => (Mode::Plain, Some(SANDBOX_TRIAL.topic.unavailable(&cause))),
         }
     }
+}
+
+/// Returns why plain mode has no network faults on a machine where the relay's trial fails.
+pub(crate) fn without_relay(failure: &Error) -> Unavailable {
+    let cause = format!("plain mode needs a relay for it, which this machine refuses: {failure}");
+    RELAY_TRIAL.topic.unavailable(&cause)
 }
 
 /// Tries to change the clocks of a process.

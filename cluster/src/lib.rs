@@ -11,7 +11,7 @@
 //! | `cluster` | the nodes and their network, as a `faults::Target` |
 //! | `doctor` | tries which features this machine allows |
 //! | `node`, `sandbox` | one node's processes; the namespaces in which a controller cannot leak |
-//! | `network` | a namespace, an address and a cable for each node |
+//! | `network` | a namespace, an address and a cable for each node; in plain mode, a relay |
 //! | `switch`, `clock`, `disk`, `limits` | the faults of packets, time, files and resources |
 //! | `process`, `sdk`, `raft_trace` | starts, finds, signals and waits for processes; the files for their assertions and traces |
 //! | `error` | the errors |

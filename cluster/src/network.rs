@@ -4,6 +4,8 @@
 //! Permanent neighbour entries for all other hosts prevent address resolution. A cut link is
 //! therefore silent, like a real one, and never reports "no route to host". The cables (veth pairs)
 //! end in the switch's own namespace. We hold namespaces only by file descriptors.
+//!
+//! Plain mode has none of this. There, `relay` is the network.
 
 use std::net::Ipv4Addr;
 use std::os::fd::OwnedFd;
@@ -27,6 +29,7 @@ pub use addresses::{Addresses, CONTROL, NODES_MAX};
 pub use entrance::Entrance;
 pub use names::DNS_PORT;
 pub use naming::NameOptions;
+pub use relay::Relaying;
 
 mod addresses;
 pub(crate) mod bridge;
@@ -39,6 +42,7 @@ mod names;
 pub(crate) mod namespace;
 mod naming;
 mod offload;
+pub(crate) mod relay;
 mod retransmissions;
 
 /// The configuration of a network.

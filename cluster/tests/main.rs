@@ -15,6 +15,7 @@ mod outside;
 mod packets;
 mod plain;
 mod programs;
+mod relay;
 mod shell;
 mod support;
 mod trace;
@@ -127,6 +128,7 @@ fn run_suite(filters: &[&str]) -> ExitCode {
     let is_root = nix::unistd::geteuid().is_root();
     let user = if is_root { "root" } else { "user" };
     let mut failed = run_tests("plain", user, plain::TESTS, filters);
+    failed += run_tests("relay", user, relay::TESTS, filters);
     match cluster::Mode::detect() {
         (cluster::Mode::Sandbox, _) => {
             failed += run_tests("outside", user, outside::TESTS, filters);

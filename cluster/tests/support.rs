@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 use std::{env, process, thread};
 
 use cluster::{
-    Addresses, Cluster, ClusterError, ClusterSpec, Mode, NetworkSpec, NodeCommand, NodeExit,
-    NodeSpec, Readiness,
+    Addresses, Cluster, ClusterError, ClusterOptions, ClusterSpec, Mode, NetworkSpec, NodeCommand,
+    NodeExit, NodeSpec, Readiness,
 };
 
 /// A test and its name.
@@ -80,6 +80,26 @@ impl Started {
             LIMIT,
             network,
             false,
+            ClusterOptions::default(),
+        )
+    }
+
+    /// Nodes under the relay that echo on TCP, and all bind the same port on every address.
+    pub fn relayed(nodes: &[&str]) -> Self {
+        let port = PORT.to_string();
+        let command = |_| NodeCommand::own(args(&["program", "echo", "0.0.0.0", &port]));
+        let (network, mut options) = (NetworkSpec::default(), ClusterOptions::default());
+        options.relaying = cluster::network::Relaying::On;
+        let readiness = Readiness::TcpPort(PORT);
+        Self::start(
+            Mode::Plain,
+            nodes,
+            command,
+            &readiness,
+            LIMIT,
+            network,
+            false,
+            options,
         )
     }
 
@@ -89,7 +109,16 @@ impl Started {
         let args: Vec<OsString> = args.map(OsString::from).collect();
         let command = |_| NodeCommand::own(args.clone());
         let network = NetworkSpec::default();
-        Self::start(mode, nodes, command, readiness, LIMIT, network, true)
+        Self::start(
+            mode,
+            nodes,
+            command,
+            readiness,
+            LIMIT,
+            network,
+            true,
+            ClusterOptions::default(),
+        )
     }
 
     /// Nodes that run any command, ready within a limit.
@@ -101,7 +130,16 @@ impl Started {
         limit: Duration,
     ) -> Self {
         let network = NetworkSpec::default();
-        Self::start(mode, nodes, command, readiness, limit, network, false)
+        Self::start(
+            mode,
+            nodes,
+            command,
+            readiness,
+            limit,
+            network,
+            false,
+            ClusterOptions::default(),
+        )
     }
 
     #[allow(clippy::too_many_arguments)]
@@ -113,6 +151,7 @@ impl Started {
         limit: Duration,
         network: NetworkSpec,
         disk_faults: bool,
+        options: ClusterOptions,
     ) -> Self {
         let addresses = match mode {
             Mode::Sandbox => Addresses::plan(mode, nodes),
@@ -138,7 +177,7 @@ impl Started {
                 readiness: readiness.clone(),
             }
         };
-        let cluster = Cluster::start(ClusterSpec {
+        let spec = ClusterSpec {
             nodes: addresses.nodes().map(node).collect(),
             addresses,
             network,
@@ -147,9 +186,9 @@ impl Started {
             ready_limit_ms: limit.as_millis() as u64,
             // The test may have dropped the receiver.
             on_exit: Arc::new(move |exit| drop(sender.lock().unwrap().send(exit))),
-        });
+        };
         Self {
-            cluster,
+            cluster: Cluster::start_with(spec, options),
             exits,
             folder,
         }

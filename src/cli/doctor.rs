@@ -3,6 +3,7 @@
 mod definition;
 
 use basics::{Context, Error, Result};
+use cluster::network::Relaying;
 use cluster::remote::HostFacts;
 use faults::Unavailable;
 
@@ -54,10 +55,14 @@ pub fn doctor(DoctorOptions { args, definition }: &DoctorOptions) -> Result<Exit
         (cluster::Mode::Sandbox, _) => {
             "\nRuns here are sandboxed: kills, pauses and partitions all work.\n".to_owned()
         }
-        (cluster::Mode::Plain, Some(why)) => format!(
-            "\nRuns here are in plain mode (kills and pauses only): {}\nfix: {}\n",
-            why.cause, why.remedy
-        ),
+        (cluster::Mode::Plain, Some(why)) => {
+            let faults = match Relaying::if_possible() {
+                Relaying::On => "partitions of TCP work, but no packet or disk faults",
+                _ => "no network or disk faults",
+            };
+            let Unavailable { cause, remedy } = why;
+            format!("\nRuns here are in plain mode ({faults}): {cause}\nfix: {remedy}\n")
+        }
         (cluster::Mode::Plain, None) => "\nRuns here are in plain mode.\n".to_owned(),
     });
     Ok(Exit::Valid)

@@ -92,7 +92,7 @@ pub enum SandboxMode {
     /// In namespaces where this machine allows them, else plain.
     #[default]
     Auto,
-    /// As ordinary processes on loopback addresses, without network and disk faults.
+    /// As ordinary processes on loopback addresses, without packet and disk faults.
     Plain,
 }
 

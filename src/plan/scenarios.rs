@@ -323,6 +323,17 @@ impl Plan {
             && !self.lacks_learners_for(scenario)
     }
 
+    /// Requires those faults of the relay that these scenarios use, if they cannot do without.
+    pub(crate) fn require_relay_for(&mut self, scenarios: impl Iterator<Item = Scenario>) {
+        let (faults, nodes) = (&mut self.faults, self.system.main_count());
+        let mut others = faults.kinds.clone();
+        others.retain(|kind, _| kind.family() != Family::Network);
+        for scenario in scenarios.filter(|scenario| !scenario.fits(&others, nodes)) {
+            let used = faults.kinds.keys().filter(|kind| scenario.uses(**kind));
+            (faults.must_have).extend(used.filter(|kind| kind.needs_only_connections()));
+        }
+    }
+
     /// Returns whether a removed node of the system can return only without its data.
     pub(crate) fn rejoins_empty(&self) -> bool {
         let definition = self.system.definition();

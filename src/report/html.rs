@@ -179,7 +179,10 @@ impl Page<'_> {
             @for line in super::text::reservations(self.report, self.history) { p.warning { (line) } }
             @if let Some(reason) = &self.report.reason { p.reason.muted[heading.is_some()] { (reason) } }
             @else if verdict == Verdict::Valid {
-                p.reason { "A correct system could have produced this history." }
+                p.reason {
+                    "A correct system could have produced this history."
+                    @if super::text::lacks_partitions(&coverage(self.history), self.unavailable) { " But no partition was tested." }
+                }
             }
             @for check in OffChecks::besides(&self.report.checks, self.history) {
                 p.muted { "Not checked: " (check.name) " (" (check.remedy()) ")." }

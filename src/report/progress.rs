@@ -131,7 +131,7 @@ impl Display {
                     self.line(&format!("{hosts} hosts by ssh, a node on each"));
                 } else if !namespaces {
                     self.line(
-                        "plain mode: nodes on loopback addresses, without network and disk faults",
+                        "plain mode: nodes on loopback addresses, without packet and disk faults",
                     );
                 }
                 for fault in unavailable {

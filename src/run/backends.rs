@@ -6,13 +6,15 @@ mod local;
 mod pipes;
 mod remote;
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use basics::{Error, Result};
+use cluster::network::Relaying;
 use cluster::{Entrance, Interfaces, Mode};
-use faults::Target;
 use faults::evidence::Losses;
+use faults::{Name, Target, Unavailable};
 use histories::Recorder;
+use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use systems::Place;
 
 use super::clients::load::Load;
@@ -47,6 +49,17 @@ fn interfaces(system: &System, entrance: Entrance, folder: &RunFolder) -> Result
     Ok(interfaces)
 }
 
+/// Raises the soft descriptor limit, since the usual 1024 is too low for a large cluster's pipes
+/// or relayed connections. If that fails, starting a node reports the error.
+fn allow_descriptors(count: u64) {
+    if let Ok((soft, hard)) = getrlimit(Resource::RLIMIT_NOFILE)
+        && soft < count
+        && let Err(error) = setrlimit(Resource::RLIMIT_NOFILE, count.min(hard), hard)
+    {
+        tracing::warn!(%error, "failed to raise the limit on descriptors");
+    }
+}
+
 /// What is known of a backend before its nodes run.
 pub struct Starter {
     pub name: &'static str,
@@ -65,6 +78,7 @@ pub struct Setup<'a> {
     pub folder: &'a RunFolder,
     /// Whether this process is in a sandbox.
     pub mode: Mode,
+    pub relaying: &'a Relaying,
     pub exits: &'a Exits,
     /// Whether the run itself starts the nodes, under faults or on crash images.
     pub only_prepares: bool,
@@ -98,6 +112,21 @@ pub trait Backend: Sync {
 
     /// Returns the virtual network, if the nodes have one.
     fn network(&self) -> Option<&cluster::network::Network> {
+        None
+    }
+
+    /// Returns how many bytes each of these nodes has sent to each, if those are counted.
+    fn traffic(&self, _nodes: &[Name]) -> Option<Vec<Vec<u64>>> {
+        None
+    }
+
+    /// Returns the time until every TCP connection of the nodes has tried again, as far as is known.
+    fn time_to_retransmit(&self) -> Duration {
+        Duration::ZERO
+    }
+
+    /// Returns why the relay's faults have become unavailable, if traffic passes it by.
+    fn leak(&self) -> Option<Unavailable> {
         None
     }
 

@@ -187,9 +187,9 @@ fn under_a_seccomp_filter_the_reason_and_the_fix_are_given() {
     filtered("run --nodes 1 --time 1s --faults none")
         .expect(0)
         .says(&["no sandbox: ", "Operation not permitted"]);
-    filtered("run --nodes 3 --time 5s --faults partition")
+    filtered("run --nodes 3 --time 5s --faults loss")
         .expect(4)
-        .says(&["partition is unavailable"]);
+        .says(&["loss is unavailable"]);
 }
 
 #[test]

@@ -311,7 +311,7 @@ fn a_node_that_listens_elsewhere_is_named_with_its_address() {
     };
     let _lock = cluster_lock();
     project
-        .run("lines.toml", "--plain")
+        .run("lines.toml", "--hosts one,two,three")
         .expect(4)
         .says(&["only in the sandbox"]);
     project.edit(

@@ -59,6 +59,7 @@ mod progress;
 mod raft_groups;
 mod raft_trace;
 mod records;
+mod relay;
 mod released;
 mod replicas;
 mod report;

@@ -183,13 +183,13 @@ fn the_bridge_cuts_and_resets_and_refuses_the_rest() {
 }
 
 #[test]
-fn without_a_network_its_faults_are_unavailable() {
+fn without_the_sandbox_the_faults_of_packets_are_unavailable() {
     let (_lock, store) = (cluster_lock(), store());
-    for kind in ["delay", "refuse-connections", "reset-connections"] {
+    for kind in ["duplicate", "cut-after", "rate-limit"] {
         let args = ["--time", "2s", "--plain", "--faults", kind];
         run_in(store.path(), &args)
             .expect(4)
-            .says(&[kind, "no network between them"]);
+            .says(&[kind, "need the sandbox"]);
     }
 }
 

@@ -114,11 +114,9 @@ fn a_named_scenario_is_refused_without_its_essential_fault() {
     let store = FlawedStore::new("", "");
     for command in ["run --time 3s", "campaign --run-time 3s --runs 5 --jobs 1"] {
         let output = store.whitewater(&format!(
-            "{command} --plain --nodes 3 --scenarios deposed-leader --rate 100 --seed 1"
+            "{command} --plain --system-option transport=udp --nodes 3 --scenarios deposed-leader --rate 100 --seed 1"
         ));
-        output
-            .expect(4)
-            .says(&["the scenario deposed-leader needs the fault partition"]);
+        output.expect(4).says(&["the fault partition", "uses UDP"]);
     }
 }
 

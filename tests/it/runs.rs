@@ -195,15 +195,10 @@ fn an_unavailable_requested_fault_fails_the_run() {
     let (_lock, store) = (cluster_lock(), store());
     run_in(
         store.path(),
-        &["--plain", "--faults", "partition", "--time", "3s"],
+        &["--plain", "--faults", "loss", "--time", "3s"],
     )
     .expect(4)
-    .says(&[
-        "partition is unavailable",
-        "plain mode",
-        "hint: ",
-        "--plain",
-    ]);
+    .says(&["loss is unavailable", "plain mode", "hint: ", "--plain"]);
 }
 
 #[test]

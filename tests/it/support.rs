@@ -428,14 +428,21 @@ impl User {
 
     /// The binary with these arguments, as this user, in their folder.
     pub fn command(&self, args: &[&str]) -> Command {
+        self.command_under(&[], args)
+    }
+
+    /// The same, after the words of a command that runs it.
+    pub fn command_under(&self, wrapper: &[&str], args: &[&str]) -> Command {
         let copy = self.folder().join("whitewater");
         let binary = if self.id.is_some() {
             copy.as_os_str()
         } else {
             OsStr::new(BINARY)
         };
-        let mut command = Command::new(binary);
-        command.args(args).current_dir(self.folder());
+        let words = Vec::from_iter(wrapper.iter().map(OsStr::new).chain([binary]));
+        let mut command = Command::new(words[0]);
+        command.args(&words[1..]).args(args);
+        command.current_dir(self.folder());
         if let Some(id) = self.id {
             command.uid(id).gid(id);
         }

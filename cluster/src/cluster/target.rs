@@ -93,11 +93,10 @@ impl Target for Cluster {
     }
 
     fn network(&self) -> Result<&dyn faults::Network, Unavailable> {
-        match &self.network {
-            Some(network) => Ok(network),
-            None => Err(in_plain_mode(
-                "the nodes share the loopback interface, and there is no network between them to break",
-            )),
+        match (&self.network, &self.relay) {
+            (Some(network), _) => Ok(network),
+            (None, Ok(relay)) => Ok(relay),
+            (None, Err(why)) => Err(why.clone()),
         }
     }
 
@@ -185,5 +184,17 @@ pub(super) fn in_plain_mode(cause: &str) -> Unavailable {
             "run without --plain on a machine that allows namespaces; `whitewater doctor` says \
                  what this one lacks"
                 .into(),
+    }
+}
+
+/// Returns the reason why plain mode has no network faults, if no relay was asked for.
+pub(super) fn no_relay() -> Unavailable {
+    Unavailable {
+        cause: "in plain mode the nodes share the loopback interface, and this run has no relay \
+                between them"
+            .into(),
+        remedy: "faults of single packets need the sandbox, which `whitewater doctor` tries; with \
+                 --plain, partitions, delays, resets and refusals work if --faults names them"
+            .into(),
     }
 }

@@ -5,13 +5,14 @@
 
 use std::ffi::{CStr, CString};
 use std::fs::OpenOptions;
-use std::os::fd::{AsRawFd, FromRawFd, OwnedFd, RawFd};
+use std::os::fd::{AsRawFd, OwnedFd};
 use std::path::Path;
 
 use nix::errno::Errno;
 use nix::unistd::{getegid, geteuid};
 
 use crate::error::{CallContext, SystemCall};
+use crate::process::owned;
 
 /// The device that delivers FUSE requests.
 pub(crate) const DEVICE: &str = "/dev/fuse";
@@ -110,11 +111,4 @@ fn configure(
     Errno::result(done)
         .map(drop)
         .call(format_args!("set up a FUSE file system ({what})"))
-}
-
-pub(super) fn owned(result: libc::c_long) -> nix::Result<OwnedFd> {
-    let fd = Errno::result(result)?;
-    let fd = RawFd::try_from(fd).map_err(|_| Errno::EBADF)?;
-    // SAFETY: the kernel has just created this descriptor, so it has no other owner.
-    Ok(unsafe { OwnedFd::from_raw_fd(fd) })
 }

@@ -3,8 +3,6 @@
 //! This runs in the node's init, whose working folder is the disk. The process that serves the disk
 //! must not send requests to it.
 
-pub(crate) mod listener;
-
 use std::collections::BTreeSet;
 use std::ffi::{CStr, OsStr};
 use std::fs::{self, File};
@@ -20,9 +18,9 @@ use nix::errno::Errno;
 use nix::unistd::getpid;
 use procfs::process::{MMPermissions, MMapPath, Process};
 
+use crate::process::listener::{Listener, Selector};
 use crate::process::scope::Scope;
 use crate::trace::OrWarn;
-use listener::{Listener, Selector};
 
 const FALLOCATE_MODE: &CStr = c"system.whitewater.fallocate-mode";
 const NO_RELAY: &CStr = c"system.whitewater.no-relay";

@@ -17,6 +17,7 @@ pub(super) enum Topic {
     Cgroup,
     SockDiag,
     Nft,
+    Relay,
 }
 
 /// Machine settings that may explain a failed trial.
@@ -104,6 +105,11 @@ impl Topic {
                  CONFIG_NF_TABLES_BRIDGE; {}",
                 namespaces(facts)
             ),
+            Topic::Relay => format!(
+                "Linux 5.14 or later, where seccomp(2) is allowed and no other program holds our \
+                 system calls; or the sandbox: {}",
+                namespaces(facts)
+            ),
             Topic::Cgroup => "start inside a cgroup that is yours: `systemd-run --user --scope -p \
                               Delegate=yes whitewater …`, or run as root"
                 .into(),
@@ -119,7 +125,9 @@ fn namespaces(facts: &Facts) -> String {
     if facts.apparmor_restricts && !facts.is_root && !facts.is_in_container {
         let setting = "kernel.apparmor_restrict_unprivileged_userns";
         fixes.push(format!(
-            "`sudo sysctl -w {setting}=0`, or an AppArmor profile with `userns,` for this program"
+            "allow them for this program alone, with the AppArmor profile that the Debian package \
+             installs and `whitewater docs sandbox` shows; or for the whole machine, with `sudo \
+             sysctl -w {setting}=0`"
         ));
     }
     if facts.clone_is_off && !facts.is_root {
@@ -205,6 +213,7 @@ mod tests {
                     ..none.clone()
                 },
                 vec![
+                    "allow them for this program alone, with the AppArmor profile",
                     "kernel.apparmor_restrict_unprivileged_userns=0",
                     "or run as root",
                 ],

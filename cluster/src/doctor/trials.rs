@@ -37,6 +37,7 @@ pub(super) const BOOT: &str = "boot";
 pub(super) const FUSE: &str = "fuse";
 pub(super) const RESET: &str = "reset";
 pub(super) const BRIDGE: &str = "bridge";
+pub(super) const RELAY: &str = "relay";
 pub(super) const CGROUP: &str = "cgroup";
 pub(super) const DETERMINISTIC: &str = "deterministic";
 
@@ -71,6 +72,13 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
         FUSE_INSIDE => try_disk_inside(&args[1..]),
         RESET => try_reset(),
         BRIDGE => try_network_with(Backend::Bridge),
+        RELAY => {
+            let message = |error: basics::Error| error.to_string();
+            let tried = crate::network::relay::try_cut()
+                .map(|()| 0)
+                .map_err(message);
+            return tried.map_err(|message| StageError { message, code: 1 });
+        }
         CGROUP => cgroup::try_all().map_err(ClusterError::from),
         DETERMINISTIC => return try_deterministic(),
         DETERMINISTIC_INSIDE => try_virtual_time(),

@@ -1,26 +1,50 @@
-//! A handle for entering a network namespace.
+//! A handle for entering a host of the network.
 
 use std::os::fd::{AsFd, OwnedFd};
 use std::sync::Arc;
-use std::thread;
+use std::{io, thread};
 
 use nix::sched::{CloneFlags, setns};
 
+use super::relay::Gate;
 use crate::error::{CallContext, SystemCall};
 
 /// A handle for entering one host's network namespace. In plain mode there is only one network, and
-/// entering it does nothing.
+/// entering it does nothing, or puts the thread behind the relay.
 #[derive(Debug, Clone)]
-pub struct Entrance(Option<Arc<OwnedFd>>);
+pub struct Entrance(Way);
+
+#[derive(Debug, Clone)]
+enum Way {
+    Plain,
+    Namespace(Arc<OwnedFd>),
+    Relay(Gate),
+}
 
 impl Entrance {
     pub(crate) fn to(namespace: Arc<OwnedFd>) -> Self {
-        Self(Some(namespace))
+        Self(Way::Namespace(namespace))
+    }
+
+    pub(super) fn through(gate: Gate) -> Self {
+        Self(Way::Relay(gate))
     }
 
     /// Returns an entrance that leaves the calling thread in its current namespace.
     pub fn plain() -> Self {
-        Self(None)
+        Self(Way::Plain)
+    }
+
+    /// Runs `work`, which starts a thread that enters this host. That works even if the caller has
+    /// entered another.
+    pub(crate) fn approach<T: Send + 'static>(
+        &self,
+        work: impl FnOnce() -> io::Result<T> + Send + 'static,
+    ) -> io::Result<T> {
+        match &self.0 {
+            Way::Relay(gate) => gate.run_outside(work),
+            Way::Plain | Way::Namespace(_) => work(),
+        }
     }
 
     /// Permanently moves the calling *thread* to this host. Sockets and threads that it creates
@@ -30,10 +54,11 @@ impl Entrance {
     /// never on a shared worker.
     pub fn enter(&self) -> Result<(), SystemCall> {
         match &self.0 {
-            Some(namespace) => {
+            Way::Namespace(namespace) => {
                 setns(namespace.as_fd(), CloneFlags::CLONE_NEWNET).call("enter a network namespace")
             }
-            None => Ok(()),
+            Way::Relay(gate) => gate.enter(),
+            Way::Plain => Ok(()),
         }
     }
 

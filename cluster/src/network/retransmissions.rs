@@ -15,16 +15,25 @@ impl Network {
     /// after each loss, so a connection can stay silent long after its link is back.
     #[doc(hidden)]
     pub fn time_to_retransmit(&self, node: &str) -> Duration {
-        let read = || {
-            let tables = ["tcp", "tcp6"].map(|table| format!("/proc/thread-self/net/{table}"));
-            let tables = tables
-                .iter()
-                .filter_map(|path| fs::read_to_string(path).ok());
-            tables.map(|table| longest_timer(&table)).max()
-        };
-        let longest = (self.entrance(node)).and_then(|entrance| entrance.run(read).ok()?);
+        let read = || longest_timer(&tables());
+        let longest = (self.entrance(node)).and_then(|entrance| entrance.run(read).ok());
         longest.unwrap_or_default()
     }
+}
+
+/// Returns that time for all connections that have an end in one of these /24 subnets.
+pub(super) fn longest_within(subnets: &[[u8; 3]]) -> Duration {
+    // An address is shown as a little-endian number, before its port.
+    let ends = Vec::from_iter((subnets.iter()).map(|[a, b, c]| format!("{c:02X}{b:02X}{a:02X}:")));
+    let tables = tables();
+    let own = (tables.split_inclusive('\n')).filter(|it| ends.iter().any(|end| it.contains(end)));
+    longest_timer(&own.collect::<String>())
+}
+
+/// Lists the TCP sockets of this thread's network namespace.
+fn tables() -> String {
+    let read = |table| fs::read_to_string(format!("/proc/thread-self/net/{table}"));
+    ["tcp", "tcp6"].into_iter().flat_map(read).collect()
 }
 
 /// Reads the column `tr:tm->when`, which the crate `procfs` leaves out.

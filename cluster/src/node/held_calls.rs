@@ -1,4 +1,7 @@
 //! Holds the system calls of a node's programs that [its disk](relay) must learn of.
+//!
+//! A process can have only one listener. The network's relay has one too, but only in plain mode on
+//! this machine, where nodes have no disks.
 
 use std::io::{self, IoSlice};
 use std::os::fd::{AsRawFd, OwnedFd};
@@ -10,7 +13,7 @@ use nix::sys::signal::{SigSet, SigmaskHow};
 use nix::sys::socket::{ControlMessage, MsgFlags, sendmsg};
 
 use crate::disk::relay;
-use crate::disk::relay::listener::Listener;
+use crate::process::listener::Listener;
 
 /// Serves the calls of the programs that this thread starts from now on.
 ///

@@ -449,7 +449,7 @@ impl Node {
             report(status);
             drop(reporting);
         };
-        let (init, scope) = Watched::spawn(thread_name, start, on_end)?;
+        let (init, scope) = (self.host).approach(|| Watched::spawn(thread_name, start, on_end))?;
         Ok(Life {
             init,
             programs: programs.len(),

@@ -69,6 +69,16 @@ pub enum Readiness {
     Answer(u16, Check),
 }
 
+impl Readiness {
+    /// Returns the port on which a ready node accepts connections, if there is one.
+    pub(crate) fn port(&self) -> Option<u16> {
+        match self {
+            Readiness::TcpPort(port @ 1..) | Readiness::Answer(port @ 1.., _) => Some(*port),
+            _ => None,
+        }
+    }
+}
+
 /// Checks whether the node at an address is ready. The error says why not.
 pub type Check = Arc<dyn Fn(Ipv4Addr) -> Result<(), String> + Send + Sync>;
 

@@ -156,6 +156,26 @@ impl LinkRule {
         self.applies_to(None, &[], now_ns)
     }
 
+    /// Returns whether its ports include one of a connection's.
+    pub(crate) fn covers(&self, ports: [u16; 2]) -> bool {
+        self.rule.ports.is_empty() || ports.iter().any(|port| self.rule.ports.contains(port))
+    }
+
+    /// Returns whether it is a cut that is down at this time.
+    pub(crate) fn cuts_at(&self, now_ns: u64) -> bool {
+        matches!(self.rule.treatment, Treatment::Cut { flap_period_ms } if self.is_down(flap_period_ms, now_ns))
+    }
+
+    /// Returns when it next goes down or up, if it is a flapping cut.
+    pub(crate) fn next_flap_ns(&self, now_ns: u64) -> Option<u64> {
+        let Treatment::Cut { flap_period_ms } = self.rule.treatment else {
+            return None;
+        };
+        let half_ns = flap_period_ms.saturating_mul(NS_PER_MS) / 2;
+        let passed_ns = now_ns.saturating_sub(self.since_ns).checked_rem(half_ns)?;
+        Some(now_ns.saturating_add(half_ns - passed_ns))
+    }
+
     /// Whether a flapping cut is in the first half of its period.
     fn is_down(&self, flap_period_ms: u64, now_ns: u64) -> bool {
         let period_ns = flap_period_ms.saturating_mul(NS_PER_MS);

@@ -5,16 +5,16 @@ use std::os::linux::net::SocketAddrExt;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use basics::{Context, Error, Result};
-use cluster::network::Network;
+use cluster::network::{Network, Relaying};
 use cluster::{
     Addresses, CaptureSpec, Cluster, ClusterOptions, ClusterSpec, Entrance, Mode, NetworkSpec, sdk,
 };
-use faults::Target;
 use faults::evidence::Losses;
 use faults::kinds::Kind;
+use faults::{Name, Target, Unavailable};
 use histories::Recorder;
 use systems::Place;
 use systems::definition::Moment;
@@ -35,6 +35,9 @@ pub const STARTER: Starter = Starter {
     start,
 };
 
+/// A relayed connection takes two, and overlapping runs share this process.
+const RELAY_DESCRIPTORS: u64 = 16_384;
+
 struct Local {
     cluster: Cluster,
     /// Held until the nodes have ended.
@@ -46,6 +49,7 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
         plan,
         folder,
         mode,
+        relaying,
         exits,
         only_prepares,
         origin,
@@ -96,6 +100,12 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
     options.supervision = groups::supervision(&groups, exits);
     options.names = groups::names(&groups, folder);
     options.localhost = groups.iter().flat_map(System::localhost).collect();
+    options.relaying = relaying.clone();
+    if *relaying == Relaying::On {
+        super::allow_descriptors(RELAY_DESCRIPTORS);
+        let ports = groups.iter().flat_map(|it| it.definition.ports.values());
+        options.common_ports = ports.copied().collect();
+    }
     options.ordered_disks = plan.disk_model() == DiskModel::Ordered;
     options.ext4_disks = plan.disk_model() == DiskModel::Ext4;
     for node in plan.system.nodes.iter().filter(|_| plan.images.is_some()) {
@@ -164,6 +174,18 @@ impl Backend for Local {
 
     fn network(&self) -> Option<&Network> {
         self.cluster.packet_network()
+    }
+
+    fn traffic(&self, nodes: &[Name]) -> Option<Vec<Vec<u64>>> {
+        self.cluster.traffic(nodes)
+    }
+
+    fn time_to_retransmit(&self) -> Duration {
+        self.cluster.time_to_retransmit()
+    }
+
+    fn leak(&self) -> Option<Unavailable> {
+        self.cluster.leak()
     }
 
     fn restore(&self, node: &str, boot: &Boot) -> Result<Losses> {

@@ -10,7 +10,6 @@ use histories::Recorder;
 use maelstrom::{
     Challenge, Client, Cluster, ClusterSpec, MaelstromOptions, NodeClient, NodesSpec, Print, Shown,
 };
-use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use workloads::{KeyRing, Workload};
 
 use super::{Backend, Setup, Started, Starter};
@@ -48,7 +47,7 @@ fn start(
     let challenge = Challenge::by_name(name)
         .ok_or_else(|| Error::usage(format!("there is no workload {name}")))?;
     let nodes = plan.system.nodes.clone();
-    allow_descriptors(nodes.len() as u64 * DESCRIPTORS_PER_NODE);
+    super::allow_descriptors(nodes.len() as u64 * DESCRIPTORS_PER_NODE);
     let cluster = Cluster::open(cluster_spec(plan, options, folder), Instant::now())?;
     cluster.nodes().launch_all()?;
     let net = cluster.net().clone();
@@ -118,17 +117,6 @@ impl Backend for Cluster {
 
     fn stop(self: Box<Self>) -> Result<()> {
         Ok(Cluster::stop(&self)?)
-    }
-}
-
-/// Raises the soft descriptor limit, since the usual 1024 is too low for a large cluster's pipes.
-/// If that fails, starting a node reports the error.
-fn allow_descriptors(count: u64) {
-    if let Ok((soft, hard)) = getrlimit(Resource::RLIMIT_NOFILE)
-        && soft < count
-        && let Err(error) = setrlimit(Resource::RLIMIT_NOFILE, count.min(hard), hard)
-    {
-        tracing::warn!(%error, "failed to raise the limit on descriptors");
     }
 }
 

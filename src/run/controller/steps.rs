@@ -12,6 +12,7 @@ mod injection;
 mod notes;
 mod progress;
 mod read_back;
+mod relaying;
 mod setup;
 mod testing;
 
@@ -23,6 +24,7 @@ use std::time::Instant;
 
 use basics::{Context, Error, Result};
 use cluster::Mode;
+use cluster::network::Relaying;
 use faults::injector::{Injector, Ledger};
 use faults::kinds::Kind;
 use histories::{Fault, Recorder};
@@ -70,7 +72,11 @@ pub fn execute(plan: &Plan, folder: &RunFolder, mode: Mode, watch: &mut dyn FnMu
         let work = scope.spawn(move || {
             let name_gaps = |failure| disks::name_gaps(failure, plan, folder);
             let plan = plan.revealed().map_err(Failure::from);
-            let last = plan.and_then(|plan| start_run_and_stop(&plan, folder, mode, &notifier));
+            let last = plan.and_then(|plan| {
+                relaying::attempt(&plan, folder, mode, &notifier, |relaying| {
+                    start_run_and_stop(&plan, folder, mode, relaying, &notifier)
+                })
+            });
             // Only this process knows what the steps have captured.
             let last = folder.mask_secrets().map_err(Failure::from).and(last);
             notifier.send(last.map_err(name_gaps).unwrap_or_else(Notice::Failed));
@@ -92,13 +98,13 @@ fn start_run_and_stop(
     plan: &Plan,
     folder: &RunFolder,
     mode: Mode,
+    relaying: &Relaying,
     notifier: &Notifier,
 ) -> Result<Notice, Failure> {
     let (begun, boot) = (Instant::now(), Boot::take(folder)?);
     let rest = boot.as_ref().map(|boot| boot.rest_of(plan.clone()));
     let plan = rest.as_ref().unwrap_or(plan);
     let only_prepares = boot.is_some() || plan.schedule.disturbs_first_start();
-    setup::require_own_loopback(plan, mode)?;
     let (starter, exits) = (backends::of(plan), &Exits::default());
     let logs = Keeper::start(plan, folder, starter.has_definition, exits.excuses.clone())?;
     tracing::info!(backend = starter.name, ?mode, "starting the nodes");
@@ -110,6 +116,7 @@ fn start_run_and_stop(
         plan,
         folder,
         mode,
+        relaying,
         exits,
         only_prepares,
         origin: begun,
@@ -117,7 +124,7 @@ fn start_run_and_stop(
     let served = groups.iter().find(|it| it.definition.has_clients());
     let nodes = served.map(System::client_nodes).unwrap_or_default();
     let groups: Vec<Group<'_>> = groups.iter().map(Group::new).collect::<Result<_>>()?;
-    let (available, unavailable) = setup::split_by_availability(plan, backend.target())?;
+    let (mut available, unavailable) = setup::split_by_availability(plan, backend.target())?;
     for Group { system, .. } in &groups {
         setup::require_tools(plan, system)?;
         if !only_prepares {
@@ -127,13 +134,16 @@ fn start_run_and_stop(
         logs.share_roles(system);
         notifier.phase(system.describe());
     }
-    if !groups.is_empty() {
+    let announce = |unavailable| {
         notifier.send(Notice::Sandbox {
             namespaces: mode == Mode::Sandbox,
             hosts: plan.system.hosts.len() as u64,
             image: plan.system.docker.clone(),
             unavailable,
         });
+    };
+    if !groups.is_empty() {
+        announce(unavailable);
     }
     if examination::is_asked_for(folder) {
         let findings = doctor::examine(plan, folder, &*backend, &groups, &load, &logs)?;
@@ -147,6 +157,7 @@ fn start_run_and_stop(
     if !only_prepares {
         setup::find_leaders(plan, &groups, &*backend)?;
     }
+    relaying::revise(plan, &*backend, &mut available, &announce)?;
     let (clock, signal) = (Clock::default(), Signal::default());
     let recorder = Arc::new(setup::start_recorder(
         plan,
@@ -168,7 +179,7 @@ fn start_run_and_stop(
         nodes,
         clients: Clients::new(plan, load, signal.clone(), &recorder, clock.clone()),
         logs: &logs,
-        available,
+        available: available.clone(),
         active: Mutex::default(),
         quiet: quiet.transpose()?,
         led: Mutex::default(),
@@ -240,10 +251,11 @@ fn start_run_and_stop(
         }
         searched
     });
+    let revised = relaying::revise(plan, &*backend, &mut available, &announce);
     tracing::info!("stopping the nodes");
     let ended = backend.stop();
     let stopped = match unformed {
-        Some(unformed) => first_start::control(plan, folder, mode)
+        Some(unformed) => first_start::control(plan, folder, mode, relaying)
             .map(|()| unformed.record(&recorder))
             .and(stopped),
         None => stopped,
@@ -278,7 +290,7 @@ fn start_run_and_stop(
     let stopped = stopped?;
     let events = recorded.map_err(Error::failed)?.events;
     ended.map_err(|error| error.within("failed to end the nodes"))?;
-    Ok(Notice::Finished { stopped, events })
+    revised.map(|()| Notice::Finished { stopped, events })
 }
 
 /// A run with its nodes serving.
@@ -388,7 +400,7 @@ impl<'a> Group<'a> {
         on_change: &dyn Fn(Change<'_>),
     ) -> Result<()> {
         if self.system.infers_leader() {
-            let traffic = || backend.network()?.traffic(self.system.names());
+            let traffic = || backend.traffic(self.system.names());
             leaders.infer(plan, signal, &traffic, tally, on_change);
             return Ok(());
         }

@@ -23,6 +23,7 @@ use super::efforts::Efforts;
 use super::rare::Rare;
 use super::untried::THIN_PERCENT;
 use super::{Detour, Untried, measure, settings};
+use crate::plan::SandboxMode;
 use crate::plan::disks::DiskModel;
 use crate::plan::format::Plan;
 use crate::plan::options::PlanArgs;
@@ -149,6 +150,10 @@ impl Experiments {
             sizes.retain(|nodes| *nodes > 1);
         }
         let named = asked.as_deref().map_or(Ok(None), scenarios::named)?;
+        if base.sandbox == SandboxMode::Plain {
+            // A run that plays only some of them must get the relay too.
+            base.require_relay_for(named.iter().flatten().copied());
+        }
         let mut wanted = named
             .clone()
             .unwrap_or_else(|| scenarios::built_in().collect());
@@ -431,7 +436,8 @@ impl Experiments {
     /// Records what a run exercised, and what the machine refused.
     pub(super) fn learn(&mut self, run: &RunSummary) {
         let lacks = |kind: &Kind| run.unavailable.iter().any(|it| it.kind == kind.name());
-        self.base.faults.kinds.retain(|kind, _| !lacks(kind));
+        // One failed start under the relay must not cost the campaign a kind that has worked.
+        (self.base.faults.kinds).retain(|kind, _| !lacks(kind) || self.exercised.contains(kind));
         let exercised = run
             .exercised
             .iter()

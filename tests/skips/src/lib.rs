@@ -33,6 +33,10 @@ pub enum Lacks {
     Netem,
     /// The means to end a TCP connection from outside its process.
     Resets,
+    /// The permission to hold system calls with a seccomp listener.
+    Relay,
+    /// The IPv6 loopback address.
+    Ipv6,
     /// Transparent huge pages.
     HugePages,
     /// A Docker engine.

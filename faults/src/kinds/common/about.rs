@@ -253,6 +253,12 @@ impl Kind {
         matches!(self.about().needs, Needs::Commands)
     }
 
+    /// Returns whether this is a network fault for which a relay of TCP connections is enough.
+    pub fn needs_only_connections(self) -> bool {
+        matches!(self.about().needs, Needs::Cuts | Needs::Resets)
+            || matches!(self, Kind::Delay | Kind::RefuseConnections)
+    }
+
     /// Returns whether processes that exchange messages are enough, as in a Maelstrom run.
     pub fn needs_only_messages(self) -> bool {
         let needs = &self.about().needs;

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use basics::{Error, Result};
 use cluster::Mode;
+use cluster::network::Relaying;
 use faults::injector::Injector;
 use faults::schedule::Schedule;
 use systems::definition::Moment;
@@ -86,7 +87,12 @@ impl Run<'_> {
 ///
 /// # Errors
 /// Fails as an ordinary run would. The set-up is then to blame, and not the faults.
-pub(super) fn control(plan: &Plan, folder: &RunFolder, mode: Mode) -> Result<()> {
+pub(super) fn control(
+    plan: &Plan,
+    folder: &RunFolder,
+    mode: Mode,
+    relaying: &Relaying,
+) -> Result<()> {
     let plan = &Plan {
         schedule: Schedule::default(),
         images: None,
@@ -98,6 +104,7 @@ pub(super) fn control(plan: &Plan, folder: &RunFolder, mode: Mode) -> Result<()>
         plan,
         folder: &folder,
         mode,
+        relaying,
         exits: &Exits::default(),
         only_prepares: false,
         origin: Instant::now(),

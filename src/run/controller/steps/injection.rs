@@ -304,10 +304,8 @@ impl Run<'_> {
     pub(super) fn back_off_ms(&self) -> u64 {
         let estimate = (self.reconnected.lock()).saturating_duration_since(Instant::now());
         // TCP's wait also grows across several short faults, and the kernel can tell by how much.
-        let network = (self.backend.network()).filter(|_| self.plan.deterministic.is_none());
-        let nodes = self.plan.system.nodes.iter();
-        let timers = nodes.filter_map(|node| Some(network?.time_to_retransmit(node)));
-        ms(timers.fold(estimate, Duration::max)).min(BACK_OFF_MAX_MS)
+        let timer = (self.plan.deterministic.is_none()).then(|| self.backend.time_to_retransmit());
+        ms(estimate.max(timer.unwrap_or_default())).min(BACK_OFF_MAX_MS)
     }
 
     /// Starts the nodes that died of a fault after its healing, which would have started them, and

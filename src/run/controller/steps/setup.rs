@@ -116,24 +116,6 @@ pub(super) fn require_tools(plan: &Plan, system: &System) -> Result<(), Failure>
     ))))
 }
 
-/// Without a sandbox, the nodes of runs side by side would answer each other's clients.
-pub(super) fn require_own_loopback(plan: &Plan, mode: cluster::Mode) -> Result<(), Failure> {
-    if mode == cluster::Mode::Sandbox
-        || plan
-            .system
-            .definitions()
-            .iter()
-            .all(|group| group.localhost.is_empty())
-    {
-        return Ok(());
-    }
-    Err(Failure::unavailable(
-        "a definition with [localhost] runs only in the sandbox, not with --plain, --hosts or \
-         --docker (hint: `whitewater doctor` says whether this machine allows one)"
-            .to_owned(),
-    ))
-}
-
 /// Refuses gRPC requests that the nodes' services do not have.
 pub(super) fn require_methods(
     system: &System,

@@ -84,10 +84,7 @@ impl Doctor<'_> {
             Ok(server) => server,
             Err(attempts) => return vec![Finding::unless("a write is read back", attempts)],
         };
-        let traffic_before = self
-            .backend
-            .network()
-            .and_then(|network| network.traffic(nodes));
+        let traffic_before = self.backend.traffic(nodes);
         // An election may come between any two operations, and is no mistake of the definition.
         let mut rounds = self.rounds(session);
         if !rounds.iter().any(Round::is_clean) && self.await_service(session, nodes).is_ok() {
@@ -195,11 +192,7 @@ impl Doctor<'_> {
             return Finding::open(STATEMENT, "not tried: no node took a second write");
         };
         let joined = self.within(SETTLE_LIMIT, || {
-            let traffic = traffic_before.as_ref().zip(
-                self.backend
-                    .network()
-                    .and_then(|network| network.traffic(nodes)),
-            );
+            let traffic = traffic_before.as_ref().zip(self.backend.traffic(nodes));
             let has_sent = |from: usize, to: usize| {
                 traffic
                     .as_ref()

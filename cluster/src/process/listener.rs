@@ -1,7 +1,7 @@
 //! Holds chosen system calls of a process and its descendants, by seccomp_unotify(2).
 
 use std::mem::offset_of;
-use std::os::fd::{AsRawFd, OwnedFd, RawFd};
+use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd, RawFd};
 
 use libc::{
     BPF_ABS, BPF_JEQ, BPF_JMP, BPF_JSET, BPF_LD, BPF_RET, BPF_W, c_long, seccomp_data,
@@ -9,7 +9,7 @@ use libc::{
 };
 use nix::errno::Errno;
 
-use crate::disk::mount::owned;
+use super::owned;
 
 /// From linux/audit.h. A program of another architecture numbers its calls differently.
 const ARCHITECTURE: Option<u32> = if cfg!(target_arch = "x86_64") {
@@ -28,6 +28,12 @@ pub(crate) struct Listener(OwnedFd);
 impl AsRawFd for Listener {
     fn as_raw_fd(&self) -> RawFd {
         self.0.as_raw_fd()
+    }
+}
+
+impl AsFd for Listener {
+    fn as_fd(&self) -> BorrowedFd<'_> {
+        self.0.as_fd()
     }
 }
 
@@ -84,6 +90,32 @@ impl Listener {
             )
         };
         Errno::result(done).map(drop)
+    }
+
+    /// Ends a call with a new descriptor of this file, and returns its number. Needs Linux 5.14.
+    pub fn answer_with(
+        &self,
+        id: u64,
+        file: BorrowedFd<'_>,
+        closes_at_exec: bool,
+    ) -> nix::Result<RawFd> {
+        let addition = libc::seccomp_notif_addfd {
+            id,
+            flags: libc::SECCOMP_ADDFD_FLAG_SEND as u32,
+            srcfd: file.as_raw_fd().cast_unsigned(),
+            newfd: 0,
+            newfd_flags: libc::O_CLOEXEC.cast_unsigned() * u32::from(closes_at_exec),
+        };
+        let request = libc::SECCOMP_IOCTL_NOTIF_ADDFD;
+        // SAFETY: the structure is the one that this request reads, and outlives the call.
+        Errno::result(unsafe { libc::ioctl(self.0.as_raw_fd(), request, &raw const addition) })
+    }
+
+    /// Returns whether a call still waits for its answer.
+    pub fn is_waiting(&self, id: u64) -> bool {
+        let request = libc::SECCOMP_IOCTL_NOTIF_ID_VALID;
+        // SAFETY: this request reads one 64-bit number, which outlives the call.
+        unsafe { libc::ioctl(self.0.as_raw_fd(), request, &raw const id) == 0 }
     }
 }
 

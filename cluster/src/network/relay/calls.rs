@@ -1,0 +1,530 @@
+//! Serves the held socket calls of one host.
+//!
+//! The relay creates each TCP socket itself, hands it to the caller and keeps a copy, because Docker
+//! refuses pidfd_getfd(2). It binds and connects the copy in the caller's place. The program's own
+//! descriptor is never replaced, so its options and epoll registrations stay.
+
+use std::collections::HashMap;
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::os::fd::{AsFd, AsRawFd};
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use libc::c_long;
+use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
+use socket2::{Domain, Protocol, SockAddr, Socket, Type};
+use tokio::io::Interest;
+use tokio::io::unix::AsyncFd;
+use tokio::net::TcpListener;
+
+use super::Shared;
+use super::caller::{Address, Call};
+use super::connection::{self, Route, leave_port_to_connect};
+use super::leak::Leak;
+use super::links::Way;
+use super::services::is_localhost;
+use crate::process::listener::{Listener, Selector};
+
+pub(super) const HELD: &[Selector] = &[
+    // SOCK_STREAM is 1.
+    (libc::SYS_socket, Some((1, libc::SOCK_STREAM))),
+    (libc::SYS_bind, None),
+    (libc::SYS_listen, None),
+    (libc::SYS_connect, None),
+    (libc::SYS_getpeername, None),
+    // The rest are only watched for leaks. send(2) is sendto(2) without an address.
+    (libc::SYS_sendto, Some((5, !0))),
+    (libc::SYS_sendmsg, Some((2, libc::MSG_FASTOPEN))),
+    (libc::SYS_io_uring_setup, None),
+];
+
+/// How soon a copy is closed after the program has closed its socket unused.
+const RELEASE_PERIOD: Duration = Duration::from_millis(10);
+
+/// The TCP sockets that the relay has made and still cares about, by inode.
+#[derive(Default)]
+pub(super) struct Sockets(HashMap<u64, Made>);
+
+struct Made {
+    /// The program's descriptor, under /proc.
+    descriptor: PathBuf,
+    stage: Stage,
+}
+
+enum Stage {
+    /// Our copy, until the socket listens or connects. It would keep the socket open.
+    Unused(Arc<Socket>),
+    /// The same after a refusal, since the program may try again.
+    Refused(Arc<Socket>),
+    Relayed {
+        /// The address that the program has connected it to.
+        peer: Vec<u8>,
+        /// Is gone once it has accepted the connection.
+        door: Weak<TcpListener>,
+    },
+    Ended,
+}
+
+impl Sockets {
+    fn copy(&self, inode: u64) -> Option<Arc<Socket>> {
+        match &self.0.get(&inode)?.stage {
+            Stage::Unused(copy) | Stage::Refused(copy) => Some(Arc::clone(copy)),
+            Stage::Relayed { .. } | Stage::Ended => None,
+        }
+    }
+
+    pub fn note_end(&mut self, inode: u64) {
+        let made = self.0.get_mut(&inode);
+        if let Some(made) = made.filter(|made| matches!(made.stage, Stage::Relayed { .. })) {
+            made.stage = Stage::Ended;
+        }
+    }
+
+    /// Returns whether the program still has this socket.
+    pub fn is_open(&self, inode: u64) -> bool {
+        (self.0.get(&inode)).is_some_and(|made| leads_to(&made.descriptor, inode))
+    }
+
+    fn release_closed(&mut self) {
+        self.0.retain(|inode, made| match &made.stage {
+            Stage::Relayed { .. } => true,
+            _ if leads_to(&made.descriptor, *inode) => true,
+            // The program may have moved it to another number. The clients share our descriptors.
+            Stage::Unused(copy) => {
+                let ours = copy.as_raw_fd().to_string();
+                let all = made.descriptor.parent().and_then(|it| it.read_dir().ok());
+                let mut all = all.into_iter().flatten().flatten().map(|it| it.path());
+                let moved = all.find(|it| !it.ends_with(&ours) && leads_to(it, *inode));
+                moved.map(|moved| made.descriptor = moved).is_some()
+            }
+            Stage::Refused(_) | Stage::Ended => false,
+        });
+    }
+}
+
+/// Reads only the link, since the file behind it could be on a disk that hangs.
+fn leads_to(descriptor: &Path, inode: u64) -> bool {
+    fs::read_link(descriptor).is_ok_and(|it| it == Path::new(&format!("socket:[{inode}]")))
+}
+
+pub(super) async fn release_closed_sockets(shared: &Shared) {
+    loop {
+        tokio::time::sleep(RELEASE_PERIOD).await;
+        shared.sockets.lock().release_closed();
+    }
+}
+
+/// Serves a listener until the last thread under its filter has ended.
+pub(super) async fn serve(shared: Arc<Shared>, host: usize, listener: Listener) {
+    let listener = Arc::new(listener);
+    let serve_all = async {
+        let (shared_listener, interest) = (Arc::clone(&listener), Interest::READABLE);
+        // SAFETY: a listener owns its descriptor and never changes it, and the `Arc` keeps it open.
+        let watched = unsafe { AsyncFd::register_with_interest(shared_listener, interest) }?;
+        loop {
+            let mut readiness = watched.readable().await?;
+            // Receiving would block if no call waits.
+            match events(&*listener) {
+                events if events.contains(PollFlags::POLLIN) => {
+                    // An error means that the caller was killed or interrupted.
+                    if let Ok(held) = listener.receive() {
+                        let listener = Arc::clone(&listener);
+                        answer(
+                            &shared,
+                            &Call {
+                                listener,
+                                held,
+                                host,
+                            },
+                        );
+                    }
+                    tokio::task::coop::consume_budget().await;
+                }
+                events if events.contains(PollFlags::POLLHUP) => return io::Result::Ok(()),
+                _ => readiness.clear_ready(),
+            }
+        }
+    };
+    if let Err(error) = serve_all.await {
+        shared.links.note_leak(host, None, &error.into());
+    }
+}
+
+fn events(file: &impl AsFd) -> PollFlags {
+    let mut polled = [PollFd::new(file.as_fd(), PollFlags::POLLIN)];
+    while poll(&mut polled, PollTimeout::ZERO) == Err(nix::errno::Errno::EINTR) {}
+    polled[0].revents().unwrap_or(PollFlags::empty())
+}
+
+/// What becomes of a call.
+enum Reply {
+    /// The kernel makes it.
+    Proceed,
+    Return(io::Result<()>),
+    /// It has its answer, or a task will give that.
+    Given,
+}
+
+fn answer(shared: &Arc<Shared>, call: &Call) {
+    let reply = match c_long::from(call.held.data.nr) {
+        libc::SYS_socket => socket(shared, call),
+        libc::SYS_bind => bind(shared, call),
+        libc::SYS_listen => listen(shared, call),
+        libc::SYS_connect => connect(shared, call),
+        libc::SYS_getpeername => peer_name(shared, call),
+        libc::SYS_sendto if call.int(3) & libc::MSG_FASTOPEN == 0 => send_to(shared, call),
+        libc::SYS_sendto | libc::SYS_sendmsg => Err(Leak::FastOpen),
+        // libuv sets up a ring for every loop, and does as well without. Node.js would never be cut.
+        _ if call.has_libuv() => Ok(Reply::Return(Err(nix::errno::Errno::ENOSYS.into()))),
+        _ => Err(Leak::IoUring),
+    };
+    let reply = reply.unwrap_or_else(|leak| {
+        // The kernel itself rejects a bad descriptor or pointer.
+        let is_mistake = matches!(&leak, Leak::Unserved(error)
+            if error.kind() == ErrorKind::NotFound || error.raw_os_error() == Some(libc::EIO));
+        if !is_mistake && call.is_waiting() {
+            shared.links.note_leak(call.host, None, &leak);
+        }
+        Reply::Proceed
+    });
+    match reply {
+        Reply::Proceed => call.answer(None),
+        Reply::Return(result) => call.answer(Some(result)),
+        Reply::Given => {}
+    }
+}
+
+fn socket(shared: &Shared, call: &Call) -> Result<Reply, Leak> {
+    let [family, kind, protocol] = [0, 1, 2].map(|at| call.int(at));
+    let is_tcp = [libc::AF_INET, libc::AF_INET6].contains(&family)
+        && kind & !(libc::SOCK_NONBLOCK | libc::SOCK_CLOEXEC) == libc::SOCK_STREAM
+        && [0, libc::IPPROTO_TCP, libc::IPPROTO_MPTCP].contains(&protocol);
+    if !is_tcp {
+        return Ok(Reply::Proceed);
+    }
+    let descriptors = call.descriptors()?;
+    let protocol = Some(Protocol::from(protocol));
+    let copy = match Socket::new(Domain::from(family), Type::from(kind), protocol) {
+        Err(error) if error.raw_os_error() == Some(libc::EMFILE) => return Err(error.into()),
+        // The kernel will tell the caller the same.
+        Err(_) => return Ok(Reply::Proceed),
+        Ok(copy) => copy,
+    };
+    let inode = fs::metadata(format!("/proc/self/fd/{}", copy.as_raw_fd()))?.ino();
+    let closes_at_exec = kind & libc::SOCK_CLOEXEC != 0;
+    match (call.listener).answer_with(call.held.id, copy.as_fd(), closes_at_exec) {
+        Ok(number) => {
+            let descriptor = descriptors.join(number.to_string());
+            let stage = Stage::Unused(copy.into());
+            (shared.sockets.lock().0).insert(inode, Made { descriptor, stage });
+            Ok(Reply::Given)
+        }
+        // The caller is at its own limit of descriptors.
+        Err(error @ nix::errno::Errno::EMFILE) => Ok(Reply::Return(Err(error.into()))),
+        Err(error) => Err(io::Error::from(error).into()),
+    }
+}
+
+fn bind(shared: &Shared, call: &Call) -> Result<Reply, Leak> {
+    let asked = match Address::parse(&call.address_bytes(1)?) {
+        Address::Ip(asked) => asked,
+        Address::Unix(path) => {
+            (shared.services.lock().unix).insert(call.canonical(path), call.host);
+            return Ok(Reply::Proceed);
+        }
+        Address::Other => return Ok(Reply::Proceed),
+    };
+    // A program may have tried this port with a socket that only our copy keeps open.
+    shared.sockets.lock().release_closed();
+    let Some(copy) = shared.sockets.lock().copy(call.inode()?) else {
+        let (protocol, port) = (call.protocol()?, asked.port());
+        // Programs that only ask, as for a name, take any address and any port.
+        let can_be_found = port != 0 || !asked.ip().to_canonical().is_unspecified();
+        return match can_be_found && !is_tcp(&protocol) {
+            true => Err(Leak::Protocol { protocol, port }),
+            false => Ok(Reply::Proceed),
+        };
+    };
+    let mut services = shared.services.lock();
+    let bound = match services.moved(call.host, asked, copy.only_v6().unwrap_or(false)) {
+        Some(own) => in_family_of(&copy, (own, asked.port()).into()).and_then(|it| copy.bind(&it)),
+        None => copy.bind(&asked.into()),
+    };
+    if bound.is_ok() && asked.port() != 0 {
+        services.note(call.host, asked.ip(), local_address(&copy)?);
+    }
+    Ok(Reply::Return(bound))
+}
+
+fn listen(shared: &Shared, call: &Call) -> Result<Reply, Leak> {
+    let (inode, mut sockets) = (call.inode()?, shared.sockets.lock());
+    let Some(copy) = sockets.copy(inode) else {
+        return Ok(Reply::Proceed);
+    };
+    let listens = copy.listen(call.int(1));
+    if listens.is_ok() {
+        sockets.0.remove(&inode);
+        let (real, mut services) = (local_address(&copy)?, shared.services.lock());
+        if !services.has_bound(call.host, real.port()) {
+            services.note(call.host, real.ip(), real);
+        }
+    }
+    Ok(Reply::Return(listens))
+}
+
+/// Checks that a host which has accepted a connection is one whose calls are held.
+pub(super) fn check_listener(shared: &Shared, host: usize, port: u16) {
+    if !shared.services.lock().has_bound(host, port) {
+        (shared.links).note_leak(host, None, &Leak::UnseenListener(port));
+    }
+}
+
+fn connect(shared: &Arc<Shared>, call: &Call) -> Result<Reply, Leak> {
+    let mut spelled = call.address_bytes(1)?;
+    let (address, inode) = (Address::parse(&spelled), call.inode()?);
+    let copy = shared.sockets.lock().copy(inode);
+    let (Address::Ip(asked), Some(copy)) = (&address, copy) else {
+        return connect_without_copy(shared, call, inode, address);
+    };
+    let (found, source) = {
+        let services = shared.services.lock();
+        (
+            services.find(call.host, *asked),
+            services.source(call.host, *asked),
+        )
+    };
+    let own = local_address(&copy)?;
+    if asked.is_ipv4() != own.is_ipv4() {
+        // The kernel rejects it.
+        return Ok(Reply::Proceed);
+    }
+    spelled.resize(SockAddr::from(own).len() as usize, 0);
+    let socket = Connecting {
+        inode,
+        copy,
+        spelled,
+    };
+    let Some((to, target)) = found else {
+        if !is_localhost(asked.ip()) {
+            shared.sockets.lock().0.remove(&inode);
+            return Ok(Reply::Proceed);
+        }
+        // If the kernel made the call, a node could begin to listen there before it does.
+        socket.connect(shared, call, *asked, None);
+        return Ok(Reply::Given);
+    };
+    let is_link = shared.links.is_link(call.host, to);
+    if (is_link || target.is_ipv4()) && !can_reach_ipv4(&socket.copy, own) {
+        return if is_link {
+            Err(Leak::Ipv6)
+        } else {
+            Ok(Reply::Proceed)
+        };
+    }
+    if !is_link {
+        socket.connect(shared, call, target, None);
+        return Ok(Reply::Given);
+    }
+    // Some programs learn their own address from a connection to a peer.
+    if let Some(source) = source.filter(|_| own.ip().is_unspecified() && own.port() == 0) {
+        leave_port_to_connect(&*socket.copy)?;
+        (socket.copy).bind(&in_family_of(&socket.copy, (source, 0).into())?)?;
+    }
+    let (from, ports) = (call.host, [own.port(), asked.port()]);
+    let route = Route {
+        way: Way { from, to, ports },
+        source,
+        target,
+    };
+    tokio::spawn(connection::serve(
+        Arc::clone(shared),
+        call.clone(),
+        socket,
+        route,
+    ));
+    Ok(Reply::Given)
+}
+
+fn can_reach_ipv4(socket: &Socket, own: SocketAddr) -> bool {
+    let is_v6_only = || socket.only_v6().unwrap_or(false) && socket.set_only_v6(false).is_err();
+    own.ip().to_canonical().is_ipv4() || own.ip().is_unspecified() && !is_v6_only()
+}
+
+fn connect_without_copy(
+    shared: &Shared,
+    call: &Call,
+    inode: u64,
+    address: Address,
+) -> Result<Reply, Leak> {
+    // Programs connect a second time to learn how the first has ended.
+    let mut sockets = shared.sockets.lock();
+    match sockets.0.get(&inode).map(|made| &made.stage) {
+        Some(Stage::Ended) if address != Address::Other => {
+            sockets.0.remove(&inode);
+            Ok(Reply::Return(Err(io::Error::from_raw_os_error(
+                libc::ECONNREFUSED,
+            ))))
+        }
+        Some(Stage::Relayed { .. }) if address == Address::Other => {
+            // It disconnects, and could then connect anew.
+            sockets.0.remove(&inode);
+            Ok(Reply::Proceed)
+        }
+        Some(_) => Ok(Reply::Proceed),
+        None => {
+            drop(sockets);
+            check_destination(shared, call, address)
+        }
+    }
+}
+
+fn send_to(shared: &Shared, call: &Call) -> Result<Reply, Leak> {
+    // Each datagram comes here, so a cluster that speaks UDP should not pay more than it must.
+    if shared.links.leak().is_some() {
+        return Ok(Reply::Proceed);
+    }
+    match Address::parse(&call.address_bytes(4)?) {
+        // A connected TCP socket ignores the address.
+        Address::Ip(_) if is_tcp(&call.protocol()?) => Ok(Reply::Proceed),
+        address => check_destination(shared, call, address),
+    }
+}
+
+/// Notes a leak if a socket that does not go through the relay reaches another host at this address.
+fn check_destination(shared: &Shared, call: &Call, address: Address) -> Result<Reply, Leak> {
+    let services = shared.services.lock();
+    let reached = match address {
+        Address::Unix(path) => {
+            let path = call.canonical(path);
+            let leak = Leak::UnixSocket(path.display().to_string());
+            services.unix.get(&path).map(|to| (*to, leak))
+        }
+        Address::Ip(asked) => match (call.protocol()?, asked.port()) {
+            (protocol, _) if is_tcp(&protocol) => {
+                (services.find(call.host, asked)).map(|(to, _)| (to, Leak::UnknownSocket))
+            }
+            // Programs also connect a UDP socket to any port, only to learn their own address.
+            (protocol, port) => (services.node_at(asked.ip()))
+                .filter(|_| protocol != "UDP" || is_udp_port(port))
+                .map(|to| (to, Leak::Protocol { protocol, port })),
+        },
+        Address::Other => None,
+    };
+    drop(services);
+    if let Some((to, leak)) = reached.filter(|(to, _)| shared.links.is_link(call.host, *to)) {
+        shared.links.note_leak(call.host, Some(to), &leak);
+    }
+    Ok(Reply::Proceed)
+}
+
+fn is_tcp(protocol: &str) -> bool {
+    protocol.ends_with("TCP")
+}
+
+fn is_udp_port(port: u16) -> bool {
+    let sockets = [procfs::net::udp(), procfs::net::udp6()].into_iter();
+    (sockets.flatten().flatten()).any(|socket| socket.local_address.port() == port)
+}
+
+fn peer_name(shared: &Shared, call: &Call) -> Result<Reply, Leak> {
+    let (inode, sockets) = (call.inode()?, shared.sockets.lock());
+    let has_arrived = |door: Arc<TcpListener>| events(&*door).contains(PollFlags::POLLIN);
+    match sockets.0.get(&inode).map(|made| &made.stage) {
+        // While it is not connected, the kernel must say so. Some programs test for that.
+        Some(Stage::Relayed { peer, door }) if door.upgrade().is_none_or(has_arrived) => {
+            call.return_address(peer)?;
+            Ok(Reply::Return(Ok(())))
+        }
+        _ => Ok(Reply::Proceed),
+    }
+}
+
+/// A socket whose connect(2) is held.
+pub(super) struct Connecting {
+    pub inode: u64,
+    copy: Arc<Socket>,
+    /// The address in the call.
+    spelled: Vec<u8>,
+}
+
+impl Connecting {
+    /// Fails the call at once, also if it does not block. The program then has no reason to put the
+    /// socket into an epoll set, where our copy would keep it after it was closed.
+    pub fn fail(self, shared: &Shared, call: &Call, error: io::Error) {
+        if let Some(made) = shared.sockets.lock().0.get_mut(&self.inode) {
+            made.stage = Stage::Refused(self.copy);
+        }
+        call.answer(Some(Err(error)));
+    }
+
+    /// Connects the socket to `address` instead, and answers the call. That is the address of `door`,
+    /// or of a target that no fault can come before. Returns the socket's own address, unless it failed.
+    pub fn connect(
+        self,
+        shared: &Shared,
+        call: &Call,
+        address: SocketAddr,
+        door: Option<&Arc<TcpListener>>,
+    ) -> Option<SocketAddr> {
+        // A signal has interrupted the call, and it may come again.
+        if !call.is_waiting() {
+            return None;
+        }
+        let blocks = !self.copy.nonblocking().unwrap_or(true);
+        let connected = match begin_to_connect(&self.copy, address, blocks) {
+            Err(error) if error.raw_os_error() != Some(libc::EINPROGRESS) => {
+                self.fail(shared, call, error);
+                return None;
+            }
+            connected => connected,
+        };
+        let own = local_address(&self.copy).ok();
+        // Our copy must be gone before the caller can close its own.
+        drop(self.copy);
+        let sockets = &mut shared.sockets.lock().0;
+        match (sockets.get_mut(&self.inode), door.map(Arc::downgrade)) {
+            (Some(made), Some(door)) => {
+                let peer = self.spelled;
+                made.stage = Stage::Relayed { peer, door };
+            }
+            _ => drop(sockets.remove(&self.inode)),
+        }
+        // A second connect that blocks waits for the first, whatever its address.
+        call.answer((!blocks || connected.is_ok()).then_some(connected));
+        own
+    }
+}
+
+/// Connects without waiting. A refusal, which on loopback comes at once, is returned at once.
+fn begin_to_connect(socket: &Socket, address: SocketAddr, blocks: bool) -> io::Result<()> {
+    let address = in_family_of(socket, address)?;
+    socket.set_nonblocking(true)?;
+    let mut connected = socket.connect(&address);
+    let is_pending = |error: &io::Error| error.raw_os_error() == Some(libc::EINPROGRESS);
+    if connected.as_ref().is_err_and(is_pending) && events(socket).contains(PollFlags::POLLHUP) {
+        connected = socket.connect(&address);
+    }
+    socket.set_nonblocking(!blocks).and(connected)
+}
+
+pub(super) fn local_address(socket: &Socket) -> io::Result<SocketAddr> {
+    (socket.local_addr()?.as_socket()).ok_or_else(|| ErrorKind::InvalidInput.into())
+}
+
+/// Spells an address as this socket takes it. An IPv6 socket must then accept IPv4 too.
+fn in_family_of(socket: &Socket, address: SocketAddr) -> io::Result<SockAddr> {
+    let mapped = |ip: Ipv4Addr| (IpAddr::from(ip.to_ipv6_mapped()), address.port());
+    match address.ip() {
+        IpAddr::V4(ip) if socket.domain()? == Domain::IPV6 => {
+            if socket.only_v6()? {
+                socket.set_only_v6(false)?;
+            }
+            Ok(SocketAddr::from(mapped(ip)).into())
+        }
+        _ => Ok(address.into()),
+    }
+}

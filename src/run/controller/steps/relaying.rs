@@ -1,0 +1,133 @@
+//! Whether a run in plain mode gets the relay for its network faults, and what happens if that does
+//! not suit the cluster.
+
+use std::fs;
+
+use basics::Context;
+use cluster::Mode;
+use cluster::network::Relaying;
+use faults::kinds::{Family, Kind};
+
+use super::{first_start, setup};
+use crate::interrupt::STOP_FILE;
+use crate::notice::{Failure, Notice, Notifier, UnavailableFault};
+use crate::plan::SandboxMode;
+use crate::plan::format::Plan;
+use crate::run::backends::{self, Backend};
+use crate::store::RunFolder;
+
+/// The directory of a run that keeps the nodes of a start that failed under the relay.
+const FAILED_NODES: &str = "nodes-under-relay";
+
+/// Makes the run with the relay if it needs one. If the cluster does not start so, makes it without.
+pub(super) fn attempt(
+    plan: &Plan,
+    folder: &RunFolder,
+    mode: Mode,
+    notifier: &Notifier,
+    run: impl Fn(&Relaying) -> Result<Notice, Failure>,
+) -> Result<Notice, Failure> {
+    let relaying = choose(plan, mode)?;
+    if relaying != Relaying::On || has_localhost(plan) {
+        return run(&relaying);
+    }
+    // A start that fails under faults cannot be repeated, since the history has begun by then.
+    let tried = match plan.schedule.disturbs_first_start() {
+        true => first_start::control(plan, folder, mode, &relaying).map_err(Failure::from),
+        false => Ok(()),
+    };
+    let mut failure = match tried.and_then(|()| run(&relaying)) {
+        Err(failure) if !failure.is_unavailable => failure,
+        ended => return ended,
+    };
+    if folder.path().join(STOP_FILE).exists() {
+        return Err(failure);
+    }
+    // The live check is reading the history by now, so the run cannot begin anew.
+    if folder.history_path(plan.history_format.into()).exists() {
+        failure.text += "\nthe nodes and clients ran under the relay of plain mode; --plain runs \
+                         without it, unless you name a network fault";
+        return Err(failure);
+    }
+    let (nodes, kept) = (
+        folder.path().join("nodes"),
+        folder.path().join(FAILED_NODES),
+    );
+    if nodes.exists() {
+        fs::rename(nodes, &kept).or_failed(format!("failed to create {}", kept.display()))?;
+    }
+    notifier.phase(format!(
+        "the cluster did not start under the relay (see {FAILED_NODES}/): trying without it"
+    ));
+    let lines = Vec::from_iter(failure.text.lines().map(str::trim));
+    run(&Relaying::after_failure(&lines.join(" | ")))
+}
+
+fn choose(plan: &Plan, mode: Mode) -> Result<Relaying, Failure> {
+    if mode == Mode::Sandbox {
+        return Ok(Relaying::Unasked);
+    }
+    let is_wanted = backends::of(plan).wants_sandbox && (has_localhost(plan) || needs_relay(plan));
+    let relaying = match is_wanted {
+        true => Relaying::if_possible(),
+        false => Relaying::Unasked,
+    };
+    // Otherwise, the nodes of runs side by side would answer each other's clients.
+    let why = match &relaying {
+        Relaying::Impossible(why) => why.to_string(),
+        _ => "--hosts and --docker have neither".to_owned(),
+    };
+    match relaying != Relaying::On && has_localhost(plan) {
+        true => Err(no_own_localhost(&why)),
+        false => Ok(relaying),
+    }
+}
+
+/// Returns whether the plan has a fault that the relay can inject. With `--plain`, the user must have
+/// asked for that fault: the relay costs speed, and takes `sudo` from the nodes.
+fn needs_relay(plan: &Plan) -> bool {
+    let kinds = || plan.faults.kinds.keys().copied();
+    let others = Vec::from_iter(kinds().filter(|kind| kind.family() != Family::Network));
+    let is_named = |kind: Kind| {
+        plan.faults.are_asked_for()
+            || plan.faults.must_have.contains(&kind)
+            || plan.scenario_that_needs(kind, &others).is_some()
+    };
+    let mut relayed = kinds().filter(|kind| kind.needs_only_connections());
+    relayed.any(|kind| plan.sandbox == SandboxMode::Auto || is_named(kind))
+}
+
+fn has_localhost(plan: &Plan) -> bool {
+    (plan.system.definitions().iter()).any(|group| !group.localhost.is_empty())
+}
+
+fn no_own_localhost(why: &str) -> Failure {
+    Failure::unavailable(format!(
+        "a definition with [localhost] runs only in the sandbox or under the relay of plain mode: {why}"
+    ))
+}
+
+/// Takes the relay's faults out of `available` if traffic has begun to pass it by, and gives all
+/// unavailable faults to `announce`.
+///
+/// # Errors
+/// Fails if the user has asked for one of those.
+pub(super) fn revise(
+    plan: &Plan,
+    backend: &dyn Backend,
+    available: &mut Vec<Kind>,
+    announce: &dyn Fn(Vec<UnavailableFault>),
+) -> Result<(), Failure> {
+    let Some(why) = backend.leak() else {
+        return Ok(());
+    };
+    if has_localhost(plan) {
+        return Err(no_own_localhost(&why.to_string()));
+    }
+    let (left, unavailable) = setup::split_by_availability(plan, backend.target())?;
+    if left != *available {
+        *available = left;
+        announce(unavailable);
+    }
+    Ok(())
+}
