@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures how often an inferred leader is the true one. docs/systems.md has the method and the results.
+"""Measures how often an inferred leader is the true one. docs/evidence.md has the method and the results.
 
 Each library's campaign is a folder under OUT, so the same command resumes where it was stopped.
 """

@@ -16,6 +16,8 @@ mod connection;
 mod leak;
 mod links;
 mod services;
+mod sockets;
+mod tcp;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -99,7 +101,7 @@ struct Shared {
     runtime: Handle,
     links: Links,
     services: Mutex<Services>,
-    sockets: Mutex<calls::Sockets>,
+    sockets: Mutex<sockets::Sockets>,
 }
 
 impl Relay {
@@ -124,7 +126,7 @@ impl Relay {
                 tokio::select! {
                     _ = stopped => {}
                     () = served.links.flap() => {}
-                    () = calls::release_closed_sockets(&served) => {}
+                    () = sockets::release_closed_sockets(&served) => {}
                 }
             });
         };
@@ -151,7 +153,7 @@ impl Relay {
     /// Takes in that a node has accepted a connection on this port.
     pub fn note_service(&self, node: &str, port: u16) {
         if let Some(node) = self.shared.links.host(node) {
-            calls::check_listener(&self.shared, node, port);
+            leak::check_listener(&self.shared, node, port);
         }
     }
 

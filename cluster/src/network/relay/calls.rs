@@ -4,18 +4,15 @@
 //! refuses pidfd_getfd(2). It binds and connects the copy in the caller's place. The program's own
 //! descriptor is never replaced, so its options and epoll registrations stay.
 
-use std::collections::HashMap;
 use std::fs;
 use std::io::{self, ErrorKind};
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::os::fd::{AsFd, AsRawFd};
 use std::os::unix::fs::MetadataExt;
-use std::path::{Path, PathBuf};
-use std::sync::{Arc, Weak};
-use std::time::Duration;
+use std::sync::Arc;
 
 use libc::c_long;
-use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
+use nix::errno::Errno;
+use nix::poll::PollFlags;
 use socket2::{Domain, Protocol, SockAddr, Socket, Type};
 use tokio::io::Interest;
 use tokio::io::unix::AsyncFd;
@@ -23,10 +20,12 @@ use tokio::net::TcpListener;
 
 use super::Shared;
 use super::caller::{Address, Call};
-use super::connection::{self, Route, leave_port_to_connect};
-use super::leak::Leak;
+use super::connection::{self, Route};
+use super::leak::{Leak, check_destination, is_tcp};
 use super::links::Way;
 use super::services::is_localhost;
+use super::sockets::{Connecting, Made, Stage};
+use super::tcp::{can_reach_ipv4, events, in_family_of, leave_port_to_connect, local_address};
 use crate::process::listener::{Listener, Selector};
 
 pub(super) const HELD: &[Selector] = &[
@@ -41,82 +40,6 @@ pub(super) const HELD: &[Selector] = &[
     (libc::SYS_sendmsg, Some((2, libc::MSG_FASTOPEN))),
     (libc::SYS_io_uring_setup, None),
 ];
-
-/// How soon a copy is closed after the program has closed its socket unused.
-const RELEASE_PERIOD: Duration = Duration::from_millis(10);
-
-/// The TCP sockets that the relay has made and still cares about, by inode.
-#[derive(Default)]
-pub(super) struct Sockets(HashMap<u64, Made>);
-
-struct Made {
-    /// The program's descriptor, under /proc.
-    descriptor: PathBuf,
-    stage: Stage,
-}
-
-enum Stage {
-    /// Our copy, until the socket listens or connects. It would keep the socket open.
-    Unused(Arc<Socket>),
-    /// The same after a refusal, since the program may try again.
-    Refused(Arc<Socket>),
-    Relayed {
-        /// The address that the program has connected it to.
-        peer: Vec<u8>,
-        /// Is gone once it has accepted the connection.
-        door: Weak<TcpListener>,
-    },
-    Ended,
-}
-
-impl Sockets {
-    fn copy(&self, inode: u64) -> Option<Arc<Socket>> {
-        match &self.0.get(&inode)?.stage {
-            Stage::Unused(copy) | Stage::Refused(copy) => Some(Arc::clone(copy)),
-            Stage::Relayed { .. } | Stage::Ended => None,
-        }
-    }
-
-    pub fn note_end(&mut self, inode: u64) {
-        let made = self.0.get_mut(&inode);
-        if let Some(made) = made.filter(|made| matches!(made.stage, Stage::Relayed { .. })) {
-            made.stage = Stage::Ended;
-        }
-    }
-
-    /// Returns whether the program still has this socket.
-    pub fn is_open(&self, inode: u64) -> bool {
-        (self.0.get(&inode)).is_some_and(|made| leads_to(&made.descriptor, inode))
-    }
-
-    fn release_closed(&mut self) {
-        self.0.retain(|inode, made| match &made.stage {
-            Stage::Relayed { .. } => true,
-            _ if leads_to(&made.descriptor, *inode) => true,
-            // The program may have moved it to another number. The clients share our descriptors.
-            Stage::Unused(copy) => {
-                let ours = copy.as_raw_fd().to_string();
-                let all = made.descriptor.parent().and_then(|it| it.read_dir().ok());
-                let mut all = all.into_iter().flatten().flatten().map(|it| it.path());
-                let moved = all.find(|it| !it.ends_with(&ours) && leads_to(it, *inode));
-                moved.map(|moved| made.descriptor = moved).is_some()
-            }
-            Stage::Refused(_) | Stage::Ended => false,
-        });
-    }
-}
-
-/// Reads only the link, since the file behind it could be on a disk that hangs.
-fn leads_to(descriptor: &Path, inode: u64) -> bool {
-    fs::read_link(descriptor).is_ok_and(|it| it == Path::new(&format!("socket:[{inode}]")))
-}
-
-pub(super) async fn release_closed_sockets(shared: &Shared) {
-    loop {
-        tokio::time::sleep(RELEASE_PERIOD).await;
-        shared.sockets.lock().release_closed();
-    }
-}
 
 /// Serves a listener until the last thread under its filter has ended.
 pub(super) async fn serve(shared: Arc<Shared>, host: usize, listener: Listener) {
@@ -154,12 +77,6 @@ pub(super) async fn serve(shared: Arc<Shared>, host: usize, listener: Listener) 
     }
 }
 
-fn events(file: &impl AsFd) -> PollFlags {
-    let mut polled = [PollFd::new(file.as_fd(), PollFlags::POLLIN)];
-    while poll(&mut polled, PollTimeout::ZERO) == Err(nix::errno::Errno::EINTR) {}
-    polled[0].revents().unwrap_or(PollFlags::empty())
-}
-
 /// What becomes of a call.
 enum Reply {
     /// The kernel makes it.
@@ -179,7 +96,7 @@ fn answer(shared: &Arc<Shared>, call: &Call) {
         libc::SYS_sendto if call.int(3) & libc::MSG_FASTOPEN == 0 => send_to(shared, call),
         libc::SYS_sendto | libc::SYS_sendmsg => Err(Leak::FastOpen),
         // libuv sets up a ring for every loop, and does as well without. Node.js would never be cut.
-        _ if call.has_libuv() => Ok(Reply::Return(Err(nix::errno::Errno::ENOSYS.into()))),
+        _ if call.has_libuv() => Ok(Reply::Return(Err(Errno::ENOSYS.into()))),
         _ => Err(Leak::IoUring),
     };
     let reply = reply.unwrap_or_else(|leak| {
@@ -224,7 +141,7 @@ fn socket(shared: &Shared, call: &Call) -> Result<Reply, Leak> {
             Ok(Reply::Given)
         }
         // The caller is at its own limit of descriptors.
-        Err(error @ nix::errno::Errno::EMFILE) => Ok(Reply::Return(Err(error.into()))),
+        Err(error @ Errno::EMFILE) => Ok(Reply::Return(Err(error.into()))),
         Err(error) => Err(io::Error::from(error).into()),
     }
 }
@@ -274,13 +191,6 @@ fn listen(shared: &Shared, call: &Call) -> Result<Reply, Leak> {
         }
     }
     Ok(Reply::Return(listens))
-}
-
-/// Checks that a host which has accepted a connection is one whose calls are held.
-pub(super) fn check_listener(shared: &Shared, host: usize, port: u16) {
-    if !shared.services.lock().has_bound(host, port) {
-        (shared.links).note_leak(host, None, &Leak::UnseenListener(port));
-    }
 }
 
 fn connect(shared: &Arc<Shared>, call: &Call) -> Result<Reply, Leak> {
@@ -349,11 +259,6 @@ fn connect(shared: &Arc<Shared>, call: &Call) -> Result<Reply, Leak> {
     Ok(Reply::Given)
 }
 
-fn can_reach_ipv4(socket: &Socket, own: SocketAddr) -> bool {
-    let is_v6_only = || socket.only_v6().unwrap_or(false) && socket.set_only_v6(false).is_err();
-    own.ip().to_canonical().is_ipv4() || own.ip().is_unspecified() && !is_v6_only()
-}
-
 fn connect_without_copy(
     shared: &Shared,
     call: &Call,
@@ -377,7 +282,8 @@ fn connect_without_copy(
         Some(_) => Ok(Reply::Proceed),
         None => {
             drop(sockets);
-            check_destination(shared, call, address)
+            check_destination(shared, call, address)?;
+            Ok(Reply::Proceed)
         }
     }
 }
@@ -389,45 +295,10 @@ fn send_to(shared: &Shared, call: &Call) -> Result<Reply, Leak> {
     }
     match Address::parse(&call.address_bytes(4)?) {
         // A connected TCP socket ignores the address.
-        Address::Ip(_) if is_tcp(&call.protocol()?) => Ok(Reply::Proceed),
-        address => check_destination(shared, call, address),
-    }
-}
-
-/// Notes a leak if a socket that does not go through the relay reaches another host at this address.
-fn check_destination(shared: &Shared, call: &Call, address: Address) -> Result<Reply, Leak> {
-    let services = shared.services.lock();
-    let reached = match address {
-        Address::Unix(path) => {
-            let path = call.canonical(path);
-            let leak = Leak::UnixSocket(path.display().to_string());
-            services.unix.get(&path).map(|to| (*to, leak))
-        }
-        Address::Ip(asked) => match (call.protocol()?, asked.port()) {
-            (protocol, _) if is_tcp(&protocol) => {
-                (services.find(call.host, asked)).map(|(to, _)| (to, Leak::UnknownSocket))
-            }
-            // Programs also connect a UDP socket to any port, only to learn their own address.
-            (protocol, port) => (services.node_at(asked.ip()))
-                .filter(|_| protocol != "UDP" || is_udp_port(port))
-                .map(|to| (to, Leak::Protocol { protocol, port })),
-        },
-        Address::Other => None,
-    };
-    drop(services);
-    if let Some((to, leak)) = reached.filter(|(to, _)| shared.links.is_link(call.host, *to)) {
-        shared.links.note_leak(call.host, Some(to), &leak);
+        Address::Ip(_) if is_tcp(&call.protocol()?) => {}
+        address => check_destination(shared, call, address)?,
     }
     Ok(Reply::Proceed)
-}
-
-fn is_tcp(protocol: &str) -> bool {
-    protocol.ends_with("TCP")
-}
-
-fn is_udp_port(port: u16) -> bool {
-    let sockets = [procfs::net::udp(), procfs::net::udp6()].into_iter();
-    (sockets.flatten().flatten()).any(|socket| socket.local_address.port() == port)
 }
 
 fn peer_name(shared: &Shared, call: &Call) -> Result<Reply, Leak> {
@@ -440,91 +311,5 @@ fn peer_name(shared: &Shared, call: &Call) -> Result<Reply, Leak> {
             Ok(Reply::Return(Ok(())))
         }
         _ => Ok(Reply::Proceed),
-    }
-}
-
-/// A socket whose connect(2) is held.
-pub(super) struct Connecting {
-    pub inode: u64,
-    copy: Arc<Socket>,
-    /// The address in the call.
-    spelled: Vec<u8>,
-}
-
-impl Connecting {
-    /// Fails the call at once, also if it does not block. The program then has no reason to put the
-    /// socket into an epoll set, where our copy would keep it after it was closed.
-    pub fn fail(self, shared: &Shared, call: &Call, error: io::Error) {
-        if let Some(made) = shared.sockets.lock().0.get_mut(&self.inode) {
-            made.stage = Stage::Refused(self.copy);
-        }
-        call.answer(Some(Err(error)));
-    }
-
-    /// Connects the socket to `address` instead, and answers the call. That is the address of `door`,
-    /// or of a target that no fault can come before. Returns the socket's own address, unless it failed.
-    pub fn connect(
-        self,
-        shared: &Shared,
-        call: &Call,
-        address: SocketAddr,
-        door: Option<&Arc<TcpListener>>,
-    ) -> Option<SocketAddr> {
-        // A signal has interrupted the call, and it may come again.
-        if !call.is_waiting() {
-            return None;
-        }
-        let blocks = !self.copy.nonblocking().unwrap_or(true);
-        let connected = match begin_to_connect(&self.copy, address, blocks) {
-            Err(error) if error.raw_os_error() != Some(libc::EINPROGRESS) => {
-                self.fail(shared, call, error);
-                return None;
-            }
-            connected => connected,
-        };
-        let own = local_address(&self.copy).ok();
-        // Our copy must be gone before the caller can close its own.
-        drop(self.copy);
-        let sockets = &mut shared.sockets.lock().0;
-        match (sockets.get_mut(&self.inode), door.map(Arc::downgrade)) {
-            (Some(made), Some(door)) => {
-                let peer = self.spelled;
-                made.stage = Stage::Relayed { peer, door };
-            }
-            _ => drop(sockets.remove(&self.inode)),
-        }
-        // A second connect that blocks waits for the first, whatever its address.
-        call.answer((!blocks || connected.is_ok()).then_some(connected));
-        own
-    }
-}
-
-/// Connects without waiting. A refusal, which on loopback comes at once, is returned at once.
-fn begin_to_connect(socket: &Socket, address: SocketAddr, blocks: bool) -> io::Result<()> {
-    let address = in_family_of(socket, address)?;
-    socket.set_nonblocking(true)?;
-    let mut connected = socket.connect(&address);
-    let is_pending = |error: &io::Error| error.raw_os_error() == Some(libc::EINPROGRESS);
-    if connected.as_ref().is_err_and(is_pending) && events(socket).contains(PollFlags::POLLHUP) {
-        connected = socket.connect(&address);
-    }
-    socket.set_nonblocking(!blocks).and(connected)
-}
-
-pub(super) fn local_address(socket: &Socket) -> io::Result<SocketAddr> {
-    (socket.local_addr()?.as_socket()).ok_or_else(|| ErrorKind::InvalidInput.into())
-}
-
-/// Spells an address as this socket takes it. An IPv6 socket must then accept IPv4 too.
-fn in_family_of(socket: &Socket, address: SocketAddr) -> io::Result<SockAddr> {
-    let mapped = |ip: Ipv4Addr| (IpAddr::from(ip.to_ipv6_mapped()), address.port());
-    match address.ip() {
-        IpAddr::V4(ip) if socket.domain()? == Domain::IPV6 => {
-            if socket.only_v6()? {
-                socket.set_only_v6(false)?;
-            }
-            Ok(SocketAddr::from(mapped(ip)).into())
-        }
-        _ => Ok(address.into()),
     }
 }

@@ -18,8 +18,10 @@ use tokio::time::{Instant, timeout};
 
 use super::Shared;
 use super::caller::Call;
-use super::calls::{self, Connecting};
-use super::links::{Links, Way, abort, set_option};
+use super::leak::check_listener;
+use super::links::{Links, Way};
+use super::sockets::Connecting;
+use super::tcp::{abort, leave_port_to_connect, local_address};
 
 /// How long a call is held for the target's answer. On loopback, only a full backlog takes longer.
 const DIAL_PATIENCE: Duration = Duration::from_millis(20);
@@ -78,7 +80,7 @@ async fn try_serve(
     let door = Socket::new(Domain::IPV4, Type::STREAM.nonblocking(), None)?;
     let address = shared.services.lock().next_door();
     door.bind(&SocketAddr::from((address, 0)).into())?;
-    let address = calls::local_address(&door)?;
+    let address = local_address(&door)?;
     door.listen(4)?;
     let door = Arc::new(TcpListener::from_std(door.into())?);
     let near = {
@@ -122,7 +124,7 @@ async fn dial(shared: &Shared, route: &Route) -> io::Result<Option<TcpStream>> {
     use ErrorKind::{ConnectionRefused, ConnectionReset, TimedOut};
     match connect.await {
         Ok(far) => {
-            calls::check_listener(shared, route.way.to, route.target.port());
+            check_listener(shared, route.way.to, route.target.port());
             Ok(Some(far))
         }
         Err(error) if [ConnectionRefused, ConnectionReset, TimedOut].contains(&error.kind()) => {
@@ -130,12 +132,6 @@ async fn dial(shared: &Shared, route: &Route) -> io::Result<Option<TcpStream>> {
         }
         Err(error) => Err(error),
     }
-}
-
-/// Makes a bind choose no port. Connecting does it then, and can reuse those of closed connections.
-pub(super) fn leave_port_to_connect(socket: &impl AsRawFd) -> io::Result<()> {
-    let (level, name) = (libc::IPPROTO_IP, libc::IP_BIND_ADDRESS_NO_PORT);
-    Ok(set_option(socket.as_raw_fd(), level, name, 1)?)
 }
 
 /// Forwards both directions until both have ended, or one breaks.

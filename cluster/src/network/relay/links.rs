@@ -10,13 +10,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use faults::{CLIENTS, Name, Rule, RuleCounts, TargetError, Treatment, Unavailable};
-use nix::errno::Errno;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::leak::Leak;
 use super::only_in_sandbox;
+use super::tcp::{abort, dropped_packets, set_deaf, set_probing};
 use crate::network::CONTROL;
 use crate::network::addresses::Port;
 use crate::switch::{Decision, LinkRule};
@@ -384,52 +384,8 @@ impl Exposed {
             set_deaf(fd, !cut_by.is_empty());
             // The cut may have dropped a reset. The other end's keep-alive would bring that to light,
             // but the relay answers it. So the relay must probe in its place.
-            let _ = set_option(fd, libc::IPPROTO_TCP, libc::TCP_KEEPIDLE, 1);
-            let _ = set_option(
-                fd,
-                libc::SOL_SOCKET,
-                libc::SO_KEEPALIVE,
-                cut_by.is_empty().into(),
-            );
+            set_probing(fd, cut_by.is_empty());
         }
         (self.cut_by, self.drops) = (cut_by, drops);
     }
-}
-
-/// If this fails, the cut still holds the data back, and only lacks its evidence.
-fn set_deaf(socket: RawFd, is_deaf: bool) {
-    let least_ttl = if is_deaf { 255 } else { 0 };
-    let _ = set_option(socket, libc::IPPROTO_IP, libc::IP_MINTTL, least_ttl);
-    let _ = set_option(
-        socket,
-        libc::IPPROTO_IPV6,
-        libc::IPV6_MINHOPCOUNT,
-        least_ttl,
-    );
-}
-
-pub(super) fn set_option(socket: RawFd, level: i32, name: i32, value: i32) -> nix::Result<()> {
-    let (value, length) = ((&raw const value).cast(), size_of::<i32>() as u32);
-    // SAFETY: the value outlives the call, which reads only `length` bytes of it.
-    Errno::result(unsafe { libc::setsockopt(socket, level, name, value, length) }).map(drop)
-}
-
-fn dropped_packets(socket: RawFd) -> nix::Result<u32> {
-    let mut counters = [0_u32; libc::SK_MEMINFO_DROPS as usize + 1];
-    let (into, mut length) = (counters.as_mut_ptr().cast(), size_of_val(&counters) as u32);
-    let (level, name) = (libc::SOL_SOCKET, libc::SO_MEMINFO);
-    // SAFETY: the call writes at most `length` bytes, which is the size of the array.
-    Errno::result(unsafe { libc::getsockopt(socket, level, name, into, &raw mut length) })?;
-    Ok(counters[libc::SK_MEMINFO_DROPS as usize])
-}
-
-/// Sends a reset, and makes further use of the socket fail. Connecting to no address does that.
-pub(super) fn abort(socket: RawFd) -> nix::Result<()> {
-    let nowhere = libc::sockaddr {
-        sa_family: libc::AF_UNSPEC as u16,
-        sa_data: [0; 14],
-    };
-    let length = size_of_val(&nowhere) as u32;
-    // SAFETY: the address outlives the call, which reads only `length` bytes of it.
-    Errno::result(unsafe { libc::connect(socket, &raw const nowhere, length) }).map(drop)
 }
