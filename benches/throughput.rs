@@ -34,15 +34,15 @@ at_ms = 9900
 for_ms = 50
 fault = \"reset-connections\"
 target = \"all\"
-peers = \"clients\"
 ";
 
 /// The network configurations and their options.
-const ROWS: [(&str, &[&str]); 5] = [
+const ROWS: [(&str, &[&str]); 6] = [
     ("switch", &["--faults", "none"]),
     ("switch with a rule", &["--schedule", "RULE"]),
     ("bridge", &["--faults", "none", "--network", "bridge"]),
-    ("relay", &["--schedule", "RESET", "--plain"]),
+    ("relay", &["--schedule", "NODES", "--plain"]),
+    ("relay with clients", &["--schedule", "ALL", "--plain"]),
     ("loopback", &["--faults", "none", "--plain"]),
 ];
 
@@ -59,8 +59,13 @@ fn main() -> ExitCode {
             return ExitCode::FAILURE;
         }
     };
-    let write = |name, schedule| std::fs::write(store.path().join(name), schedule);
-    if let Err(error) = write("RULE", RULE).and(write("RESET", RESET)) {
+    let schedules = [
+        ("RULE", RULE.to_owned()),
+        ("NODES", format!("{RESET}peers = \"nodes\"")),
+        ("ALL", format!("{RESET}peers = \"all\"")),
+    ];
+    let write = |(name, text): &(&str, String)| std::fs::write(store.path().join(name), text);
+    if let Err(error) = schedules.iter().try_for_each(write) {
         eprintln!("no schedule: {error}");
         return ExitCode::FAILURE;
     }

@@ -111,6 +111,9 @@ pub struct ClusterOptions {
     /// Whether TCP goes through a relay in plain mode.
     #[doc(hidden)]
     pub relaying: Relaying,
+    /// Whether no fault will reach the clients, so that their connections need not take the relay.
+    #[doc(hidden)]
+    pub spares_clients: bool,
     /// The programs that a fault can hit alone.
     pub programs: ProgramNames,
     /// The file in which each node's disk is recorded from its first start, and the time that the
@@ -207,6 +210,7 @@ impl Cluster {
                 spec.network.seed,
                 &options.localhost,
                 &options.common_ports,
+                options.spares_clients,
             )?),
             (_, Relaying::Impossible(why)) => Err(why),
             _ => Err(target::no_relay()),

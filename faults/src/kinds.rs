@@ -57,7 +57,9 @@ pub use crash_point::{CrashKind, Moment, Point};
 #[doc(hidden)]
 pub use failpoint::FailpointAction;
 
+use crate::aim::Aim;
 use crate::names::by_name;
+use crate::target::CLIENTS;
 use common::{About, Draws, FaultKind};
 
 /// Registers the kinds. Each module has the constant `ABOUT`, and a struct of parameters that is a
@@ -154,4 +156,20 @@ kinds! {
     failpoint::Failpoint,
     pause_thread::PauseThread,
     cut_after::CutAfter,
+}
+
+#[doc(hidden)]
+impl Action {
+    /// Returns whether it acts on links or connections of the clients.
+    pub fn reaches_clients(&self) -> bool {
+        match (self, self.fault().aim()) {
+            (Action::ResetConnections(reset), _) => reset.peers.has_clients(),
+            (_, Aim::Cut(cut)) => cut.peers.has_clients(),
+            (_, Aim::Packets(scope)) => {
+                let mut ends = scope.links.iter().flat_map(|(from, to)| [from, to]);
+                scope.peers.has_clients() || ends.any(|end| **end == *CLIENTS)
+            }
+            (_, Aim::Nodes(_)) => false,
+        }
+    }
 }

@@ -134,6 +134,10 @@ fn each_fault_of_the_relay_takes_effect_and_those_of_packets_are_refused() {
     let options = "--nodes 3 --rate 100 --time 5s --store runs";
     (machine.whitewater(&format!("run --plain --schedule all.toml {options}"))).expect(0);
     assert_eq!(machine.effective_faults(), kinds);
+    let cut = "[[schedule]]\nat = '1s'\nfault = 'partition'\npeers = 'clients'\nfor = '1s'";
+    machine.write("clients.toml", cut);
+    (machine.whitewater(&format!("run --schedule clients.toml {options}"))).expect(0);
+    assert_eq!(machine.effective_faults(), ["partition"]);
     machine
         .whitewater(&format!("run --faults delay,loss {options}"))
         .expect(4)

@@ -106,17 +106,18 @@ struct Shared {
 
 impl Relay {
     /// `localhost` has the ports on 127.0.0.1 that lead to each node, and `common_ports` those that
-    /// every node has for itself.
+    /// every node has for itself. With `spares_clients`, the clients connect directly and have no links.
     pub fn start(
         addresses: &Addresses,
         seed: u64,
         localhost: &BTreeMap<Name, Vec<u16>>,
         common_ports: &BTreeSet<u16>,
+        spares_clients: bool,
     ) -> Result<Self, ClusterError> {
         let runtime = super::links::runtime()?;
         let shared = Arc::new(Shared {
             runtime: runtime.handle().clone(),
-            links: Links::new(addresses.ports(), seed),
+            links: Links::new(addresses.ports(), seed, spares_clients),
             services: Mutex::new(Services::new(addresses, localhost, common_ports)),
             sockets: Mutex::default(),
         });
@@ -289,7 +290,7 @@ impl Gate {
 /// Checks that a connection between two hosts is held, led to the relay and silently cut.
 pub(crate) fn try_cut() -> basics::Result<()> {
     let addresses = Addresses::plan(Mode::Plain, &["one", "two"])?;
-    let relay = Relay::start(&addresses, 0, &BTreeMap::new(), &BTreeSet::new())?;
+    let relay = Relay::start(&addresses, 0, &BTreeMap::new(), &BTreeSet::new(), true)?;
     let (from, to) = (Name::from("one"), Name::from("two"));
     let (host, address) = (relay.entrance(&from).zip(addresses.of(&to)))
         .ok_or_else(|| ClusterError::NoSuchNode(from.to_string()))?;

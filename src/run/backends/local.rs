@@ -105,6 +105,8 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
         super::allow_descriptors(RELAY_DESCRIPTORS);
         let ports = groups.iter().flat_map(|it| it.definition.ports.values());
         options.common_ports = ports.copied().collect();
+        let mut faults = plan.schedule.faults.iter();
+        options.spares_clients = !faults.any(|fault| fault.action.reaches_clients());
     }
     options.ordered_disks = plan.disk_model() == DiskModel::Ordered;
     options.ext4_disks = plan.disk_model() == DiskModel::Ext4;

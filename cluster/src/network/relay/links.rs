@@ -42,6 +42,7 @@ impl Way {
 
 pub(super) struct Links {
     hosts: Vec<Port>,
+    spares_clients: bool,
     seed: u64,
     zero: Instant,
     state: Mutex<State>,
@@ -89,9 +90,10 @@ impl Drop for Exposure<'_> {
 }
 
 impl Links {
-    pub fn new(hosts: Vec<Port>, seed: u64) -> Self {
+    pub fn new(hosts: Vec<Port>, seed: u64, spares_clients: bool) -> Self {
         Links {
             hosts,
+            spares_clients,
             seed,
             zero: Instant::now(),
             state: Mutex::default(),
@@ -104,16 +106,16 @@ impl Links {
     }
 
     pub fn is_node(&self, host: usize) -> bool {
-        !self.is_control(host) && *self.hosts[host].name != *CLIENTS
+        ![CLIENTS, CONTROL].contains(&&*self.hosts[host].name)
     }
 
-    fn is_control(&self, host: usize) -> bool {
-        *self.hosts[host].name == *CONTROL
+    fn has_links(&self, host: usize) -> bool {
+        self.is_node(host) || *self.hosts[host].name == *CLIENTS && !self.spares_clients
     }
 
     /// Returns whether faults can come between two hosts.
     pub fn is_link(&self, from: usize, to: usize) -> bool {
-        from != to && !self.is_control(from) && !self.is_control(to)
+        from != to && self.has_links(from) && self.has_links(to)
     }
 
     fn resolve(&self, from: &str, to: &str) -> Result<(usize, usize), TargetError> {
@@ -133,7 +135,7 @@ impl Links {
     /// Takes in that `host` may reach others without the relay. `peer` is one of them, if known.
     pub fn note_leak(&self, host: usize, peer: Option<usize>, leak: &Leak) {
         let involved = || peer.into_iter().chain([host]);
-        if involved().any(|host| self.is_control(host)) {
+        if !involved().all(|host| self.has_links(host)) {
             return;
         }
         let name = &*self.hosts[host].name;
