@@ -39,6 +39,8 @@ pub(crate) const PROGRAMS: &str = "programs.json";
 
 /// A mistake in the definition that only the running nodes could show. The run then exits with 2.
 pub(crate) const MISTAKE: &str = "mistake.txt";
+/// The file that says how traffic has passed the relay of plain mode by.
+pub(crate) const LEAK: &str = "leak.txt";
 
 const DRAFT_SUFFIX: &str = ".new";
 

@@ -215,6 +215,25 @@ fn a_cluster_on_udp_is_never_reported_as_partitioned() {
 
 #[test]
 #[ignore = "slow, in CI"]
+fn a_campaign_drops_the_drawn_option_that_leaks_and_keeps_its_partitions() {
+    let Some(machine) = Machine::with_peers() else {
+        return;
+    };
+    let definition = fs::read_to_string(machine.0.folder().join("peers.toml")).unwrap();
+    let vary =
+        "vary = { nodes = [3], options.transport = ['tcp', 'io_uring'] }\ntiming.election_ms = 0";
+    machine.write("peers.toml", &(definition + vary));
+    machine
+        .whitewater(
+            "campaign --system ./peers.toml --faults partition --scenarios none --rate 50 --runs 3 \
+             --run-time 4s --fault-interval 900ms --fault-duration 500ms --jobs 1 --seed 1",
+        )
+        .expect(0)
+        .says(&["later runs go without transport=io_uring", "not counted"]);
+}
+
+#[test]
+#[ignore = "slow, in CI"]
 fn traffic_that_passes_the_relay_by_makes_partitions_unavailable() {
     let Some(machine) = Machine::with_peers() else {
         return;

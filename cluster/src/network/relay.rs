@@ -81,6 +81,11 @@ impl Relaying {
         why.remedy += "; under the relay, a node cannot gain privileges, as by sudo";
         Relaying::Impossible(why)
     }
+
+    /// Returns the choice for a cluster whose traffic passes the relay by, for this reason.
+    pub fn after_leak(cause: &str) -> Self {
+        Relaying::Impossible(only_in_sandbox(cause.into()))
+    }
 }
 
 /// A running relay. Dropping it ends its connections.
@@ -102,6 +107,20 @@ struct Shared {
     links: Links,
     services: Mutex<Services>,
     sockets: Mutex<sockets::Sockets>,
+}
+
+impl Shared {
+    /// Runs `work` on a new thread that is part of no host, even if the caller is.
+    fn run_outside<T: Send + 'static>(
+        &self,
+        work: impl FnOnce() -> io::Result<T> + Send + 'static,
+    ) -> io::Result<T> {
+        let (done, result) = mpsc::channel();
+        // A thread inherits its filter, so the relay's own thread must start it.
+        let start = async { thread::Builder::new().spawn(move || drop(done.send(work()))) };
+        self.runtime.spawn(start);
+        (result.recv()).map_err(|_| io::Error::other("the relay could not start a thread"))?
+    }
 }
 
 impl Relay {
@@ -215,7 +234,12 @@ impl faults::Network for Relay {
         others: &[Name],
         ports: &[u16],
     ) -> Result<Value, TargetError> {
-        let count = self.shared.links.reset(node, others, ports)?;
+        let (shared, node) = (Arc::clone(&self.shared), node.to_owned());
+        let (others, ports) = (others.to_vec(), ports.to_vec());
+        // An abort is a connect(2) under the links' lock. If that were held, the relay could not answer.
+        let reset = move || Ok(shared.links.reset(&node, &others, &ports));
+        let count = self.shared.run_outside(reset);
+        let count = count.map_err(|error| TargetError(error.to_string()))??;
         let count = i64::try_from(count).unwrap_or(i64::MAX);
         Ok(Value::Map(vec![("reset".into(), count.into())]))
     }
@@ -274,16 +298,12 @@ impl Gate {
         Ok(())
     }
 
-    /// Runs `work` on a new thread that is part of no host, even if the caller is.
+    /// See [`Shared::run_outside`].
     pub fn run_outside<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> io::Result<T> + Send + 'static,
     ) -> io::Result<T> {
-        let (done, result) = mpsc::channel();
-        // A thread inherits its filter, so the relay's own thread must start it.
-        let start = async { thread::Builder::new().spawn(move || drop(done.send(work()))) };
-        self.shared.runtime.spawn(start);
-        (result.recv()).map_err(|_| io::Error::other("the relay could not start a thread"))?
+        self.shared.run_outside(work)
     }
 }
 

@@ -125,7 +125,8 @@ fn start_run_and_stop(
     let served = groups.iter().find(|it| it.definition.has_clients());
     let nodes = served.map(System::client_nodes).unwrap_or_default();
     let groups: Vec<Group<'_>> = groups.iter().map(Group::new).collect::<Result<_>>()?;
-    let (mut available, unavailable) = setup::split_by_availability(plan, backend.target())?;
+    relaying::require_no_leak(plan, folder, &*backend)?;
+    let (available, unavailable) = setup::split_by_availability(plan, backend.target())?;
     for Group { system, .. } in &groups {
         setup::require_tools(plan, system)?;
         if !only_prepares {
@@ -158,7 +159,7 @@ fn start_run_and_stop(
     if !only_prepares {
         setup::find_leaders(plan, &groups, &*backend)?;
     }
-    relaying::revise(plan, &*backend, &mut available, &announce)?;
+    relaying::require_no_leak(plan, folder, &*backend)?;
     let (clock, signal) = (Clock::default(), Signal::default());
     let recorder = Arc::new(setup::start_recorder(
         plan,
@@ -180,7 +181,7 @@ fn start_run_and_stop(
         nodes,
         clients: Clients::new(plan, load, signal.clone(), &recorder, clock.clone()),
         logs: &logs,
-        available: available.clone(),
+        available,
         active: Mutex::default(),
         quiet: quiet.transpose()?,
         led: Mutex::default(),
@@ -252,7 +253,7 @@ fn start_run_and_stop(
         }
         searched
     });
-    let revised = relaying::revise(plan, &*backend, &mut available, &announce);
+    let leaked = relaying::unavailable_by_leak(plan, folder, &*backend);
     tracing::info!("stopping the nodes");
     let ended = backend.stop();
     let stopped = match unformed {
@@ -291,7 +292,8 @@ fn start_run_and_stop(
     let stopped = stopped?;
     let events = recorded.map_err(Error::failed)?.events;
     ended.map_err(|error| error.within("failed to end the nodes"))?;
-    revised.map(|()| Notice::Finished { stopped, events })
+    leaked?.into_iter().for_each(announce);
+    Ok(Notice::Finished { stopped, events })
 }
 
 /// A run with its nodes serving.

@@ -3,6 +3,7 @@
 mod images;
 mod kinds;
 mod large_values;
+mod leaks;
 mod simple;
 mod topics;
 mod variation;
@@ -64,6 +65,7 @@ pub struct Experiments {
     /// The sums of all runs so far.
     pub(super) inside: Inside,
     rare: Rare,
+    leaks: leaks::Leaks,
     /// The kinds of faults that have taken effect.
     exercised: BTreeSet<Kind>,
     /// How many runs were drawn with each kind in their schedule.
@@ -213,6 +215,7 @@ impl Experiments {
             efforts: Efforts::default(),
             crash_points: CrashPoints::default(),
             images: images::Images::default(),
+            leaks: leaks::Leaks::default(),
             inside: Inside::default(),
             rare: Rare::default(),
             wanted,
@@ -436,8 +439,12 @@ impl Experiments {
     /// Records what a run exercised, and what the machine refused.
     pub(super) fn learn(&mut self, run: &RunSummary) {
         let lacks = |kind: &Kind| run.unavailable.iter().any(|it| it.kind == kind.name());
-        // One failed start under the relay must not cost the campaign a kind that has worked.
-        (self.base.faults.kinds).retain(|kind, _| !lacks(kind) || self.exercised.contains(kind));
+        // Neither one failed start under the relay nor one option must cost the campaign a kind.
+        let may_work = |kind: &Kind| {
+            self.exercised.contains(kind)
+                || kind.needs_only_connections() && self.leaks.are_avoidable()
+        };
+        (self.base.faults.kinds).retain(|kind, _| !lacks(kind) || may_work(kind));
         let exercised = run
             .exercised
             .iter()

@@ -29,7 +29,7 @@ use crate::plan::images::Booted;
 use crate::search::images;
 use crate::search::run_summary::RunSummary;
 use crate::search::runner::{Finished, Runner};
-use crate::store::StoreError;
+use crate::store::{LEAK, StoreError};
 use crate::units::{amount, ms};
 use background::Background;
 
@@ -431,6 +431,17 @@ impl Campaign {
                 self.abandoned.push(finished.close(is_evidence)?);
                 return Ok(());
             }
+        }
+        let has_leaked = finished.outcome.folder.path().join(LEAK).exists();
+        let is_avoidable = (cell.experiments.as_mut())
+            .is_some_and(|experiments| experiments.learn_leak(run, &job.plan, has_leaked));
+        if is_avoidable && run.is_refused && run.verdict != Verdict::Invalid {
+            let remark = format!("not counted: a run with drawn options, since {}", run.why());
+            let remark = self.summary.about(&run.cell, &remark);
+            if !self.summary.remarks.contains(&remark) {
+                self.summary.remarks.push(remark);
+            }
+            return finished.close(self.rules.keep_all).map(drop);
         }
         let earlier = self
             .summary

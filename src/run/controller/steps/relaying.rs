@@ -14,12 +14,13 @@ use crate::notice::{Failure, Notice, Notifier, UnavailableFault};
 use crate::plan::SandboxMode;
 use crate::plan::format::Plan;
 use crate::run::backends::{self, Backend};
-use crate::store::RunFolder;
+use crate::store::{LEAK, RunFolder};
 
 /// The directory of a run that keeps the nodes of a start that failed under the relay.
 const FAILED_NODES: &str = "nodes-under-relay";
 
-/// Makes the run with the relay if it needs one. If the cluster does not start so, makes it without.
+/// Makes the run with the relay if it needs one. If the cluster does not start so, or leaks from its
+/// start, makes it without.
 pub(super) fn attempt(
     plan: &Plan,
     folder: &RunFolder,
@@ -56,11 +57,21 @@ pub(super) fn attempt(
     if nodes.exists() {
         fs::rename(nodes, &kept).or_failed(format!("failed to create {}", kept.display()))?;
     }
+    let (what, instead) = match fs::read_to_string(folder.path().join(LEAK)) {
+        Ok(cause) => (
+            "passes the relay by",
+            Relaying::after_leak(cause.trim_end()),
+        ),
+        Err(_) => {
+            let lines = Vec::from_iter(failure.text.lines().map(str::trim));
+            let instead = Relaying::after_failure(&lines.join(" | "));
+            ("did not start under the relay", instead)
+        }
+    };
     notifier.phase(format!(
-        "the cluster did not start under the relay (see {FAILED_NODES}/): trying without it"
+        "the cluster {what} (see {FAILED_NODES}/): starting it again without"
     ));
-    let lines = Vec::from_iter(failure.text.lines().map(str::trim));
-    run(&Relaying::after_failure(&lines.join(" | ")))
+    run(&instead)
 }
 
 fn choose(plan: &Plan, mode: Mode) -> Result<Relaying, Failure> {
@@ -107,27 +118,36 @@ fn no_own_localhost(why: &str) -> Failure {
     ))
 }
 
-/// Takes the relay's faults out of `available` if traffic has begun to pass it by, and gives all
-/// unavailable faults to `announce`.
+/// If traffic has passed the relay by, stores how, and returns all faults that are unavailable now.
 ///
 /// # Errors
 /// Fails if the user has asked for one of those.
-pub(super) fn revise(
+pub(super) fn unavailable_by_leak(
     plan: &Plan,
+    folder: &RunFolder,
     backend: &dyn Backend,
-    available: &mut Vec<Kind>,
-    announce: &dyn Fn(Vec<UnavailableFault>),
-) -> Result<(), Failure> {
+) -> Result<Option<Vec<UnavailableFault>>, Failure> {
     let Some(why) = backend.leak() else {
-        return Ok(());
+        return Ok(None);
     };
+    let written = folder.write(LEAK, format!("{}\n", why.cause).as_bytes());
+    written.map_err(basics::Error::from)?;
     if has_localhost(plan) {
         return Err(no_own_localhost(&why.to_string()));
     }
-    let (left, unavailable) = setup::split_by_availability(plan, backend.target())?;
-    if left != *available {
-        *available = left;
-        announce(unavailable);
+    let (_, unavailable) = setup::split_by_availability(plan, backend.target())?;
+    Ok(Some(unavailable))
+}
+
+/// Ends an [`attempt`] whose cluster has leaked before the run has begun. The relay could then only
+/// slow it down, and it holds each datagram.
+pub(super) fn require_no_leak(
+    plan: &Plan,
+    folder: &RunFolder,
+    backend: &dyn Backend,
+) -> Result<(), Failure> {
+    match unavailable_by_leak(plan, folder, backend)? {
+        Some(_) => Err("traffic passes the relay by".to_owned().into()),
+        None => Ok(()),
     }
-    Ok(())
 }

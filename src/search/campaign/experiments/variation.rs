@@ -42,7 +42,7 @@ impl Experiments {
         ranked: &[Topic],
         left_ms: u64,
     ) -> Result<(), PlanError> {
-        let definition = plan.system.definition()?;
+        let definition = self.leaks.narrow(plan.system.definition()?);
         // Some races need two threads.
         if plan.deterministic.is_some() && self.decks.deal("Go threads", &[1, 1, 1, 2]) == Some(1) {
             plan.use_one_go_thread();
