@@ -212,7 +212,7 @@ mod tests {
             (1, "127.0.0.1:6060", Some((1, "127.77.0.2:6060"))),
             (CLIENTS, "127.0.0.1:6060", None),
             (0, "127.0.0.1:5432", None),
-            (0, "127.77.1.2:2379", None),
+            (0, "127.77.1.2:2379", Some((0, "127.77.0.1:2379"))),
         ] {
             let expected = expected.map(|(host, real)| (host, real.parse().unwrap()));
             let found = services.find(from, asked.parse().unwrap());
