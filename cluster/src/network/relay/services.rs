@@ -1,7 +1,8 @@
 //! Where the hosts listen, and so which host an address leads to.
 //!
 //! All nodes of all runs share one loopback interface. So a port that a node binds on every address,
-//! or on localhost by `[localhost]`, moves to the node's own address.
+//! or on localhost by `[localhost]`, moves to the node's own address. A port that every node binds on
+//! localhost moves to an address that only the node itself is led to.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
@@ -11,9 +12,10 @@ use faults::Name;
 
 use crate::network::Addresses;
 
-/// The relay uses two further subnets, whose second byte is this much above the nodes'.
+/// The relay uses further subnets, whose second byte is this much above the nodes'.
 const TWINS: u8 = 1;
 const DOORS: u8 = 2;
+const LOCALHOSTS: u8 = 3;
 
 pub(super) struct Services {
     nodes: Vec<Ipv4Addr>,
@@ -84,18 +86,19 @@ impl Services {
     /// port once for IPv4 and once for IPv6, so each node has a twin address for the latter.
     pub fn moved(&self, host: usize, asked: SocketAddr, is_v6_only: bool) -> Option<Ipv4Addr> {
         let (ip, port) = (asked.ip().to_canonical(), asked.port());
+        let is_loopback = ip.is_loopback() && self.node_at(ip).is_none();
         // A socket on any port meets no other, and may be about to connect to the outside.
-        let is_shared = ip.is_unspecified() && port != 0
-            || ip.is_loopback() && self.node_at(ip).is_none() && self.is_declared(host, port);
-        let own = self.nodes.get(host).filter(|_| is_shared)?;
-        Some(shifted(
-            *own,
-            if is_v6_only || ip == Ipv6Addr::LOCALHOST {
-                TWINS
-            } else {
-                0
-            },
-        ))
+        let is_for_all =
+            ip.is_unspecified() && port != 0 || is_loopback && self.is_declared(host, port);
+        let is_for_itself =
+            is_loopback && self.common_ports.contains(&port) && self.nodes.len() > 1;
+        let above = match (is_for_all, is_for_itself) {
+            (false, false) => return None,
+            _ if is_v6_only || ip == Ipv6Addr::LOCALHOST => TWINS,
+            (true, _) => 0,
+            (false, true) => LOCALHOSTS,
+        };
+        Some(shifted(*self.nodes.get(host)?, above))
     }
 
     /// Takes in that a host has bound `real`. `asked` differs from it if it has moved.
@@ -186,6 +189,15 @@ mod tests {
             services.note(*host, asked.ip(), real);
         }
         services
+    }
+
+    #[test]
+    fn each_node_has_its_own_localhost_for_a_common_port() {
+        let services = after_binds(&[(0, "127.0.0.1:2379"), (1, "127.0.0.1:2379")]);
+        let found = |from| services.find(from, "127.0.0.1:2379".parse().unwrap());
+        assert_eq!(found(0), Some((0, "127.80.0.1:2379".parse().unwrap())));
+        assert_eq!(found(1), Some((1, "127.80.0.2:2379".parse().unwrap())));
+        assert_eq!(found(CLIENTS), None);
     }
 
     #[test]
