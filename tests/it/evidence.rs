@@ -241,12 +241,15 @@ fn unavailable_faults_are_listed_below_the_verdict() {
         ),
         "{said}"
     );
-    run_in(
-        store.path(),
-        &[&args[..], &["--require", "kill,partition"]].concat(),
-    )
-    .expect(4)
-    .says(&["the fault partition is unavailable"]);
+    let required = [
+        "--require",
+        "kill,partition",
+        "--system-option",
+        "transport=udp",
+    ];
+    run_in(store.path(), &[&args[..], &required].concat())
+        .expect(4)
+        .says(&["the fault partition is unavailable"]);
     whitewater(&["run", "--faults", "kill", "--require", "partition"])
         .expect(2)
         .says(&["--require partition: the run has no such fault"]);
