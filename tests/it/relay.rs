@@ -100,7 +100,8 @@ impl Machine {
         let (begin, heal) = (at("begin").unwrap(), at("heal").unwrap());
         assert_eq!(events[heal]["value"]["effective"], true);
         let old = &events[begin]["value"]["targets"][0];
-        let is_new = |it: &Value| it["f"] == "leader" && it["value"]["node"] != *old;
+        let is_other = |leader: &Value| leader.is_string() && leader != old;
+        let is_new = |it: &Value| it["f"] == "leader" && is_other(&it["value"]["leader"]);
         assert!(events[begin..heal].iter().any(is_new), "{options}");
     }
 }
@@ -160,7 +161,8 @@ fn a_static_go_program_and_a_jvm_replace_a_leader_that_is_cut_off() {
         machine.fail_over("--system etcd", 8);
     }
     match fs::exists("/usr/share/java/zookeeper.jar").unwrap() {
-        true => machine.fail_over("--system zookeeper", 15),
+        // Even after a sync, its deposed leader may answer a read.
+        true => machine.fail_over("--system zookeeper --client-option sync=true --reads 0", 15),
         false => skip(Lacks::Program, "there is no ZooKeeper"),
     }
 }
