@@ -9,7 +9,7 @@ use nix::fcntl::{FallocateFlags, fallocate};
 use super::files::Files;
 use super::journal::Ino;
 use super::recording::Edit;
-use super::sparse::{for_filled_blocks, read_at};
+use super::sparse::{for_filled_blocks, read_sparse};
 use super::unsynced::{Content, Old, Route, Unsynced};
 use crate::trace::OrWarn;
 
@@ -19,7 +19,7 @@ const HELD_BYTES_MAX: u64 = 256 << 20;
 
 impl Files {
     pub fn read(&self, ino: Ino, offset: u64, length: usize) -> Result<Vec<u8>, Errno> {
-        self.with_file(ino, |file| read_at(file, offset, length))
+        self.with_file(ino, |file| read_sparse(file, offset, length))
     }
 
     /// Writes all of `bytes` or fails.

@@ -16,6 +16,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use nix::errno::Errno;
 use nix::fcntl::AT_FDCWD;
+use nix::fcntl::{PosixFadviseAdvice, posix_fadvise};
 use nix::sys::stat::{Mode as NixMode, SFlag, UtimensatFlags, mknod, utimensat};
 use nix::sys::time::{TimeSpec, TimeValLike};
 
@@ -560,11 +561,14 @@ fn create_real(path: &Path) -> io::Result<()> {
 
 /// Opens a file for reading and writing. The kernel has already checked the node's permissions.
 fn open_real(path: &Path) -> io::Result<File> {
-    OpenOptions::new()
+    let file = OpenOptions::new()
         .read(true)
         .write(true)
         .custom_flags(libc::O_NOFOLLOW)
-        .open(path)
+        .open(path)?;
+    // Reading ahead would fill preallocated space with pages of zeros, and it would no longer count as a hole.
+    let _ = posix_fadvise(&file, 0, 0, PosixFadviseAdvice::POSIX_FADV_RANDOM);
+    Ok(file)
 }
 
 fn set_owner_and_mode(path: &Path, folder: &Path, kind: FileKind, owner: Owner) -> io::Result<()> {

@@ -41,6 +41,21 @@ pub(super) fn for_filled_blocks(
     }
 }
 
+/// Like `read_at`, but quick if a large range is all a hole.
+pub(super) fn read_sparse(file: &File, offset: u64, length: usize) -> io::Result<Vec<u8>> {
+    let end = offset.saturating_add(length as u64);
+    let is_hole = length as u64 >= BLOCK_BYTES
+        && match lseek(file, offset.cast_signed(), Whence::SeekData) {
+            Ok(data) => data.cast_unsigned() >= end,
+            Err(error) => error == Errno::ENXIO,
+        };
+    if !is_hole {
+        return read_at(file, offset, length);
+    }
+    let end = end.min(file.metadata()?.len());
+    Ok(vec![0; end.saturating_sub(offset) as usize])
+}
+
 /// Returns fewer bytes only at the end of the file.
 pub(super) fn read_at(file: &File, offset: u64, length: usize) -> io::Result<Vec<u8>> {
     let mut bytes = vec![0; length];
@@ -55,4 +70,25 @@ pub(super) fn read_at(file: &File, offset: u64, length: usize) -> io::Result<Vec
     }
     bytes.truncate(filled);
     Ok(bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn holes_read_as_any_other_zeros() {
+        let file = tempfile::tempfile().unwrap();
+        file.set_len(10 * BLOCK_BYTES + 5).unwrap();
+        file.write_all_at(b"data", 4 * BLOCK_BYTES - 1).unwrap();
+        for offset in (0..24).map(|half| half * BLOCK_BYTES / 2) {
+            for length in [100, BLOCK_BYTES as usize, 3 * BLOCK_BYTES as usize] {
+                let sparse = read_sparse(&file, offset, length).unwrap();
+                assert!(
+                    sparse == read_at(&file, offset, length).unwrap(),
+                    "{offset}"
+                );
+            }
+        }
+    }
 }

@@ -349,13 +349,16 @@ impl LeaderMonitor {
                 on_change(Change::Leader(seen.leader.as_ref()));
             }
             let (has_news, has_logged_wins) = (seen.awaitable() != before, seen.has_logged_wins);
+            let all_follow = seen.all_follow;
             drop(seen);
             if has_news {
                 signal.announce();
             }
-            let pause = match has_logged_wins && signal.is_idle() {
-                true => Duration::from_millis(POLL_MS) * IDLE_FACTOR,
-                false => pause,
+            // If the logs tell of elections, quick polls would only take the nodes' processor time.
+            let pause = match (has_logged_wins, signal.is_idle()) {
+                (true, true) => Duration::from_millis(POLL_MS) * IDLE_FACTOR,
+                (true, false) if all_follow => pause.max(Duration::from_millis(POLL_MS)),
+                _ => pause,
             };
             runtime.block_on(async { tokio::time::sleep(pause).await });
         }

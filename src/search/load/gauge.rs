@@ -19,8 +19,9 @@ use super::room::{Reading, Usage};
 use crate::notes::stall::{self, Stall};
 use crate::units::ms;
 
-/// A reading takes two of these. Stalls are probed in one only, since the probe is work too.
-const HALF_PERIOD: Duration = Duration::from_millis(250);
+/// A reading takes both of these. Stalls are probed only in the first, since the probe is work too.
+const PROBING: Duration = Duration::from_millis(95);
+const RESTING: Duration = Duration::from_millis(405);
 
 /// Returns whether runs get a sandbox here, by which their processes are told apart.
 pub(super) fn is_possible() -> bool {
@@ -35,8 +36,8 @@ pub(super) fn start(store: &Path) -> Receiver<Measured> {
     thread::spawn(move || -> Option<()> {
         let (mut probe, mut before) = (None, Totals::now()?);
         loop {
-            let ((), stall) = Stall::during(|| thread::sleep(HALF_PERIOD));
-            thread::sleep(HALF_PERIOD);
+            let ((), stall) = Stall::during(|| thread::sleep(PROBING));
+            thread::sleep(RESTING);
             let begun = Instant::now();
             // A sync that fails counts as one that never ends.
             let sync_ms =
