@@ -319,13 +319,14 @@ impl Injector {
         replacements.map(|(node, replacement)| (replacement.fault, node))
     }
 
-    /// Returns the IDs of the replacements whose new node has been started, and of the restarts whose
-    /// node is shutting down.
+    /// Returns the IDs of the replacements whose new node has been started, of the change whose node is
+    /// being readmitted, and of the restarts whose node is shutting down.
     #[doc(hidden)]
     pub fn transitions(&self) -> impl Iterator<Item = u64> {
         let replacements = self.holds.replacements.values();
         replacements
             .filter_map(|replacement| replacement.is_joining.then_some(replacement.fault))
+            .chain(self.holds.readmitting)
             .chain(self.holds.stopping.keys().copied())
     }
 

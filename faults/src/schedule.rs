@@ -85,6 +85,9 @@ pub struct Planned {
     /// Whether it keeps to its order, and so hits nodes that are paused or down too.
     #[doc(hidden)]
     pub exact: bool,
+    /// Whether the run goes on to its ending once this fault is over.
+    #[doc(hidden)]
+    pub ends_run: bool,
 }
 
 /// One half of a workload.
@@ -149,7 +152,7 @@ impl Schedule {
 
     /// Returns the file operations that its conditions wait for.
     pub fn awaited_operations(&self) -> BTreeSet<FileAccess> {
-        let conditions = self.faults.iter().flat_map(Planned::conditions);
+        let conditions = self.faults.iter().flat_map(Planned::alternatives);
         let access = |condition: &Condition| match condition.sign() {
             Some(Sign::File(access)) => Some(access),
             _ => None,
@@ -217,11 +220,12 @@ impl Schedule {
             }
             planned.check_times(duration_ms, &mut problem);
             for (field, conditions) in [("after", &planned.after), ("until", &planned.until)] {
-                for condition in conditions {
+                let conditions = conditions.iter().flat_map(Condition::alternatives);
+                for condition in conditions.clone() {
                     let Some(id) = condition.fault() else {
                         continue;
                     };
-                    let (bare, must_fire) = (condition.unlimited(), condition.fired().is_some());
+                    let must_fire = condition.fired().is_some();
                     match kinds.get(&id) {
                         None => problem(field, format!("there is no fault {id}")),
                         Some(kind) if must_fire && !kind.fires() => problem(
@@ -231,15 +235,19 @@ impl Schedule {
                             ),
                         ),
                         Some(kind)
-                            if matches!(bare, Condition::Joining(_)) && !kind.empties_nodes() =>
+                            if matches!(condition, Condition::Joining(_))
+                                && !kind.needs_membership() =>
                         {
                             problem(
                                 field,
-                                format!("fault {id} is a {kind}, and only a replace joins"),
+                                format!(
+                                    "fault {id} is a {kind}, and only a replace or a member-change joins"
+                                ),
                             );
                         }
                         Some(kind)
-                            if matches!(bare, Condition::Stopping(_)) && *kind != Kind::Restart =>
+                            if matches!(condition, Condition::Stopping(_))
+                                && *kind != Kind::Restart =>
                         {
                             problem(
                                 field,
@@ -252,7 +260,7 @@ impl Schedule {
                         Some(_) => {}
                     }
                 }
-                let named = conditions.iter().filter_map(Condition::node);
+                let named = conditions.filter_map(Condition::node);
                 for unknown in named.filter(|node| !nodes.contains(node) && !is_alias(node)) {
                     problem(field, no_node(unknown, nodes));
                 }
@@ -310,6 +318,12 @@ impl Planned {
         self.after.iter().chain(&self.until)
     }
 
+    /// Like `conditions`, but each alternative comes by itself, and without a time limit.
+    #[doc(hidden)]
+    pub fn alternatives(&self) -> impl Iterator<Item = &Condition> {
+        self.conditions().flat_map(Condition::alternatives)
+    }
+
     /// Creates a fault that begins and ends by the clock alone.
     pub fn new(id: u64, at_ms: u64, for_ms: u64, action: Action, order: Vec<Name>) -> Self {
         Planned {
@@ -326,6 +340,7 @@ impl Planned {
             operations: None,
             first_start: false,
             exact: false,
+            ends_run: false,
         }
     }
 

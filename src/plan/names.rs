@@ -136,10 +136,13 @@ pub(super) fn validate_conditions(
         definition.is_some_and(|it| it.shows(event))
     };
     let refuse = PlanError::new;
-    for condition in planned.conditions() {
-        if let Some(Sign::Pattern(pattern) | Sign::Reached(pattern)) = condition.sign() {
+    for sign in planned.alternatives().filter_map(Condition::sign) {
+        if let Sign::Pattern(pattern) | Sign::Reached(pattern) = sign {
             Pattern::try_from(pattern).map_err(refuse)?;
         }
+    }
+    // A time limit or another alternative may end a wait that can never be met.
+    for condition in planned.conditions() {
         let counts = matches!(
             condition,
             Condition::Writes(_) | Condition::Reads(_) | Condition::Operations(_)

@@ -96,13 +96,9 @@ pub fn follow(nemesis: &Nemesis<'_>, injector: &mut Injector) -> (Vec<Fault>, Op
     // The election at the start meets no condition.
     nemesis.logs.poll();
     nemesis.logs.follower.update(&mut Sightings::default());
-    let conditions = faults.iter().flat_map(Planned::conditions);
-    let asks_for_success = |condition: &&Condition| {
-        matches!(
-            condition.unlimited(),
-            Condition::Injected(_) | Condition::Healed(_)
-        )
-    };
+    let conditions = faults.iter().flat_map(Planned::alternatives);
+    let asks_for_success =
+        |condition: &&Condition| matches!(condition, Condition::Injected(_) | Condition::Healed(_));
     let mut passage = Passage {
         nemesis,
         agenda,
@@ -118,14 +114,23 @@ pub fn follow(nemesis: &Nemesis<'_>, injector: &mut Injector) -> (Vec<Fault>, Op
         unfinished: Vec::new(),
         last_long: None,
         last_begun: None,
+        healed_at_writes: None,
+        ended_by: None,
         pacing: Pacing::default(),
         service: nemesis.service,
     };
     while passage.advance(injector) {}
     nemesis.logs.set_urgent(false);
     let never = passage.agenda.never_begun();
-    let never = never.map(|(at, met)| never_begun(&faults[at], &faults[at].after[met].to_string()));
-    (never.collect(), passage.pacing.finish())
+    let never = never.map(|(at, met)| {
+        let why = format!("its condition was never met: {}", faults[at].after[met]);
+        never_begun(&faults[at], why)
+    });
+    let cut_off = passage.ended_by.into_iter().flat_map(|id| {
+        let why = format!("fault {id} had ended the run");
+        (passage.agenda.due()).map(move |planned| never_begun(planned, why.clone()))
+    });
+    (never.chain(cut_off).collect(), passage.pacing.finish())
 }
 
 /// The way through a schedule.
@@ -149,6 +154,10 @@ struct Passage<'a> {
     last_long: Option<(Cited, u64)>,
     /// The ID of the latest fault, and when it began.
     last_begun: Option<(u64, u64)>,
+    /// The count of writes at the latest healing, until members that failed to return were asked again.
+    healed_at_writes: Option<u64>,
+    /// The ID of the fault that has ended the run.
+    ended_by: Option<u64>,
     pacing: Pacing,
     service: ServiceWait,
 }
@@ -187,6 +196,7 @@ impl Passage<'_> {
         if !self.examine_stall(injector) {
             return false;
         }
+        self.bring_back_members(injector);
         let (observed, now_ms) = (self.observe(injector), self.now_ms());
         let end_ms = ms(nemesis.end.saturating_duration_since(self.start));
         if let Some(is_held) = is_timed_held {
@@ -231,7 +241,7 @@ impl Passage<'_> {
                     (self.pacing).follow_late(&mut self.agenda, kind, now_ms, end_ms);
                 }
                 self.take(step, planned, injector);
-                return true;
+                return nemesis.signal.phase() == Phase::Main;
             }
             Next::At(at_ms) => Some(at_ms),
             _ => None,
@@ -254,6 +264,24 @@ impl Passage<'_> {
         nemesis
             .signal
             .wait_for_news(Instant::now() + left.min(self.prepare_wait(poll_ms)))
+    }
+
+    /// Asks again for the members whose return has failed, once the cluster serves without faults. All
+    /// later faults would otherwise meet fewer voters than planned.
+    fn bring_back_members(&mut self, injector: &mut Injector) {
+        let nemesis = self.nemesis;
+        let has_served = |writes: &mut u64| (nemesis.observed)().ok_writes > *writes;
+        if self.agenda.is_calm()
+            && injector.outsiders().next().is_some()
+            && self.healed_at_writes.take_if(has_served).is_some()
+        {
+            for fault in injector.heal_all(nemesis.target) {
+                let is_healed = fault.phase == FaultPhase::Heal;
+                (self.faults_seen.healed).extend(is_healed.then_some(fault.id));
+                (nemesis.record)(fault);
+            }
+            injector.readmit(nemesis.target);
+        }
     }
 
     /// Returns how long a round has waited for a leader, once that wait is over.
@@ -342,6 +370,7 @@ impl Passage<'_> {
         };
         if matches!(step, Next::Heal(_)) {
             self.disks.note_healing(&fault);
+            self.healed_at_writes = Some((self.nemesis.observed)().ok_writes);
         }
         let (seen, asked_about) = (&mut self.faults_seen, self.asked_about.get(&id));
         (seen.injected).extend(asked_about.filter(|_| fault.phase == FaultPhase::Inject));
@@ -350,6 +379,10 @@ impl Passage<'_> {
         (self.nemesis.record)(fault);
         if matches!(step, Next::Heal(_)) && planned.operations.is_some() {
             (self.nemesis.end_ration)(id, injector);
+        }
+        if matches!(step, Next::Heal(_)) && planned.ends_run {
+            self.ended_by = Some(id);
+            self.nemesis.signal.advance(Phase::Heal);
         }
     }
 
@@ -417,8 +450,7 @@ impl Passage<'_> {
     }
 }
 
-fn never_begun(planned: &Planned, condition: &str) -> Fault {
-    let why = format!("its condition was never met: {condition}");
+fn never_begun(planned: &Planned, why: String) -> Fault {
     Fault {
         id: planned.id,
         kind: planned.action.kind().name().into(),

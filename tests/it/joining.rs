@@ -255,6 +255,57 @@ fn a_fault_begins_while_a_node_joins() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
+fn a_fault_begins_while_a_node_is_made_a_voter_again() {
+    let _lock = cluster_lock();
+    // The pause keeps the cluster from agreeing until the third fault has begun.
+    let schedule = "[[schedule]]\nat = '500ms'\nfault = 'member-change'\nlearner = true\nuntil = 'fault 2 injected'\nfor = '1m'
+        [[schedule]]\nafter = 'fault 1 injected'\nfault = 'pause'\ntarget = 'all'\nuntil = 'fault 3 began'\nfor = '1m'
+        [[schedule]]\nafter = 'fault 1 is joining'\nfault = 'pause'\nuntil = 'fault 2 ended'\nfor = '1m'
+        [[schedule]]\nafter = ['fault 1 ended', '20 ok writes']\nfault = 'pause'\nfor = '100ms'\nends_run = true";
+    let (_, history) = run_schedule(store().path(), "--time 5m", schedule);
+    let faults = history.faults();
+    assert!(faults[2].inject.unwrap().index < faults[0].heal.unwrap().index);
+}
+
+#[test]
+#[ignore = "slow, in CI"]
+fn a_join_that_has_failed_is_tried_again_before_the_end() {
+    if !there_is("curl", "--version") {
+        return;
+    }
+    let (_lock, folder) = (cluster_lock(), store());
+    let add = ADD.replacen("curl", "test -e {here}/open && curl", 1);
+    let joining = format!("{add}\njoin_args = ['-j']\njoin_order = 'start-first'");
+    let system = definition(folder.path(), &joining);
+    let [schedule, runs] = ["schedule.toml", "runs"].map(|name| folder.path().join(name));
+    // Without the second fault's healing, the only further attempt might come before the test allows it.
+    let faults = "[[schedule]]\nat = '500ms'\nfault = 'replace'\nwait_ms = 3000\nfor = '100ms'
+        [[schedule]]\nafter = ['fault 1 ended', '100 ok writes']\nfault = 'pause'\nfor = '100ms'
+        [[schedule]]\nafter = 'fault 1 healed'\nfault = 'pause'\nfor = '100ms'\nends_run = true";
+    fs::write(&schedule, faults).unwrap();
+    let files = [&system, &schedule, &runs].map(|path| text(path));
+    let running = Running::start(command(&[
+        "run",
+        "--time",
+        "90s",
+        "--rate",
+        "50",
+        "--system",
+        files[0],
+        "--schedule",
+        files[1],
+        "--store",
+        files[2],
+    ]));
+    eventually("the join has failed", || {
+        running.has_said("could not go on")
+    });
+    fs::write(folder.path().join("open"), "").unwrap();
+    running.finish().expect(0);
+}
+
+#[test]
 #[ignore = "slow"]
 fn a_join_that_never_ends_is_blamed_only_if_one_has_ended_before() {
     if !there_is("curl", "--version") {

@@ -37,6 +37,21 @@ fn a_command_to_a_paused_node_does_not_delay_its_healing() {
 }
 
 #[test]
+fn a_fault_waits_for_either_of_two_conditions_and_ends_the_run() {
+    if !there_is("python3", "--version") {
+        return;
+    }
+    let faults = "fault = 'pause'\nafter = '9 leaders elected or 100 ok writes'\nfor = '300ms'\nends_run = true";
+    let later = "\n[[schedule]]\nfault = 'pause'\nat = '9m'\nfor = '1s'";
+    for (later, code) in [("", 0), (later, 3)] {
+        let store = FlawedStore::new(DEFINITION, &format!("{faults}{later}"));
+        let (output, faults) = run(&store, "--schedule schedule.toml --time 10m");
+        output.expect(code);
+        assert!(faults[0].heal.is_some());
+    }
+}
+
+#[test]
 #[ignore = "slow, in CI"]
 fn a_fault_says_that_it_passed_over_a_node_that_is_down() {
     if !there_is("python3", "--version") {

@@ -18,7 +18,7 @@ released! {
     pub try struct Planned => schedule::Planned {
         id: u64, at_ms: u64, after: Vec<Condition> as _, delay_ms: u64, for_ms: u64,
         until: Vec<Condition> as _, action: Action as _, order: Vec<Name>,
-    } and { reach: Default::default(), targets_get: None, operations: None, first_start: false, exact: false }
+    } and { reach: Default::default(), targets_get: None, operations: None, first_start: false, exact: false, ends_run: false }
 }
 
 released! {

@@ -47,6 +47,7 @@ fn planned(id: u64, action: Action, cluster: &Fake) -> Planned {
         operations: None,
         first_start: false,
         exact: false,
+        ends_run: false,
     }
 }
 

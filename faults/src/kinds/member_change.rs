@@ -155,7 +155,10 @@ impl FaultKind for MemberChange {
             if !was_held && site.holds.awaits_join() {
                 return Ok(IN_FLUX.into());
             }
-            readmit(node, site)
+            site.holds.readmitting = Some(site.id);
+            let report = readmit(node, site);
+            site.holds.readmitting = None;
+            report
         });
         // The members have changed, even if the cluster confirmed the removal only now.
         effect.effective = (replaces && effect.errors.is_empty()).then_some(true);

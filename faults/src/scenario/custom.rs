@@ -90,9 +90,17 @@ impl ScenarioFile {
                     error.with_hint("use it with --schedule"),
                 ));
             }
+            if planned.ends_run {
+                let error = Error::usage("other scenarios follow this one in its run");
+                return Err(mistake(
+                    "ends_run",
+                    error.with_hint("use it with --schedule"),
+                ));
+            }
             // A cycle would never end.
-            let mut awaited = planned.after.iter().filter_map(Condition::fault);
-            if let Some(id) = awaited.find(|id| faults.iter().all(|earlier| earlier.id != *id)) {
+            let awaited = planned.after.iter().flat_map(Condition::alternatives);
+            let is_later = |id: &u64| faults.iter().all(|earlier| earlier.id != *id);
+            if let Some(id) = awaited.filter_map(Condition::fault).find(is_later) {
                 let error = Error::usage(format!("it waits for fault {id}, which is not above it"));
                 return Err(mistake(
                     "after",

@@ -108,9 +108,8 @@ impl Agenda {
             due_ms: 0,
         };
         // A skipped fault keeps its time slot if another fault waits for it to begin or end.
-        let conditions = schedule.faults.iter().flat_map(Planned::conditions);
-        let awaited =
-            BTreeSet::from_iter(conditions.filter_map(|condition| condition.unlimited().turn()));
+        let conditions = schedule.faults.iter().flat_map(Planned::alternatives);
+        let awaited = BTreeSet::from_iter(conditions.filter_map(Condition::turn));
         for (index, planned) in schedule.faults.iter().enumerate() {
             if kinds.contains(&planned.action.kind()) || awaited.contains(&planned.id) {
                 match planned.after.first().and_then(Condition::turn) {
@@ -158,6 +157,18 @@ impl Agenda {
         !self.open.is_empty()
     }
 
+    /// Returns whether no fault is meant to be in force.
+    #[doc(hidden)]
+    pub fn is_calm(&self) -> bool {
+        self.open.is_empty()
+    }
+
+    /// Returns the faults that wait only for their time.
+    #[doc(hidden)]
+    pub fn due(&self) -> impl Iterator<Item = &Planned> {
+        self.due.iter().map(|(_, index, _)| &self.faults[*index])
+    }
+
     /// Records whether every node answers and all agree on one leader.
     pub fn set_all_follow(&mut self, all_follow: bool) {
         self.progress.all_follow = all_follow;
@@ -181,7 +192,8 @@ impl Agenda {
         let to_begin =
             (self.waiting.iter()).map(|(index, waiting)| waiting.next(&self.faults[*index].after));
         let to_end = (self.open.iter()).map(|open| open.until.next(&self.faults[open.index].until));
-        to_begin.chain(to_end).flatten()
+        (to_begin.chain(to_end).flatten())
+            .flat_map(|(next, end_ms)| next.alternatives().map(move |one| (one, end_ms)))
     }
 
     /// Returns the fault to inject, with aliases such as `leader@old` resolved to nodes.
@@ -335,22 +347,12 @@ mod tests {
 
     fn planned(id: u64, at_ms: u64, after: &[&str], delay_ms: u64, for_ms: u64) -> Planned {
         Planned {
-            id,
-            at_ms,
             after: after
                 .iter()
                 .map(|text| text.parse().expect("a condition"))
                 .collect(),
             delay_ms,
-            for_ms,
-            until: Vec::new(),
-            action: Action::Kill(Kill::default()),
-            order: Vec::new(),
-            reach: Default::default(),
-            targets_get: None,
-            operations: None,
-            first_start: false,
-            exact: false,
+            ..Planned::new(id, at_ms, for_ms, Action::Kill(Kill::default()), Vec::new())
         }
     }
 
@@ -524,6 +526,9 @@ mod tests {
         );
         check(&["n1 logs /x/"], &[&["n1 y"], &["n1 x"]], Some("1 n1"));
         check(&["any node logs vote or 1ms"], &[&[], &[]], Some("1 n3"));
+        let either = "n1 logs leader or n2 logs vote or 9 ok writes";
+        check(&[either], &[&["n1 vote"], &["n2 vote"]], Some("1 n2"));
+        check(&[either], &[&["n2 leader"], &["n1 leader"]], Some("1 n1"));
         // Of lines that are found together, those of one node have an order. Each counts once.
         let both = ["n1 logs candidate", vote];
         check(&both, &[&["n1 candidate", "n2 vote"]], Some("0 n2"));

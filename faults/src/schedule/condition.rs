@@ -14,7 +14,8 @@ use crate::target::{FileAccess, FileOperation, Name};
 /// `"1000 ok writes"`, `"500 ok reads"`, `"2000 ok operations"`, `"fault 2 injected"`,
 /// `"fault 2 healed"`, `"fault 2 began"`, `"fault 2 ended"`, `"all nodes follow"`, `"300ms"`,
 /// `"n1 logs vote"`, `"any node logs /compacted \d+/"`, `"n1 does rename snap/*"`,
-/// `"n1 reaches /snapshot/"`, `"any program reaches /commit/"`, `"fault 2 fired"`, `"leader elected or 2s"`.
+/// `"n1 reaches /snapshot/"`, `"any program reaches /commit/"`, `"fault 2 fired"`, `"leader elected or 2s"`,
+/// `"leader elected or 10 ok writes"`.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 #[non_exhaustive]
@@ -39,8 +40,8 @@ pub enum Condition {
     Began(u64),
     /// The schedule reached the end of this fault, even if it could not be injected or healed.
     Ended(u64),
-    /// The new node of this replacement has been started, or the replacement has ended. A fault that
-    /// waits for this begins although the node has not joined yet.
+    /// The new node of this replacement has been started, or this change of members is being undone, or
+    /// has ended. A fault that waits for this begins although the node has not joined yet.
     Joining(u64),
     /// This restart has asked a node to shut down. A fault that waits for this begins although the node
     /// has not exited yet.
@@ -68,9 +69,24 @@ pub enum Condition {
     Stalled(u64),
     /// An update has taken effect in the last so many milliseconds.
     Served(u64),
+    /// One of these was met. None is a time, and the first is no further choice.
+    Either(Box<Condition>, Box<Condition>),
 }
 
 impl Condition {
+    /// Returns each condition that meets this one, apart from its time limit.
+    #[doc(hidden)]
+    pub fn alternatives(&self) -> impl Iterator<Item = &Condition> + Clone {
+        let rests = std::iter::successors(Some(self.unlimited()), |rest| match rest {
+            Condition::Either(_, others) => Some(others),
+            _ => None,
+        });
+        rests.map(|rest| match rest {
+            Condition::Either(first, _) => first,
+            last => last,
+        })
+    }
+
     /// Returns the condition without its time limit.
     #[doc(hidden)]
     pub fn unlimited(&self) -> &Condition {
@@ -80,7 +96,7 @@ impl Condition {
         }
     }
 
-    /// Returns the ID of the fault that the condition refers to, if any.
+    /// Returns the ID of the first fault that the condition refers to, if any.
     pub fn fault(&self) -> Option<u64> {
         match self {
             Condition::Injected(id)
@@ -91,6 +107,7 @@ impl Condition {
             | Condition::Joining(id)
             | Condition::Stopping(id) => Some(*id),
             Condition::Within(condition, _) => condition.fault(),
+            Condition::Either(first, others) => first.fault().or(others.fault()),
             _ => None,
         }
     }
@@ -107,7 +124,7 @@ impl Condition {
     /// Returns whether it is met in the middle of another fault's step.
     pub(crate) fn is_about_a_transition(&self) -> bool {
         use Condition::{Joining, Stopping};
-        matches!(self.unlimited(), Joining(_) | Stopping(_))
+        (self.alternatives()).any(|condition| matches!(condition, Joining(_) | Stopping(_)))
     }
 
     /// Returns the node that the condition refers to, if any.
@@ -135,16 +152,11 @@ impl Condition {
             | Reaches(_, Some(name))
             | Does(_, Some(name)) => node(name),
             Within(condition, _) => condition.rewrite(fault, node),
+            Either(first, others) => {
+                first.rewrite(fault, node);
+                others.rewrite(fault, node);
+            }
             _ => {}
-        }
-    }
-
-    /// Returns the node whose leadership it waits for, if any.
-    pub(super) fn leader(&self) -> Option<&Name> {
-        match self {
-            Condition::Leads(node) => Some(node),
-            Condition::Within(condition, _) => condition.leader(),
-            _ => None,
         }
     }
 
@@ -180,7 +192,7 @@ impl Condition {
      \"any program reaches /PATTERN/\", \"n1 does rename PATH\", \
      \"fault 2 fired\", \"fault 2 is joining\", \"fault 2 is stopping\", \"any progress\", \
      \"no write for 3s\", \"a write within 3s\", \
-     \"leader elected or 2s\"; \
+     \"leader elected or 2s\", \"leader elected or 10 ok writes\"; \
      the events are {events})",
     events = Vec::from_iter(Event::ALL.iter().map(|it| it.name())).join(", ")
 )]
@@ -216,11 +228,20 @@ impl FromStr for Condition {
         };
         let number = |word: &str| word.parse::<u64>().ok().filter(|number| *number > 0);
         let time_ms = |word| u64::try_from(humantime::parse_duration(word).ok()?.as_millis()).ok();
+        let untimed = |words: &[&str]| {
+            let part = words.join(" ").parse().ok();
+            part.filter(|part| !matches!(part, Condition::Within(..)))
+                .map(Box::new)
+        };
         let condition = match words[..] {
             [time] => time_ms(time).map(Condition::Time),
-            [ref first @ .., "or", time] if !first.contains(&"or") => {
-                let both = first.join(" ").parse().ok().zip(time_ms(time));
-                both.map(|(first, limit_ms)| Condition::Within(Box::new(first), limit_ms))
+            [ref first @ .., "or", time] if let Some(limit_ms) = time_ms(time) => {
+                untimed(first).map(|first| Condition::Within(first, limit_ms))
+            }
+            _ if let Some(at) = words.iter().position(|word| *word == "or") => {
+                let both = untimed(&words[..at]).zip(untimed(&words[at + 1..]));
+                both.filter(|(first, _)| !matches!(**first, Condition::Time(_)))
+                    .map(|(first, others)| Condition::Either(first, others))
             }
             ["any", "progress"] => Some(Condition::Progress),
             ["no", "write", "for", time] => time_ms(time).map(Condition::Stalled),
@@ -281,6 +302,7 @@ impl fmt::Display for Condition {
             Condition::AllFollow => f.write_str("all nodes follow"),
             Condition::Time(time_ms) => write!(f, "{time_ms}ms"),
             Condition::Within(condition, limit_ms) => write!(f, "{condition} or {limit_ms}ms"),
+            Condition::Either(first, others) => write!(f, "{first} or {others}"),
         }
     }
 }
@@ -332,6 +354,8 @@ mod tests {
             "any program reaches /^x/ or 20ms",
             "n1 logs /a  or b/c or 1s/",
             "any node logs / x / or 20ms",
+            "leader elected or n1 leads",
+            "n1 logs /a or b/ or fault 2 fired or no write for 300ms or 2000ms",
         ] {
             let condition: Condition = text.parse().expect(text);
             assert_eq!(condition.to_string(), text);
@@ -355,7 +379,9 @@ mod tests {
             "n1 reaches vote",
             "n1 logs /a",
             "logs /a/",
-            "leader elected or n1 leads",
+            "leader elected or",
+            "1s or leader elected",
+            "leader elected or 1s or n1 leads",
             "leader elected or 1s or 2s",
         ] {
             let error = wrong.parse::<Condition>().expect_err(wrong);

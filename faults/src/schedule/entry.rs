@@ -38,6 +38,8 @@ pub(super) struct Entry {
     first_start: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     exact: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    ends_run: bool,
     #[serde(flatten)]
     action: Action,
     #[serde(default)]
@@ -116,6 +118,7 @@ impl TryFrom<Entry> for Planned {
             operations: entry.operations,
             first_start: entry.first_start,
             exact: entry.exact,
+            ends_run: entry.ends_run,
             reach: Reach {
                 group: entry.group,
                 with: entry
@@ -178,6 +181,7 @@ impl From<Planned> for Entry {
             operations: planned.operations,
             first_start: planned.first_start,
             exact: planned.exact,
+            ends_run: planned.ends_run,
         }
     }
 }

@@ -34,7 +34,10 @@ impl Schedule {
         let is_past = |id| first.iter().any(|fault| fault.id == id);
         for fault in &mut later {
             let conditions = fault.after.iter_mut().chain(&mut fault.until);
-            for condition in conditions.filter(|condition| condition.fault().is_some_and(is_past)) {
+            let is_met = |condition: &&mut Condition| {
+                (condition.alternatives().filter_map(Condition::fault)).any(is_past)
+            };
+            for condition in conditions.filter(is_met) {
                 *condition = Condition::Time(0);
             }
         }
@@ -65,7 +68,8 @@ impl Schedule {
                 "first_start",
                 format!("a {kind} needs a cluster that has formed"),
             ))
-        } else if planned.operations.is_some() || planned.targets_get.is_some() {
+        } else if planned.operations.is_some() || planned.targets_get.is_some() || planned.ends_run
+        {
             Some(("first_start", "there are no clients yet".to_owned()))
         } else {
             let condition = planned.after.iter().find(may_never_end)?;

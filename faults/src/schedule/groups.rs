@@ -80,7 +80,9 @@ impl Schedule {
         let is_foreign = |node: &&Name| {
             !own.nodes.contains(node) && groups.iter().any(|it| it.nodes.contains(node))
         };
-        let leaders = planned.conditions().filter_map(Condition::leader);
+        let leaders = (planned.alternatives())
+            .filter(|condition| matches!(condition, Condition::Leads(_)))
+            .filter_map(Condition::node);
         let others = self
             .faults
             .iter()

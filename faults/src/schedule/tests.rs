@@ -192,6 +192,7 @@ fn a_schedule_is_written_as_tables_and_read_back() {
         operations: None,
         first_start: false,
         exact: false,
+        ends_run: false,
     };
     assert_eq!(
         read,
@@ -313,6 +314,7 @@ fn check_edit(edit: impl Fn(&mut Planned), expected: &str) {
         operations: None,
         first_start: false,
         exact: false,
+        ends_run: false,
     };
     let mut schedule = Schedule {
         faults: vec![entry(1), entry(2)],
@@ -409,6 +411,7 @@ fn validation_refuses_what_would_do_nothing() {
             operations: None,
             first_start: false,
             exact: false,
+            ends_run: false,
         };
         let error = Schedule {
             faults: vec![planned],

@@ -148,6 +148,9 @@ impl Baseline {
             Condition::Within(first, limit_ms) => {
                 passed_ms >= *limit_ms || self.has_met(first, now, progress)
             }
+            Condition::Either(..) => {
+                (condition.alternatives()).any(|one| self.has_met(one, now, progress))
+            }
         }
     }
 }
@@ -193,7 +196,7 @@ impl Waiting {
             }
             _ => None,
         };
-        Some((next.unlimited(), end_ms))
+        Some((next, end_ms))
     }
 
     /// Advances with the latest observations, and returns whether all conditions are met.
@@ -206,7 +209,8 @@ impl Waiting {
             // A line that was found since the previous call may be an effect of what met this
             // condition, so it counts for the next one. Only the lines of one node have an order.
             let mut used = self.since.used.clone();
-            if let Some((line, node)) = self.since.sighting(next, now, progress) {
+            let sighting = |one| self.since.sighting(one, now, progress);
+            if let Some((line, node)) = next.alternatives().filter_map(sighting).min() {
                 used.insert(node.clone(), line);
                 self.logger = Some(node.clone());
             }

@@ -26,7 +26,7 @@ pub struct DiskWatch<'a> {
 
 impl<'a> DiskWatch<'a> {
     pub fn new(schedule: &Schedule, target: &'a dyn Target) -> Self {
-        let conditions = schedule.faults.iter().flat_map(Planned::conditions);
+        let conditions = schedule.faults.iter().flat_map(Planned::alternatives);
         DiskWatch {
             target,
             operations: schedule.awaited_operations(),

@@ -27,6 +27,8 @@ pub(crate) struct Holds {
     pub rules: BTreeMap<u64, Rule>,
     /// Nodes kept out of the cluster, or without a vote in it.
     pub without_vote: Holders<Name>,
+    /// The ID of the change whose node is being made a voter again.
+    pub readmitting: Option<u64>,
     /// Nodes whose readmission the cluster has not confirmed.
     pub maybe_without_vote: BTreeSet<Name>,
     /// Those of them that the cluster does not list as voters either.

@@ -58,7 +58,7 @@ struct Found {
 
 impl Follower {
     pub fn new(groups: Vec<Followed>, schedule: &Schedule) -> Self {
-        let conditions = schedule.faults.iter().flat_map(Planned::conditions);
+        let conditions = schedule.faults.iter().flat_map(Planned::alternatives);
         let signs: BTreeSet<Sign> = conditions.filter_map(Condition::sign).collect();
         let (mut patterns, mut reached) = (Vec::new(), Vec::new());
         for sign in signs {
