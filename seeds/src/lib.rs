@@ -78,6 +78,17 @@ impl Stream {
         }
     }
 
+    /// Draws without replacement. `left` has the indexes of the cards that are left, and is refilled
+    /// when it is empty.
+    #[doc(hidden)]
+    pub fn deal<T: Clone>(&mut self, left: &mut Vec<usize>, cards: &[T]) -> Option<T> {
+        if left.is_empty() {
+            left.extend(0..cards.len());
+            self.shuffle(left);
+        }
+        cards.get(left.pop()?).cloned()
+    }
+
     /// Returns an exponentially distributed integer, such as the gap between arrivals in a Poisson
     /// process. The result is at most 64 times `mean`.
     ///

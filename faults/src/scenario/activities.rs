@@ -128,6 +128,13 @@ impl Play<'_, '_> {
         self.nodes[place].clone()
     }
 
+    fn target(&self) -> Role {
+        match self.combination.role {
+            Victim::All => Role::All,
+            _ => Role::One,
+        }
+    }
+
     /// Makes the activity necessary.
     fn prepare(&mut self) {
         let Combination {
@@ -303,18 +310,12 @@ impl Play<'_, '_> {
         let Combination {
             activity,
             moment,
-            role,
             fault,
             second_fault,
             ..
         } = self.combination;
         let (victim, first_id) = (self.victim(), self.script.next_id());
-        let target = if role == Victim::All {
-            Role::All
-        } else {
-            Role::One
-        };
-        self.first_fault = self.hit(fault, target, &victim);
+        self.first_fault = self.hit(fault, self.target(), &victim);
         let mut faults = Vec::from_iter(self.first_fault);
         if let Some(second_fault) = second_fault {
             self.script.sleep(0.0..=0.8);
@@ -392,6 +393,14 @@ impl Play<'_, '_> {
             _ if kind == Kind::ResetConnections => script.sleep(0.05..=0.5),
             _ if kind.silences_nodes() && script.one_in(2) => script.sleep(0.05..=0.5),
             _ => script.sleep(1.0..=2.5),
+        }
+        if let Some(error) = self.first_fault.filter(|_| kind.may_need_restart())
+            && script.has(Kind::Kill)
+        {
+            script.end(error);
+            script.sleep(0.1..=2.0);
+            let (target, victim) = (self.target(), self.victim());
+            self.script.bounce(Kind::Kill, target, &[victim]);
         }
     }
 }

@@ -9,7 +9,7 @@ use super::files::Points;
 use super::{Load, Scene, Staging, Timing};
 use crate::aim::{Direction, Group, Peers, Role, Shape};
 use crate::kinds::common::{Draws, cards};
-use crate::kinds::{Action, Kind, Point};
+use crate::kinds::{Action, Kill, Kind, Point};
 use crate::liveness;
 use crate::schedule::{Alias, Condition, Draw, Event, Operations, Planned};
 use crate::target::Name;
@@ -20,6 +20,8 @@ const STEP_LIMIT_MS: u64 = 5_000;
 pub(super) const CLIENTS_LIMIT_MS: u64 = 1_000;
 /// How many election timeouts a script waits for a leader.
 const ELECTION_TIMEOUTS_MAX: f64 = 6.0;
+/// However long a scene goes without settling, hardly any node is away for more election timeouts.
+const AWAY_TIMEOUTS_MAX: f64 = 15.0;
 /// The shortest election timeout by which waits for disks are measured.
 const DISK_UNIT_MS_MIN: f64 = 400.0;
 /// When a node catches up after its start. A system that starts slowly gets a later end.
@@ -206,6 +208,11 @@ impl<'a> Script<'a> {
         self.pending = vec![self.transition(of)];
     }
 
+    /// Lets the next step wait for the rest of that.
+    pub fn await_end(&mut self, Begun(place): Begun) {
+        self.pending.push(Condition::Ended(self.faults[place].id));
+    }
+
     /// Lets a fault begin although the node of the other has not yet stopped or joined.
     pub fn begin_in_transition(&mut self, Begun(fault): Begun, of: Begun) {
         let transition = self.transition(of);
@@ -261,12 +268,29 @@ impl<'a> Script<'a> {
         (self.faults[place].for_ms, self.faults[place].until) = (for_ms, until);
     }
 
+    /// Restarts the targets of a fault beside the script's steps, once that has ended and `due` is met.
+    pub fn restart_after(&mut self, Begun(place): Begun, due: Condition) -> Begun {
+        let (id, for_ms) = (self.next_id(), self.spread_ms(0.01..=0.3));
+        let first = self.faults[place].clone();
+        // Any other fault chooses its targets only as it begins.
+        let target = if first.exact { Role::One } else { Role::All };
+        self.faults.push(Planned {
+            after: vec![Condition::Ended(first.id), due],
+            reach: first.reach,
+            exact: true,
+            ..Planned::new(id, 0, for_ms, Action::Kill(Kill { target }), first.order)
+        });
+        Begun(self.faults.len() - 1)
+    }
+
     /// Waits until these faults have ended by themselves.
     pub fn await_ends(&mut self, faults: &[Begun]) {
         for Begun(place) in faults {
             let Planned { id, for_ms, .. } = self.faults[*place];
             let expected_ms = self.ms(4.0) / faults.len() as u64;
-            self.wait(Condition::Ended(id), expected_ms, for_ms + STEP_LIMIT_MS);
+            // A restart may not have begun yet.
+            let limit_ms = self.ms(AWAY_TIMEOUTS_MAX) + for_ms + STEP_LIMIT_MS;
+            self.wait(Condition::Ended(id), expected_ms, limit_ms);
         }
     }
 
@@ -455,7 +479,7 @@ impl<'a> Script<'a> {
         let (timing, nodes) = (self.timing, self.draws.nodes.len());
 
         // Peers that could not connect back off for about as long as that lasted.
-        let back_off_ms = 2 * (self.expected_ms - self.settled_ms);
+        let back_off_ms = 2 * (self.expected_ms - self.settled_ms).min(self.ms(AWAY_TIMEOUTS_MAX));
         // On a machine that stalls, the check allows more time.
         2 * liveness::limit_ms(timing.election_ms, nodes) + timing.start_ms + back_off_ms
     }

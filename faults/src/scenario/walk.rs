@@ -21,8 +21,8 @@ const STEPS_MIN: u64 = 16;
 const STEPS_MAX: u64 = 64;
 /// Once the run's time is over, a walk goes on only until it has so many faults.
 const FAULTS_MIN: u64 = 8;
-/// How many of the kinds that a campaign still lacks join one palette.
-const LACKING_KINDS_MAX: usize = 3;
+/// How many of the kinds that a campaign asks for join one palette.
+const EXTRA_KINDS_MAX: usize = 3;
 /// A program may take this long to start on a busy machine, and healing cuts its command short.
 const COMMAND_MS_MIN: u64 = 1_000;
 
@@ -59,6 +59,8 @@ struct Walk {
     crowd_percent: u64,
     absence_percent: u64,
     idle_percent: u64,
+    /// The share of the faults that end at an event, and not after a drawn time.
+    event_percent: u64,
     /// The faults that end by themselves.
     timed: Vec<Begun>,
     /// An absence or a change of members, and for how many more steps it lasts. There is only one at a
@@ -143,6 +145,7 @@ impl Walk {
             crowd_percent: script.pick([0, 0, 15, 60]),
             absence_percent: script.pick([0, 0, 20]),
             idle_percent: script.pick([0, 0, 0, 70]),
+            event_percent: script.pick([0, 30, 70]),
             timed: Vec::new(),
             held: None,
         }
@@ -185,26 +188,35 @@ impl Walk {
         script.wait_for_service(Condition::Served(self.stall_ms), script.ms(0.4));
     }
 
+    /// Draws something to wait for. Returns `None` for a time.
+    fn event(&self, script: &mut Script<'_>) -> Option<Condition> {
+        Some(match script.draws.stream.pick(&self.waits)? {
+            Wait::Time => return None,
+            Wait::Election => Condition::Leaders(1),
+            Wait::Progress => Condition::Progress,
+            Wait::Writes => Condition::Writes(script.draws.spread(1, 64)),
+            Wait::LogEvent => {
+                Condition::Logs(*script.draws.stream.pick(script.staging.events)?, None)
+            }
+            Wait::FileOperation => Condition::Does(file_access(script), None),
+        })
+    }
+
     /// Waits for the moment of the next step. Returns an alias for the node that has shown it, if one has.
     fn wait(&self, script: &mut Script<'_>) -> Option<Name> {
         let limit_ms = 3 * self.pace_ms;
-        let (condition, limit_ms) = match script.draws.stream.pick(&self.waits)? {
-            Wait::Time => {
-                let time_ms = match script.one_in(6) {
-                    true => script.spread_ms(0.01..=0.3),
-                    false => script.draws.spread(self.pace_ms / 4, limit_ms),
-                };
-                script.sleep_ms(time_ms);
-                return None;
-            }
-            Wait::Election => (Condition::Leaders(1), limit_ms.max(script.ms(2.5))),
-            Wait::Progress => (Condition::Progress, limit_ms.max(script.ms(2.5))),
-            Wait::Writes => (Condition::Writes(script.draws.spread(1, 64)), 2 * limit_ms),
-            Wait::LogEvent => {
-                let event = script.draws.stream.pick(script.staging.events)?;
-                (Condition::Logs(*event, None), limit_ms.max(script.ms(2.5)))
-            }
-            Wait::FileOperation => (Condition::Does(file_access(script), None), limit_ms),
+        let Some(condition) = self.event(script) else {
+            let time_ms = match script.one_in(6) {
+                true => script.spread_ms(0.01..=0.3),
+                false => script.draws.spread(self.pace_ms / 4, limit_ms),
+            };
+            script.sleep_ms(time_ms);
+            return None;
+        };
+        let limit_ms = match condition {
+            Condition::Writes(_) => 2 * limit_ms,
+            Condition::Does(..) => limit_ms,
+            _ => limit_ms.max(script.ms(2.5)),
         };
         let is_shown = condition.sign().is_some();
         script.wait(condition, 2 * limit_ms / 3, limit_ms);
@@ -226,10 +238,12 @@ impl Walk {
             0 => Role::All,
             _ => script.pick([Role::All, Role::All, Role::Followers, Role::Majority]),
         };
-        let target = match chosen {
-            Some(_) => Some(Role::One),
-            None => script.percent(self.crowd_percent).then_some(crowd),
-        };
+        let is_crowd = chosen.is_none() && script.percent(self.crowd_percent);
+        // Its restart must know the node.
+        let is_named = kind.may_need_restart() && !is_crowd && script.groups.is_empty();
+        let any = script.draws.stream.pick(&self.nodes).filter(|_| is_named);
+        let chosen = chosen.or(any.cloned());
+        let target = (chosen.as_ref().map(|_| Role::One)).or(is_crowd.then_some(crowd));
         let main = script.draws.nodes;
         (script.draws.fixed_target, script.draws.election_ms) = (target, Some(script.ms(1.0)));
         let drawn = match target.is_none() && !script.groups.is_empty() {
@@ -272,7 +286,7 @@ impl Walk {
         );
         let (kind, (least_ms, most_ms)) = (action.kind(), self.lengths_ms);
         let length_ms = script.draws.spread(least_ms, most_ms);
-        let stalled = vec![Condition::Stalled(self.stall_ms)];
+        let stalled = Condition::Stalled(self.stall_ms);
         let (for_ms, until) = match kind {
             // The length is that of the node's absence, after a crash at a moment of its own.
             _ if kind.fires() && kind.ends_nodes() => {
@@ -280,12 +294,19 @@ impl Walk {
                 (length_ms + script.spread_ms(2.0..=6.0), until)
             }
             // The faults that follow are to meet it.
-            Kind::SlowFsync => (script.spread_ms(1.0..=12.0), stalled),
+            Kind::SlowFsync => (script.spread_ms(1.0..=12.0), vec![stalled]),
             Kind::Command => (length_ms.max(COMMAND_MS_MIN), Vec::new()),
-            _ => {
-                let own_ms = action.fault().own_length_ms(&mut script.draws);
-                (own_ms.unwrap_or(length_ms), stalled)
+            _ if let Some(own_ms) = action.fault().own_length_ms(&mut script.draws) => {
+                (own_ms, vec![stalled])
             }
+            // A node then returns in the middle of what the others do, such as an election or a snapshot.
+            _ if script.percent(self.event_percent)
+                && let Some(event) = self.event(script) =>
+            {
+                let either = Condition::Either(event.into(), stalled.into());
+                (length_ms.max(script.ms(3.0)), vec![either])
+            }
+            _ => (length_ms, vec![stalled]),
         };
         script.end_beside(fault, for_ms, until);
         if !kind.fires() && script.percent(self.idle_percent) {
@@ -293,6 +314,12 @@ impl Walk {
             script.ration(fault, operations);
         }
         self.timed.push(fault);
+        // Until then, the other steps meet a node that has gone on after the error.
+        if kind.may_need_restart() && script.has(Kind::Kill) {
+            let stalled = Condition::Stalled(self.stall_ms).into();
+            let due = Condition::Within(stalled, script.spread_ms(0.3..=10.0));
+            self.timed.push(script.restart_after(fault, due));
+        }
     }
 
     /// Takes a node away or out of the cluster, for several steps.
@@ -324,6 +351,23 @@ impl Walk {
         if let Some((fault, _)) = self.held.take() {
             script.must_serve();
             script.end(fault);
+            if script.planned(fault).action.kind().needs_membership() && script.one_in(2) {
+                self.strike_join(script, fault);
+            }
+        }
+    }
+
+    /// Begins a fault of the palette while the node of this change returns to the cluster.
+    fn strike_join(&mut self, script: &mut Script<'_>, change: Begun) {
+        let kind = script.draws.stream.pick(&self.palette).copied();
+        if let Some(kind) = kind.filter(|kind| !kind.needs_membership() && !kind.needs_commands()) {
+            script.await_transition(change);
+            let delay_ms = script.spread_ms(0.01..=1.0);
+            script.sleep_ms(delay_ms);
+            if let Some(fault) = self.strike(script, kind, None) {
+                self.limit(script, fault);
+            }
+            script.await_end(change);
         }
     }
 
@@ -364,8 +408,12 @@ fn draw_palette(script: &mut Script<'_>) -> (Vec<Kind>, Vec<Kind>) {
         (50, by_weight),
         (50, |_| 1),
     ];
-    let mut kinds = Vec::new();
-    for (percent, weight) in picks {
+    // What a campaign asks for takes the place of the last two.
+    let mut kinds = script.staging.extra_kinds.to_vec();
+    kinds.retain(|kind| possible.contains(kind) && !script.has_had(*kind));
+    kinds.truncate(EXTRA_KINDS_MAX);
+    let own_picks = if kinds.is_empty() { picks.len() } else { 3 };
+    for (percent, weight) in picks.into_iter().take(own_picks) {
         let open = possible.iter().filter(|kind| !kinds.contains(*kind));
         let open = Vec::from_iter(
             open.flat_map(|kind| std::iter::repeat_n(*kind, weight(*kind) as usize)),
@@ -381,7 +429,7 @@ fn draw_palette(script: &mut Script<'_>) -> (Vec<Kind>, Vec<Kind>) {
         let starts = if kind.aims_at_start() {
             8
         } else {
-            u64::from(kind.ends_nodes())
+            u64::from(kind.ends_nodes() || kind.may_need_restart())
         };
         let cost_ms = election_ms + starts * start_ms / 2;
         let weight = script.draws.spread(4, 16) * u64::from(script.kinds[kind].clamp(1, 4));
@@ -390,12 +438,6 @@ fn draw_palette(script: &mut Script<'_>) -> (Vec<Kind>, Vec<Kind>) {
             &((weight * election_ms / cost_ms.max(1)) as u32),
         )));
     }
-    let mut lacking = script.staging.extra_kinds.to_vec();
-    lacking
-        .retain(|kind| possible.contains(kind) && !kinds.contains(kind) && !script.has_had(*kind));
-    lacking.truncate(LACKING_KINDS_MAX);
-    palette.extend(lacking.repeat(3));
-    kinds.extend(lacking);
     script.draws.stream.shuffle(&mut kinds);
     (palette, kinds)
 }

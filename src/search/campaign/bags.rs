@@ -23,11 +23,7 @@ impl ShuffleBags {
     /// Returns the next card of the named bag, or `None` if `cards` is empty.
     pub fn deal<T: Clone>(&mut self, bag: &str, cards: &[T]) -> Option<T> {
         let left = self.left.entry((bag.to_owned(), cards.len())).or_default();
-        if left.is_empty() {
-            left.extend(0..cards.len());
-            self.stream.shuffle(left);
-        }
-        cards.get(left.pop()?).cloned()
+        self.stream.deal(left, cards)
     }
 
     /// Deals a value into a field, unless the user typed one.

@@ -200,6 +200,11 @@ impl Kind {
         self.processes() == Processes::MayExit || self.damage_lasts()
     }
 
+    /// Returns whether a correct node may instead keep running, and refuse to serve until it is restarted.
+    pub(crate) fn may_need_restart(self) -> bool {
+        matches!(self, Kind::IoError | Kind::DiskFull)
+    }
+
     /// Returns whether a correct node may exit under this fault, or is made to at a failpoint.
     pub fn may_excuse_exits(self) -> bool {
         self.may_end_nodes() || self.needs_failpoints()

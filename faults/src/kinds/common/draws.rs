@@ -65,11 +65,7 @@ impl<'a> Draws<'a> {
     /// cards for the same name.
     pub fn deal<T: Clone>(&mut self, deck: &'static str, cards: &[T]) -> Option<T> {
         let left = self.decks.entry((deck, self.nodes.len())).or_default();
-        if left.is_empty() {
-            left.extend(0..cards.len());
-            self.stream.shuffle(left);
-        }
-        cards.get(left.pop()?).cloned()
+        self.stream.deal(left, cards)
     }
 
     /// Deals a target role for a node fault from the named deck.

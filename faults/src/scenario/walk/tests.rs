@@ -1,9 +1,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::aim::Group;
-use crate::kinds::{Kind, Profile};
+use crate::aim::{Group, Role};
+use crate::kinds::{Action, Kill, Kind, Profile};
 use crate::scenario::{Scenario, Staging, Timing};
-use crate::schedule::{Agenda, Condition, Draw, Event, Next, Observed, Rhythm, Schedule};
+use crate::schedule::{Agenda, Condition, Draw, Event, Next, Observed, Planned, Rhythm, Schedule};
 use crate::target::Name;
 
 const TIMING: Timing = Timing {
@@ -110,7 +110,8 @@ fn faults_overlap_and_end_once_the_cluster_has_stalled() {
     let (mut most, mut shortened) = (0, 0);
     for seed in 0..30 {
         let schedule = drawn(seed, &kinds, &groups);
-        let Condition::Stalled(stall_ms) = schedule.faults[0].until[0] else {
+        let Some(&Condition::Stalled(stall_ms)) = schedule.faults[0].until[0].alternatives().last()
+        else {
             panic!("seed {seed}")
         };
         let longest_ms = |counts: &[usize]| {
@@ -147,4 +148,27 @@ fn changes_of_members_never_overlap() {
             true
         });
     }
+}
+
+#[test]
+fn a_node_that_refuses_service_after_a_disk_error_is_restarted() {
+    let kinds = [Kind::DiskFull, Kind::IoError, Kind::Kill, Kind::Partition];
+    let (kinds, mut errors) = (BTreeMap::from(kinds.map(|kind| (kind, 1))), 0);
+    for seed in 0..100 {
+        let faults = drawn(seed, &kinds, &Group::only(&names("a b c"))).faults;
+        for (place, error) in faults.iter().enumerate() {
+            let restarts = |later: &Planned| {
+                later.action == Action::Kill(Kill { target: Role::All })
+                    || later.action.kind() == Kind::Kill && later.order[0] == error.order[0]
+            };
+            if error.action.kind().may_need_restart() {
+                assert!(
+                    faults[place..].iter().any(restarts),
+                    "seed {seed}: {error:?}"
+                );
+                errors += 1;
+            }
+        }
+    }
+    assert!(errors > 100, "{errors}");
 }
