@@ -5,6 +5,7 @@
 //! [`bisect`] start from a run that failed, and a [`retest`] from its minimal plan. Any of their runs
 //! may go on to boot its crash [`images`].
 
+mod attempts;
 pub(crate) mod bisect;
 pub(crate) mod campaign;
 pub(crate) mod capture;

@@ -2,8 +2,7 @@
 //! run without one says little about a system with a leader.
 
 use faults::kinds::Kind;
-use faults::scenario::Scenario;
-use faults::schedule::Condition;
+use faults::schedule::{Condition, Planned};
 
 use super::format::Plan;
 use super::scenarios::TIME_MS_MAX;
@@ -111,13 +110,10 @@ impl Plan {
     /// or waits for an election.
     pub(crate) fn expects_failover(&self) -> bool {
         let faults = &self.schedule.faults;
-        let mut awaited = faults
-            .iter()
-            .flat_map(|it| it.after.iter().chain(&it.until));
+        let mut awaited = faults.iter().flat_map(Planned::conditions);
         let is_drawn = !self.faults.explicit && !faults.is_empty();
         // A walk may happen to take the leader away only briefly.
-        let is_walked = (self.scenes().iter()).any(|scene| scene.scenario == Scenario::Walk);
-        !is_walked
+        !self.has_walk()
             && self.can_fail_over()
             && (is_drawn || awaited.any(|it| matches!(it, Condition::Leaders(_))))
     }

@@ -24,7 +24,9 @@ use crate::plan::options::PlanArgs;
 /// The longest election timeout or start-up time.
 pub(super) const TIME_MS_MAX: u64 = 600_000;
 const ELECTION_MS_MIN: u64 = 10;
-/// With fewer nodes, so few scenarios fit that timed faults test more.
+/// What stands in for the election timeout of a system that has none, or whose timeout is not known.
+pub(crate) const NOMINAL_ELECTION_MS: u64 = 400;
+/// With fewer nodes, hardly any script fits.
 const NODES_MIN: usize = 3;
 
 /// The scenarios of a run.
@@ -146,10 +148,34 @@ impl Plan {
             .map_or(&[], |plan| &plan.scenes)
     }
 
+    pub(crate) fn has_walk(&self) -> bool {
+        (self.scenes().iter()).any(|scene| scene.scenario == Scenario::Walk)
+    }
+
     /// Returns the name of a scene's scenario, which may be the user's.
     pub(crate) fn name_of(&self, scene: &Scene) -> &str {
         let file = || self.faults.scenarios.as_ref()?.files.get(scene.file?);
         file().map_or(scene.scenario.name(), |file| &file.name)
+    }
+
+    /// Returns the timing of its scenarios. `election_ms` overrides the definition.
+    pub(crate) fn timing(&self, election_ms: Option<u64>) -> Result<Option<Timing>, PlanError> {
+        let definition = self.system.definition()?;
+        let never_elects = !definition.has_elections() && !definition.infers_leader();
+        let timing = |election_ms| definition.timing_with(&self.system.options, election_ms);
+        Ok(match timing(election_ms)? {
+            None if never_elects => timing(Some(NOMINAL_ELECTION_MS))?,
+            known => known,
+        })
+    }
+
+    /// Returns whether it can have walks although it has no scripts. A guessed election timeout must not
+    /// set the limit of liveness.
+    pub(crate) fn can_walk(&self, timing: Option<Timing>) -> bool {
+        self.maelstrom.is_none()
+            && self.tests.is_none()
+            && self.can_play(Scenario::Walk, self.system.main_count())
+            && (timing.is_some() || !self.judges_liveness())
     }
 
     pub(crate) fn has_snapshots(&self) -> bool {
@@ -443,9 +469,11 @@ pub(crate) fn refuse_unplayable(
     let rhythm = args.has_rhythm().then_some(NoScenarios::Rhythm);
     let fits = |it: &Scenario| sizes.iter().any(|nodes| plan.can_play(*it, *nodes));
     let all_named_fit = named.is_some_and(|named| named.iter().all(fits));
-    let obstacle = plan
-        .why_no_scenarios(sizes)
-        .filter(|why| *why != NoScenarios::FewNodes || !all_named_fit);
+    let obstacle = plan.why_no_scenarios(sizes).filter(|why| match why {
+        NoScenarios::FewNodes => !all_named_fit,
+        NoScenarios::NoElections => named != Some(&BTreeSet::from([Scenario::Walk])),
+        _ => true,
+    });
     if let Some(why) = obstacle.or(rhythm) {
         let error = PlanError::new(format!("no scenarios can be generated: {why}"));
         let hint = plan.way_to_scenarios(why);
@@ -534,8 +562,7 @@ pub(super) fn overlay(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError>
     let sources = scenario_files::read_all(text)?;
     sources.iter().try_for_each(|source| source.check(plan))?;
     refuse_unplayable(plan, args, named.as_ref(), &[plan.system.main_count()])?;
-    let timing = definition.timing_with(&plan.system.options, typed.election_timeout)?;
-    let timing = timing.ok_or_else(|| {
+    let timing = plan.timing(typed.election_timeout)?.ok_or_else(|| {
         PlanError::new(format!("scenarios need the election timeout of {}", definition.name))
             .with_hint("--election-timeout 1s, or [timing] in its definition; `whitewater campaign` measures it")
     })?;

@@ -7,6 +7,7 @@ use histories::History;
 use seeds::{Purpose, Stream};
 use serde::{Deserialize, Serialize};
 
+use super::attempts::{Tries, least_tried};
 use crate::judge::checks::assertions;
 use crate::notes::inside::{Assertions, FailpointNames};
 use crate::notes::{Note, Noted};
@@ -18,9 +19,6 @@ const COUNTED_MAX: usize = 10_000;
 const NAMED_MAX: usize = 40;
 /// How many failpoints a run is given.
 const DUE_MAX: usize = 32;
-/// A firing counts as much as this many waits in vain. A point that no scenario can provoke thereby
-/// makes way for others.
-const FIRING_TURNS: u64 = 2;
 /// After this many turns a failpoint has met crashes and sleeps under several kinds of work.
 const TRIED_TURNS: u64 = 12;
 
@@ -36,23 +34,6 @@ pub struct Inside {
     uncataloged: BTreeSet<String>,
     /// How each failpoint fared.
     pub failpoints: BTreeMap<String, Tries>,
-}
-
-/// In how many faults a failpoint was armed.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Tries {
-    /// Those in which it fired.
-    pub fired: u64,
-    /// The others.
-    pub missed: u64,
-}
-
-impl Tries {
-    fn turns(self) -> u64 {
-        let firings = self.fired.saturating_mul(FIRING_TURNS);
-        firings.saturating_add(self.missed)
-    }
 }
 
 impl Inside {
@@ -78,9 +59,7 @@ impl Inside {
                 .iter()
                 .filter_map(|it| FailpointHit::on(it, &fault.heal_evidence));
             if let Some(hit) = hits.max_by_key(|it| it.fired) {
-                let tries = inside.failpoints.entry(hit.point).or_default();
-                tries.fired += u64::from(hit.fired);
-                tries.missed += u64::from(!hit.fired);
+                (inside.failpoints.entry(hit.point).or_default()).count(hit.fired);
             }
         }
         inside
@@ -108,13 +87,10 @@ impl Inside {
 
     /// Returns the failpoints to arm next, the least tried first.
     pub(super) fn due_failpoints(&self, seed: u64) -> Vec<String> {
-        let mut due = Vec::from_iter(&self.failpoints);
-        Stream::new(seed, Purpose::Campaign, 4).shuffle(&mut due);
-        due.sort_by_key(|(_, it)| it.turns());
-        due.into_iter()
-            .take(DUE_MAX)
-            .map(|it| it.0.clone())
-            .collect()
+        let points = self.failpoints.keys().cloned().collect();
+        let stream = &mut Stream::new(seed, Purpose::Campaign, 4);
+        let due = least_tried(&self.failpoints, points, stream);
+        due.into_iter().take(DUE_MAX).collect()
     }
 
     /// Says how much was reached, and names the rest.

@@ -1,11 +1,10 @@
 //! Learns which file operations a system makes, and at which of them it has not crashed yet.
 
-use std::collections::BTreeMap;
-
 use faults::kinds::{CrashKind, Moment, Point};
 use faults::target::{Census, FileAccess};
 use seeds::{Purpose, Stream};
 
+use crate::search::attempts::{Attempts, HIT_TURNS, least_tried, tries_of};
 use crate::search::run_summary::RunSummary;
 use crate::units::listed;
 
@@ -13,9 +12,6 @@ use crate::units::listed;
 const KINDS_MAX: usize = 256;
 /// How many points a run is given.
 const DUE_MAX: usize = 32;
-/// A crash counts as much as this many runs that waited for it in vain. A point that no scenario
-/// can provoke thereby makes way for others.
-const CRASH_TURNS: u64 = 2;
 /// How many kinds of operations the summary names.
 const NAMED_MAX: usize = 32;
 
@@ -23,14 +19,8 @@ const NAMED_MAX: usize = 32;
 #[derive(Debug, Default)]
 pub(super) struct CrashPoints {
     census: Census,
-    tries: BTreeMap<Point, Tries>,
-}
-
-/// In how many runs a node crashed at a point, and in how many it was only armed.
-#[derive(Debug, Clone, Copy, Default)]
-struct Tries {
-    crashed: u64,
-    missed: u64,
+    /// In how many runs a node crashed at each point, and in how many it was only armed.
+    attempts: Attempts<Point>,
 }
 
 impl CrashPoints {
@@ -44,9 +34,7 @@ impl CrashPoints {
         }
         for (point, has_crashed) in &run.crash_points {
             if self.census.contains_key(&point.access) {
-                let tries = self.tries.entry(point.clone()).or_default();
-                tries.crashed += u64::from(*has_crashed);
-                tries.missed += u64::from(!has_crashed);
+                (self.attempts.entry(point.clone()).or_default()).count(*has_crashed);
             }
         }
     }
@@ -55,21 +43,18 @@ impl CrashPoints {
     /// before any gets a second, and the rare kinds lead.
     pub fn due(&self, crashes: &[CrashKind], seed: u64) -> Vec<Point> {
         let mut stream = Stream::new(seed, Purpose::Campaign, 3);
-        let turns = |point: &Point| {
-            let tries = self.tries_of(point);
-            CRASH_TURNS * tries.crashed + tries.missed
-        };
+        let turns = |point: &Point| tries_of(&self.attempts, point).turns();
         let mut due = Vec::new();
         for (kind, count) in &self.census {
             let at = |moment: &Moment| points(kind, *moment, crashes);
-            let mut points: Vec<Point> = Moment::ALL.iter().flat_map(at).collect();
-            stream.shuffle(&mut points);
+            let points = Moment::ALL.iter().flat_map(at).collect();
+            let mut points = least_tried(&self.attempts, points, &mut stream);
             points.sort_by_key(|it| (turns(it), self.has_crashed(kind, it.moment)));
             let mut kind_turns: u64 = points.iter().map(turns).sum();
             for point in points {
                 let rarity = (count.checked_ilog10(), stream.below(1_000));
                 due.push((kind_turns + turns(&point), rarity, point));
-                kind_turns += CRASH_TURNS;
+                kind_turns += HIT_TURNS;
             }
         }
         due.sort();
@@ -78,7 +63,7 @@ impl CrashPoints {
 
     /// Says at how many points a node crashed, and names the others. Says nothing if no run tried.
     pub fn lines(&self) -> Vec<String> {
-        if self.tries.is_empty() {
+        if self.attempts.is_empty() {
             return Vec::new();
         }
         let (mut reached, mut never) = (0, Vec::new());
@@ -103,13 +88,9 @@ impl CrashPoints {
         lines
     }
 
-    fn tries_of(&self, point: &Point) -> Tries {
-        self.tries.get(point).copied().unwrap_or_default()
-    }
-
     fn has_crashed(&self, kind: &FileAccess, moment: Moment) -> bool {
         let points = points(kind, moment, CrashKind::ALL);
-        points.iter().any(|it| self.tries_of(it).crashed > 0)
+        (points.iter()).any(|point| tries_of(&self.attempts, point).fired > 0)
     }
 }
 

@@ -26,6 +26,7 @@ use crate::plan::SandboxMode;
 use crate::plan::disks::DiskModel;
 use crate::plan::format::Plan;
 use crate::plan::options::PlanArgs;
+use crate::plan::scenarios::{NOMINAL_ELECTION_MS, NoScenarios};
 use crate::plan::{self, PlanError, scenario_files, scenarios};
 use crate::search::run_summary::RunSummary;
 use crate::search::signature::Signature;
@@ -36,8 +37,6 @@ pub(super) use walks::Unasked;
 /// The length of a short run in election timeouts, clamped to `SHORT_MS`.
 const SHORT_ELECTIONS: u64 = 30;
 const SHORT_MS: (u64, u64) = (6_000, 30_000);
-/// The fallback election timeout for choosing rates and run lengths.
-const DEFAULT_ELECTION_MS: u64 = 400;
 
 /// Varies the plan between runs, using earlier observations of the system and the machine.
 #[derive(Debug)]
@@ -55,8 +54,9 @@ pub struct PlanGenerator {
     images: images::Images,
     leaks: leaks::Leaks,
     walks: walks::Walks,
-    /// The election timeout and the start-up time, in milliseconds.
-    measured: Option<(u64, u64)>,
+    /// The election timeout and the start-up time, in milliseconds. If nothing could be measured, the
+    /// timeout is only the unit of walks.
+    measured: Option<(u64, Option<u64>)>,
     /// Whether the system is known to store text, as large values are.
     stores_text: bool,
     /// Whether any run has read a large value back. `None` until one has had some.
@@ -165,12 +165,9 @@ impl PlanGenerator {
             sizes.iter().max().map_or(Ok(()), check)?;
             sizes.retain(|nodes| check(nodes).is_ok());
         }
-        let timing = base
-            .system
-            .definition()?
-            .timing_with(&base.system.options, typed.scenarios.election_timeout)?;
+        let timing = base.timing(typed.scenarios.election_timeout)?;
         scenarios::validate(timing)?;
-        let mut remarks = Vec::new();
+        let (mut remarks, mut measured) = (Vec::new(), None);
         if asked.is_some() && !wanted.is_empty() {
             scenarios::refuse_unplayable(&base, typed, named.as_ref(), &sizes)?;
             sizes.retain(|nodes| wanted.iter().any(|it| base.can_play(*it, *nodes)));
@@ -179,10 +176,15 @@ impl PlanGenerator {
         } else if let Some(why) = base.why_no_scenarios(&sizes) {
             let hint = base.way_to_scenarios(why);
             let hint = hint.map_or_else(String::new, |it| format!(" (hint: {it})"));
-            remarks.push(format!("no scenarios: {why}{hint}"));
-            wanted.clear();
+            let walks = matches!(why, NoScenarios::NoElections | NoScenarios::FewNodes)
+                && is_free
+                && base.can_walk(timing);
+            // Too few nodes have no failover to measure.
+            measured = (walks && timing.is_none()).then_some((NOMINAL_ELECTION_MS, None));
+            remarks.push(format!("{}: {why}{hint}", lost(walks)));
+            wanted.retain(|scenario| walks && *scenario == Scenario::Walk);
         }
-        if !wanted.is_empty() && base.system.definition()?.infers_leader() {
+        if !wanted.is_empty() && measured.is_none() && base.system.definition()?.infers_leader() {
             remarks.push(
                 "the definition has no [roles], so faults aim at an inferred leader".to_owned(),
             );
@@ -209,7 +211,7 @@ impl PlanGenerator {
             images: images::Images::default(),
             leaks: leaks::Leaks::default(),
             wanted,
-            measured: None,
+            measured,
             remarks,
             simple_kinds: VecDeque::new(),
             detours: Vec::new(),
@@ -463,28 +465,35 @@ impl PlanGenerator {
         !self.wanted.is_empty() && matches!(self.timing(&self.base), Ok(None))
     }
 
-    /// Takes the measured election timeout and start-up time. Without them there are no scenarios.
+    /// Takes the measured election timeout and start-up time. Without them there are no scripts.
     pub(super) fn set_timing(&mut self, measured: Option<(u64, u64)>) {
-        self.measured = measured;
-        self.remarks.push(match measured {
-            Some((election_ms, start_ms)) => format!(
+        if let Some((election_ms, start_ms)) = measured {
+            self.measured = Some((election_ms, Some(start_ms)));
+            return self.remarks.push(format!(
                 "measured: an election timeout of about {election_ms} ms, a start within {start_ms} ms"
-            ),
-            None => {
-                self.wanted.clear();
-                (self.base.faults.kinds).retain(|kind, _| !self.walks.own_kinds.contains(kind));
-                "no scenarios: no failover was seen, so the election timeout is not known (hint: --election-timeout, or `timing.election_ms = 0` for a system without elections)"
-                    .to_owned()
+            ));
+        }
+        let is_free = self.typed.faults.is_none() && self.typed.profile.is_none();
+        let walks = is_free && self.wanted.contains(&Scenario::Walk) && self.base.can_walk(None);
+        (self.wanted).retain(|scenario| walks && *scenario == Scenario::Walk);
+        match walks {
+            true => self.measured = Some((NOMINAL_ELECTION_MS, None)),
+            false => {
+                (self.base.faults.kinds).retain(|kind, _| !self.walks.own_kinds.contains(kind))
             }
-        });
+        }
+        self.walks.keep_size();
+        self.remarks.push(format!(
+            "{}: no failover was seen, so the election timeout is not known (hint: --election-timeout, or `timing.election_ms = 0` for a system without elections)",
+            lost(walks)
+        ));
     }
 
     fn timing(&self, plan: &Plan) -> Result<Option<Timing>, PlanError> {
-        let definition = plan.system.definition()?;
         let (election_ms, start_ms) = self.measured.unzip();
-        let election_ms = self.typed.scenarios.election_timeout.or(election_ms);
-        let timing = definition.timing_with(&plan.system.options, election_ms)?;
-        let start_ms = start_ms.filter(|_| definition.timing.start_ms.is_none());
+        let timing = plan.timing(self.typed.scenarios.election_timeout.or(election_ms))?;
+        let is_unstated = plan.system.definition()?.timing.start_ms.is_none();
+        let start_ms = start_ms.flatten().filter(|_| is_unstated);
         Ok(timing.map(|timing| Timing {
             start_ms: start_ms.unwrap_or(timing.start_ms),
             ..timing
@@ -496,6 +505,14 @@ impl PlanGenerator {
         if !self.typed.disk_faults {
             plan.drop_unused_disks();
         }
+    }
+}
+
+/// Says what a campaign goes without, given whether it still has walks.
+fn lost(walks: bool) -> &'static str {
+    match walks {
+        true => "only walks, and no scripts",
+        false => "no scenarios",
     }
 }
 

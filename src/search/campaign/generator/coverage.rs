@@ -1,14 +1,16 @@
 //! What the runs of a cell have tried and reached. Later runs go for the rest.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use checkers::Verdict;
 use faults::Profile;
 use faults::kinds::Kind;
 use faults::scenario::Scenario;
+use seeds::Stream;
 
 use crate::plan::format::Plan;
+use crate::search::attempts::{Attempts, least_tried, tries_of};
 use crate::search::campaign::crash_points::CrashPoints;
 use crate::search::campaign::efforts::Efforts;
 use crate::search::campaign::rare::Rare;
@@ -26,8 +28,10 @@ pub(in crate::search::campaign) struct Coverage {
     pub(super) met: BTreeSet<(Scenario, String, String)>,
     /// The kinds of faults that have taken effect.
     pub(super) exercised: BTreeSet<Kind>,
-    /// How many runs were drawn with each kind in their schedule.
-    runs_with: BTreeMap<Kind, u64>,
+    /// The runs that were drawn with each kind, and the walks with each pair of kinds. Those in which
+    /// both have taken effect count once more, as a hit.
+    kinds: Attempts<Kind>,
+    pairs: Attempts<[Kind; 2]>,
     pub(super) efforts: Efforts,
     pub(super) crash_points: CrashPoints,
     /// The assertions and failpoints of all runs so far.
@@ -41,8 +45,12 @@ impl Coverage {
     /// Counts a plan before its run, since others are drawn before that ends.
     pub(super) fn note_drawn(&mut self, plan: &Plan) {
         let kinds = plan.schedule.faults.iter().map(|fault| fault.action.kind());
-        for kind in BTreeSet::from_iter(kinds) {
-            *self.runs_with.entry(kind).or_default() += 1;
+        let kinds = BTreeSet::from_iter(kinds);
+        for kind in &kinds {
+            self.kinds.entry(*kind).or_default().count(false);
+        }
+        for pair in pairs(&kinds).filter(|_| plan.has_walk()) {
+            self.pairs.entry(pair).or_default().count(false);
         }
         for scene in plan.scenes() {
             let options = plan.system.options.clone().into_iter();
@@ -51,7 +59,11 @@ impl Coverage {
     }
 
     pub(super) fn learn(&mut self, run: &RunSummary) {
-        self.exercised.extend(run.exercised_kinds());
+        let exercised = BTreeSet::from_iter(run.exercised_kinds());
+        for pair in pairs(&exercised).filter(|_| run.scenarios.contains(&Scenario::Walk)) {
+            self.pairs.entry(pair).or_default().count(true);
+        }
+        self.exercised.extend(exercised);
         self.played.extend(run.scenario_names().map(String::from));
         self.has_failed |= run.verdict == Verdict::Invalid;
         self.crash_points.learn(run);
@@ -76,20 +88,38 @@ impl Coverage {
         }
     }
 
-    /// Returns the kinds of a plan that have had no effect yet, the least tried first.
-    pub(super) fn lacking_kinds(&self, plan: &Plan) -> Vec<Kind> {
-        let tries = |kind: &Kind| self.runs_with.get(kind).copied().unwrap_or(0);
-        let mut lacking = Vec::from_iter(plan.faults.kinds.keys().copied());
-        lacking.retain(|kind| !self.exercised.contains(kind) && tries(kind) < KIND_TRIES_MAX);
+    /// Returns the kinds that a walk should add to its own: those that have had no effect yet, the least
+    /// tried first, or else the least tried pair.
+    pub(super) fn due_kinds(&self, plan: &Plan, stream: &mut Stream) -> Vec<Kind> {
+        let mut kinds = BTreeSet::from_iter(plan.faults.kinds.keys().copied());
+        kinds.retain(|kind| !kind.damage_lasts());
+        let turns = |kind: &Kind| tries_of(&self.kinds, kind).turns();
+        let mut lacking = Vec::from_iter(kinds.iter().copied());
+        lacking.retain(|kind| !self.exercised.contains(kind) && turns(kind) < KIND_TRIES_MAX);
         // Those of the profile count for the campaign's coverage.
         let explored = Kind::of_profile(Profile::Explore);
         lacking.sort_by_key(|kind| {
             (
-                tries(kind),
+                turns(kind),
                 !explored.contains_key(kind),
                 Reverse(kind.weight_in_walks()),
             )
         });
-        lacking
+        if !lacking.is_empty() {
+            return lacking;
+        }
+        // Among equals, a pair comes first as often as its kinds' weights say.
+        let weighted = pairs(&kinds).flat_map(|pair @ [one, other]| {
+            std::iter::repeat_n(
+                pair,
+                (one.weight_in_walks() * other.weight_in_walks()) as usize,
+            )
+        });
+        let due = least_tried(&self.pairs, weighted.collect(), stream);
+        due.first().map_or(Vec::new(), |pair| pair.to_vec())
     }
+}
+
+fn pairs(kinds: &BTreeSet<Kind>) -> impl Iterator<Item = [Kind; 2]> {
+    (kinds.iter()).flat_map(|one| kinds.range(..one).map(|other| [*other, *one]))
 }

@@ -126,7 +126,10 @@ impl PlanGenerator {
             Strategy::Scenario(scenario) => !scenario.is_last(),
             _ => *strategy == Strategy::Timed,
         });
-        let has_tour = !self.wanted.is_empty()
+        let has_scripts =
+            self.names_images() || self.wanted.iter().any(|other| *other != Scenario::Walk);
+        let has_tour = has_scripts
+            && !self.wanted.is_empty()
             && self.timing(plan)?.is_some()
             && plan.can_play(Scenario::CrashImages, plan.system.main_count());
         let is_tour = has_tour && (others.is_empty() || self.images.runs.is_multiple_of(2));

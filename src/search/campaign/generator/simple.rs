@@ -5,7 +5,7 @@
 
 use faults::kinds::Kind;
 
-use super::{DEFAULT_ELECTION_MS, PlanGenerator, SHORT_MS, settings};
+use super::{NOMINAL_ELECTION_MS, PlanGenerator, SHORT_MS, settings};
 use crate::plan::format::Plan;
 use crate::plan::{self, PlanError};
 
@@ -65,7 +65,7 @@ impl PlanGenerator {
         plan.duration_ms = only.map_or(CALM_MS, |_| SHORT_MS.0);
         if !self.typed.has_rhythm() {
             let timing = self.timing(&plan)?;
-            plan.follow_election(timing.map_or(DEFAULT_ELECTION_MS, |timing| timing.election_ms));
+            plan.follow_election(timing.map_or(NOMINAL_ELECTION_MS, |timing| timing.election_ms));
         }
         plan.duration_ms = self.run_time_ms.unwrap_or(plan.duration_ms);
         if self.typed.rate.is_none() && plan.workload.rate_per_s == 0 {

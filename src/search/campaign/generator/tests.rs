@@ -74,17 +74,14 @@ fn every_system_workload_and_profile_makes_plans() {
 }
 
 #[test]
-fn a_failed_timing_measurement_falls_back_to_single_faults() {
+fn a_failed_timing_measurement_leaves_only_walks() {
     let mut generator = generator("--system zookeeper").expect("generator");
     let measuring = generator.next(1, u64::MAX).expect("a plan").plan;
     let scenes = measuring.scenes().iter().map(|it| it.scenario);
     assert_eq!(Vec::from_iter(scenes), [Scenario::Failover]);
     assert_eq!(Plan::parse(&measuring.to_toml()), Ok(measuring));
     generator.set_timing(None);
-    assert_eq!(
-        generator.next(1, u64::MAX).expect("a plan").plan.scenes(),
-        []
-    );
+    assert!((1..9).all(|seed| generator.next(seed, u64::MAX).unwrap().plan.has_walk()));
     assert!(generator.remarks()[0].contains("no failover was seen"));
 }
 
@@ -147,7 +144,7 @@ fn a_single_node_has_its_scenario_if_that_is_named_or_larger_clusters_have_their
     for (options, expected) in [
         ("", true),
         ("--nodes 1 --scenarios early-answers", true),
-        ("--nodes 1", false),
+        ("--nodes 1 --faults kill", false),
     ] {
         let made = plans(&format!("--system etcd {options}"), 6);
         let single = made

@@ -7,7 +7,7 @@ use faults::scenario::{Load, Scenario, State};
 use faults::schedule::Schedule;
 
 use super::{
-    DEFAULT_ELECTION_MS, PlanGenerator, SHORT_ELECTIONS, SHORT_MS, Strategy, settings, strategies,
+    NOMINAL_ELECTION_MS, PlanGenerator, SHORT_ELECTIONS, SHORT_MS, Strategy, settings, strategies,
 };
 use crate::plan::PlanError;
 use crate::plan::format::Plan;
@@ -68,7 +68,7 @@ impl PlanGenerator {
         settings::vary_options(plan, &definition, &mut self.bags, met);
         settings::space_snapshots(plan, load, &definition, &self.base.system.options);
         let timing = self.timing(plan)?;
-        let election_ms = timing.map_or(DEFAULT_ELECTION_MS, |timing| timing.election_ms);
+        let election_ms = timing.map_or(NOMINAL_ELECTION_MS, |timing| timing.election_ms);
         let needs = settings::Needs {
             load,
             election_ms,
@@ -133,7 +133,7 @@ impl PlanGenerator {
                 (scenarios.load, scenarios.files) = (is_walk.then_some(load), files);
                 // Few faults take effect in an idle cluster.
                 if is_walk && load != Load::Idle {
-                    scenarios.extra_kinds = self.coverage.lacking_kinds(plan);
+                    scenarios.extra_kinds = self.coverage.due_kinds(plan, &mut self.bags.stream);
                 }
                 plan.faults.scenarios = Some(scenarios);
             }

@@ -74,7 +74,12 @@ impl Walks {
                     .filter(|kind| !usual.contains_key(kind)),
             );
         }
-        if may_draw(Dimension::Nodes) && args.nodes.is_none() && !base.system.has_groups() {
+        let is_elected = base.why_no_scenarios(sizes).is_none();
+        if may_draw(Dimension::Nodes)
+            && args.nodes.is_none()
+            && !base.system.has_groups()
+            && is_elected
+        {
             // Without a list of the nodes, the program cannot know of further ones.
             let may_grow =
                 definition.vary.nodes.is_empty() && !definition.fields_with("{list.").is_empty();
@@ -119,6 +124,11 @@ impl Walks {
             walks.settings.push(Some(Unasked::StrictDisks));
         }
         Ok(walks)
+    }
+
+    /// Draws no other sizes. Without elections, quorums may be fixed for the usual one.
+    pub fn keep_size(&mut self) {
+        (self.settings).retain(|setting| !matches!(setting, Some(Unasked::Nodes(_))));
     }
 }
 

@@ -71,6 +71,8 @@ fn a_run_has_the_load_that_its_scenarios_need() {
             [] | [Load::Any] => {}
             [Load::Writes | Load::Snapshots] => assert!(load.rate_per_s >= 100 && interval == "20"),
             [Load::Log] => assert!(load.rate_per_s >= 100 && interval == "100000"),
+            // Only a workload with a mix of operations has a share of reads.
+            [Load::Reads] if !plan.takes_large_values() => {}
             [Load::Reads] => assert!(load.clients >= 20 && load.keys <= 4),
             [Load::Dense] => assert_eq!((load.clients, load.rate_per_s), (50, 0)),
             [Load::Idle] => assert!((1..100).contains(&load.rate_per_s)),

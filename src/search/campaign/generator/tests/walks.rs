@@ -80,6 +80,10 @@ fn ten_thousand_plans_have_every_type_pair_target_size_and_end_of_a_range() {
             seen.extend(parameters["target"].as_str().map(String::from));
             for (name, is_there) in [
                 ("idle", fault.operations == Some(0)),
+                (
+                    "ends at an event",
+                    matches!(fault.until[..], [Condition::Either(..)]),
+                ),
                 ("first start", fault.first_start),
                 ("one link", parameters["links"].is_array()),
                 ("failed read", parameters["operation"] == "read"),
@@ -121,7 +125,7 @@ fn ten_thousand_plans_have_every_type_pair_target_size_and_end_of_a_range() {
             .iter()
             .all(|(one, other)| drawn.contains(&one) && drawn.contains(&other))
     );
-    let words = "1 nodes,3 nodes,4 nodes,5 nodes,Strict true,Ext4 true,register,kv,set,idle,first start,one link,\
+    let words = "1 nodes,3 nodes,4 nodes,5 nodes,Strict true,Ext4 true,register,kv,set,idle,ends at an event,first start,one link,\
                  failed read,Time,Leaders,Progress,Writes,Logs,Does,Joining,Stopping";
     let loads = Load::ALL
         .iter()
@@ -253,5 +257,31 @@ fn a_size_is_dropped_only_if_it_has_never_worked() {
         });
         assert_eq!(sizes.any(|nodes| nodes == 1), is_kept);
         assert_eq!(generator.remarks().concat().contains("--nodes 1"), !is_kept);
+    }
+}
+
+#[test]
+fn pairs_of_types_are_tried_sooner_than_by_chance() {
+    let mut generator = generator("--scenarios walk --nodes 3 --disk ext4").unwrap();
+    generator.coverage.exercised.extend(Kind::ALL);
+    let (mut tried, mut played) = (BTreeSet::new(), 0);
+    for seed in 0..100 {
+        let plan = generator.next(seed, u64::MAX).unwrap().plan;
+        let due = &plan.faults.scenarios.as_ref().unwrap().extra_kinds;
+        let kinds = kinds(&plan);
+        if let [one, other] = due[..] {
+            assert!(!tried.contains(&(one, other)), "{one} and {other} again");
+            played += u64::from(kinds.contains(&one) && kinds.contains(&other));
+        }
+        tried.extend((kinds.iter()).flat_map(|one| kinds.iter().map(|other| (*one, *other))));
+    }
+    assert!(played >= 70, "{played}");
+}
+
+#[test]
+fn a_system_without_elections_or_peers_gets_walks() {
+    for options in ["--system postgresql", "--nodes 1"] {
+        let made = plans(options, 10);
+        assert!(made.iter().all(Plan::has_walk), "{options}");
     }
 }
