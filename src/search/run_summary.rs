@@ -176,6 +176,9 @@ pub struct RunSummary {
     /// While experiments on it are under way, the time that they may take.
     #[serde(skip)]
     pub(crate) reserved_ms: Option<u64>,
+    /// Its plan as TOML, if it was the first with its failure.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) plan: Option<String>,
     /// The id of the problem that it reproduced, if it ran that problem's plan.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) reproduces: Option<String>,
@@ -264,6 +267,7 @@ impl Default for RunSummary {
             passes_on_ext4: None,
             study: None,
             reserved_ms: None,
+            plan: None,
             reproduces: None,
             accepted: BTreeSet::new(),
             inside: Inside::default(),

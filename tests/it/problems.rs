@@ -62,6 +62,21 @@ fn a_problem_is_explained_and_then_followed_by_its_plan() {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
+fn a_problem_that_had_no_time_for_experiments_is_retested_with_its_whole_plan() {
+    if !has_namespaces() {
+        return;
+    }
+    let store = FlawedStore::new(DEFINITION, KILL);
+    let first = night(&store, "1", "--time 10m --explain 1%", "crashes-once", 1);
+    assert!(first[0]["explanation"].is_null(), "{first:#?}");
+    let later = "--time 10m --explain 0% --against 1";
+    let second = night(&store, "2", later, "crashes-once", 1);
+    assert_eq!(statuses(&second), ["KNOWN"]);
+    assert!(second[0]["retest"]["failed"].as_u64() > Some(0));
+}
+
+#[test]
 #[ignore = "slow"]
 fn a_minimal_plan_fails_until_the_bug_is_mended() {
     if !has_namespaces() {

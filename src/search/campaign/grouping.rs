@@ -312,7 +312,9 @@ fn join(problem: &mut Problem, place: usize, summary: &Summary) {
     {
         (problem.explanation, problem.explained_in) =
             (run.explanation().cloned(), run.cell.clone());
-        problem.explained_run = Some(place);
+        (problem.explained_run, problem.unshrunk_plan) = (Some(place), None);
+    } else if problem.explanation.is_none() && run.plan.is_some() && problem.retest.failed == 0 {
+        (problem.unshrunk_plan, problem.explained_in) = (run.plan.clone(), run.cell.clone());
     }
     // A lesser symptom that came with it is taken for another sign of it. A graver one must never
     // hide behind it.

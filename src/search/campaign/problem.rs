@@ -75,7 +75,11 @@ pub(crate) struct Problem {
     pub folder: Option<PathBuf>,
     pub diagnosis: Option<Diagnosis>,
     pub explanation: Option<Explanation>,
-    /// The cell in which that was found.
+    /// Without an explanation, the whole plan of one of its runs. If that fails again in a later
+    /// campaign, the problem is explained there.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unshrunk_plan: Option<String>,
+    /// The cell in which its plan was found.
     pub explained_in: String,
     /// The runs of its minimal plan since it was last seen or called fixed.
     pub retest: Retest,

@@ -12,7 +12,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use checkers::Verdict;
-use faults::scenario::Scenario;
 
 use super::budget::{Overheads, one_run_needs, still_fits};
 use super::generator::Purpose;
@@ -29,8 +28,10 @@ use crate::notice::Notice;
 use crate::plan::format::Plan;
 use crate::plan::images::Booted;
 use crate::search::images;
+use crate::search::rate::Rate;
 use crate::search::run_summary::RunSummary;
 use crate::search::runner::{Finished, Runner};
+use crate::search::shrink::plan_file;
 use crate::store::{LEAK, StoreError};
 use crate::units::{amount, ms};
 use background::Background;
@@ -81,6 +82,8 @@ pub(crate) struct Campaign {
     replays: VecDeque<Job>,
     /// The time of the replays, with the planned length of those under way.
     replayed_ms: u64,
+    /// How many runs there were when the detours were last chosen.
+    reviewed_runs: usize,
     /// Whether a run that was due was left out or stopped for lack of time.
     is_late: bool,
     /// Whether the search has made all its runs.
@@ -164,6 +167,7 @@ impl Campaign {
             replays: VecDeque::new(),
             overheads: Overheads::default(),
             replayed_ms: 0,
+            reviewed_runs: 0,
             is_late: false,
             has_searched: false,
             is_ending: false,
@@ -329,12 +333,7 @@ impl Campaign {
     }
 
     fn next_run(&mut self, left_ms: u64) -> Option<Job> {
-        for cell in &mut self.cells {
-            if let Some(generator) = &mut cell.generator {
-                let due = Detour::due(&self.summary, &cell.summary.name);
-                generator.detours = due.map(|(_, detour, percent)| (detour, percent)).collect();
-            }
-        }
+        self.review_detours();
         loop {
             let turn = self.sequence.next(&mut self.cells, left_ms)?;
             if self.summary.shard.is_none_or(|it| it.owns(turn.number))
@@ -354,6 +353,22 @@ impl Campaign {
                     purpose: drawn.purpose,
                     detours: drawn.detours,
                 });
+            }
+        }
+    }
+
+    /// Finds the ways around frequent problems. That reads all runs, so a long campaign does it only
+    /// when they have grown by a hundredth.
+    fn review_detours(&mut self) {
+        let runs = self.summary.runs.len();
+        if runs < self.reviewed_runs + self.reviewed_runs / 100 {
+            return;
+        }
+        self.reviewed_runs = runs;
+        for cell in &mut self.cells {
+            if let Some(generator) = &mut cell.generator {
+                let due = Detour::due(&self.summary, &cell.summary.name);
+                generator.detours = due.map(|(_, detour, percent)| (detour, percent)).collect();
             }
         }
     }
@@ -434,7 +449,7 @@ impl Campaign {
         let cell = &mut self.cells[job.cell];
         // It is mild, or has few kinds of faults, by our choice. If the system shows too little anyway,
         // other runs say so.
-        let is_walk = (job.plan.scenes().iter()).any(|scene| scene.scenario == Scenario::Walk);
+        let is_walk = job.plan.has_walk();
         let is_spare_walk =
             is_walk && !job.plan.faults.required && self.summary.has_valid_run(&run.cell);
         if (job.purpose == Purpose::Simple || is_spare_walk)
@@ -497,7 +512,7 @@ impl Campaign {
         }
         let is_evidence =
             self.rules.keep_all || !run.is_valid() || run.has_new_report(&self.summary.runs);
-        let run = finished.close(is_evidence)?;
+        let mut run = finished.close(is_evidence)?;
         if let Some(signature) = &run.signature
             && self.summary.failure_mut(signature).is_none()
             && run.passes_on_ext4.is_none()
@@ -508,6 +523,11 @@ impl Campaign {
             };
             self.replays
                 .extend(vec![replay; self.rules.replays as usize]);
+            // The time may not suffice for a minimal plan.
+            run.plan = (self.summary.explain_percent > 0).then(|| {
+                let once = Rate { failed: 1, runs: 1 };
+                plan_file(&job.plan, run.fingerprint().as_ref(), once, "not shrunk")
+            });
         }
         // Its other runs would be refused too, or would pass without what was asked for.
         if run.is_refused {

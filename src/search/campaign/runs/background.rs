@@ -95,19 +95,24 @@ impl Background {
         if !runner.has_room() {
             return;
         }
-        let (is_looking, is_full) = (self.is_looking(), runner.has_waiting_sibling());
-        // A plan can be measured only while its bug is there. Passes can wait for a later campaign.
-        let may_go_first = !is_looking && self.studies.is_empty();
-        let study = (may_go_first || !is_full)
-            .then(|| campaign.due_study(is_looking))
-            .flatten();
-        let must_wait = is_full || may_go_first && study.is_some();
-        if !must_wait && let Some((due, time_ms)) = self.next_retest(campaign) {
-            let work = campaign.retest(&due, time_ms, runner, on_progress);
-            self.retests.push((due, thread::spawn(work)));
-        } else if let Some(due) = study {
-            let work = campaign.study(due, runner, on_progress);
-            self.studies.push((due, thread::spawn(work)));
+        let is_looking = self.is_looking();
+        let order = order_of_work(
+            is_looking,
+            !self.studies.is_empty(),
+            runner.has_waiting_sibling(),
+        );
+        for work in order {
+            match work {
+                Work::Retest if let Some((due, time_ms)) = self.next_retest(campaign) => {
+                    let work = campaign.retest(&due, time_ms, runner, on_progress);
+                    return self.retests.push((due, thread::spawn(work)));
+                }
+                Work::Study if let Some(due) = campaign.due_study(is_looking) => {
+                    let work = campaign.study(due, runner, on_progress);
+                    return self.studies.push((due, thread::spawn(work)));
+                }
+                _ => {}
+            }
         }
     }
 
@@ -131,6 +136,24 @@ impl Background {
     }
 }
 
+#[derive(Debug, PartialEq)]
+enum Work {
+    Retest,
+    Study,
+}
+
+/// Returns the kinds of work that may begin, the most urgent first. `is_full` says that other work
+/// already waits for room.
+fn order_of_work(is_looking: bool, is_studying: bool, is_full: bool) -> &'static [Work] {
+    // A plan can be measured only while its bug is there. Passes can wait for a later campaign.
+    match (is_looking || is_studying, is_full) {
+        (false, false) => &[Work::Study, Work::Retest],
+        (false, true) => &[Work::Study],
+        (true, false) => &[Work::Retest, Work::Study],
+        (true, true) => &[],
+    }
+}
+
 fn ended<D, R>(under_way: &mut Vec<(D, JoinHandle<R>)>) -> impl Iterator<Item = (D, R)> {
     under_way
         .extract_if(.., |(_, thread)| thread.is_finished())
@@ -140,4 +163,25 @@ fn ended<D, R>(under_way: &mut Vec<(D, JoinHandle<R>)>) -> impl Iterator<Item = 
                 thread.join().unwrap_or_else(|panic| resume_unwind(panic)),
             )
         })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Work::{Retest, Study};
+    use super::*;
+
+    #[test]
+    fn first_looks_come_before_one_study_and_that_before_proofs() {
+        let first = |is_looking, is_studying| order_of_work(is_looking, is_studying, false).first();
+        assert_eq!(first(true, false), Some(&Retest));
+        assert_eq!(first(false, false), Some(&Study));
+        assert_eq!(first(false, true), Some(&Retest));
+    }
+
+    #[test]
+    fn on_a_full_machine_only_a_first_study_begins() {
+        assert_eq!(order_of_work(false, false, true), [Study]);
+        assert_eq!(order_of_work(false, true, true), []);
+        assert_eq!(order_of_work(true, false, true), []);
+    }
 }

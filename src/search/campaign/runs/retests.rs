@@ -182,10 +182,11 @@ fn control_for_cell(old: Plan, base: &Plan) -> Option<Plan> {
 
 /// Returns the place of a problem's cell, and its plan for that cell.
 fn todays_plan(problem: &Problem, cells: &[Cell]) -> Result<Option<(usize, Plan)>> {
-    let Some(explanation) = &problem.explanation else {
+    let minimal = (problem.explanation.as_ref()).map(|explanation| &explanation.plan);
+    let Some(text) = minimal.or(problem.unshrunk_plan.as_ref()) else {
         return Ok(None);
     };
-    let old = Plan::parse(&explanation.plan).map_err(Error::usage)?;
+    let old = Plan::parse(text).map_err(Error::usage)?;
     let mut alike = Vec::from_iter(
         (0..cells.len()).filter(|place| cells[*place].summary.system == problem.system),
     );

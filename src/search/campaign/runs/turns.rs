@@ -38,6 +38,8 @@ impl Turn {
             (false, true) => Some(Turn::SpotCheck),
             (false, false) => Some(Turn::FirstLook(inherited.problem.stage)),
             _ if is_fixed || !inherited.retest.is_undisturbed() || all.has_passed() => None,
+            // Its rate was never measured, so further passes would show nothing.
+            _ if inherited.problem.unshrunk_plan.is_some() && !all.can_show_fix() => None,
             _ if all.can_show_fix() && cost_ms <= time_ms / 100 * PROOF_PERCENT_MAX => {
                 Some(Turn::Proof { cost_ms })
             }
