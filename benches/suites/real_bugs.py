@@ -32,8 +32,8 @@ class Proof:
     schedule: str
 
     def release(self, version: str, clone: Path) -> tuple[str, ...]:
-        examples = clone / "examples"
-        definitions = {"nats": examples / "nats/system.toml", "jraft": examples / "rafts/jraft/system.toml"}
+        definitions = {file.parent.name: file for file in clone.glob("examples/rafts/*/system.toml")}
+        definitions["nats"] = clone / "examples/nats/system.toml"
         binary = ROOT / f"target/held-out/{self.system}-{version}/server"
         return ("--system", str(definitions.get(self.system, self.system)), "--binary", str(binary))
 
@@ -52,6 +52,10 @@ class Bug:
     window: str = ""
     held_out: bool = False
     proof: Proof | None = None
+
+    @property
+    def is_sealed(self) -> bool:
+        return self.held_out and self.proof is not None
 
     @cache  # noqa: B019 - the bugs live as long as the script, and searching the logs again would load the campaigns
     def is_shown_by(self, run: Path) -> bool:
@@ -83,13 +87,13 @@ def read_bugs(clone: Path) -> dict[str, Bug]:
     return bugs
 
 
-def read_sealed_bugs(clone: Path) -> dict[str, Bug]:
+def read_bugs_with_proofs(clone: Path) -> dict[str, Bug]:
     bugs = {}
     for file in sorted(SEALED.glob("*.toml")):
-        signs = tomllib.loads(file.read_text())
+        signs = {"held_out": True} | tomllib.loads(file.read_text())
         proof = Proof(**signs.pop("proof"))
         release = (*proof.release(proof.affected, clone), *signs.pop("options", "").split())
-        bugs[file.stem] = Bug(file.stem, release, held_out=True, proof=proof, **signs)
+        bugs[file.stem] = Bug(file.stem, release, proof=proof, **signs)
     return bugs
 
 
@@ -182,20 +186,22 @@ def campaign_for(runner: Runner, bug: Bug, bugs: list[Bug], seed: int) -> Campai
 
 def add_options(parser: argparse.ArgumentParser) -> None:
     add = parser.add_argument
-    add("bugs", nargs="*", help="rows of real-bugs.toml, or names of sealed bugs (default: all)")
-    add("--sealed", action="store_true", help="measure the bugs of held-out/README.md instead")
-    add("--prove", action="store_true", help="run the schedules and controls of the sealed bugs, and no campaign")
+    add("bugs", nargs="*", help="rows of real-bugs.toml, or files of held-out/ (default: all open bugs)")
+    add("--sealed", action="store_true", help="measure the sealed bugs of held-out/README.md instead")
+    add("--prove", action="store_true", help="run the schedules and controls of held-out/, and no campaign")
     add("--scenarios", metavar="NAMES", help="give the campaigns only these, such as crash-images")
     add("--clone", type=Path, default=ROOT, metavar="DIR", help="take the examples of this clone, as of a release")
 
 
 def measure(runner: Runner, arguments: argparse.Namespace) -> None:
     """Gives releases with real bugs to blind campaigns."""
-    known = (read_sealed_bugs if arguments.sealed or arguments.prove else read_bugs)(arguments.clone)
+    known = read_bugs_with_proofs(arguments.clone)
+    if not (arguments.sealed or arguments.prove):
+        known = read_bugs(arguments.clone) | {name: bug for name, bug in known.items() if not bug.is_sealed}
     if unknown := set(arguments.bugs) - set(known):
         raise Failure(f"no such bug: {', '.join(sorted(unknown))} (hint: choose from {', '.join(known)})")
     bugs, scenarios = [], ["--scenarios", arguments.scenarios] if arguments.scenarios else []
-    for name in arguments.bugs or known:
+    for name in arguments.bugs or [name for name, bug in known.items() if bug.is_sealed or not arguments.sealed]:
         if is_defined(known[name].release):
             bugs.append(replace(known[name], release=(*known[name].release, *scenarios)))
         else:
@@ -216,7 +222,7 @@ def measure(runner: Runner, arguments: argparse.Namespace) -> None:
         result = result_of(trials[bug, seed])
         run, missed = result["found"].get(bug.name), f"missed, with {result['invalid']} other invalid runs"
         # The run would give a sealed bug's trigger away.
-        print(f"{bug.name}, seed {seed}: {'found' if run and bug.proof else run or missed}")
+        print(f"{bug.name}, seed {seed}: {'found' if run and bug.is_sealed else run or missed}")
     for seed, held_out in product(arguments.seeds, sorted({bug.held_out for bug in bugs})):
         found = [bug.name in result_of(trials[bug, seed])["found"] for bug in bugs if bug.held_out == held_out]
         print(f"seed {seed}, {'held out' if held_out else 'open to tuning'}: {sum(found)} of {len(found)}")
