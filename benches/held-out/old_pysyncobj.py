@@ -1,4 +1,4 @@
-"""Adds the accessors and hooks that the example's server uses to PySyncObj before 0.3.8. `build` has Python load it first."""
+"""Gives PySyncObj before 0.3.8 the accessors and hooks that the example uses. `build` has Python load it first."""
 
 import sys
 from collections.abc import Callable

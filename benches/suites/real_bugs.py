@@ -90,7 +90,8 @@ def read_bugs(clone: Path) -> dict[str, Bug]:
 def read_bugs_with_proofs(clone: Path) -> dict[str, Bug]:
     bugs = {}
     for file in sorted(SEALED.glob("*.toml")):
-        signs = {"held_out": True} | tomllib.loads(file.read_text())
+        signs = tomllib.loads(file.read_text())
+        signs.setdefault("held_out", True)
         proof = Proof(**signs.pop("proof"))
         release = (*proof.release(proof.affected, clone), *signs.pop("options", "").split())
         bugs[file.stem] = Bug(file.stem, release, proof=proof, **signs)
