@@ -164,18 +164,23 @@ impl Plan {
         let never_elects = !definition.has_elections() && !definition.infers_leader();
         let timing = |election_ms| definition.timing_with(&self.system.options, election_ms);
         Ok(match timing(election_ms)? {
-            None if never_elects => timing(Some(NOMINAL_ELECTION_MS))?,
+            None if never_elects && self.may_guess_timeout() => timing(Some(NOMINAL_ELECTION_MS))?,
             known => known,
         })
     }
 
-    /// Returns whether it can have walks although it has no scripts. A guessed election timeout must not
-    /// set the limit of liveness.
+    /// A guessed election timeout must not set the limit of liveness.
+    fn may_guess_timeout(&self) -> bool {
+        let definition = self.system.definition();
+        definition.is_ok_and(|definition| self.default_liveness_limit_ms(&definition).is_none())
+    }
+
+    /// Returns whether it can have walks although it has no scripts.
     pub(crate) fn can_walk(&self, timing: Option<Timing>) -> bool {
         self.maelstrom.is_none()
             && self.tests.is_none()
             && self.can_play(Scenario::Walk, self.system.main_count())
-            && (timing.is_some() || !self.judges_liveness())
+            && (timing.is_some() || self.may_guess_timeout())
     }
 
     pub(crate) fn has_snapshots(&self) -> bool {

@@ -267,20 +267,26 @@ impl Passage<'_> {
     }
 
     /// Asks again for the members whose return has failed, once the cluster serves without faults. All
-    /// later faults would otherwise meet fewer voters than planned.
+    /// later faults would otherwise meet fewer voters than planned. That can take long, so it does not
+    /// hold up a fault with a fixed time.
     fn bring_back_members(&mut self, injector: &mut Injector) {
         let nemesis = self.nemesis;
         let has_served = |writes: &mut u64| (nemesis.observed)().ok_writes > *writes;
         if self.agenda.is_calm()
+            && self.agenda.due().next().is_none()
             && injector.outsiders().next().is_some()
             && self.healed_at_writes.take_if(has_served).is_some()
         {
+            let begun = Instant::now();
             for fault in injector.heal_all(nemesis.target) {
                 let is_healed = fault.phase == FaultPhase::Heal;
                 (self.faults_seen.healed).extend(is_healed.then_some(fault.id));
                 (nemesis.record)(fault);
             }
             injector.readmit(nemesis.target);
+            if !nemesis.scenes.is_empty() && self.stopped_at.is_none() {
+                self.start += begun.elapsed();
+            }
         }
     }
 

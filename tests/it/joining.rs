@@ -282,7 +282,7 @@ fn a_join_that_has_failed_is_tried_again_before_the_end() {
     // Without the second fault's healing, the only further attempt might come before the test allows it.
     let faults = "[[schedule]]\nat = '500ms'\nfault = 'replace'\nwait_ms = 3000\nfor = '100ms'
         [[schedule]]\nafter = ['fault 1 ended', '100 ok writes']\nfault = 'pause'\nfor = '100ms'
-        [[schedule]]\nafter = 'fault 1 healed'\nfault = 'pause'\nfor = '100ms'\nends_run = true";
+        [[schedule]]\nafter = ['fault 2 ended', 'fault 1 healed']\nfault = 'pause'\nfor = '100ms'\nends_run = true";
     fs::write(&schedule, faults).unwrap();
     let files = [&system, &schedule, &runs].map(|path| text(path));
     let running = Running::start(command(&[

@@ -315,7 +315,10 @@ impl Walk {
         }
         self.timed.push(fault);
         // Until then, the other steps meet a node that has gone on after the error.
-        if kind.may_need_restart() && script.has(Kind::Kill) {
+        let groups = script.groups;
+        let group = script.planned(fault).reach.own(groups);
+        let takes_kills = group.is_none_or(|group| !group.spared.contains(&Kind::Kill));
+        if kind.may_need_restart() && script.has(Kind::Kill) && takes_kills {
             let stalled = Condition::Stalled(self.stall_ms).into();
             let due = Condition::Within(stalled, script.spread_ms(0.3..=10.0));
             self.timed.push(script.restart_after(fault, due));

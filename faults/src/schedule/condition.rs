@@ -87,6 +87,23 @@ impl Condition {
         })
     }
 
+    /// Drops the alternatives that refer to this fault, if another is left.
+    #[doc(hidden)]
+    pub fn drop_alternatives_on(&mut self, id: u64) {
+        match self {
+            Condition::Within(condition, _) => condition.drop_alternatives_on(id),
+            Condition::Either(first, others) => {
+                others.drop_alternatives_on(id);
+                if first.fault() == Some(id) {
+                    *self = (**others).clone();
+                } else if others.fault() == Some(id) {
+                    *self = (**first).clone();
+                }
+            }
+            _ => {}
+        }
+    }
+
     /// Returns the condition without its time limit.
     #[doc(hidden)]
     pub fn unlimited(&self) -> &Condition {
@@ -215,7 +232,10 @@ impl FromStr for Condition {
         let words: Vec<&str> = words.chain(tail.split_whitespace()).collect();
         let in_slashes = |word: &str| {
             let pattern = word.strip_prefix('/')?.strip_suffix('/')?;
-            (!pattern.is_empty()).then(|| pattern.to_owned())
+            // Two patterns would pass for one that never matches.
+            let has_second = (pattern.split_once("/ or "))
+                .is_some_and(|(_, rest)| rest.contains(" logs /") || rest.contains(" reaches /"));
+            (!pattern.is_empty() && !has_second).then(|| pattern.to_owned())
         };
         let logs = |what: &str, node| match in_slashes(what) {
             Some(pattern) => Some(Condition::LogsLine(pattern, node)),
@@ -326,6 +346,22 @@ mod tests {
     use super::*;
 
     #[test]
+    fn only_the_alternatives_on_a_removed_fault_go() {
+        for (text, expected) in [
+            ("fault 1 ended or fault 2 ended", "fault 1 ended"),
+            (
+                "fault 2 ended or n1 leads or fault 2 fired or 5ms",
+                "n1 leads or 5ms",
+            ),
+            ("fault 2 began or fault 2 ended", "fault 2 ended"),
+        ] {
+            let mut condition: Condition = text.parse().unwrap();
+            condition.drop_alternatives_on(2);
+            assert_eq!(condition.to_string(), expected);
+        }
+    }
+
+    #[test]
     fn conditions_round_trip_and_invalid_ones_are_rejected() {
         for text in [
             "leader elected",
@@ -380,6 +416,7 @@ mod tests {
             "n1 logs /a",
             "logs /a/",
             "leader elected or",
+            "n1 logs /a/ or n2 logs /b/ or 2s",
             "1s or leader elected",
             "leader elected or 1s or n1 leads",
             "leader elected or 1s or 2s",

@@ -13,6 +13,7 @@ use super::problem::{Inherited, Problem, Status};
 use super::{Detour, Failure, Summary};
 use crate::search::explain::{Explanation, Need};
 use crate::search::rate::Rate;
+use crate::search::retest::Retest;
 use crate::search::run_summary::{DISK_CONTROLS, RunSummary};
 use crate::symptom::{Fingerprint, Likeness, SymptomKind};
 
@@ -306,14 +307,22 @@ fn join(problem: &mut Problem, place: usize, summary: &Summary) {
     problem.signatures.extend(run.signature.clone());
     let own_merit = (problem.explanation.as_ref())
         .map(|explanation| explanation.merit_with(problem.plan_rate().failed));
+    // The passes of a whole plan say nothing about a minimal one.
+    if run.explanation().is_some()
+        && problem.unshrunk_plan.take().is_some()
+        && problem.retest.failed == 0
+    {
+        problem.retest = Retest::default();
+    }
     // A plan with passes keeps its place, since they count towards its fix.
     if run.explanation().map(Explanation::merit) > own_merit
         && (problem.retest.failed > 0 || !problem.retest.has_runs())
     {
         (problem.explanation, problem.explained_in) =
             (run.explanation().cloned(), run.cell.clone());
-        (problem.explained_run, problem.unshrunk_plan) = (Some(place), None);
-    } else if problem.explanation.is_none() && run.plan.is_some() && problem.retest.failed == 0 {
+        problem.explained_run = Some(place);
+    } else if problem.explanation.is_none() && problem.unshrunk_plan.is_none() && run.plan.is_some()
+    {
         (problem.unshrunk_plan, problem.explained_in) = (run.plan.clone(), run.cell.clone());
     }
     // A lesser symptom that came with it is taken for another sign of it. A graver one must never

@@ -28,7 +28,7 @@ pub(super) const ALL: [Step; 7] = [
 
 /// Returns the plan with an explicit schedule of some of its faults.
 pub(crate) fn keep(plan: &Plan, original: &Original, is_kept: impl Fn(u64) -> bool) -> Plan {
-    let (election_ms, duration_ms) = (plan.election_ms(), plan.duration_ms);
+    let (election_ms, mut duration_ms) = (plan.election_ms(), plan.duration_ms);
     let mut plan = plan.clone();
     // Without a window, the recorded run has failed by itself. Its images would only add other failures.
     plan.images.take_if(|images| images.windows.is_empty());
@@ -47,6 +47,17 @@ pub(crate) fn keep(plan: &Plan, original: &Original, is_kept: impl Fn(u64) -> bo
         faults
             .iter_mut()
             .for_each(|it| stop_waiting(it, &gone, original));
+        // The run's time was only a limit.
+        if gone.ends_run {
+            let ended_ms =
+                |id| (original.played.get(&id)).map(|played| played.begin_ms + played.length_ms);
+            match faults.iter_mut().max_by_key(|fault| ended_ms(fault.id)) {
+                Some(last) => last.ends_run = true,
+                None => {
+                    duration_ms = ended_ms(gone.id).map_or(duration_ms, |end_ms| end_ms + MARGIN_MS)
+                }
+            }
+        }
     }
     let mut scenarios = plan.faults.scenarios.take();
     if let Some(scenarios) = &mut scenarios {
@@ -93,6 +104,9 @@ pub(crate) fn keep(plan: &Plan, original: &Original, is_kept: impl Fn(u64) -> bo
 
 /// Makes a fault independent of one that was removed.
 fn stop_waiting(fault: &mut Planned, gone: &Planned, original: &Original) {
+    for condition in fault.after.iter_mut().chain(&mut fault.until) {
+        condition.drop_alternatives_on(gone.id);
+    }
     if let Some(at) = fault
         .after
         .iter()

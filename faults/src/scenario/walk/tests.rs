@@ -81,7 +81,8 @@ fn a_walk_hits_every_group() {
         is_main,
         ..Group::default()
     };
-    let groups = [group("db", "a b c", true), group("proxy", "p", false)];
+    let mut groups = [group("db", "a b c", true), group("proxy", "p", false)];
+    groups[1].spared.extend([Kind::Kill]);
     let mut hit = BTreeSet::new();
     for seed in 0..100 {
         let schedule = drawn(seed, &Kind::of_profile(Profile::Explore), &groups);
@@ -90,6 +91,10 @@ fn a_walk_hits_every_group() {
             Ok(()),
             "seed {seed}"
         );
+        let kills_proxy = |fault: &Planned| {
+            fault.action.kind() == Kind::Kill && fault.reach.group.as_deref() == Some("proxy")
+        };
+        assert!(!schedule.faults.iter().any(kills_proxy), "seed {seed}");
         hit.extend(
             schedule
                 .faults

@@ -4,7 +4,6 @@ use checkers::Verdict;
 
 use super::*;
 use crate::judge::diagnosis::Diagnosis;
-use crate::search::retest::Retest;
 use crate::search::run_summary::Study;
 use crate::search::signature::Signature;
 use crate::symptom::tests::fingerprint;
@@ -308,4 +307,25 @@ fn a_plan_that_cannot_confirm_a_fix_says_so_while_its_bug_is_there() {
     for retest in [failed_again, passed] {
         assert!(!warns(&night(Some(&earlier), retest, Vec::new())));
     }
+}
+
+#[test]
+fn the_first_whole_plan_stays_until_there_is_a_minimal_one() {
+    let with_plan = |text: &str| RunSummary {
+        plan: Some(text.to_owned()),
+        ..run("lost-write")
+    };
+    let first = night(None, (0, false), vec![with_plan("a"), with_plan("b")]);
+    let second = night(Some(&first), (3, false), vec![with_plan("c")]);
+    assert_eq!(second.groups[0].unshrunk_plan.as_deref(), Some("a"));
+    let third = night(
+        Some(&second),
+        (3, false),
+        vec![explained("lost-write", &[])],
+    );
+    let [problem] = &third.groups[..] else {
+        panic!("{:?}", third.groups)
+    };
+    assert!(problem.explanation.is_some() && problem.unshrunk_plan.is_none());
+    assert_eq!(problem.retest.passed, 0);
 }
