@@ -12,6 +12,8 @@ use crate::plan::format::Plan;
 pub(super) const SCENARIOS_PER_RUN: usize = 5;
 /// The share of crash images, where a scenario has 1.
 const IMAGES_SHARE: f64 = 12.0;
+/// Walks get a third of the time. With half, the scripts were played too rarely to find their bugs.
+const OTHERS_PER_WALK: f64 = 2.0;
 
 /// The loads of walks, and of the scenarios that are parts of them.
 const WALK_LOADS: [Load; 9] = [Any, Any, Any, Writes, Writes, Snapshots, Log, Reads, Idle];
@@ -33,8 +35,8 @@ impl PlanGenerator {
             .iter()
             .filter(|scenario| self.can_play(**scenario));
         let scripted = playable.filter(|scenario| **scenario != Scenario::Walk);
-        let walk_share =
-            scripted.map(|scenario| scenario.weight()).sum::<u64>() as f64 + IMAGES_SHARE;
+        let others = scripted.map(|scenario| scenario.weight()).sum::<u64>() as f64 + IMAGES_SHARE;
+        let walk_share = (others / OTHERS_PER_WALK).max(IMAGES_SHARE);
         let share = |scenario: Scenario| match scenario.weight() {
             // A long campaign can still correct that guess.
             _ if hopeless.contains(&scenario.first_state()) => 0.125,

@@ -164,7 +164,7 @@ fn the_manual_says_why_each_type_is_left_out() {
 }
 
 #[test]
-fn walks_get_half_of_the_time() {
+fn walks_get_a_third_of_the_time() {
     let made = plans("--nodes 3 --rate 100", 200);
     let time_ms = |is_walk: bool| -> u64 {
         let own = made
@@ -174,7 +174,7 @@ fn walks_get_half_of_the_time() {
     };
     let percent = 100 * time_ms(true) / (time_ms(true) + time_ms(false));
     // The share of crash images goes to the others until those are due.
-    assert!((48..=62).contains(&percent), "{percent}");
+    assert!((32..=44).contains(&percent), "{percent}");
 }
 
 fn unasked(options: &str) -> Vec<String> {
