@@ -32,6 +32,7 @@ mod naming;
 mod numbers;
 mod operations;
 mod pairing;
+mod patterns;
 mod position;
 mod recorder;
 mod scanner;

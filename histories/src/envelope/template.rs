@@ -3,26 +3,24 @@
 //! A template is such a line, with a slot for each value on which nothing else in its entry depends.
 //! A slot is found by experiment: a change of the line there must change that value alone.
 
-use std::collections::VecDeque;
 use std::ops::Range;
 
 use super::carriers::carried;
 use super::entry::is_interpreted;
 use super::moment::Moment;
 use super::{Datum, Entry, Line, Members, Reader};
+use crate::patterns::{Hole, LINE_BYTES_MAX, Patterns, is_of_word, shape_of};
 
 /// A template costs dozens of parses, so only one of this many lines that fit none becomes one.
 const MISSES: usize = 251;
-const TEMPLATES_MAX: usize = 32;
-const LINE_BYTES_MAX: usize = 1_000;
 
 /// The templates of one log.
 pub(crate) struct Templates<'f> {
     /// As for [`Reader::read`]. Of the values, it may look only at those of the `is_telling` names.
     is_wanted: &'f dyn Fn(&Entry) -> bool,
     is_telling: fn(&str) -> bool,
-    known: VecDeque<Template>,
-    /// The values of a line, until all of it has fitted.
+    known: Patterns<Template>,
+    /// The values in the slots of the last line.
     words: Vec<&'f str>,
     misses: usize,
     parsed: Line,
@@ -31,26 +29,8 @@ pub(crate) struct Templates<'f> {
 struct Template {
     /// Has the values of the last line that fitted.
     read: Line,
-    /// Each with the text before it.
-    slots: Vec<(String, Slot)>,
-    end: String,
-}
-
-struct Slot {
-    /// The place among the fields and stamps, and those within lists and maps.
-    path: Vec<usize>,
-    /// The sample's value, with one `0` for each run of digits.
-    shape: Vec<u8>,
-    kind: Kind,
-}
-
-/// What may stand in a slot. Except in a quoted word, only the digits may differ from the sample's.
-#[derive(Clone, Copy, PartialEq)]
-enum Kind {
-    QuotedWord,
-    Word,
-    Number,
-    Moment,
+    /// For each slot, its place among the fields and stamps, and those within lists and maps.
+    paths: Vec<Vec<usize>>,
 }
 
 impl<'f> Templates<'f> {
@@ -58,34 +38,29 @@ impl<'f> Templates<'f> {
         Templates {
             is_wanted,
             is_telling,
-            known: VecDeque::new(),
+            known: Patterns::new(),
             words: Vec::new(),
             misses: 0,
             parsed: Line::Nothing,
         }
     }
 
-    /// Returns what `reader` would.
-    pub fn read(&mut self, reader: &mut Reader, line: &'f str) -> &Line {
-        if let Some(at) = self
-            .known
-            .iter_mut()
-            .position(|it| it.fill(line, &mut self.words).is_some())
+    /// Returns what `reader` would, and the number of the template that fitted.
+    pub fn read(&mut self, reader: &mut Reader, line: &'f str) -> (&Line, Option<usize>) {
+        if let Some(number) = self.known.find(line, &mut self.words)
+            && self.known.meanings[number].fill(&self.words).is_some()
         {
-            return &self.known[at].read;
+            return (&self.known.meanings[number].read, Some(number));
         }
         self.misses += 1;
-        if self.misses.is_multiple_of(MISSES)
-            && let Some(template) = self.learn(line)
-        {
-            self.known.truncate(TEMPLATES_MAX - 1);
-            self.known.push_front(template);
+        if self.misses.is_multiple_of(MISSES) && !self.known.is_full() {
+            self.learn(line);
         }
         self.parsed = reader.read(line, self.is_wanted);
-        &self.parsed
+        (&self.parsed, None)
     }
 
-    fn learn(&self, line: &str) -> Option<Template> {
+    fn learn(&mut self, line: &str) -> Option<()> {
         // A line that has a carrier or names a test changes how later ones are read.
         let parse = |line: &str| {
             let mut reader = Reader::default();
@@ -99,19 +74,11 @@ impl<'f> Templates<'f> {
         let mut paths =
             Vec::from_iter((0..entry.stamps.len()).map(|at| vec![entry.fields.len() + at]));
         self.find_values(&entry.fields, &[], &mut paths);
-        let mut found = Vec::from_iter(
-            paths
-                .into_iter()
-                .filter_map(|path| Slot::find(line, &entry, path, parse)),
-        );
-        found.sort_by_key(|(place, _)| place.start);
-        let (mut slots, mut end) = (Vec::new(), 0);
-        for (place, slot) in found {
-            slots.push((line.get(end..place.start)?.to_owned(), slot));
-            end = place.end;
-        }
-        let (read, end) = (Line::Wanted(entry), line[end..].to_owned());
-        Some(Template { read, slots, end })
+        let slot = |path: Vec<usize>| Some((find_slot(line, &entry, &path, parse)?, path));
+        let mut slots = Vec::from_iter(paths.into_iter().filter_map(slot));
+        slots.sort_by_key(|((place, _), _)| place.start);
+        let ((holes, paths), read) = (slots.into_iter().unzip(), Line::Wanted(entry));
+        self.known.add(line, holes, Template { read, paths })
     }
 
     /// Adds the paths of the values that only the caller reads, and of the items in such lists.
@@ -132,93 +99,55 @@ impl<'f> Templates<'f> {
 }
 
 impl Template {
-    /// Takes the values of a line, if it fits.
-    fn fill<'l>(&mut self, line: &'l str, words: &mut Vec<&'l str>) -> Option<()> {
-        words.clear();
+    /// Takes the values of a line, unless a time among them is none.
+    fn fill(&mut self, words: &[&str]) -> Option<()> {
         let Line::Wanted(entry) = &mut self.read else {
             return None;
         };
-        let mut rest = line;
-        for (before, slot) in &self.slots {
-            rest = rest.strip_prefix(before)?;
-            let word;
-            (word, rest) = rest.split_at_checked(slot.length_in(rest.as_bytes())?)?;
-            words.push(word);
-        }
-        (rest == self.end).then_some(())?;
-        for ((_, slot), word) in self.slots.iter().zip(words) {
-            let digits = word.strip_prefix('-').unwrap_or(word).as_bytes();
-            match slot.kind {
-                Kind::Number if matches!(digits, [b'0', b'0'..=b'9', ..]) => return None,
-                Kind::Moment if Moment::parse(word).is_none() => return None,
-                _ => (*word).clone_into(word_at(entry, &slot.path)?.0),
+        for (path, word) in self.paths.iter().zip(words) {
+            let is_stamp = path[0] >= entry.fields.len();
+            let (text, is_number) = word_at(entry, path)?;
+            if is_stamp && !is_number {
+                Moment::parse(word)?;
             }
+            (*word).clone_into(text);
         }
         Some(())
     }
 }
 
-impl Slot {
-    /// Returns the slot of the value at `path`, with its place in the line.
-    fn find(
-        line: &str,
-        entry: &Entry,
-        path: Vec<usize>,
-        parse: impl Fn(&str) -> Option<Entry>,
-    ) -> Option<(Range<usize>, Slot)> {
-        let mut expected = entry.clone();
-        let (sample, is_number) =
-            word_at(&mut expected, &path).map(|(word, is)| (word.clone(), is))?;
-        let (at, kind) = line.match_indices(&sample).find_map(|(at, _)| {
-            let (before, after) = (&line[..at], &line[at + sample.len()..]);
-            let kind = match () {
-                _ if before.ends_with(|last: char| last.is_ascii_digit()) => return None,
-                _ if is_number => Kind::Number,
-                _ if path[0] >= entry.fields.len() => Kind::Moment,
-                _ if before.ends_with(['"', '\'']) && sample.bytes().all(is_of_word) => {
-                    Kind::QuotedWord
-                }
-                _ if sample.starts_with(char::is_alphabetic) => Kind::Word,
-                _ => return None,
-            };
-            let may_vary = |it: char| kind == Kind::QuotedWord || it.is_ascii_digit();
-            // A zone's last digit cannot be changed, so others are tried too.
-            let is_alone = sample.rmatch_indices(may_vary).take(8).any(|(place, old)| {
-                let new = if old == "1" { "2" } else { "1" };
-                let other = [&sample[..place], new, &sample[place + 1..]].concat();
-                let parsed = parse(&[before, &other, after].concat());
-                if let Some((word, _)) = word_at(&mut expected, &path) {
-                    *word = other;
-                }
-                parsed.as_ref() == Some(&expected)
-            });
-            is_alone.then_some((at, kind))
-        })?;
-        let mut shape = sample
-            .replace(|it: char| it.is_ascii_digit(), "0")
-            .into_bytes();
-        shape.dedup_by(|one, other| [*one, *other] == *b"00");
-        Some((at..at + sample.len(), Slot { path, shape, kind }))
-    }
-
-    /// Returns the length of the value with which a text begins.
-    fn length_in(&self, text: &[u8]) -> Option<usize> {
-        if self.kind == Kind::QuotedWord {
-            return text.iter().position(|byte| !is_of_word(*byte));
-        }
-        self.shape.iter().try_fold(0, |length, &mark| {
-            let rest = &text[length..];
-            let taken = match mark {
-                b'0' => rest.iter().take_while(|byte| byte.is_ascii_digit()).count(),
-                _ => usize::from(rest.first() == Some(&mark)),
-            };
-            (taken > 0).then_some(length + taken)
-        })
-    }
-}
-
-fn is_of_word(byte: u8) -> bool {
-    byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-' | b'.' | b'/')
+/// Returns the place in the line of the value at `path`, and what else may stand there.
+fn find_slot(
+    line: &str,
+    entry: &Entry,
+    path: &[usize],
+    parse: impl Fn(&str) -> Option<Entry>,
+) -> Option<(Range<usize>, Hole)> {
+    let mut expected = entry.clone();
+    let (sample, is_number) = word_at(&mut expected, path).map(|(word, is)| (word.clone(), is))?;
+    line.match_indices(&sample).find_map(|(at, _)| {
+        let (before, after) = (&line[..at], &line[at + sample.len()..]);
+        let hole = match () {
+            _ if before.ends_with(|last: char| last.is_ascii_digit()) => return None,
+            _ if is_number => Hole::Number(shape_of(&sample)),
+            _ if path[0] >= entry.fields.len() => Hole::Text(shape_of(&sample)),
+            _ if before.ends_with(['"', '\'']) && sample.bytes().all(is_of_word) => Hole::Word,
+            _ if sample.starts_with(char::is_alphabetic) => Hole::Text(shape_of(&sample)),
+            _ => return None,
+        };
+        let may_vary = |letter: char| hole == Hole::Word || letter.is_ascii_digit();
+        // A zone's last digit cannot be changed, so others are tried too.
+        let is_alone = sample.rmatch_indices(may_vary).take(8).any(|(place, old)| {
+            let new = if old == "1" { "2" } else { "1" };
+            let other = [&sample[..place], new, &sample[place + 1..]].concat();
+            let parsed = parse(&[before, &other, after].concat());
+            if let Some((word, _)) = word_at(&mut expected, path) {
+                *word = other;
+            }
+            parsed.as_ref() == Some(&expected)
+        });
+        is_alone.then_some((at..at + sample.len(), hole))
+    })
 }
 
 /// Returns the text of a value, and whether it is a number.

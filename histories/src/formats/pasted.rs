@@ -2,6 +2,7 @@
 
 use super::error::ReadErrorKind;
 use crate::envelope::without_colours;
+use crate::patterns::lines;
 use crate::scanner::lookalike;
 
 /// What opens and closes a block of code in Markdown.
@@ -27,10 +28,10 @@ pub(super) fn plain(bytes: &[u8]) -> Option<String> {
     let text = str::from_utf8(bytes).ok()?;
     let is_fence = |line: &str| line.trim_start().starts_with(FENCE);
     // With more or fewer fences, it is not certain which side of them has the history.
-    let is_fenced = text.lines().filter(|line| is_fence(line)).count() == 2;
+    let is_fenced = lines(text).filter(|line| is_fence(line)).count() == 2;
     let mut is_outside = is_fenced;
     let mut plain = String::with_capacity(text.len());
-    for line in text.split_inclusive('\n') {
+    for line in lines(text) {
         is_outside ^= is_fenced && is_fence(line);
         let line = without_colours(line);
         // The marks of a quotation, and of a record in a sequence of JSON texts.

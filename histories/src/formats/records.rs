@@ -323,18 +323,22 @@ pub(super) fn detect(beginning: &[u8], mapping: &Mapping, is_table: bool) -> Opt
 }
 
 fn decode(bytes: Cow<'_, [u8]>, layout: Layout) -> Result<Cow<'_, str>, ReadError> {
-    match (str::from_utf8(&bytes).err(), bytes) {
-        (None, Cow::Borrowed(bytes)) => Ok(String::from_utf8_lossy(bytes)),
-        (None, Cow::Owned(bytes)) => Ok(String::from_utf8(bytes).unwrap_or_default().into()),
-        // Spreadsheets save in the system's code page. Whichever it is, equal texts stay equal.
-        (Some(_), bytes) if layout == Layout::Csv => {
-            Ok(bytes.iter().copied().map(char::from).collect())
-        }
-        (Some(error), bytes) => {
-            let line = Lines::new(&bytes).at(error.valid_up_to());
-            Err(ReadErrorKind::NotText.at_line(line as usize))
-        }
+    let (error, bytes) = match bytes {
+        Cow::Borrowed(bytes) => match str::from_utf8(bytes) {
+            Ok(text) => return Ok(text.into()),
+            Err(error) => (error, Cow::Borrowed(bytes)),
+        },
+        Cow::Owned(bytes) => match String::from_utf8(bytes) {
+            Ok(text) => return Ok(text.into()),
+            Err(error) => (error.utf8_error(), error.into_bytes().into()),
+        },
+    };
+    // Spreadsheets save in the system's code page. Whichever it is, equal texts stay equal.
+    if layout == Layout::Csv {
+        return Ok(bytes.iter().copied().map(char::from).collect());
     }
+    let line = Lines::new(&bytes).at(error.valid_up_to());
+    Err(ReadErrorKind::NotText.at_line(line as usize))
 }
 
 fn read_texts(texts: &mut [Text<'_>], mapping: &Mapping) -> Result<History, ReadError> {

@@ -18,16 +18,17 @@ fn is_wanted(entry: &Entry) -> bool {
 
 #[test]
 fn a_line_that_fits_a_template_is_read_as_the_parser_reads_it() {
-    let templates = Templates::new(&is_wanted, |name| name == "kind");
     let real = include_str!("../../../tests/loggers/real.txt").lines();
     let real = Vec::from_iter(real.filter(|line| line.contains("put")));
     let (dice, mut fitted) = (&mut Stream::new(1, Purpose::Client, 0), 0);
     for line in real.iter().copied().chain(DELICATE.lines()) {
-        let Some(mut template) = templates.learn(line) else {
+        let mut templates = Templates::new(&is_wanted, |name| name == "kind");
+        if templates.learn(line).is_none() {
             assert!(!real.contains(&line), "{line}");
             continue;
-        };
-        assert!(template.slots.len() > 1 || !real.contains(&line), "{line}");
+        }
+        let (known, is_real) = (&mut templates.known, real.contains(&line));
+        assert!(known.meanings[0].paths.len() > 1 || !is_real, "{line}");
         for _ in 0..1_500 {
             let mut other = Vec::from_iter(line.chars().map(String::from));
             for _ in 0..=dice.below(2) {
@@ -38,10 +39,12 @@ fn a_line_that_fits_a_template_is_read_as_the_parser_reads_it() {
                 other[at] = (*dice.pick(&pieces).expect("a piece")).to_owned();
             }
             let (other, mut reader) = (other.concat(), Reader::default());
-            if template.fill(&other, &mut Vec::new()).is_some() {
+            let mut words = Vec::new();
+            if known.find(&other, &mut words).is_some() && known.meanings[0].fill(&words).is_some()
+            {
                 let parsed = reader.read(&other, &is_wanted);
                 assert_eq!(
-                    format!("{:?}", template.read),
+                    format!("{:?}", known.meanings[0].read),
                     format!("{parsed:?}"),
                     "{other}"
                 );

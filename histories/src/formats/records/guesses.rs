@@ -71,7 +71,7 @@ impl Guesses {
         record: &Record<'_>,
         has_result: impl Fn() -> bool,
     ) {
-        *self.successes.entry(f).or_default() += 1;
+        self.count_success(f);
         for field in record.unread() {
             let is_unknown = record
                 .others
@@ -97,6 +97,19 @@ impl Guesses {
                 false => usage.silent.entry(f).or_default().push((number, look)),
             }
         }
+    }
+
+    pub fn count_success(&mut self, f: Symbol) {
+        *self.successes.entry(f).or_default() += 1;
+    }
+
+    /// Returns the number of such successes, and of the notes on single operations.
+    pub fn tally(&self) -> [usize; 2] {
+        let silent = self.fields.values().flat_map(|usage| usage.silent.values());
+        let notes = silent
+            .map(Vec::len)
+            .chain(self.noted.values().map(Vec::len));
+        [self.successes.values().sum(), notes.sum()]
     }
 
     /// Notes an addition whose result equals its amount.

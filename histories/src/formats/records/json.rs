@@ -6,7 +6,7 @@ use super::batches::{Batch, Flush, each_row};
 use super::mapping::Mapping;
 use super::names::{self, Role};
 use super::table::Row;
-use super::{Lines, Surroundings, Text, malformed_at, shape};
+use super::{Layout, Lines, Surroundings, Text, malformed_at, shape};
 use crate::formats::error::ReadError;
 use crate::json::{next_value, parse, skip_space};
 use crate::scanner::{Scanner, SyntaxError};
@@ -77,6 +77,13 @@ fn is_wrapper(text: &str, mapping: &Mapping) -> bool {
 /// Returns true if lines cannot tell the records apart, so that their numbers must.
 pub(super) fn is_one_line(text: &str) -> bool {
     !text.trim_end().contains('\n')
+}
+
+/// Returns true if the text begins like one with a row in each line.
+pub(super) fn has_lines(text: &Text<'_>, mapping: &Mapping) -> bool {
+    let first = text.content().split_once('\n').map(|(first, _)| first);
+    let is_row = |line| matches!(parse(line), Ok(Value::Map(_))) && !is_wrapper(line, mapping);
+    text.layout == Layout::JsonRecords && first.is_some_and(is_row) && !text.is_edn()
 }
 
 fn take(scanner: &mut Scanner<'_>, byte: u8) -> bool {

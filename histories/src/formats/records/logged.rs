@@ -9,6 +9,8 @@ mod order;
 
 use std::borrow::Cow;
 
+use rustc_hash::FxHashMap;
+
 use super::malformed_at;
 use super::mapping::Mapping;
 use super::names::{self, Role};
@@ -16,6 +18,7 @@ use super::shape::{self, Phase};
 use crate::envelope::{Damage, Datum, Entry, Line, Members, Reader, Templates, is_of_runner};
 use crate::formats::error::ReadError;
 use crate::formats::{BYTE_ORDER_MARK, Format, detect, jsonl};
+use crate::patterns;
 use layout::{Habits, Layout, Layouts};
 use order::Chronology;
 
@@ -112,9 +115,11 @@ fn convert(
     let (mut first_test, mut skipped, mut is_torn) = (None, 0, false);
     let is_operation = |entry: &Entry| layouts.is_operation(entry);
     let mut templates = Templates::new(&is_operation, names::may_be_type);
-    for (number, line) in (1..).zip(text.split_inclusive('\n').take(lines_max)) {
+    let mut of_templates = FxHashMap::default();
+    for (number, line) in (1..).zip(patterns::lines(text).take(lines_max)) {
         let refuse = |what: &str| Err(malformed_at(number, what));
-        match templates.read(&mut reader, line.trim_end_matches(['\r', '\n'])) {
+        let (read, template) = templates.read(&mut reader, line.trim_end_matches(['\r', '\n']));
+        match read {
             Line::Wanted(entry) => {
                 let first_test = first_test.get_or_insert_with(|| reader.test().map(str::to_owned));
                 if first_test.as_deref() != reader.test() {
@@ -129,9 +134,18 @@ fn convert(
                          (hint: --field ROLE={name} if they do, or else quote it)"
                     ));
                 }
-                let layout = layouts.of(entry);
-                survey.note(entry, &layout, number);
-                layouts.write(entry, &layout, &mut rows);
+                // The lines of a template share their layout and their labels.
+                let mut lay_out = || {
+                    let layout = layouts.of(entry);
+                    survey.note(entry, &layout, number);
+                    layout
+                };
+                let layout: &Layout = match template {
+                    Some(template) => of_templates.entry(template).or_insert_with(lay_out),
+                    None => &lay_out(),
+                };
+                survey.chronology.note(entry, layout.client(entry), number);
+                layouts.write(entry, layout, &mut rows);
             }
             Line::Other(entry) if is_misspelt(entry, layouts) => return refuse(MISSPELT),
             Line::Other(entry) if may_matter(entry, layouts) => {
@@ -224,7 +238,6 @@ impl Survey {
         self.has_own_times |= layout.has_own_times;
         self.has_other_names |= !layout.is_standard;
         self.stamps = self.stamps.max(entry.stamps.len());
-        self.chronology.note(entry, layout.client(entry), line);
     }
 
     fn habits(&self, is_alone: bool) -> Habits {

@@ -87,6 +87,12 @@ impl Mapping {
         self.fields.len() + words + self.no_return.len() > 0
     }
 
+    /// Returns true if results that differ only in their digits are read alike.
+    pub(super) fn is_blind_to_digits(&self) -> bool {
+        let mut words = self.statuses.iter().map(|(word, _)| word);
+        !self.is_whole && !words.any(|word| word.contains(char::is_numeric))
+    }
+
     /// Returns the path that the user gave for a role.
     pub(super) fn path(&self, role: Role) -> Option<&str> {
         let mut fields = self.fields.iter();

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use basics::{Error, Result};
+use rustc_hash::FxHashSet;
 
 use super::mapping::Mapping;
 use super::names::{self, Role};
@@ -104,10 +105,9 @@ pub(super) fn with_keys_of(events: &Events, mut initial: Value, is_by_key: bool)
         if let ([(_, value)], true) = (&entries[..], is_by_key && events.keys.is_empty()) {
             return value.clone();
         }
-        for (key, _) in entries
-            .iter_mut()
-            .filter(|(key, _)| events.find(key).is_none())
-        {
+        let used = FxHashSet::from_iter(&events.keys);
+        let is_used = |key: &Value| events.find(key).is_some_and(|key| used.contains(&key));
+        for (key, _) in entries.iter_mut().filter(|(key, _)| !is_used(key)) {
             if let Some(number) = key.as_text().and_then(|text| text.parse().ok()) {
                 *key = Value::Int(number);
             }

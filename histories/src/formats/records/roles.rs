@@ -115,6 +115,20 @@ impl<'a> Record<'a> {
         self.fields[role as usize].is_some()
     }
 
+    /// Returns true for the value of a field that no model needs.
+    pub fn ignores(&self, value: &Value) -> bool {
+        let mut fields = self.bystanders.iter();
+        fields.any(|field| ptr::eq(field.value, value))
+    }
+
+    /// Returns true unless an item of a list is mapped, or several values make up a client, an id or a time.
+    pub fn has_lists_only_as_contents(&self) -> bool {
+        let roles = [Role::Client, Role::Id, Role::Index, Role::Time];
+        let mut heading = roles.into_iter().filter_map(|role| self.first(role));
+        self.opened.iter().all(|value| value.as_list().is_none())
+            && !heading.any(|field| matches!(field.value, Value::List(_) | Value::Map(_)))
+    }
+
     /// Returns the fields that are not read, and the members of those that are maps.
     pub fn unread(&self) -> impl Iterator<Item = Field<'a>> {
         self.others

@@ -44,6 +44,7 @@ pub(super) enum Phase {
 }
 
 /// What a row is.
+#[derive(Clone, Copy)]
 pub(super) enum Content<'s> {
     Record,
     /// An event, with the path of its type.

@@ -3,6 +3,9 @@
 mod events;
 mod finish;
 mod in_order;
+mod repeats;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeSet;
 
@@ -21,7 +24,7 @@ use super::successes::{Successes, lacks_success};
 use super::suspects::Suspects;
 use super::timeline::{Entry, Timeline};
 use super::times::{self, Clock, Time};
-use super::{Origin, Text, json, malformed, malformed_at, whole};
+use super::{Origin, Surroundings, Text, json, malformed, malformed_at, whole};
 use crate::edn::Marks;
 use crate::event::EventType;
 use crate::events::{Events, Packed};
@@ -55,6 +58,14 @@ impl<'a> Row<'a> {
     }
 }
 
+/// The ways to read events, from the fastest to the one that reads any. All give the same history.
+#[derive(Clone, Copy, PartialEq)]
+enum Way {
+    Patterns,
+    InOrder,
+    General,
+}
+
 /// The operations of all files so far.
 pub(super) struct Table<'m> {
     mapping: &'m Mapping,
@@ -74,9 +85,7 @@ pub(super) struct Table<'m> {
     metadata: Metadata,
     /// The roles and paths of the fields that were read.
     used: BTreeSet<(Role, String)>,
-    /// Set if events are paired as they come. Otherwise they wait in `halves`.
-    in_order: Option<Box<InOrder>>,
-    /// The events, and the table of their values.
+    /// The events that are not paired as they come, and the table of their values.
     halves: Vec<Half>,
     waiting: Events,
     /// The number of files and arrays. Only times give an order between two.
@@ -122,21 +131,22 @@ impl<'m> Table<'m> {
         mapping: &'m Mapping,
         earlier: FxHashSet<Sign>,
     ) -> Result<Self, ReadError> {
+        let pass = |way| Table::pass_as(texts, mapping, earlier.clone(), way);
         // Most logs of events are one file in order. The general way knows what is wrong with the others.
-        if let [text] = texts
-            && Shape::of(text, mapping).is_some_and(|shape| shape.has_events)
-            && let Ok(table) = Table::pass_as(texts, mapping, earlier.clone(), true)
-        {
-            return Ok(table);
+        match texts {
+            [text] if Shape::of(text, mapping).is_some_and(|shape| shape.has_events) => {
+                let in_order = pass(Way::Patterns).or_else(|_| pass(Way::InOrder));
+                in_order.or_else(|_| pass(Way::General))
+            }
+            _ => pass(Way::General),
         }
-        Table::pass_as(texts, mapping, earlier, false)
     }
 
     fn pass_as(
         texts: &[Text<'_>],
         mapping: &'m Mapping,
         earlier: FxHashSet<Sign>,
-        is_in_order: bool,
+        way: Way,
     ) -> Result<Self, ReadError> {
         let mut table = Table {
             mapping,
@@ -153,7 +163,6 @@ impl<'m> Table<'m> {
             is_torn: false,
             metadata: Metadata::default(),
             used: BTreeSet::new(),
-            in_order: is_in_order.then(Box::default),
             halves: Vec::new(),
             waiting: Events::new(),
             lists: 0,
@@ -163,34 +172,39 @@ impl<'m> Table<'m> {
         };
         for (file, text) in (0..).zip(texts) {
             table
-                .add_file(text, file)
+                .add_file(text, file, way)
                 .map_err(|error| text.blame(error))?;
         }
-        match table.in_order.take() {
-            Some(log) => table.end_in_order(*log).map_err(malformed)?,
-            None => table.pair_events().map_err(|doubt| locate(doubt, texts))?,
-        }
+        table.pair_events().map_err(|doubt| locate(doubt, texts))?;
         Ok(table)
     }
 
-    fn add_file(&mut self, text: &Text<'_>, file: u32) -> Result<(), ReadError> {
+    fn add_file(&mut self, text: &Text<'_>, file: u32, way: Way) -> Result<(), ReadError> {
         let (mapping, mut shape) = (self.mapping, Shape::of(text, self.mapping));
         let has_events = shape.as_ref().is_some_and(|shape| shape.has_events);
         // Unlike a record, an event is logged before its operation can take effect.
         let intact = json::without_torn_line(text).filter(|_| has_events);
         self.is_torn |= intact.is_some();
-        let mut number = 0;
-        let around = intact.as_ref().unwrap_or(text).rows(mapping, &mut |row| {
-            let content = shape
-                .as_mut()
-                .map(|shape| shape.content(row.record, number, mapping));
-            number += 1;
-            self.add_row(&row, file, content.unwrap_or(Ok(Content::Record))?)
-        })?;
+        let (text, mut number) = (intact.as_ref().unwrap_or(text), 0);
+        let mut log = (way != Way::General).then(InOrder::default);
+        let around = match (&mut shape, &mut log) {
+            (Some(shape), Some(log)) if way == Way::Patterns => {
+                let added = self.add_lines(text, shape, log);
+                added.map(|()| Surroundings::default()).map_err(malformed)?
+            }
+            (shape, log) => text.rows(mapping, &mut |row| {
+                let content = shape
+                    .as_mut()
+                    .map(|shape| shape.content(row.record, number, mapping));
+                number += 1;
+                let content = content.unwrap_or(Ok(Content::Record))?;
+                self.add_row(&row, file, content, log.as_mut())
+            })?,
+        };
         // A row leaves out its empty cells, so the header shows which columns there are.
         let columns = around.columns.into_iter().filter(|name| !name.is_empty());
         let header = Value::Map(columns.map(|name| (name.into(), Value::Nil)).collect());
-        match shape.filter(|_| has_events) {
+        match shape.as_ref().filter(|_| has_events) {
             Some(shape) => drop(
                 self.roles
                     .assign_event(&header, &shape.marker, Phase::Return),
@@ -204,16 +218,25 @@ impl<'m> Table<'m> {
         if around.arrays.len() > 1 {
             self.arrays = around.arrays;
         }
+        if let Some((log, shape)) = log.zip(shape) {
+            self.end_in_order(log, &shape.marker).map_err(malformed)?;
+        }
         self.clock
             .end_file()
             .map_err(|(line, what)| malformed_at(line, what))
     }
 
-    fn add_row(&mut self, row: &Row<'_>, file: u32, content: Content<'_>) -> Result<()> {
+    fn add_row(
+        &mut self,
+        row: &Row<'_>,
+        file: u32,
+        content: Content<'_>,
+        log: Option<&mut InOrder<'_>>,
+    ) -> Result<()> {
         match content {
             Content::Metadata => return self.metadata.add_row(row.record, self.mapping),
             _ if row.marks.is_abridged => return Err(Error::usage(ABRIDGED)),
-            Content::Event(phase, marker) => self.add_event(row, file, phase, marker)?,
+            Content::Event(phase, marker) => self.add_event(row, file, phase, marker, log)?,
             Content::Record => self.add_record(row, file)?,
         }
         self.timeline.events.has_sets |= row.marks.has_set;
@@ -242,9 +265,8 @@ impl<'m> Table<'m> {
         };
         let end = record.get(Role::Return)?;
         let end = end.filter(|it| !times::is_unset(it.value) && !is_given(it));
-        let mut entry = self
-            .timeline
-            .entry(record.value(Role::Client)?, file, row.line)?;
+        let client = self.client_of(&record)?;
+        let mut entry = self.timeline.entry(client, file, row.line)?;
         let is_endless = end.is_some_and(|it| times::is_endless(it.value));
         let is_answered = match self.mapping.is_whole {
             // In Porcupine, the model decides what the output of such an operation means.
@@ -291,6 +313,11 @@ impl<'m> Table<'m> {
             }
         };
         self.push(entry, &record)
+    }
+
+    fn client_of(&mut self, record: &Record<'_>) -> Result<Option<Packed>> {
+        let client = record.value(Role::Client)?;
+        Ok(client.map(|client| self.timeline.events.pack(client)))
     }
 
     fn push(&mut self, mut entry: Entry, record: &Record<'_>) -> Result<()> {

@@ -12,7 +12,6 @@ use crate::event::EventType;
 use crate::events::{EVENTS_MAX, Events, Packed, Symbol};
 use crate::history::History;
 use crate::position::Annotation;
-use crate::value::Value;
 
 /// Times stop growing here, which leaves room to keep later ones apart.
 const TIME_NS_MAX: u64 = u64::MAX / 4;
@@ -77,14 +76,14 @@ struct Client {
 
 impl Timeline {
     /// Returns a successful operation of this client, for the caller to fill in.
-    pub fn entry(&mut self, client: Option<&Value>, file: u32, line: u32) -> Result<Entry> {
+    pub fn entry(&mut self, client: Option<Packed>, file: u32, line: u32) -> Result<Entry> {
         if self.entries.len() >= EVENTS_MAX / 2 {
             return Err(Error::usage(format!(
                 "a history has at most {} operations",
                 EVENTS_MAX / 2
             )));
         }
-        let id = client.map(|it| self.events.pack(it)).ok_or(file);
+        let id = client.ok_or(file);
         let client = *self.places.entry(id).or_insert_with(|| {
             let id = id.unwrap_or(Packed::NIL);
             self.clients.push(Client {
@@ -244,7 +243,18 @@ impl Timeline {
     fn turns(&self) -> Vec<Turn> {
         let all = |ends: bool| (0..self.entries.len() as u32).map(move |at| (ends, at));
         let mut turns = Vec::from_iter(all(false).chain(all(true)));
-        // A log is mostly in the order of its calls or its returns, and this sort makes use of that.
+        // The ranks of events are mostly their order, and a counting sort takes them without comparisons.
+        let last = turns.len();
+        let ranks = Vec::from_iter(self.entries.iter().map(|entry| entry.ranks));
+        let rank = |(ends, at): Turn| last.min(ranks[at as usize][usize::from(ends)] as usize);
+        let mut places = vec![0_u32; last + 2];
+        turns.iter().for_each(|turn| places[rank(*turn) + 1] += 1);
+        (0..=last).for_each(|rank| places[rank + 1] += places[rank]);
+        for turn in all(false).chain(all(true)) {
+            turns[places[rank(turn)] as usize] = turn;
+            places[rank(turn)] += 1;
+        }
+        // Records are mostly in the order of their calls or their returns, and this sort makes use of that.
         turns.sort_by_key(|turn| self.moment(*turn));
         turns
     }

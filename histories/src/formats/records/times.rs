@@ -172,6 +172,21 @@ impl Clock {
         }
     }
 
+    /// Reads a time outside a table, if it is like the earlier ones.
+    #[inline]
+    pub fn read_again(&mut self, text: &str) -> Option<Time> {
+        match self.kind? {
+            Kind::Number => match text.parse::<u64>() {
+                Ok(whole) => Some(Time::from(whole) * UNIT),
+                Err(_) => self.number(text, None),
+            },
+            kind => {
+                let (time, own) = self.date(text, false)?;
+                (own == kind).then_some(time)
+            }
+        }
+    }
+
     /// Reads a value that may or may not be a time.
     pub fn parse(&mut self, value: &Value) -> Option<Time> {
         let text = word_of(value);
@@ -183,15 +198,15 @@ impl Clock {
     fn date(&mut self, text: &str, is_in_table: bool) -> Option<(Time, Kind)> {
         let Moment { ns, form } = Moment::parse(text)?;
         let time = ns * NANOSECOND;
-        self.has_fractions |= time % UNIT != 0;
+        self.has_fractions = self.has_fractions || time % UNIT != 0;
         self.has_local_dates |= is_in_table && !form.has_zone && !text.contains('T');
         if !form.has_date {
             let [first, last] = self.undated.unwrap_or([time; 2]);
             self.undated = Some([first.min(time), last.max(time)]);
         }
         // A spreadsheet may have cut a date down to its minutes, or to its time of day.
-        let is_whole = form.has_date && text.matches(':').nth(1).is_some();
-        (is_whole || !is_in_table).then_some((time, Kind::Moment(form)))
+        let is_whole = || form.has_date && text.matches(':').nth(1).is_some();
+        (!is_in_table || is_whole()).then_some((time, Kind::Moment(form)))
     }
 
     /// Returns what the times say of their date and zone, unless they are numbers.

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use basics::{Error, Result};
 
+use super::in_order::InOrder;
 use super::{Row, Table};
 use crate::event::EventType;
 use crate::formats::fields::{Fields, Style};
@@ -20,7 +21,7 @@ use crate::position::Annotation;
 use crate::value::Value;
 
 /// An event, and its fields by role.
-pub(super) type Assigned<'r, 'a> = (&'r Row<'r>, &'r mut Record<'a>);
+type Assigned<'r, 'a> = (&'r Row<'r>, &'r mut Record<'a>);
 
 impl Table<'_> {
     pub(super) fn add_event(
@@ -29,16 +30,15 @@ impl Table<'_> {
         file: u32,
         phase: Phase,
         marker: &Arc<str>,
+        log: Option<&mut InOrder<'_>>,
     ) -> Result<()> {
         refuse_repeats(row.record)?;
         let event = self.roles.assign_event(row.record, marker, phase);
         let time = self.time_of_event(&event, row, phase)?;
         let is_named = self.mapping.path(Role::Time).is_some();
         self.clock.require_one_setting(&event, is_named)?;
-        if let Some(mut log) = self.in_order.take() {
-            self.add_in_order(&mut log, row, event, (phase, marker), time)?;
-            self.in_order = Some(log);
-            return Ok(());
+        if let Some(log) = log {
+            return self.add_in_order(log, row, event, (phase, marker), time);
         }
         let mut pack = |value: Option<&Value>| self.waiting.pack(value.unwrap_or(&Value::Nil));
         // If two fields could be the id or the index, the client and the file still tell.
@@ -154,9 +154,8 @@ impl Table<'_> {
             trimmed: call.trimmed.as_deref(),
             ..Row::new(&request, line)
         };
-        let mut entry = self
-            .timeline
-            .entry(asked.value(Role::Client)?, file, line)?;
+        let client = self.client_of(&asked)?;
+        let mut entry = self.timeline.entry(client, file, line)?;
         entry.call = call.time.unwrap_or_default();
         entry.end = end.and_then(|end| end.time).unwrap_or(entry.call);
         entry.ranks = ranks;

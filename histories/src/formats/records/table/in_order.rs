@@ -8,7 +8,7 @@ use std::sync::Arc;
 use basics::{Error, Result};
 use rustc_hash::FxHashMap;
 
-use super::events::Assigned;
+use super::repeats::{Match, parse_again};
 use super::{Row, Table};
 use crate::events::Packed;
 use crate::formats::records::names::Role;
@@ -21,83 +21,127 @@ use crate::value::Value;
 
 /// What is kept of the events so far.
 #[derive(Default)]
-pub(super) struct InOrder {
+pub(super) struct InOrder<'t> {
     /// By their ids, or else by their clients.
-    open: FxHashMap<Packed, Invocation>,
+    open: FxHashMap<Option<Packed>, Invocation<'t>>,
     /// The rows of completed invocations, to be written over.
     spare_rows: Vec<Value>,
     count: u32,
-    /// The path of an event's type.
-    marker: Arc<str>,
     has_ids: bool,
     first_time: Time,
     last_time: Time,
 }
 
-struct Invocation {
-    row: Value,
-    trimmed: Option<Box<[Value]>>,
-    entry: Entry,
+pub(super) struct Invocation<'t> {
+    pub kept: Kept<'t>,
+    pub entry: Entry,
+}
+
+pub(super) enum Kept<'t> {
+    /// With [`Row::trimmed`].
+    Row(Value, Option<Box<[Value]>>),
+    Line(Match<'t>),
+}
+
+/// What orders an event, and pairs it with another.
+pub(super) struct Heading {
+    phase: Phase,
+    line: u32,
+    pub time: Option<Time>,
+    pub index: Option<u64>,
+    /// In [`Table::waiting`].
+    pub id: Option<Packed>,
+    pub client: Option<Packed>,
+}
+
+impl Heading {
+    pub fn new(phase: Phase, line: u32) -> Self {
+        Heading {
+            phase,
+            line,
+            time: None,
+            index: None,
+            id: None,
+            client: None,
+        }
+    }
 }
 
 fn not_in_order() -> Error {
     Error::usage("the events cannot be paired as they come")
 }
 
-impl<'m> Table<'m> {
+impl Table<'_> {
     pub(super) fn add_in_order(
         &mut self,
-        log: &mut InOrder,
+        log: &mut InOrder<'_>,
         row: &Row<'_>,
         event: Record<'_>,
-        (phase, marker): (Phase, &Arc<str>),
+        (phase, marker): (Phase, &str),
         time: Option<Time>,
     ) -> Result<()> {
-        let (order, time) = match (time, event.value(Role::Index)?.and_then(Value::as_u64)) {
+        let heading = Heading {
+            time,
+            index: event.value(Role::Index)?.and_then(Value::as_u64),
+            id: event.value(Role::Id)?.map(|id| self.waiting.pack(id)),
+            client: self.client_of(&event)?,
+            ..Heading::new(phase, row.line)
+        };
+        // An unread field may be a clock, which shows only in the order of the invocations.
+        if time.is_none() && heading.index.is_none() && event.unread().next().is_some() {
+            return Err(not_in_order());
+        }
+        let keep = |spare_rows: &mut Vec<Value>| {
+            let mut kept = spare_rows.pop().unwrap_or_default();
+            copy_over(row.record, &mut kept);
+            Kept::Row(kept, row.trimmed.map(Box::from))
+        };
+        if let Some(call) = self.pair(log, &heading, keep)? {
+            self.complete(&call, marker, Some((row, event)))?;
+            if let Kept::Row(spare, _) = call.kept {
+                log.spare_rows.push(spare);
+            }
+        }
+        Ok(())
+    }
+
+    /// Keeps an invocation, or returns the one that a completion belongs to.
+    #[inline]
+    pub(super) fn pair<'t>(
+        &mut self,
+        log: &mut InOrder<'t>,
+        event: &Heading,
+        keep: impl FnOnce(&mut Vec<Value>) -> Kept<'t>,
+    ) -> Result<Option<Invocation<'t>>> {
+        let (order, time) = match (event.time, event.index) {
             (Some(time), _) => (Order::Times, time),
             (None, Some(index)) => (Order::Indexes, Time::from(index) * UNIT),
             (None, None) => (Order::File, Time::from(log.count) * UNIT),
         };
-        let (id, client) = (event.value(Role::Id)?, event.value(Role::Client)?);
         if log.count == 0 {
-            (self.order, log.has_ids) = (Some(order), id.is_some());
-            (log.first_time, log.last_time, log.marker) = (time, Time::MIN, marker.clone());
+            (self.order, log.has_ids) = (Some(order), event.id.is_some());
+            (log.first_time, log.last_time) = (time, Time::MIN);
         }
-        let is_next = match order {
-            Order::Times => time >= log.last_time,
-            Order::Indexes => time > log.last_time,
-            // An unread field may be a clock, which shows only in the order of the invocations.
-            Order::File => event.unread().next().is_none(),
-        };
-        if !is_next || self.order != Some(order) || log.has_ids != id.is_some() {
+        let is_next = time > log.last_time || order == Order::Times && time == log.last_time;
+        if !is_next || self.order != Some(order) || log.has_ids != event.id.is_some() {
             return Err(not_in_order());
         }
         (log.count, log.last_time) = (log.count + 1, time);
-        let bond = self.waiting.pack(id.or(client).unwrap_or(&Value::Nil));
-        if phase == Phase::Invocation {
-            let mut entry = self.timeline.entry(client, 0, row.line)?;
+        let bond = event.id.or(event.client);
+        if event.phase == Phase::Invocation {
+            let mut entry = self.timeline.entry(event.client, 0, event.line)?;
             (entry.call, entry.end, entry.ranks) = (time, time, [log.count; 2]);
-            let mut kept = log.spare_rows.pop().unwrap_or_default();
-            copy_over(row.record, &mut kept);
-            let call = Invocation {
-                row: kept,
-                trimmed: row.trimmed.map(Box::from),
-                entry,
-            };
-            return log
-                .open
-                .insert(bond, call)
-                .map_or(Ok(()), |_| Err(not_in_order()));
+            let kept = keep(&mut log.spare_rows);
+            let earlier = log.open.insert(bond, Invocation { kept, entry });
+            return earlier.map_or(Ok(None), |_| Err(not_in_order()));
         }
         let mut call = log.open.remove(&bond).ok_or_else(not_in_order)?;
         (call.entry.end, call.entry.ranks[1]) = (time, log.count);
-        self.complete(&call, marker, Some((row, &mut { event })))?;
-        log.spare_rows.push(call.row);
-        Ok(())
+        Ok(Some(call))
     }
 
     /// Adds the operations that never completed.
-    pub(super) fn end_in_order(&mut self, log: InOrder) -> Result<()> {
+    pub(super) fn end_in_order(&mut self, log: InOrder<'_>, marker: &str) -> Result<()> {
         // A time that never changes is none.
         if self.lists > 1 || log.first_time == log.last_time {
             return Err(not_in_order());
@@ -105,26 +149,26 @@ impl<'m> Table<'m> {
         let mut open = Vec::from_iter(log.open.into_values());
         open.sort_unstable_by_key(|call| call.entry.ranks);
         open.iter()
-            .try_for_each(|call| self.complete(call, &log.marker, None))
+            .try_for_each(|call| self.complete(call, marker, None))
     }
 
-    fn complete<'a>(
+    pub(super) fn complete(
         &mut self,
-        call: &'a Invocation,
-        marker: &'a str,
-        end: Option<Assigned<'_, 'a>>,
-    ) -> Result<()>
-    where
-        'm: 'a,
-    {
-        let row = Row {
-            trimmed: call.trimmed.as_deref(),
-            ..Row::new(&call.row, call.entry.line)
+        call: &Invocation<'_>,
+        marker: &str,
+        end: Option<(&Row<'_>, Record<'_>)>,
+    ) -> Result<()> {
+        let (record, trimmed) = match &call.kept {
+            Kept::Row(record, trimmed) => (record, trimmed.as_deref()),
+            Kept::Line(event) => (&parse_again(event.line), None),
         };
-        let mut asked = self
-            .roles
-            .assign_event(&call.row, marker, Phase::Invocation);
-        self.add_operation(call.entry, (&row, &mut asked), end)
+        let row = Row {
+            trimmed,
+            ..Row::new(record, call.entry.line)
+        };
+        let mut asked = self.roles.assign_event(record, marker, Phase::Invocation);
+        let (reply, mut answered) = end.unzip();
+        self.add_operation(call.entry, (&row, &mut asked), reply.zip(answered.as_mut()))
     }
 }
 
@@ -139,90 +183,5 @@ fn copy_over(source: &Value, target: &mut Value) {
         }
         (Value::Text(text), Value::Text(old)) if Arc::ptr_eq(text, old) => {}
         _ => *target = source.clone(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use proptest::prelude::*;
-
-    use super::*;
-    use crate::formats::records::{Layout, Mapping, Text};
-
-    /// Each turn has a client, and a number that makes a few events irregular.
-    fn log(
-        turns: &[(usize, u32)],
-        [has_times, has_indexes, has_ids, has_clients]: [bool; 4],
-    ) -> String {
-        let mut open = [None; 3];
-        let lines = turns.iter().enumerate().map(|(index, &(client, oddity))| {
-            let call = open[client].take().filter(|_| oddity != 0);
-            open[client] = call.is_none().then_some(index);
-            let id = call.unwrap_or(index);
-            let kind = call.map_or("call", |_| {
-                ["return", "return", "info", "fail"][oddity as usize % 4]
-            });
-            let stamp = if oddity == 1 { 0 } else { index };
-            let fields = [
-                (
-                    has_times != (oddity == 2),
-                    format!(r#","ts":{}"#, stamp / 2),
-                ),
-                (has_indexes != (oddity == 3), format!(r#","seq":{stamp}"#)),
-                (has_ids != (oddity == 4), format!(r#","id":{id}"#)),
-                (
-                    has_clients != (oddity == 5),
-                    format!(r#","worker":"w{client}""#),
-                ),
-                (oddity == 6, r#","note":"connection reset""#.to_owned()),
-                (oddity == 7, format!(r#","position":{index}"#)),
-            ];
-            let fields = String::from_iter(
-                fields
-                    .into_iter()
-                    .filter_map(|(is_there, field)| is_there.then_some(field)),
-            );
-            let op = ["write", "read"][id % 2];
-            format!("{{\"event\":\"{kind}\",\"op\":\"{op}\",\"value\":{id}{fields}}}\n")
-        });
-        lines.collect()
-    }
-
-    fn read(text: &str, is_in_order: bool) -> Option<String> {
-        let text = Text::new(String::new(), text.into(), Layout::JsonRecords);
-        let (mut texts, mapping) = ([text], Mapping::default());
-        let table = Table::pass_as(&texts, &mapping, Default::default(), is_in_order).ok()?;
-        let Ok((history, origin)) = table.finish(&mut texts) else {
-            return Some("refused".to_owned());
-        };
-        let positions = Vec::from_iter(history.events.log_positions());
-        Some(format!(
-            "{:?} {positions:?} {origin:?}",
-            Vec::from_iter(history.events.iter())
-        ))
-    }
-
-    #[test]
-    fn a_regular_log_is_paired_as_it_comes() {
-        for bits in 4..16 {
-            let text = log(
-                &[0, 1, 1, 2, 0].map(|client| (client, 8)),
-                [1, 2, 4, 8].map(|bit| bits & bit > 0),
-            );
-            assert!(
-                read(&text, true).is_some_and(|read| read != "refused"),
-                "{text}"
-            );
-        }
-    }
-
-    proptest! {
-        #[test]
-        fn what_is_read_in_order_is_what_sorting_gives(turns in prop::collection::vec((0..3_usize, 0..60_u32), 1..12), fields: [bool; 4]) {
-            let text = log(&turns, fields);
-            if let Some(history) = read(&text, true) {
-                prop_assert_eq!(Some(history), read(&text, false), "{}", text);
-            }
-        }
     }
 }
