@@ -30,6 +30,20 @@ fn a_node_must_survive_a_crash_in_its_first_start() {
 
 #[test]
 #[ignore = "slow, in CI"]
+fn a_node_may_fail_some_probes_but_not_all_the_last_ones() {
+    if !has_namespaces() || !there_is("python3", "--version") {
+        return;
+    }
+    let probe = r#""/ready", limit_ms = 5000"#;
+    let definition = DEFINITION.replace(r#""/digest", limit_ms = 60000"#, probe);
+    let store = FlawedStore::new(&definition, KILL);
+    let run = |flaw| store.test("run --time 2s --recovery-limit 5s", flaw);
+    run("flickers").expect(0);
+    run("serves-once").expect(1).says(&["n2, n3 do not serve"]);
+}
+
+#[test]
+#[ignore = "slow, in CI"]
 fn faults_are_not_blamed_for_a_cluster_that_never_forms() {
     if !has_namespaces() || !there_is("python3", "--version") {
         return;

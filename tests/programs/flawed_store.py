@@ -28,6 +28,8 @@ reads = itertools.count()
 
 
 def load():
+    if flaw in ("flickers", "serves-once"):
+        (data / "probes").touch()
     if flaw.endswith("loses-all"):
         for file in data.iterdir():
             file.unlink()
@@ -74,9 +76,21 @@ def status():
     return {"role": "leader" if name == "n1" else "follower", "term": 5, "commit": commit()}
 
 
+def is_ready():
+    """Once n1 has restarted, the others pass every fifth probe, or only the first."""
+    if name == "n1" or not (data / "probes").exists():
+        return True
+    with open(data / "probes", "a") as probes:
+        earlier = probes.tell()
+        probes.write(".")
+    return earlier % 5 == 0 if flaw == "flickers" else earlier == 0
+
+
 def answer(path, value):
     if not is_sound:
         return 503, "no identity"
+    if path == "/ready":
+        return 200 if is_ready() else 503, ""
     if path == "/status":
         return 200, json.dumps(status())
     if path == "/digest":

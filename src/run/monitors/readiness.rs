@@ -12,7 +12,7 @@ use crate::units::ms;
 
 /// How long a node may take to accept a connection.
 const CONNECT_LIMIT_MS: u64 = 300;
-/// How long the last probe of a node may take. A slow answer is not a missing one.
+/// How long the last probes of a node may take. A slow answer is not a missing one.
 const LAST_LIMIT_MS: u64 = 5_000;
 /// How often nodes that do not serve yet are asked.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -67,9 +67,21 @@ pub fn await_all(
 ) -> Vec<Option<Unready>> {
     let begun = Instant::now();
     let end = begun + Duration::from_millis(limit_ms);
+    let mut have_served = vec![false; nodes.len()];
     loop {
         let is_last = Instant::now() >= end;
-        let problems = Vec::from_iter(nodes.iter().map(|(system, at)| ask(system, *at, is_last)));
+        let poll = |((system, at), has_served): (&(&System, usize), &mut bool)| {
+            let (begun, mut unready) = (Instant::now(), ask(system, *at, is_last));
+            // A healthy node may fail a probe now and then, so one failure must not decide.
+            let may_flicker = is_last && *has_served && !is_gone(&system.place(*at).name);
+            while may_flicker && unready.is_some() && ms(begun.elapsed()) < LAST_LIMIT_MS {
+                thread::sleep(POLL_INTERVAL);
+                unready = ask(system, *at, is_last);
+            }
+            *has_served |= unready.is_none();
+            unready
+        };
+        let problems = Vec::from_iter(nodes.iter().zip(&mut have_served).map(poll));
         let mut unready = nodes.iter().zip(&problems).filter(|(_, it)| it.is_some());
         if unready.all(|((system, at), _)| is_gone(&system.place(*at).name)) || is_last || is_over()
         {
