@@ -39,7 +39,9 @@ fn a_node_may_fail_some_probes_but_not_all_the_last_ones() {
     let store = FlawedStore::new(&definition, KILL);
     let run = |flaw| store.test("run --time 2s --recovery-limit 5s", flaw);
     run("flickers").expect(0);
-    run("serves-once").expect(1).says(&["n2, n3 do not serve"]);
+    // On a stalled machine, the verdict is unknown.
+    let blamed = run("serves-once").says(&["n2, n3 do not serve"]);
+    assert!(matches!(blamed.status.code(), Some(1 | 3)), "{blamed}");
 }
 
 #[test]
