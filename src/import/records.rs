@@ -1,6 +1,6 @@
 //! Opens the files of a history. They may be home-made logs, or have PolySI's steps.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use basics::{Error, Result};
@@ -9,6 +9,7 @@ use checkers::results::Report;
 use clap::Args;
 use histories::records::{self, Layout, Mapping, Origin};
 use histories::{Format, History, Value};
+use rustc_hash::FxHashSet;
 
 use super::input::{Source, history_file, suggest};
 use crate::plan::criteria::Criteria;
@@ -226,7 +227,7 @@ pub fn require(history: &History, origin: Option<&Origin>, criteria: &Criteria) 
 fn twin_key(history: &History) -> Option<i64> {
     let events = &history.events;
     let keys = (0..events.len()).map(|at| events.key(at));
-    let keys = HashSet::<_>::from_iter(keys.filter(|key| !key.is_nil()));
+    let keys = FxHashSet::from_iter(keys.filter(|key| !key.is_nil()));
     let numbers = keys
         .iter()
         .filter_map(|key| events.text(*key)?.parse().ok());
