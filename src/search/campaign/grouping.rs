@@ -219,13 +219,20 @@ fn admits(problem: &Problem, run: &RunSummary, found: &Fingerprint, summary: &Su
         first.symptom.kind != found.symptom.kind
             && (lacks_check(run, first) || is_behind && !found.is_vague())
     });
+    // Runs on ext4 may pass by chance, but only a shared place in the code shows that.
+    let needs_same_disk = |own: &RunSummary| own.needs_weak_disk() == run.needs_weak_disk();
+    let least_likeness =
+        match problem.runs.is_empty() || problem.runs_in(summary).any(needs_same_disk) {
+            true => Likeness::Related,
+            false => Likeness::SameSite,
+        };
     problem.system == run.system
         && breaks_the_same(problem, run, found)
         && problem.status != Status::Fixed
         && !problem.retest.is_likely_gone()
         && fits_experiments
         && !was_unchecked
-        && likeness(problem, found) > Likeness::Different
+        && likeness(problem, found) >= least_likeness
 }
 
 fn lacks_check(run: &RunSummary, failure: &Fingerprint) -> bool {

@@ -105,6 +105,31 @@ fn listed(summary: &Summary) -> String {
 }
 
 #[test]
+fn a_failure_that_needs_a_weak_disk_joins_only_one_with_its_site() {
+    for (symptom, weak_symptom, statuses) in [
+        (
+            "lost-write",
+            "lost-write",
+            &[Status::New, Status::Accepted][..],
+        ),
+        (
+            "node-down site=snap",
+            "node-down",
+            &[Status::New, Status::Accepted],
+        ),
+        ("crash site=snap", "crash site=snap", &[Status::New]),
+    ] {
+        let weak = RunSummary {
+            passes_on_ext4: Some(DISK_CONTROLS),
+            ..run(weak_symptom)
+        };
+        let problems = first(vec![run(symptom), weak]).groups;
+        let found = Vec::from_iter(problems.iter().map(|problem| problem.status));
+        assert_eq!(found, statuses, "{symptom}");
+    }
+}
+
+#[test]
 fn the_signs_of_one_bug_are_one_problem_in_any_order() {
     let mut symptoms = [
         "missed-write",
