@@ -285,6 +285,33 @@ impl Fingerprint {
         self.likeness(other) > Likeness::Different
     }
 
+    /// Returns whether a failure with these signs, the founding one first, should be known by this one too.
+    pub fn is_further_sign_of(&self, signs: &[Fingerprint]) -> bool {
+        let kind = self.symptom.kind;
+        // A replica that differs may give any wrong answer. As a sign, that would also draw in the runs
+        // in which none differed.
+        let is_incidental = self.has_diverged()
+            && kind.stands_alone()
+            && signs.first().is_none_or(|first| first.symptom.kind != kind);
+        let adds_root = self.root().is_some() && signs.iter().all(|sign| sign.root().is_none());
+        !is_incidental && !adds_root && !signs.contains(self)
+    }
+
+    /// Returns whether one of the two showed while the check for the other was off. They are then different
+    /// failures, however alike. `was_off` knows the checks of this one's run.
+    pub fn was_found_apart_from(
+        &self,
+        signs: &[Fingerprint],
+        was_off: impl Fn(&Fingerprint) -> bool,
+        was_own_check_off: bool,
+    ) -> bool {
+        signs.first().is_some_and(|first| {
+            let is_behind = was_own_check_off || signs.iter().any(&was_off);
+            first.symptom.kind != self.symptom.kind
+                && (was_off(first) || is_behind && !self.is_vague())
+        })
+    }
+
     /// Returns whether it leaves open what went wrong, and so covers the failures of many bugs.
     pub fn is_vague(&self) -> bool {
         self.symptom.kind.is_vague() && self.root().is_none()
@@ -298,7 +325,7 @@ impl Fingerprint {
     }
 
     /// A replica that differs can give a client any kind of wrong answer.
-    pub fn has_diverged(&self) -> bool {
+    fn has_diverged(&self) -> bool {
         self.symptom.kind == SymptomKind::ReplicasDiffer
             || self.invariant == Some(Invariant::OneStatePerPosition)
                 && !self.symptom.kind.is_known_by_site()

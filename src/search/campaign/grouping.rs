@@ -208,17 +208,12 @@ fn admits(problem: &Problem, run: &RunSummary, found: &Fingerprint, summary: &Su
             .all(|own| could_show(own, other, false)),
         (None, None) => true,
     };
-    // What fails without the check for a symptom is another problem, whichever of the two came first.
-    let was_unchecked = problem.fingerprints.first().is_some_and(|first| {
-        let founder = problem
-            .runs_in(summary)
-            .next()
-            .filter(|_| problem.status == Status::New);
-        let is_behind = problem.fingerprints.iter().any(|own| lacks_check(run, own))
-            || founder.is_some_and(|founder| lacks_check(founder, found));
-        first.symptom.kind != found.symptom.kind
-            && (lacks_check(run, first) || is_behind && !found.is_vague())
-    });
+    let founder = (problem.runs_in(summary).next()).filter(|_| problem.status == Status::New);
+    let was_unchecked = found.was_found_apart_from(
+        &problem.fingerprints,
+        |known| lacks_check(run, known),
+        founder.is_some_and(|founder| lacks_check(founder, found)),
+    );
     // Runs on ext4 may pass by chance, but only a shared place in the code shows that.
     let needs_same_disk = |own: &RunSummary| own.needs_weak_disk() == run.needs_weak_disk();
     let least_likeness =
@@ -345,19 +340,8 @@ fn join(problem: &mut Problem, place: usize, summary: &Summary) {
             own.covers(other) && !own.is_vague() || own.symptom.kind < kind && !kind.stands_alone()
         })
     });
-    let has_root = problem
-        .fingerprints
-        .iter()
-        .any(|known| known.root().is_some());
-    let first_kind = problem.fingerprints.first().map(|first| first.symptom.kind);
-    // A replica that differs may give any wrong answer. Kept as a sign, that would also draw in
-    // the runs in which none differed.
-    let signs = own.clone().into_iter().chain(lesser).filter(|found| {
-        let kind = found.symptom.kind;
-        !(found.has_diverged() && kind.stands_alone()) || first_kind == Some(kind)
-    });
-    for found in signs.filter(|found| has_root || found.root().is_none()) {
-        if !problem.fingerprints.contains(&found) {
+    for found in own.clone().into_iter().chain(lesser) {
+        if found.is_further_sign_of(&problem.fingerprints) {
             problem.fingerprints.push(found);
         }
     }
