@@ -168,7 +168,7 @@ pub mod at_root {
         pub try struct ScenarioPlan => scenarios::ScenarioPlan {
             among: BTreeSet<Scenario> as _, timing: Timing, scenes: Vec<Scene> as _,
         }
-        and { events: Vec::new(), points: Vec::new(), commands: Vec::new(), failpoints: Vec::new(), order: Vec::new(), extra_kinds: Vec::new(), load: None, patience: BTreeMap::new(), required: false, combinations: Vec::new(), files: Vec::new() }
+        and { events: Vec::new(), points: Vec::new(), commands: Vec::new(), failpoints: Vec::new(), order: Vec::new(), extra_kinds: Vec::new(), start_cost_ms: None, load: None, patience: BTreeMap::new(), required: false, combinations: Vec::new(), files: Vec::new() }
     }
 
     macro_rules! defaults {

@@ -71,6 +71,9 @@ pub struct ScenarioPlan {
     /// The kinds that walks add to their own. A campaign names those that it lacks.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) extra_kinds: Vec<Kind>,
+    /// The processor time of one node's start. A campaign measures it, and plans fewer restarts if it is high.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) start_cost_ms: Option<u64>,
     /// The chosen scenarios, in order.
     #[serde(default)]
     pub scenes: Vec<Scene>,
@@ -92,6 +95,7 @@ impl ScenarioPlan {
             files: Vec::new(),
             load: None,
             extra_kinds: Vec::new(),
+            start_cost_ms: None,
             scenes: Vec::new(),
         }
     }
@@ -133,6 +137,7 @@ impl ScenarioPlan {
         staging.files = &self.files;
         staging.extra_kinds = &self.extra_kinds;
         staging.load = self.load;
+        staging.start_cost_ms = self.start_cost_ms.map(|cost_ms| cost_ms.min(TIME_MS_MAX));
         let (schedule, scenes) = Schedule::draw_scenarios(draw, &staging)?;
         self.scenes = scenes;
         Ok(schedule)

@@ -132,7 +132,7 @@ pub struct RunSummary {
     pub began: Option<String>,
     /// The total time of the run, in milliseconds.
     pub elapsed_ms: u64,
-    /// The processor time that the start of its cluster took, if the machine's load was measured.
+    /// The processor time that the first start took for each node, if the machine's load was measured.
     #[serde(skip)]
     pub(crate) start_processor_ms: Option<u64>,
     /// The run folder, if it was kept.

@@ -295,7 +295,8 @@ impl<T> Runner<T> {
                         (&notice, &mut self.machine.lock().pace)
                         && let Some(run) = self.active.get_mut(&id)
                     {
-                        run.start_processor_ms = pace.room.ready(id);
+                        let nodes = run.plan.system.nodes.len().max(1) as u64;
+                        run.start_processor_ms = pace.room.ready(id).map(|all_ms| all_ms / nodes);
                     }
                     watch(&self.active[&id].plan, &notice);
                 }

@@ -61,6 +61,9 @@ pub struct Staging<'a> {
     /// What the clients do, if that was chosen for the scenarios.
     #[doc(hidden)]
     pub load: Option<Load>,
+    /// The processor time of one node's start, if it was measured.
+    #[doc(hidden)]
+    pub start_cost_ms: Option<u64>,
 }
 
 impl<'a> Staging<'a> {
@@ -91,6 +94,7 @@ impl<'a> Staging<'a> {
             files: &[],
             extra_kinds: &[],
             load: None,
+            start_cost_ms: None,
         }
     }
 }

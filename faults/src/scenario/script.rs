@@ -125,6 +125,11 @@ impl<'a> Script<'a> {
         let (id, place) = (self.next_id(), self.faults.len());
         let mut nodes = self.draws.nodes.to_vec();
         self.draws.stream.shuffle(&mut nodes);
+        // The waits do not cover a restart, since a scenario's time stands still during a slow one.
+        if action.kind().ends_nodes() {
+            let restarts = action.fault().prepare(&nodes, None).targets.len() as u64;
+            self.expected_ms += restarts * self.staging.start_cost_ms.unwrap_or(0);
+        }
         self.open.insert(place, self.limit_ms);
         let after = self.step(Condition::Began(id));
         let planned = Planned::new(id, 0, u64::MAX, action, [first, &nodes].concat());

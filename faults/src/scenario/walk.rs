@@ -425,7 +425,9 @@ fn draw_palette(script: &mut Script<'_>) -> (Vec<Kind>, Vec<Kind>) {
             kinds.extend(script.draws.stream.pick(&open));
         }
     }
-    let (election_ms, start_ms) = (script.ms(1.0), script.staging.timing.start_ms);
+    let election_ms = script.ms(1.0);
+    let start_cost_ms =
+        (script.staging.start_cost_ms).unwrap_or(script.staging.timing.start_ms / 2);
     let mut palette = Vec::new();
     for kind in &kinds {
         // Starts take most of the processor time of a system that starts slowly.
@@ -434,7 +436,7 @@ fn draw_palette(script: &mut Script<'_>) -> (Vec<Kind>, Vec<Kind>) {
         } else {
             u64::from(kind.ends_nodes() || kind.may_need_restart())
         };
-        let cost_ms = election_ms + starts * start_ms / 2;
+        let cost_ms = election_ms + starts * start_cost_ms;
         let weight = script.draws.spread(4, 16) * u64::from(script.kinds[kind].clamp(1, 4));
         palette.extend(cards((
             kind,

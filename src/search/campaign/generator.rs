@@ -57,6 +57,8 @@ pub struct PlanGenerator {
     /// The election timeout and the start-up time, in milliseconds. If nothing could be measured, the
     /// timeout is only the unit of walks.
     measured: Option<(u64, Option<u64>)>,
+    /// The least processor time that a node's start has taken.
+    start_cost_ms: Option<u64>,
     /// Whether the system is known to store text, as large values are.
     stores_text: bool,
     /// Whether any run has read a large value back. `None` until one has had some.
@@ -212,6 +214,7 @@ impl PlanGenerator {
             leaks: leaks::Leaks::default(),
             wanted,
             measured,
+            start_cost_ms: None,
             remarks,
             simple_kinds: VecDeque::new(),
             detours: Vec::new(),
@@ -434,6 +437,8 @@ impl PlanGenerator {
             .filter(|kind| kind.needs_membership() && run.is_valid());
         self.base.faults.rejoined.extend(rejoined);
         self.images.learn(run);
+        let costs_ms = self.start_cost_ms.into_iter().chain(run.start_processor_ms);
+        self.start_cost_ms = costs_ms.min();
     }
 
     /// Records which scenes of a run reached their state, where the definition can show that.

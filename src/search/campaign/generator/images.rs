@@ -38,32 +38,29 @@ pub(super) struct Images {
     /// How many runs were drawn for images.
     runs: u64,
     searched_ms: u64,
-    /// The least processor time that a cluster's start has taken.
-    start_processor_ms: Option<u64>,
 }
 
 impl Images {
     pub fn learn(&mut self, run: &RunSummary) {
         self.searched_ms = self.searched_ms.saturating_add(run.elapsed_ms);
-        let starts_ms = self.start_processor_ms.into_iter();
-        self.start_processor_ms = starts_ms.chain(run.start_processor_ms).min();
         if let Some(booted) = &run.images {
             self.has_recorded |= booted.recorded.images > 0;
             self.has_lost_power |= booted.has_lost_power;
             self.has_obstacle |= booted.obstacle.is_some();
         }
     }
-
-    fn starts_ms(&self, count: u64) -> u64 {
-        self.start_processor_ms.unwrap_or(0).saturating_mul(count)
-    }
-
-    fn have_waited(&self) -> bool {
-        self.searched_ms >= DUE_AFTER_MS.max(self.starts_ms(DUE_AFTER_STARTS))
-    }
 }
 
 impl PlanGenerator {
+    /// Returns the processor time of this many starts of the cluster.
+    fn starts_ms(&self, count: u64) -> u64 {
+        self.start_cost_ms.unwrap_or(0) * self.base.system.nodes.len() as u64 * count
+    }
+
+    fn have_images_waited(&self) -> bool {
+        self.images.searched_ms >= DUE_AFTER_MS.max(self.starts_ms(DUE_AFTER_STARTS))
+    }
+
     fn names_images(&self) -> bool {
         self.named().contains(&Scenario::CrashImages)
     }
@@ -80,7 +77,7 @@ impl PlanGenerator {
     pub(super) fn are_images_due(&self, plan: &Plan) -> bool {
         self.names_images()
             || self.may_draw_images()
-                && self.images.have_waited()
+                && self.have_images_waited()
                 && !self.images.has_obstacle
                 // A detour may have removed it.
                 && plan.faults.kinds.contains_key(&Kind::CrashPoint)
@@ -90,7 +87,7 @@ impl PlanGenerator {
     /// Says why a campaign that is long enough for images has none.
     pub(super) fn remark_on_images(&self) -> Option<String> {
         let is_due = self.may_draw_images() && self.images.searched_ms >= DUE_AFTER_MS;
-        let is_costly = self.images.starts_ms(1) >= HEAVY_START_MS && !self.images.have_waited();
+        let is_costly = self.starts_ms(1) >= HEAVY_START_MS && !self.have_images_waited();
         let costly = "each needs a start of the cluster, which takes much processor time \
                       (hint: --scenarios crash-images)";
         let why = (self.base.why_no_images().or(is_costly.then_some(costly)))
@@ -157,7 +154,7 @@ impl PlanGenerator {
                 .election_ms()
                 .unwrap_or(0)
                 .saturating_mul(BOOTING_ELECTIONS))
-            .max(self.images.starts_ms(BOOTING_STARTS))
+            .max(self.starts_ms(BOOTING_STARTS))
             .clamp(least_ms, BOOTING_MS_MAX)
             .min(left_ms / 3),
         };
@@ -167,7 +164,7 @@ impl PlanGenerator {
             time_ms: self.run_time_ms.unwrap_or(fitting_ms),
             required: self.names_images(),
             // If they are asked for, no other runs compete with them.
-            is_heavy: !self.names_images() && self.images.starts_ms(1) >= HEAVY_START_MS,
+            is_heavy: !self.names_images() && self.starts_ms(1) >= HEAVY_START_MS,
             ..ImagePlan::default()
         };
         plan.boot_images(images, &self.typed);

@@ -17,10 +17,10 @@ use crate::plan::scenarios::ScenarioPlan;
 const LENGTHS: [u64; 16] = [4, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1];
 /// The time left must hold this many long runs. Their scenes can take twice as long as planned.
 const LONG_RUNS_LEFT_MIN: u64 = 10;
-/// The length of a run of walks in election timeouts, and in starts if that is more, and its bounds.
+/// The length of a run of walks in election timeouts, and in starts of a node if that is more, and its bounds.
 /// The cluster's own start and end then cost little.
 const WALK_ELECTIONS: u64 = 40;
-const WALK_STARTS: u64 = 25;
+const WALK_STARTS: u64 = 50;
 const WALK_MS: (u64, u64) = (SHORT_MS.0, 90_000);
 
 impl PlanGenerator {
@@ -99,9 +99,11 @@ impl PlanGenerator {
             .clamp(SHORT_MS.0, SHORT_MS.1);
         let long_ms = short_ms * self.bags.deal("length", &LENGTHS).unwrap_or(1);
         let is_long = left_ms > LONG_RUNS_LEFT_MIN * long_ms && load != Load::Dense;
-        let usual_ms = match timing.filter(|_| is_walk) {
-            Some(timing) => (WALK_ELECTIONS * election_ms)
-                .max(WALK_STARTS * timing.start_ms.min(election_ms * 2))
+        let start_cost_ms =
+            (self.start_cost_ms).or(timing.map(|timing| (timing.start_ms / 2).min(election_ms)));
+        let usual_ms = match start_cost_ms.filter(|_| is_walk) {
+            Some(start_cost_ms) => (WALK_ELECTIONS * election_ms)
+                .max(WALK_STARTS * start_cost_ms)
                 .min(left_ms / 2)
                 .clamp(WALK_MS.0, WALK_MS.1),
             None if is_long => long_ms,
@@ -113,7 +115,7 @@ impl PlanGenerator {
             Some(timing) => {
                 self.leave_out_kinds(plan, &among);
                 let mut scenarios = ScenarioPlan::of(plan, &definition, among, timing);
-                scenarios.order = due;
+                (scenarios.order, scenarios.start_cost_ms) = (due, self.start_cost_ms);
                 let aims = BTreeSet::from_iter(scenarios.among.iter().map(|it| it.aim()));
                 if is_walk || aims.contains(&State::CrashedAtOperation) {
                     scenarios.points = self.coverage.crash_points.due(plan.crashes(), plan.seed);

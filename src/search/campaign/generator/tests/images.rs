@@ -78,7 +78,7 @@ fn images_wait_longer_and_are_booted_singly_if_a_start_takes_much_processor_time
     let mut after = |searched_s: u64| {
         generator.learn(&RunSummary {
             elapsed_ms: searched_s * 1_000,
-            start_processor_ms: Some(5_000),
+            start_processor_ms: Some(1_000),
             ..RunSummary::default()
         });
         let mut next = |seed| generator.next(seed, u64::MAX).unwrap().plan.images;

@@ -285,3 +285,34 @@ fn a_system_without_elections_or_peers_gets_walks() {
         assert!(made.iter().all(Plan::has_walk), "{options}");
     }
 }
+
+#[test]
+fn the_measured_cost_of_a_start_sets_how_many_restarts_a_run_gets() {
+    // The definition does not say how long a start takes.
+    let drawn = |scenario: &str, cost_ms| {
+        let options = format!("--system etcd --nodes 3 --scenarios {scenario}");
+        let mut generator = generator(&options).unwrap();
+        generator.learn(&RunSummary {
+            start_processor_ms: Some(cost_ms),
+            ..RunSummary::default()
+        });
+        Vec::from_iter((0..100).map(|seed| generator.next(seed, u64::MAX).unwrap().plan))
+    };
+    let restart_percent = |plans: &[Plan]| {
+        let faults = plans.iter().flat_map(|plan| &plan.schedule.faults);
+        let restarts = (faults.clone()).filter(|fault| fault.action.kind().ends_nodes());
+        100 * restarts.count() / faults.count()
+    };
+    let (cheap, costly) = (drawn("walk", 20), drawn("walk", 3_000));
+    let (often, seldom) = (restart_percent(&cheap), restart_percent(&costly));
+    assert!(3 * seldom < 2 * often, "{seldom} {often}");
+    assert!(cheap.iter().all(|plan| plan.duration_ms <= 40_000));
+    assert!(costly.iter().all(|plan| plan.duration_ms == 90_000));
+
+    let storms_max = |cost_ms| {
+        let plans = drawn("kill-storm", cost_ms);
+        plans.iter().map(|plan| plan.scenes().len()).max()
+    };
+    assert!(storms_max(20) > Some(1));
+    assert_eq!(storms_max(3_000), Some(1));
+}
