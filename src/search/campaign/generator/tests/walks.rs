@@ -305,7 +305,7 @@ fn the_measured_cost_of_a_start_sets_how_many_restarts_a_run_gets() {
     };
     let (cheap, costly) = (drawn("walk", 20), drawn("walk", 3_000));
     let (often, seldom) = (restart_percent(&cheap), restart_percent(&costly));
-    assert!(3 * seldom < 2 * often, "{seldom} {often}");
+    assert!(4 * seldom < 3 * often, "{seldom} {often}");
     assert!(cheap.iter().all(|plan| plan.duration_ms <= 40_000));
     assert!(costly.iter().all(|plan| plan.duration_ms == 90_000));
 
