@@ -191,7 +191,7 @@ impl RunFolder {
 
     /// The folder of a node's logs and data.
     pub fn node_path(&self, node: &str) -> PathBuf {
-        self.path.join("nodes").join(node)
+        node_in(&self.path, node)
     }
 
     /// Reads the plan.
@@ -229,6 +229,10 @@ pub fn history_in(folder: &Path) -> PathBuf {
 /// Returns the file of a run folder in which a node's disk is recorded, until its images are booted.
 pub(crate) fn recording_in(folder: &Path, node: &str) -> PathBuf {
     folder.join(format!("{node}.changes"))
+}
+
+fn node_in(folder: &Path, node: &str) -> PathBuf {
+    folder.join("nodes").join(node)
 }
 
 /// Returns the versions that the programs of a run's nodes reported.

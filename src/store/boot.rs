@@ -24,6 +24,8 @@ const RATE_PER_S_MIN: u64 = 10;
 pub(crate) struct Boot {
     /// The folder of the recorded run.
     pub source: PathBuf,
+    /// The folder of the run on whose images that one began, if any.
+    pub parent: Option<PathBuf>,
     pub recording: Recording,
     /// The crash comes just before this time of the disks' recordings.
     pub instant_ns: u64,
@@ -74,6 +76,12 @@ impl Boot {
             plan.workload.rate_per_s = (RATE_PER_S * USUAL_MS / election_ms).max(RATE_PER_S_MIN);
         }
         plan
+    }
+
+    /// Returns the folders that a node had before the crashes.
+    pub fn former_folders_of(&self, node: &str) -> impl Iterator<Item = PathBuf> {
+        let folders = self.parent.iter().chain([&self.source]);
+        folders.map(move |folder| super::node_in(folder, node))
     }
 
     /// Returns the recording of a node, and how that node crashes.

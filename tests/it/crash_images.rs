@@ -218,6 +218,20 @@ fn a_recovery_is_crashed_too() {
     ]);
 }
 
+/// An image is booted in another directory than it was recorded in, and that of a recovery in a third.
+#[test]
+#[ignore = "slow, in CI"]
+fn a_stored_path_of_the_data_directory_leads_to_the_image() {
+    let windows = "{ crash = 'kill', after = 'fsync .', activity = 'serving' }, \
+                   { crash = 'kill', after = 'fsync homes', activity = 'restart' }";
+    let Some(engine) = FileStore::new(windows) else {
+        return;
+    };
+    let booted = engine.run(&engine.path("plan.toml"), "stores-its-path");
+    booted.expect(0).says(&["booted with clients"]);
+    assert_nothing_left(engine.0.path());
+}
+
 #[test]
 #[ignore = "slow, in CI"]
 fn state_outside_the_data_directory_is_not_blamed() {

@@ -17,6 +17,12 @@ if flaw == "in-place":
     with open("reserved", "a") as reserved:
         os.posix_fallocate(reserved.fileno(), 0, 1 << 20)
         os.fsync(reserved.fileno())
+if flaw == "stores-its-path":
+    with open("homes", "a") as homes:
+        print(Path.cwd(), file=homes, flush=True)
+        os.fsync(homes.fileno())
+    for home in Path("homes").read_text().splitlines():
+        assert Path(home).samefile("."), home
 
 
 def save(key, text):

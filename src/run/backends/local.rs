@@ -200,6 +200,8 @@ impl Backend for Local {
     }
 
     fn restore(&self, node: &str, boot: &Boot) -> Result<Losses> {
+        (boot.former_folders_of(node))
+            .try_for_each(|former| self.cluster.redirect_folder(node, &former))?;
         let (log, crash, selection) = boot.origin_of(node);
         (self.cluster).restore_image(node, &log, boot.instant_ns, crash, selection)
     }

@@ -93,6 +93,7 @@ impl Pool {
         let election_ms = run.plan.election_ms().unwrap_or(USUAL_MS);
         let source = Arc::new(Source {
             folder: run.folder.path().to_owned(),
+            parent: parent.map(|image| image.source.folder.clone()),
             seed: run.plan.seed,
             timeline: Timeline::new(history, election_ms, recording.start_ms),
             recording,

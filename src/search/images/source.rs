@@ -35,6 +35,8 @@ const REORDERED: &str = "reordered";
 /// A recorded run.
 pub(super) struct Source {
     pub folder: PathBuf,
+    /// The folder of the run on whose image it began.
+    pub parent: Option<PathBuf>,
     pub seed: u64,
     pub recording: Recording,
     /// The crashes that it began with.

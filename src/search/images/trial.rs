@@ -334,6 +334,7 @@ fn order(image: &Image, company: Company) -> Boot {
     let done = &done[done.len().saturating_sub(SHOWN_STEPS.0)..];
     Boot {
         source: image.source.folder.clone(),
+        parent: image.source.parent.clone(),
         recording: image.source.recording.clone(),
         instant_ns: image.instant_ns,
         crash: image.crash(),
