@@ -452,6 +452,8 @@ fn main() -> Result<(), Box<dyn Error>> {
             let (node, clients) = (sender.clone(), clients.clone());
             thread::spawn(move || http::serve(request, &node, &clients));
         }
+        eprintln!("Error: tiny_http accepts no more clients after a failed accept");
+        std::process::exit(1);
     });
     let stored = journal.snapshot.clone();
     let logger = slog::Logger::root(slog::Discard, slog::o!());
