@@ -1,7 +1,7 @@
 //! A crash is a failure with a name, unless a fault, a pattern or a restart policy covers it.
 
 use crate::disks::has_disks;
-use crate::support::flawed_store::{DEFINITION, FlawedStore, KILL};
+use crate::support::flawed_store::{DEFINITION, FlawedStore, KILL, KILL_AND_END};
 use crate::support::{only_run, text, there_is};
 
 const CRASH: &str = "IndexError: no entry N, at load";
@@ -12,7 +12,7 @@ fn a_crash_is_known_by_its_message_and_its_frame() {
     if !there_is("python3", "--version") {
         return;
     }
-    let store = FlawedStore::new(DEFINITION, KILL);
+    let store = FlawedStore::new(DEFINITION, KILL_AND_END);
     store.campaign_says("", "crashes-once", CRASH).expect(1);
     let against = " --against crashes-once";
     let (new, known, quiet) = ("NEW IndexError", "KNOWN IndexError", "QUIET IndexError");
@@ -77,7 +77,7 @@ fn what_is_tolerated_or_outlived_is_counted() {
             "reported without an unexpected exit",
         ),
     ] {
-        let store = FlawedStore::new(&format!("{DEFINITION}{field}"), KILL);
+        let store = FlawedStore::new(&format!("{DEFINITION}{field}"), KILL_AND_END);
         store
             .campaign_says("", flaw, text)
             .expect(0)
@@ -93,7 +93,7 @@ fn a_disk_fault_justifies_a_panic_but_no_memory_error() {
     }
     let store = FlawedStore::new(
         DEFINITION,
-        "fault = 'io-error'\noperation = 'write'\nat = '500ms'\nfor = '1s'",
+        "fault = 'io-error'\noperation = 'write'\nafter = ['100 ok operations']\nfor = '1s'\nends_run = true",
     );
     let panic = "panic: cannot write the journal";
     store
@@ -101,7 +101,7 @@ fn a_disk_fault_justifies_a_panic_but_no_memory_error() {
         .expect(0)
         .says(&["tolerated under a fault"]);
     store
-        .test("run --time 2s", "segfaults")
+        .test("run --time 60s", "segfaults")
         .expect(1)
         .says(&["INVALID: n1 crashed: SIGSEGV"]);
 }

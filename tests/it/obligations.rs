@@ -4,13 +4,13 @@ use std::fs;
 use std::os::unix::fs::symlink;
 use std::thread;
 
-use crate::support::flawed_store::{DEFINITION, FlawedStore, KILL, without};
+use crate::support::flawed_store::{DEFINITION, FlawedStore, KILL, KILL_AND_END, without};
 use crate::support::{Output, there_is};
 
-const RUN: &str = "run --time 2s";
+const RUN: &str = "run --time 60s";
 
 fn run(left_out: &[&str], flaw: &str) -> Output {
-    FlawedStore::new(&without(left_out), KILL).test(RUN, flaw)
+    FlawedStore::new(&without(left_out), KILL_AND_END).test(RUN, flaw)
 }
 
 #[test]
@@ -53,7 +53,7 @@ fn a_client_that_cannot_see_a_missing_key_is_named_in_each_output() {
     if !there_is("python3", "--version") {
         return;
     }
-    FlawedStore::new(&without(&["not-found"]), KILL)
+    FlawedStore::new(&without(&["not-found"]), KILL_AND_END)
         .campaign_says("", "loses-all", "could not be read after the last fault")
         .expect(3)
         .says(&[
@@ -101,8 +101,13 @@ fn a_node_must_have_joined_unless_the_definition_cannot_tell() {
 #[ignore = "slow, in CI"]
 fn a_node_that_is_loading_has_not_forgotten_its_term() {
     if there_is("python3", "--version") {
-        let output = FlawedStore::new(DEFINITION, KILL).test("run --time 4s", "loads-slowly");
-        output
+        // The workload goes on while n1 loads.
+        let faults = KILL_AND_END.replace(
+            "ends_run",
+            "[[schedule]]\nfault = 'pause'\norder = ['n2']\nafter = ['fault 1 healed', '2s']\nfor = '100ms'\nends_run",
+        );
+        FlawedStore::new(DEFINITION, &faults)
+            .test(RUN, "loads-slowly")
             .expect(0)
             .says(&["n1 reported term 0", "its answer:", "role"]);
     }
@@ -129,10 +134,7 @@ fn a_tool_is_found_beside_the_binary_or_is_an_error_of_the_set_up() {
     for command in ["['flawedctl']", "['sh', '-c', 'flawedctl transfer']"] {
         let definition =
             format!("{DEFINITION}commands.move = {{ does = 'transfer', command = {command} }}");
-        let store = FlawedStore::new(
-            &definition,
-            "fault = 'command'\nat = '500ms'\nfor = '300ms'",
-        );
+        let store = FlawedStore::new(&definition, &KILL_AND_END.replace("kill", "command"));
         let output = store.campaign_says("", "none", "flawedctl").expect(4);
         assert!(!output.stdout.contains("transfer-asked"), "{output}");
         let tools = store.0.path().join("bin");

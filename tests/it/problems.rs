@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::Value;
 
-use crate::support::flawed_store::{DEFINITION, FlawedStore, KILL};
+use crate::support::flawed_store::{DEFINITION, FlawedStore, KILL, KILL_AND_END};
 use crate::support::{has_namespaces, only_run, read_json, text};
 
 /// Runs a campaign of one run into the directory `name`. Returns its problems.
@@ -162,7 +162,7 @@ fn a_campaign_lists_an_accepted_problem_and_passes() {
     if !has_namespaces() {
         return;
     }
-    let store = FlawedStore::new(DEFINITION, KILL);
+    let store = FlawedStore::new(DEFINITION, KILL_AND_END);
     fs::write(
         store.0.path().join("ours.toml"),
         "accepted = [{ symptom = 'crash', site = 'IndexError', reason = 'ticket 7' }]",

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::support::flawed_store::{DEFINITION, FlawedStore, KILL, without};
+use crate::support::flawed_store::{DEFINITION, FlawedStore, KILL, KILL_AND_END, without};
 use crate::support::{cluster_lock, has_namespaces, only_run, run_in, store, text, there_is};
 
 const CRASH_AT_IDENTITY: &str = "first_start = true\nat = '0s'\nfault = 'crash-point'
@@ -36,8 +36,8 @@ fn a_node_may_fail_some_probes_but_not_all_the_last_ones() {
     }
     let probe = r#""/ready", limit_ms = 5000"#;
     let definition = DEFINITION.replace(r#""/digest", limit_ms = 60000"#, probe);
-    let store = FlawedStore::new(&definition, KILL);
-    let run = |flaw| store.test("run --time 2s --recovery-limit 5s", flaw);
+    let store = FlawedStore::new(&definition, KILL_AND_END);
+    let run = |flaw| store.test("run --time 60s --recovery-limit 5s", flaw);
     run("flickers").expect(0);
     // On a stalled machine, the verdict is unknown.
     let blamed = run("serves-once").says(&["n2, n3 do not serve"]);

@@ -37,6 +37,10 @@ client.http.operations.read.answers = [
 
 /// Kills the leader, and starts it again.
 pub const KILL: &str = "fault = 'kill'\nat = '500ms'\nfor = '300ms'";
+/// The same for a run that must pass, whose time is then only a limit. On a slow machine the restart
+/// can take the rest of a short run, which leaves too few acknowledged operations for a verdict.
+pub const KILL_AND_END: &str =
+    "fault = 'kill'\nafter = ['100 ok operations']\nfor = '300ms'\nends_run = true";
 
 /// A directory with the program, its definition and a schedule.
 pub struct FlawedStore(pub TempDir);
@@ -94,9 +98,10 @@ impl FlawedStore {
     }
 
     /// Runs a campaign of one run into the directory `flaw`. Asserts that each of its files has `text`.
+    /// The fault must end the run.
     pub fn campaign_says(&self, options: &str, flaw: &str, text: &str) -> Output {
         let line = format!(
-            "campaign --runs 1 --run-time 2s --replays 0 --store {flaw} --summary summary.md{options}"
+            "campaign --runs 1 --run-time 60s --replays 0 --store {flaw} --summary summary.md{options}"
         );
         let output = self.test(&line, flaw);
         let campaign = self.campaign_in(flaw);
