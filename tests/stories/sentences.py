@@ -341,6 +341,11 @@ def outage(claim, length, unit):
         require(not (is_within and changes_state(call, answer)), f"operation {call['index']} succeeded")
 
 
+@sentence(r"updates succeeded again, but no read has for \S+ m?s")
+def unread(claim):
+    require(claim.note_of_its_time("read-back")["value"]["answers"] == 0, "a read was answered")
+
+
 @sentence(r"the cluster did not form after faults in its first start: (.*)")
 def unformed(claim, why):
     require(claim.note_of_its_time("unformed")["value"]["why"] == why, "the note says otherwise")
@@ -451,7 +456,9 @@ def compared(claim):
         require(all(positions[node] == int(place) for node, place in places), "a position differs")
         require(len({place for _, place in places}) > 1, "no node is behind")
     else:
-        reads = [event for event in claim.cited if event["type"] == "ok" and event["node"] in claim.text]
+        answers = [event for event in claim.cited if event["type"] == "ok" and event["node"] in claim.text]
+        # The update that a node lacks may be cited too.
+        reads = sorted(answers, key=lambda event: event["index"])[-2:]
         require(len(reads) == 2 and reads[0].get("value") != reads[1].get("value"), "no two final reads differ")
 
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use checkers::Verdict;
 use checkers::results::{Check, Concern};
 use faults::kinds::Kind;
-use histories::Outcome;
+use histories::{Event, Outcome};
 
 use super::read_back::ABSENT_KEY_HINT;
 use super::{Checker, Method, Obligation, Scope};
@@ -90,8 +90,8 @@ fn without_reads(record: &Record<'_>) -> Option<Check> {
 }
 
 /// Returns whether the cluster served again in time.
-pub(super) fn has_recovered(record: &Record<'_>) -> bool {
-    checkers::analyses::recovery(&record.nemesis).is_some_and(|it| it.verdict == Verdict::Valid)
+pub(crate) fn has_recovered(nemesis: &[Event]) -> bool {
+    checkers::analyses::recovery(nemesis).is_some_and(|it| it.verdict == Verdict::Valid)
 }
 
 /// Returns each node's last error and log tail, to help explain a failed recovery.

@@ -77,7 +77,7 @@ fn of_group(record: &Record<'_>, group: &Group, later: &[Group]) -> Option<Check
         return None;
     }
     let (mut findings, mut excused) = (Vec::new(), Vec::new());
-    let mut all = breaches(&roles, &steps, recovery::has_recovered(record));
+    let mut all = breaches(&roles, &steps, recovery::has_recovered(&record.nemesis));
     let votes = votes::second_votes(&steps, &record.faults, &record.nemesis);
     let mut certain = votes.iter().filter(|vote| vote.is_certain);
     let hint = match all.is_empty() && certain.all(|vote| vote.rests_on_candidacy) {

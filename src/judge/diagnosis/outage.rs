@@ -11,9 +11,10 @@ use super::finding::Finding;
 use super::line::Line;
 use super::scene::{Scene, end_ns};
 use crate::judge::checks::liveness;
+use crate::judge::checks::recovery::has_recovered;
 use crate::judge::values::{is_read, is_refused};
 use crate::notes::Note;
-use crate::notes::ending::Recovery;
+use crate::notes::ending::{ReadBack, Recovery};
 use crate::notes::roles::Leader;
 use crate::notes::watch::Outage;
 use crate::symptom::SymptomKind;
@@ -24,6 +25,9 @@ use crate::units::span;
 const ERROR_COLUMNS_MAX: usize = 120;
 
 pub(super) fn no_progress(scene: &Scene<'_>, check: &Check) -> Finding {
+    if let Some(finding) = no_reads(scene).filter(|_| check.name != liveness::NAME) {
+        return finding;
+    }
     let outages = Outage::all(&scene.nemesis).filter(|_| check.name == liveness::NAME);
     let outages = outages.filter_map(|noted| {
         let (to_ns, step) = (noted.time_ns, noted.ok()?);
@@ -97,6 +101,27 @@ pub(super) fn no_progress(scene: &Scene<'_>, check: &Check) -> Finding {
     }
     finding.symptom.site = tenure.and_then(|tenure| refusal(tenure, updates()));
     finding
+}
+
+/// Returns the finding about a cluster that took updates again, but answered none of the final reads.
+fn no_reads(scene: &Scene<'_>) -> Option<Finding> {
+    let noted = ReadBack::last(&scene.nemesis).filter(|_| has_recovered(&scene.nemesis))?;
+    let (at_ns, limit_ns) = (
+        noted.time_ns,
+        noted.ok()?.limit_ms.saturating_mul(1_000_000),
+    );
+    let text = format!(
+        "updates succeeded again, but no read has for {}",
+        span(limit_ns)
+    );
+    let line = Line::new(at_ns, text, scene.cite(at_ns..=at_ns, |_: ReadBack| true));
+    let symptom = SymptomKind::NoProgress.with_site("reads are not answered");
+    let from_ns = at_ns.saturating_sub(limit_ns);
+    Some(Finding {
+        from_ns,
+        focus_ns: from_ns,
+        ..Finding::of_line(scene, symptom, line)
+    })
 }
 
 /// Returns the end and the beginning of the wait for recovery, if a Raft group had no leader in it.

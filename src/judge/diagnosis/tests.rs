@@ -801,6 +801,18 @@ fn an_outage_begins_after_the_last_update_that_succeeded() {
 }
 
 #[test]
+fn a_cluster_that_answers_only_updates_is_not_said_to_refuse_them() {
+    let told = story(&format!(
+        "n1 read nil; {START}; n1 read 2; recovery {{:limit_ms 9 :took_ms 1}}; \
+         read-back {{:keys 1 :unread 1 :answers 0 :limit_ms 2000}}"
+    ));
+    assert_eq!(
+        told.last().unwrap(),
+        "updates succeeded again, but no read has for 2.0 s"
+    );
+}
+
+#[test]
 fn the_first_new_error_of_the_nodes_concerned_is_quoted() {
     // Each has a node, a severity, a time and a count. The read is answered at 4.1 s.
     for (errors, expected) in [
