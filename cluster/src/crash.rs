@@ -63,7 +63,7 @@ impl Crash {
             // No memory error: this is how a mapped file reports an I/O error or a full disk.
             7 => Some("SIGBUS (bus error)"),
             8 => Some("SIGFPE (arithmetic error)"),
-            11 => Some("SIGSEGV (segmentation fault)"),
+            11 => Some(formats::SIGSEGV),
             13 => Some("SIGPIPE (broken pipe)"),
             // SIGHUP, SIGINT, SIGKILL and SIGTERM come from outside, whatever it wrote before.
             1 | 2 | 9 | 15 => return None,
@@ -90,7 +90,9 @@ impl Crash {
             .map(|report| report.crash)
             .or_else(|| {
                 let mut last_words = lines.iter().rev().take(LAST_WORDS_LINES);
-                let line = last_words.find(|line| formats::is_error(line))?;
+                let error = last_words.find(|line| formats::is_error(line));
+                // Some programs print a dump after their reason. Any error would say too little there.
+                let line = error.or_else(|| lines.iter().rfind(|line| formats::is_alarm(line)))?;
                 // The name of a month would make an old failure look new.
                 let message = envelope::message(line);
                 Some(Crash::new(&message, None, formats::class_of(&message)))

@@ -109,6 +109,12 @@ static NATIVE: Stack = stack!(
     r"sanitizer|lib[atml]san|__interceptor|__[atm]san|sysdeps/|/libc\.so|/include/c\+\+/|/rustc/|(?: in|#\d+) (?:__|std::|operator |(?:malloc|calloc|realloc|free|abort|raise|mem\w{3,4}|str\w{3,4}) )",
     false
 );
+/// What glibc's `backtrace_symbols` prints. A static function has only its offset in a module.
+static GLIBC: Stack = stack!(
+    [r"^(?:.*\((?<function>[\w.]+)\+0x\w+\)|(?:\S*/)?(?<module>.+\(\+0x\w+\))) ?\[0x\w+\]$"],
+    r"/lib(?:c|pthread)[.-]\S*\(",
+    false
+);
 const PYTHON_FRAME: &str = r#"File "(?<file>.+)", line (?<line>\d+),?(?: in (?<function>\S+))?"#;
 /// Installed packages count as the system's own code, since its Raft library is one.
 const PYTHON_LIBRARY: &str = r#"<frozen|/lib(?:64)?/python[\d.]+/[^-"]*""#;
@@ -186,7 +192,7 @@ static JVM_SIGNS: [(Pattern, Reach); 1] = [(pattern(r"\AException in thread "), 
 const FIRST_LINE: &str = r"\A(.+)";
 
 #[rustfmt::skip]
-pub(super) static FORMATS: [Format; 26] = [
+pub(super) static FORMATS: [Format; 27] = [
     format(r"^panic: ", r"\A(.+?)(?: \[recovered.*\])?$", &GO, Reach::Unclear).unless(&GO_SIGNS),
     // A handler gives the panic and its stack to a logger, which puts its own prefix first.
     format(r"\S.*\bpanic: ", r"\A.*?\b(panic: .+)\n+goroutine \d", &GO, Reach::Unclear),
@@ -205,6 +211,8 @@ pub(super) static FORMATS: [Format; 26] = [
     format(r"==> \S+:\d+ '.*' is not true|Guru Meditation: ", r"('.*' is not true)|(Guru Meditation: .*) #", &NATIVE, Reach::Process),
     // What a shell and PostgreSQL say of a child process.
     format(r"(?:^|line \d+: +\d+ |terminated by signal 11: )Segmentation fault", r"(Segmentation fault)", &NATIVE, Reach::Process),
+    // A program's own handler, as in Redis and MariaDB.
+    format(r"(?i:(?:by|got|caught|received|fatal) signal):? (?:11\b|SIGSEGV)", r"\) ?\[0x\w+\]$", &GLIBC, Reach::Process).labelled(SIGSEGV),
     format(HEAP_ERROR, FIRST_LINE, &NATIVE, Reach::Process),
     format(r"(?:ERROR|WARNING): (?:Address|HWAddress|Memory)Sanitizer: |ERROR: (?:Thread|UndefinedBehavior)Sanitizer: ", SANITIZER, &NATIVE, Reach::Process),
     format(r"WARNING: ThreadSanitizer: ", SANITIZER, &NATIVE, Reach::Warning),
@@ -225,6 +233,7 @@ pub(super) static FORMATS: [Format; 26] = [
     format(r"^FATAL ERROR: .*out of memory", FIRST_LINE, &NODE, Reach::Process),
 ];
 
+pub(super) const SIGSEGV: &str = "SIGSEGV (segmentation fault)";
 const SANITIZER: &str = r"(\w+Sanitizer: .+?)(?: on | \(|$)";
 /// What glibc prints before it aborts.
 const HEAP_ERROR: &str = r"^(?:(?:free|malloc|realloc|munmap_chunk|malloc_consolidate|tcache_thread_shutdown)\(\): (?:invalid|double|corrupt|unaligned|unsorted|memory corr|mismatch|smallbin|largebin)|double free or corruption|corrupted (?:size vs|double-linked)|\*\*\* (?:stack smashing|buffer overflow) detected)";
@@ -262,6 +271,7 @@ impl Format {
         // The frames above a JVM's last cause belong to the exceptions that wrap it.
         let cause = text.rfind("\nCaused by: ").filter(|at| *at < message_end);
         let cause = cause.or_else(|| go_panic_frame(text));
+        let cause = cause.or_else(|| signal_frame(text));
         let top = frames.iter().min_by_key(|frame| {
             let is_foreign = self.stack.foreign.regex().is_match(&frame[0]);
             (is_foreign, Some(frame.get_match().start()) < cause)
@@ -294,6 +304,12 @@ fn go_panic_frame(text: &str) -> Option<usize> {
     let begin = text.find("\ngoroutine ")?;
     let stack = text[begin..].split("\n\n").next()?;
     stack.rfind("\npanic(").map(|at| begin + at)
+}
+
+/// Returns where a backtrace passes through libc first. The frames above that are those of the signal's handler.
+fn signal_frame(text: &str) -> Option<usize> {
+    let frame = GLIBC.foreign.regex().find(text.as_bytes())?;
+    Some(frame.start())
 }
 
 /// Names a frame without the directories, which differ between builds.

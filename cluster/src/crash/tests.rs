@@ -129,6 +129,10 @@ fn an_error_line_before_an_exit_is_known_without_its_time_and_numbers() {
             Some("Error: the lease ended at N"),
         ),
         ("failed to dial\nconnected\nserving\nbye", None),
+        (
+            "short read, aborting\noffset 0\n0 keys\n0 expired",
+            Some("short read, aborting"),
+        ),
     ] {
         let lines = Vec::from_iter(output.lines().map(String::from));
         let identity = Crash::last_error(&lines).map(|error| error.identity());
