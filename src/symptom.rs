@@ -294,7 +294,10 @@ impl Fingerprint {
             && kind.stands_alone()
             && signs.first().is_none_or(|first| first.symptom.kind != kind);
         let adds_root = self.root().is_some() && signs.iter().all(|sign| sign.root().is_none());
-        !is_incidental && !adds_root && !signs.contains(self)
+        // A crash can stall a cluster. But no crash goes unseen, so a stall without one has another cause.
+        let follows_crash = kind > SymptomKind::NodeDown
+            && (signs.first()).is_some_and(|first| first.symptom.kind == SymptomKind::Crash);
+        !is_incidental && !adds_root && !follows_crash && !signs.contains(self)
     }
 
     /// Returns whether one of the two showed while the check for the other was off. They are then different

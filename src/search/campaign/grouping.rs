@@ -447,8 +447,13 @@ fn conclude(problem: &mut Problem, summary: &Summary) {
             None if summary.unfinished => "the campaign has not ended".to_owned(),
             None => "the time did not suffice".to_owned(),
         };
+        // Its runs on ext4 have failed in other ways, or have not ended.
+        let disks = match runs.iter().all(|run| run.passes_on_ext4.is_some()) {
+            true => "seen only with --disk strict, but not ruled out on ext4; ",
+            false => "",
+        };
         problem.reason = Some(format!(
-            "not explained: {why} (hint: whitewater explain RUN-DIR)"
+            "{disks}not explained: {why} (hint: whitewater explain RUN-DIR)"
         ));
     }
 }

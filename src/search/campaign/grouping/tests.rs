@@ -228,6 +228,18 @@ fn a_graver_symptom_or_a_crash_does_not_hide_behind_a_known_problem() {
 }
 
 #[test]
+fn a_stall_without_a_crash_is_no_case_of_a_crash_that_came_with_one() {
+    let both = RunSummary {
+        also: [fingerprint("no-progress")].into(),
+        ..run("crash site=a")
+    };
+    assert_eq!(
+        listed(&first(vec![both, run("no-progress")])),
+        "NEW a x1, NEW no progress x1"
+    );
+}
+
+#[test]
 fn an_unconfirmed_problem_takes_in_only_runs_with_the_faults_of_its_plan() {
     let mut unproved = explained("lost-write", &[Need::PowerLoss]);
     unproved
