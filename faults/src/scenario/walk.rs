@@ -158,6 +158,10 @@ impl Walk {
             None => {}
         }
         self.await_service(script);
+        // No other node serves meanwhile, so most steps would meet it while it is down.
+        if script.minority() == 0 && script.one_in(2) {
+            script.must_serve();
+        }
         if self.held.is_none()
             && !self.activities.is_empty()
             && script.percent(self.activity_percent)

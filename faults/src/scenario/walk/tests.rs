@@ -133,6 +133,25 @@ fn faults_overlap_and_end_once_the_cluster_has_stalled() {
 }
 
 #[test]
+fn many_kills_meet_a_single_node_that_has_served_again() {
+    let kinds = BTreeMap::from([(Kind::Kill, 1)]);
+    let (mut kills, mut of_serving) = (0, 0);
+    for seed in 0..50 {
+        let (mut seen, mut up_ms) = (BTreeSet::new(), TIMING.start_ms);
+        let schedule = drawn(seed, &kinds, &Group::only(&names("a")));
+        play(&schedule, |in_force| {
+            for _ in in_force.iter().filter(|fault| seen.insert(**fault)) {
+                kills += 1;
+                of_serving += u64::from(up_ms >= TIMING.start_ms);
+            }
+            up_ms = if in_force.is_empty() { up_ms + 10 } else { 0 };
+            up_ms >= TIMING.start_ms
+        });
+    }
+    assert!(2 * of_serving > kills, "{of_serving} of {kills}");
+}
+
+#[test]
 fn changes_of_members_never_overlap() {
     let kinds = BTreeMap::from(
         [
