@@ -77,6 +77,11 @@ impl Needs {
         let writing = self
             .snapshot_writes
             .map(|it| it.saturating_mul(1_200) / self.election_ms);
+        let needed_or_any = |needed: Option<u64>| match needed {
+            Some(rate) => vec![rate.clamp(least, most)],
+            // Snapshots may take few writes or never come, and the highest rate costs as much as five runs.
+            None => vec![least, 2 * least, most],
+        };
         // Clients soon give up on a node that is away, or all of them would wait for it.
         let writes = |rates| Cards {
             rates,
@@ -94,7 +99,7 @@ impl Needs {
                 read_percent: &[None, Some(75)],
                 ..any
             },
-            Load::Writes => writes(vec![writing.unwrap_or(most).clamp(least, most)]),
+            Load::Writes => writes(needed_or_any(writing)),
             Load::Snapshots if self.has_costly_lag() => Cards {
                 // Systems batch what many clients write.
                 clients: &[50],
@@ -105,7 +110,7 @@ impl Needs {
             },
             Load::Snapshots => {
                 let rate = self.lag_writes.map(|count| count * 600 / self.election_ms);
-                writes(vec![rate.unwrap_or(most).clamp(least, most)])
+                writes(needed_or_any(rate))
             }
             Load::Log => Cards {
                 // No long entry would pass the narrow links of `figure-8` in time.

@@ -169,6 +169,17 @@ fn etcd_needs_a_flood_for_a_snapshot_only_if_it_may_not_be_restarted() {
 }
 
 #[test]
+fn few_runs_write_fast_for_snapshots_that_the_definition_does_not_time() {
+    let system = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/ovsdb/system.toml");
+    let made = plans(
+        &format!("--system {system} --scenarios crash-in-service"),
+        9,
+    );
+    let fast = made.iter().filter(|plan| plan.workload.rate_per_s > 100);
+    assert_eq!(fast.count(), 3);
+}
+
+#[test]
 fn no_long_run_takes_a_large_part_of_the_time_left() {
     let mut generator = generator("--workload kv").unwrap();
     for seed in 0..32 {
