@@ -530,8 +530,7 @@ impl Campaign {
             });
         }
         // Its other runs would be refused too, or would pass without what was asked for.
-        if run.is_refused {
-            self.sequence.refuse(job.cell);
+        if run.is_refused && self.sequence.refuse(job.cell) {
             let problem = self.summary.about(&run.cell, run.why());
             if !self.summary.problems.contains(&problem) {
                 self.summary.problems.push(problem);

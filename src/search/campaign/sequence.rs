@@ -53,9 +53,9 @@ impl Sequence {
         self.closed.contains(&cell)
     }
 
-    /// Gives a cell no further runs.
-    pub fn refuse(&mut self, cell: usize) {
-        self.refused.insert(cell);
+    /// Gives a cell no further runs. Returns whether it had any until now.
+    pub fn refuse(&mut self, cell: usize) -> bool {
+        self.refused.insert(cell)
     }
 
     /// Returns whether fewer runs were drawn than were asked for.

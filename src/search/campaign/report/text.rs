@@ -12,7 +12,7 @@ use crate::report::{diagnosis, replay_command};
 use crate::search::campaign::{PLANS_FOLDER, Problem, Status, Summary};
 use crate::search::run_summary::RunSummary;
 use crate::search::trials::MINIMAL_RUN;
-use crate::terminal::{COLUMNS, hanging, one_line, width};
+use crate::terminal::{COLUMNS, hanging, one_line, one_message, width};
 
 const INDENT: &str = "       ";
 /// The problems beyond these get only their row on the screen.
@@ -39,11 +39,11 @@ pub(crate) fn render(summary: &Summary) -> String {
     text
 }
 
-/// A note stays on one line, for `grep`, unless it lists so much that nobody could read it.
+/// A note stays on one line, for `grep`, unless it quotes a log or lists so much that nobody could read it.
 fn note_lines(note: String) -> String {
-    match width(&note) > NOTE_ROWS_MAX * COLUMNS {
+    match width(&note) > NOTE_ROWS_MAX * COLUMNS && !note.contains("\n ") {
         true => hanging("  ", &note).split_off(2),
-        false => joined([note]),
+        false => one_message(&note) + "\n",
     }
 }
 
@@ -80,7 +80,7 @@ pub(crate) fn ending(summary: &Summary, folder: &Path, paths: String) -> String 
         .chain(summary.caveats())
         .chain(unavailable_faults(summary))
         .chain(warnings.map(|warning| warning.text));
-    passages.push(Rank::Proof.entries(limits.map(|line| joined([line]))));
+    passages.push(Rank::Proof.entries(limits.map(|line| one_message(&line) + "\n")));
 
     let example = summary
         .groups
@@ -289,6 +289,12 @@ mod tests {
         let text = note_lines(note.clone());
         assert!(text.lines().all(|line| width(line) <= COLUMNS), "{text}");
         assert_eq!(text.replace("\n  ", " "), note + "\n");
+    }
+
+    #[test]
+    fn a_quoted_log_keeps_its_lines() {
+        let note = format!("n1 ended:{}", "\n  | cannot load the module".repeat(20));
+        assert_eq!(note_lines(note.clone()), note + "\n");
     }
 
     #[test]
