@@ -2,6 +2,7 @@
 //! run without one says little about a system with a leader.
 
 use faults::kinds::Kind;
+use faults::scenario::Scenario;
 use faults::schedule::{Condition, Planned};
 
 use super::format::Plan;
@@ -113,7 +114,7 @@ impl Plan {
         let mut awaited = faults.iter().flat_map(Planned::conditions);
         let is_drawn = !self.faults.explicit && !faults.is_empty();
         // A walk may happen to take the leader away only briefly.
-        !self.has_walk()
+        !self.has_scene(Scenario::Walk)
             && self.can_fail_over()
             && (is_drawn || awaited.any(|it| matches!(it, Condition::Leaders(_))))
     }

@@ -153,8 +153,8 @@ impl Plan {
             .map_or(&[], |plan| &plan.scenes)
     }
 
-    pub(crate) fn has_walk(&self) -> bool {
-        (self.scenes().iter()).any(|scene| scene.scenario == Scenario::Walk)
+    pub(crate) fn has_scene(&self, scenario: Scenario) -> bool {
+        (self.scenes().iter()).any(|scene| scene.scenario == scenario)
     }
 
     /// Returns the name of a scene's scenario, which may be the user's.

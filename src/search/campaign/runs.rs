@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use checkers::Verdict;
+use faults::scenario::Scenario;
 
 use super::budget::{Overheads, one_run_needs, still_fits};
 use super::generator::Purpose;
@@ -447,9 +448,9 @@ impl Campaign {
                 .map(drop);
         }
         let cell = &mut self.cells[job.cell];
-        // It is mild, or has few kinds of faults, by our choice. If the system shows too little anyway,
-        // other runs say so.
-        let is_walk = job.plan.has_walk();
+        // It is mild, has few kinds of faults or leaves the cluster no time to serve, by our choice. If the
+        // system shows too little anyway, other runs say so.
+        let is_walk = job.plan.has_scene(Scenario::Walk) || job.plan.has_scene(Scenario::Rounds);
         let is_spare_walk =
             is_walk && !job.plan.faults.required && self.summary.has_valid_run(&run.cell);
         if (job.purpose == Purpose::Simple || is_spare_walk)

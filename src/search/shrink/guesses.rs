@@ -3,6 +3,7 @@
 use faults::Name;
 use faults::aim::{Role, Shape};
 use faults::kinds::{Action, Family, Kill, Kind, Partition, Pause, PowerLoss};
+use faults::scenario::Scenario;
 use faults::schedule::Planned;
 
 use super::original::{Original, allows};
@@ -203,7 +204,7 @@ fn scene_guesses(original: &Original, ids: &[u64]) -> Vec<Plan> {
     };
     // A walk has dozens of faults. Its last few are the likeliest to matter.
     let last_scene = bounds[bounds.len().saturating_sub(2)]..ids.len();
-    let is_walk = original.plan.has_walk();
+    let is_walk = original.plan.has_scene(Scenario::Walk);
     let tails = [WINDOW, 3 * WINDOW]
         .into_iter()
         .filter(|count| is_walk && 2 * count <= last_scene.len());

@@ -49,7 +49,7 @@ impl Coverage {
         for kind in &kinds {
             self.kinds.entry(*kind).or_default().count(false);
         }
-        for pair in pairs(&kinds).filter(|_| plan.has_walk()) {
+        for pair in pairs(&kinds).filter(|_| plan.has_scene(Scenario::Walk)) {
             self.pairs.entry(pair).or_default().count(false);
         }
         for scene in plan.scenes() {

@@ -81,7 +81,13 @@ fn a_failed_timing_measurement_leaves_only_walks() {
     assert_eq!(Vec::from_iter(scenes), [Scenario::Failover]);
     assert_eq!(Plan::parse(&measuring.to_toml()), Ok(measuring));
     generator.set_timing(None);
-    assert!((1..9).all(|seed| generator.next(seed, u64::MAX).unwrap().plan.has_walk()));
+    assert!((1..9).all(|seed| {
+        generator
+            .next(seed, u64::MAX)
+            .unwrap()
+            .plan
+            .has_scene(Scenario::Walk)
+    }));
     assert!(generator.remarks()[0].contains("no failover was seen"));
 }
 

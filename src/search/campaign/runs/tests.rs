@@ -91,7 +91,7 @@ fn only_a_run_that_the_campaign_stopped_undecided_does_not_count() {
         (Verdict::Unknown, false, true, true),
         (Verdict::Unknown, true, false, true),
     ] {
-        let mut campaign = campaign("", 2);
+        let mut campaign = campaign("--scenarios failover", 2);
         let [first, second] = [(); 2].map(|()| campaign.next_job().unwrap());
         end(&mut campaign, &first, Verdict::Valid, false);
         campaign.is_ending = is_ending;
@@ -242,13 +242,19 @@ fn a_failure_on_strict_disks_fails_the_campaign_unless_both_controls_pass() {
             "{text}"
         );
         assert_eq!(xml.contains("<failure"), expected != Exit::Valid, "{xml}");
+        assert_eq!(text.contains("not ruled out on ext4"), is_stopped, "{text}");
     }
 }
 
 #[test]
 fn a_walk_that_showed_too_little_counts_only_while_no_run_is_valid() {
-    for (first, counted) in [(Verdict::Valid, 1), (Verdict::Unknown, 2)] {
-        let mut campaign = campaign("--scenarios walk", 2);
+    for (scenario, first, counted) in [
+        ("walk", Verdict::Valid, 1),
+        ("walk", Verdict::Unknown, 2),
+        ("rounds", Verdict::Valid, 1),
+        ("failover", Verdict::Valid, 2),
+    ] {
+        let mut campaign = campaign(&format!("--scenarios {scenario}"), 2);
         let jobs = [(); 2].map(|()| campaign.next_job().unwrap());
         end(&mut campaign, &jobs[0], first, false);
         end(&mut campaign, &jobs[1], Verdict::Unknown, false);

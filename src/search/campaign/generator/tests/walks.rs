@@ -282,7 +282,10 @@ fn pairs_of_types_are_tried_sooner_than_by_chance() {
 fn a_system_without_elections_or_peers_gets_walks() {
     for options in ["--system postgresql", "--nodes 1"] {
         let made = plans(options, 10);
-        assert!(made.iter().all(Plan::has_walk), "{options}");
+        assert!(
+            made.iter().all(|plan| plan.has_scene(Scenario::Walk)),
+            "{options}"
+        );
     }
 }
 
