@@ -340,7 +340,9 @@ static void on_changed(struct raft_change *change, int error) {
 static void serve_member(struct client *client) {
     raft_id id = client->member;
     int error;
-    if (role_of(id) == client->role) error = raft_barrier(&raft, &client->barrier, on_settled);
+    /* On another node, 0.22.1 fails an assertion in raft_add and raft_remove. */
+    if (raft_state(&raft) != RAFT_LEADER) error = RAFT_NOTLEADER;
+    else if (role_of(id) == client->role) error = raft_barrier(&raft, &client->barrier, on_settled);
     else if (client->role == OUTSIDE) error = raft_remove(&raft, &client->change, id, on_changed);
     else if (role_of(id) != OUTSIDE) error = raft_assign(&raft, &client->change, id, client->role, on_changed);
     else error = raft_add(&raft, &client->change, id, cluster.servers[id - 1].address, on_changed);
