@@ -294,9 +294,11 @@ impl Fingerprint {
             && kind.stands_alone()
             && signs.first().is_none_or(|first| first.symptom.kind != kind);
         let adds_root = self.root().is_some() && signs.iter().all(|sign| sign.root().is_none());
-        // A crash can stall a cluster. But no crash goes unseen, so a stall without one has another cause.
-        let follows_crash = kind > SymptomKind::NodeDown
-            && (signs.first()).is_some_and(|first| first.symptom.kind == SymptomKind::Crash);
+        // A crash can keep a node down or stall a cluster. But no crash goes unseen, so a run without it
+        // has another cause.
+        let follows_crash = signs.first().is_some_and(|first| {
+            first.symptom.kind == SymptomKind::Crash && first.symptom.site != self.symptom.site
+        });
         !is_incidental && !adds_root && !follows_crash && !signs.contains(self)
     }
 

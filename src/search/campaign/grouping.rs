@@ -382,6 +382,8 @@ fn conclude(problem: &mut Problem, summary: &Summary) {
             problem.explanation.is_none().then(|| {
                 (
                     run.fingerprint().is_none_or(|found| found.is_vague()),
+                    // Its story is told under the problem's title.
+                    run.fingerprint().as_ref() != problem.fingerprints.first(),
                     run.stages.last(),
                 )
             }),

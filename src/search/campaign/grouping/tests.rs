@@ -6,6 +6,7 @@ use super::*;
 use crate::judge::diagnosis::Diagnosis;
 use crate::search::run_summary::Study;
 use crate::search::signature::Signature;
+use crate::search::stage::Stage;
 use crate::symptom::tests::fingerprint;
 
 fn run(symptom: &str) -> RunSummary {
@@ -228,15 +229,32 @@ fn a_graver_symptom_or_a_crash_does_not_hide_behind_a_known_problem() {
 }
 
 #[test]
-fn a_stall_without_a_crash_is_no_case_of_a_crash_that_came_with_one() {
-    let both = RunSummary {
-        also: [fingerprint("no-progress")].into(),
-        ..run("crash site=a")
-    };
-    assert_eq!(
-        listed(&first(vec![both, run("no-progress")])),
-        "NEW a x1, NEW no progress x1"
-    );
+fn a_run_without_a_crash_is_no_case_of_it() {
+    for (lesser, expected) in [
+        ("no-progress", "NEW a x1, NEW no progress x1"),
+        ("node-down site=b", "NEW a x1, NEW node down: b x1"),
+        ("node-down site=a", "NEW a x2"),
+    ] {
+        let both = RunSummary {
+            also: [fingerprint(lesser)].into(),
+            ..run("crash site=a")
+        };
+        assert_eq!(listed(&first(vec![both, run(lesser)])), expected);
+    }
+}
+
+#[test]
+fn the_example_of_a_problem_shows_what_its_title_says() {
+    let runs = [
+        ("lost-write", Stage::PowerLoss),
+        ("replicas-differ", Stage::Restarts),
+    ];
+    let summary = first(Vec::from(runs.map(|(symptom, stage)| RunSummary {
+        stages: [stage].into(),
+        ..run(symptom)
+    })));
+    assert_eq!(listed(&summary), "NEW lost write x2");
+    assert_eq!(summary.groups[0].seed, Some(summary.runs[0].seed));
 }
 
 #[test]
