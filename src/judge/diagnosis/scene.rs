@@ -205,11 +205,14 @@ impl<'a> Scene<'a> {
         });
         let last = as_of(time_ns);
         let candidates = [last, as_of(operation.invoked.time_ns), next];
-        candidates
-            .into_iter()
-            .flatten()
-            .find(|role| role.leads)
-            .or(last)
+        let has_won_since = |role: &&Role| {
+            self.steps.iter().any(|step| {
+                (&*step.logged.node, step.logged.event) == (node, faults::schedule::Event::Leader)
+                    && (role.at_ns..time_ns).contains(&step.earliest_ns())
+            })
+        };
+        let leading = candidates.into_iter().flatten().find(|role| role.leads);
+        leading.or(last.filter(|role| !has_won_since(role)))
     }
 
     /// Like `role`, and tells a leader that had a successor from one that had none.

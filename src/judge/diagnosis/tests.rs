@@ -762,6 +762,12 @@ fn a_node_that_was_seen_to_step_down_is_not_called_the_leader() {
 }
 
 #[test]
+fn a_node_that_has_won_since_the_last_poll_is_not_called_a_follower() {
+    let told = story(&format!("{START}; n2 logs leader; n2 read 1"));
+    assert!(told.last().unwrap().starts_with("n2 answers"), "{told:?}");
+}
+
+#[test]
 fn a_node_that_last_told_only_its_term_has_no_role() {
     let told = story(&format!(
         "{START}; role {{:node :n1 :silent :unavailable :term 3}}; n1 read 1"

@@ -4,10 +4,12 @@ mod heartbeats;
 mod inference;
 mod topology;
 
+use std::cell::RefCell;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use basics::{Error, Result};
+use futures_util::future::join_all;
 use parking_lot::Mutex;
 use systems::definition::Status;
 use workloads::clients::Node;
@@ -333,15 +335,19 @@ impl LeaderMonitor {
         };
         let runtime = runtime()?;
         let probes = Vec::from_iter(self.probes.iter().cloned().map(RoleProbe::for_polling));
-        let mut reported = Reported(vec![None; self.nodes.len()]);
-        while signal.phase() != Phase::Over {
-            let (answers, texts) = runtime.block_on(ask(&probes));
-            let now = Instant::now();
-            for (at, (node, answer)) in self.nodes.iter().zip(&answers).enumerate() {
-                if reported.should_report(at, answer, now) {
-                    on_change(Change::Role(node, answer, &texts[at]));
-                }
+        let reported = RefCell::new(Reported(vec![None; self.nodes.len()]));
+        // A paused node holds up the round. By its end, the others' answers may no longer be true.
+        let ask_and_report = async |(at, probe): (usize, &RoleProbe)| {
+            let (answer, text) = probe.answer().await;
+            if (reported.borrow_mut()).should_report(at, &answer, Instant::now()) {
+                on_change(Change::Role(&self.nodes[at], &answer, &text));
             }
+            answer
+        };
+        while signal.phase() != Phase::Over {
+            let answers =
+                runtime.block_on(join_all(probes.iter().enumerate().map(&ask_and_report)));
+            let now = Instant::now();
             let mut seen = self.seen.lock();
             let before = seen.awaitable();
             if seen.apply_poll(&self.nodes, &answers, now) {
@@ -374,7 +380,7 @@ impl LeaderMonitor {
         let begun = Instant::now();
         let deadline = begun + Duration::from_millis(limit_ms);
         loop {
-            let (answers, _) = runtime.block_on(ask(&self.probes));
+            let answers = runtime.block_on(ask(&self.probes));
             let mut seen = Seen::default();
             seen.apply_poll(&self.nodes, &answers, Instant::now());
             if let Some(leader) = seen.leader
@@ -415,9 +421,9 @@ impl LeaderMonitor {
     }
 }
 
-async fn ask(probes: &[RoleProbe]) -> (Vec<Answer>, Vec<String>) {
-    let answers = futures_util::future::join_all(probes.iter().map(RoleProbe::answer));
-    answers.await.into_iter().unzip()
+async fn ask(probes: &[RoleProbe]) -> Vec<Answer> {
+    let answers = join_all(probes.iter().map(RoleProbe::answer));
+    Vec::from_iter(answers.await.into_iter().map(|(answer, _)| answer))
 }
 
 /// Describes a node's answer for the user.
