@@ -28,14 +28,25 @@ pub(super) fn read_only_leader(script: &mut Script<'_>, _: Kind) {
 }
 
 pub(super) fn paused_leader(script: &mut Script<'_>, _: Kind) {
-    let old = &script.aliases()[0];
-    // Before the pause, since a paused node is not known as the leader.
-    cut_off(script, old);
-    let paused = script.take_out(Kind::Pause, old);
-    script.elected();
-    script.serve();
-    script.end(paused);
-    script.sleep(1.0..=1.5);
+    // It may notice at once that it is alone, so each try is a race. A write can hold up its reads.
+    for only in [
+        Some(Operations::Reads),
+        script.pick([None, Some(Operations::Reads)]),
+    ] {
+        script.end_all();
+        script.settle();
+        let (side, old) = (script.leaders_side(), &script.aliases()[0]);
+        // Before the pause, since a paused node is not known as the leader.
+        let cut = script.cut(side, slice::from_ref(old));
+        script.ask_only(cut, only);
+        let paused = script.take_out(Kind::Pause, old);
+        script.elected();
+        // Only the reads of keys that have changed can be stale.
+        script.writes(6..=12);
+        script.serve();
+        script.end(paused);
+        script.sleep(1.0..=1.5);
+    }
 }
 
 pub(super) fn unheard_leader(script: &mut Script<'_>, _: Kind) {
