@@ -350,8 +350,14 @@ impl RunSummary {
         (self.verdict, self.text) = (Verdict::Valid, None);
         self.obligations
             .retain(|account| account.status != Status::Open);
-        let accepted = Accepted::caveat(&self.accepted).into_iter();
-        self.reason = Some(Vec::from_iter(accepted.chain([remark])).join("; "));
+        self.reason = Some(Vec::from_iter(self.caveats().chain([remark])).join("; "));
+    }
+
+    /// Names the problems in spite of which it is valid.
+    fn caveats(&self) -> impl Iterator<Item = String> {
+        let listed = "except for a problem that the campaign has listed already";
+        (Accepted::caveat(&self.accepted).into_iter())
+            .chain(self.showed_set_aside.then(|| listed.to_owned()))
     }
 
     /// Returns why the run stopped early, or else the reason for its verdict.
@@ -441,7 +447,7 @@ impl RunSummary {
         let (set_aside, accepted): (BTreeSet<_>, _) =
             shown.partition(|entry| outcome.plan.check.set_aside.contains(entry));
         let invalid = judged.filter(|_| outcome.verdict() == Verdict::Invalid);
-        RunSummary {
+        let mut run = RunSummary {
             stages: Stage::of_run(outcome, &aims),
             optional_operations: invalid.map_or_else(BTreeSet::new, |(history, _)| {
                 optional_operations(&outcome.plan, history)
@@ -505,7 +511,12 @@ impl RunSummary {
             elapsed_ms,
             text,
             ..RunSummary::of_plan(&outcome.plan)
+        };
+        // The checks take such a problem for one that the user has accepted.
+        if is_valid && run.showed_set_aside {
+            run.reason = Some(Vec::from_iter(run.caveats()).join("; "));
         }
+        run
     }
 }
 

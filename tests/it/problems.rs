@@ -217,7 +217,8 @@ fn a_campaign_gets_past_two_bugs_that_end_every_run_and_still_fails() {
         .iter()
         .find(|run| run["verdict"] == "valid" && run["showed_set_aside"] == true);
     assert!(
-        passed.is_some() && !statuses(summary["groups"].as_array().unwrap()).contains(&"ACCEPTED"),
+        passed.is_some_and(|run| run["reason"].to_string().contains("listed already"))
+            && !statuses(summary["groups"].as_array().unwrap()).contains(&"ACCEPTED"),
         "{summary:#}"
     );
 }
