@@ -253,16 +253,16 @@ impl Generic {
             let Reading::Redirect(hint) = reading else {
                 return reading;
             };
-            let named = hint
-                .as_deref()
-                .filter(|hint| !hint.is_empty())
-                .unwrap_or("nowhere");
+            let named = hint.as_deref().unwrap_or_default();
             place = match hint.as_ref().and_then(|hint| self.hints.next(hint, tried)) {
                 Some(next) if !self.route.is_pinned() => next,
                 Some(_) => {
                     return Reading::NotDone(format!(
                         "redirected to {named}, which is not to be asked"
                     ));
+                }
+                None if named.is_empty() => {
+                    return Reading::NotDone("refused, and named no leader".to_owned());
                 }
                 None => {
                     return Reading::NotDone(format!("redirected to {named}, which is not a node"));

@@ -284,7 +284,7 @@ async fn a_redirect_may_name_the_node_in_its_body() {
     }
     let lost = Scripted::start([answer(421, "{}")]).await;
     let found = short(&client(&[lost.address], NEVER_MS).invoke(&read()).await);
-    assert!(found.contains("which is not a node"), "{found}");
+    assert!(found.contains("named no leader"), "{found}");
 }
 
 #[cfg(unix)]
