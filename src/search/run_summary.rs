@@ -353,7 +353,7 @@ impl RunSummary {
         self.reason = Some(Vec::from_iter(self.caveats().chain([remark])).join("; "));
     }
 
-    /// Names the problems in spite of which it is valid.
+    /// Names the accepted and the already listed problems that this valid run showed.
     fn caveats(&self) -> impl Iterator<Item = String> {
         let listed = "except for a problem that the campaign has listed already";
         (Accepted::caveat(&self.accepted).into_iter())
