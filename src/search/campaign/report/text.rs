@@ -39,7 +39,7 @@ pub(crate) fn render(summary: &Summary) -> String {
     text
 }
 
-/// A note stays on one line, for `grep`, unless it quotes a log or lists so much that nobody could read it.
+/// A note stays on one line, for `grep`, unless it quotes log lines or is wider than `NOTE_ROWS_MAX` rows.
 fn note_lines(note: String) -> String {
     match width(&note) > NOTE_ROWS_MAX * COLUMNS && !note.contains("\n ") {
         true => hanging("  ", &note).split_off(2),
