@@ -7,7 +7,7 @@ use std::fmt::Write;
 use std::path::Path;
 use std::process::{Command, ExitCode, Stdio};
 
-use faults::Kind;
+use faults::kinds::Kind;
 use histories::{FaultSpan, History};
 
 /// The number of faults per run.

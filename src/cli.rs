@@ -1,7 +1,5 @@
 //! The command line, with one command per file.
 
-pub use crate::compat::cli::*;
-
 pub(crate) mod bisect;
 mod bounds;
 mod campaign;
@@ -47,7 +45,8 @@ use crate::report::screen::Extent;
 use crate::report::{colour, json};
 use crate::run::controller;
 use crate::terminal::{inert, one_message};
-use command::{Cli, Command};
+pub use command::Cli;
+use command::Command;
 
 /// The exit status to return from `main`.
 #[derive(Debug)]

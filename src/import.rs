@@ -64,7 +64,7 @@ impl Checked {
     }
 
     pub(crate) fn text_within(&self, extent: Extent) -> String {
-        text::render_with_keys(
+        text::render(
             &self.judged,
             &self.history,
             &text::Context::default(),

@@ -30,6 +30,3 @@ mod tests;
 mod values;
 pub(crate) mod violations;
 pub(crate) mod words;
-
-#[doc(hidden, no_inline)]
-pub use crate::compat::judge::at_root::*;

@@ -2,7 +2,7 @@
 // Portable modules have parts that only a run uses.
 #![cfg_attr(not(target_os = "linux"), allow(dead_code))]
 
-// The flow. Each folder imports only those above it. The public ones have released paths.
+// The flow. Each folder imports only those above it.
 #[doc(hidden)]
 pub mod plan;
 
@@ -37,9 +37,6 @@ mod symptom;
 mod terminal;
 mod units;
 
-mod compat;
 mod library;
 
-#[doc(hidden, no_inline)]
-pub use compat::*;
 pub use library::*;

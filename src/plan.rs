@@ -36,8 +36,6 @@ mod tests;
 mod validate;
 mod versions;
 
-#[doc(hidden, no_inline)]
-pub use crate::compat::plan::at_root::*;
 pub use format::{
     DiskKind, HistoryFormat, NetworkBackend, NetworkPlan, PLAN_VERSION, PlanError, SandboxMode,
 };

@@ -114,7 +114,7 @@ impl Outcome {
         // A scenario that a violation cut short has not missed its state.
         let has_aims = !self.plan.scenes().is_empty() && !self.live.stopped;
         let aims = has_aims.then(|| Aims::of(&self.plan, history));
-        Some(text::render_with_keys(
+        Some(text::render(
             judged,
             history,
             &context,

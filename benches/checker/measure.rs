@@ -3,7 +3,9 @@
 use std::time::{Duration, Instant};
 
 use checkers::engines::{Engine, Registers};
-use checkers::{Cancel, Limits, ModelOptions, Verdict, linearizability};
+use checkers::judge::linearizability;
+use checkers::models::ModelOptions;
+use checkers::{Cancel, Limits, Verdict};
 use serde::{Deserialize, Serialize};
 
 use crate::rows::Row;

@@ -1,6 +1,6 @@
 //! The benchmark cases. Unless stated, a history has one key, 50% reads and no client pauses.
 
-use checkers::ModelKind;
+use checkers::models::ModelKind;
 
 use crate::simulate::{Load, Object};
 

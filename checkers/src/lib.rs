@@ -36,7 +36,6 @@
 //! ```
 
 // Imports run one way: each group uses only those below it.
-mod compat;
 
 #[doc(hidden)]
 pub mod analyses;
@@ -71,13 +70,15 @@ mod words;
 #[cfg(test)]
 mod testing;
 
-// Without `no_inline`, rustdoc lists the names of a hidden glob.
-#[doc(hidden)]
-#[doc(no_inline)]
-pub use compat::*;
+pub use analyses::{Consistency, Contention, starting_balances};
+pub use engines::oracle;
+pub use judge::{JudgeError, Judgement, linearizability_of};
 pub use limits::{Cancel, Limits};
+pub use model::{Access, RegisterView};
 #[doc(hidden)]
 pub use model::{Interval, Proposal};
 pub use model::{Model, ModelError, NilReads};
-#[doc(no_inline)]
-pub use results::Verdict;
+pub use results::{Anomaly, Check, Counterexample, Findings, Pattern, Report, Verdict};
+pub use results::{
+    CoreOperation, Finding, Guarantee, Guarantees, Latency, StaleRead, Staleness, Standing,
+};

@@ -319,16 +319,6 @@ impl Cluster {
         }
     }
 
-    pub(crate) fn set_restarts(
-        &self,
-        commands: BTreeMap<Name, Vec<NodeCommand>>,
-    ) -> Result<(), ClusterError> {
-        for (node, commands) in commands {
-            self.node(&node)?.restart_with(commands);
-        }
-        Ok(())
-    }
-
     pub(crate) fn set_disk_model(&self, model: Model) {
         self.nodes
             .iter()

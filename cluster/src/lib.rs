@@ -66,8 +66,6 @@ mod clock;
 #[cfg(target_os = "linux")]
 mod cluster;
 #[cfg(target_os = "linux")]
-mod compat;
-#[cfg(target_os = "linux")]
 mod disk;
 #[cfg(target_os = "linux")]
 mod error;
@@ -92,7 +90,6 @@ pub use {
         replacements::{Incarnation, Joining},
         versions::VersionSpec,
     },
-    compat::images,
     disk::{DISK_GAPS_LOG, images as crash_images},
     error::{ClusterError, SystemCall},
     exit::RestartPolicy,

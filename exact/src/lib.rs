@@ -13,8 +13,6 @@
 //! Other systems than Linux on x86-64 can only read a [`Record`].
 
 #[cfg(target_os = "linux")]
-mod compat;
-#[cfg(target_os = "linux")]
 #[doc(hidden)]
 pub mod debugger;
 #[cfg_attr(
@@ -38,9 +36,6 @@ use std::process::Command;
 
 use serde::{Deserialize, Serialize};
 
-#[cfg(target_os = "linux")]
-#[doc(hidden)]
-pub use compat::temporary;
 #[doc(hidden)]
 pub use engine::supervise_with_debugger;
 pub use packet::{Body, Packet, Segment, Switch};

@@ -19,7 +19,6 @@
 
 #[doc(hidden)]
 pub mod aim;
-mod compat;
 #[doc(hidden)]
 pub mod evidence;
 #[doc(hidden)]
@@ -35,8 +34,15 @@ pub mod schedule;
 #[doc(hidden)]
 pub mod target;
 
-// Rustdoc would inline what a glob takes from a private module, even if it is hidden.
-#[doc(hidden, no_inline)]
-pub use compat::*;
+pub use aim::{Direction, Peers, Role, Shape};
+pub use kinds::Profile;
 #[doc(hidden)]
 pub use names::UnknownName;
+pub use scenario::Timing;
+pub use schedule::Rhythm;
+pub use target::{
+    Boots, CLIENTS, Checksums, Clock, Clocks, Commands, Crash, Damage, Delays, DiskOperation,
+    DiskRule, Disks, Distortion, Distribution, LimitShown, Limits, Link, Membership, Name, Network,
+    NetworkAbility, Part, Resource, Rule, RuleCounts, Spot, Target, TargetError, Treatment,
+    Unavailable, Versions, no_commands, no_versions,
+};

@@ -41,8 +41,6 @@ pub use draw::{Scene, Staging};
 use script::Script;
 pub use state::{Load, State};
 
-#[doc(hidden)]
-pub use crate::compat::pairs::Pairs;
 use crate::kinds::Kind;
 use crate::kinds::Kind::*;
 use crate::names::by_name;

@@ -78,11 +78,6 @@ impl Challenge {
         self.set_up
             .map_or(Ok(()), |set_up| set_up(nodes, topology, client))
     }
-
-    /// Copies a workload while compiling, which `Clone` cannot.
-    pub(crate) const fn copied(&self) -> Self {
-        Challenge { ..*self }
-    }
 }
 
 impl Workload for Challenge {

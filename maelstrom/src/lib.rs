@@ -21,7 +21,6 @@ pub mod challenges;
 mod client;
 #[cfg(target_os = "linux")]
 mod cluster;
-mod compat;
 mod errors;
 mod exact;
 mod journal;
@@ -41,9 +40,6 @@ mod stats;
 mod target;
 mod topology;
 
-#[doc(hidden)]
-#[allow(deprecated, reason = "its users get the warning")]
-pub use compat::{CHALLENGES, workloads};
 #[cfg(target_os = "linux")]
 #[doc(hidden)]
 pub use {

@@ -117,7 +117,7 @@ pub fn known(args: &KnownArgs) -> Result<Exit> {
         print(&known::render_recipe(&search, known, binary)?);
         return Ok(Exit::Valid);
     }
-    let rows = known::run_with(&search, binary, &interrupt()?, &mut report_row)?;
+    let rows = known::run(&search, binary, &interrupt()?, &mut report_row)?;
     match args.output.json {
         true => print_json(&rows),
         false => print(&known::render(&rows)),

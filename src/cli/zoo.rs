@@ -81,7 +81,7 @@ pub fn zoo(args: &ZooArgs) -> Result<Exit> {
         .iter()
         .map(|it| format!("--system-option={it}"));
     let options = of_system.chain(args.deterministic.then(|| "--deterministic".to_owned()));
-    let rows = zoo::search_with(
+    let rows = zoo::search(
         &Zoo {
             bugs: &bugs,
             correct: args.correct,

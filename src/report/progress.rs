@@ -79,23 +79,9 @@ impl Outline {
             is_known_unchecked: false,
         }
     }
-
-    fn of_clients(duration_ms: u64) -> Self {
-        Outline {
-            duration_ms,
-            has_only_tests: false,
-            is_violated: false,
-            is_known_unchecked: false,
-        }
-    }
 }
 
 impl Display {
-    /// A display for a run of this length.
-    pub fn new(duration_ms: u64) -> Self {
-        Display::of(Outline::of_clients(duration_ms))
-    }
-
     pub(crate) fn of(outline: Outline) -> Self {
         let target = if is_quiet() {
             ProgressDrawTarget::hidden()
@@ -321,13 +307,19 @@ mod tests {
             faults: vec!["pause".to_owned()],
             online: None,
         };
-        let outline = Outline::of_clients(30_000);
+        let of_clients = |duration_ms| Outline {
+            duration_ms,
+            has_only_tests: false,
+            is_violated: false,
+            is_known_unchecked: false,
+        };
+        let outline = of_clients(30_000);
         assert_eq!(
             describe(&progress, outline),
             "12.5 of 30.0 s  100 operations, 1210/s (ok 98.0 %, fail 1.0 %, info 1.0 %)  \
              leader n3 (term 4)  pause"
         );
-        let late = describe(&progress, Outline::of_clients(10_000));
+        let late = describe(&progress, of_clients(10_000));
         assert!(late.starts_with("12.5 s (10.0 s planned)  100 "), "{late}");
         let live = Progress {
             online: Some(OnlineProgress {

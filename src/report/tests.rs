@@ -9,7 +9,6 @@ use histories::History;
 use super::json::{self, Document};
 use super::screen::Extent;
 use super::{html, text};
-use crate::campaign::RunSummary;
 use crate::judge::judgement::{Judged, judge, lacking_kinds};
 use crate::judge::outcome::Outcome;
 use crate::judge::story::Story;
@@ -81,7 +80,6 @@ fn assert_changed_run(name: &str, history: History, change: fn(&mut Outcome)) {
         ("text", outcome.text().unwrap()),
         ("lacking kinds", lacking.join(", ")),
         ("JSON", read("verdict.json")),
-        ("JUnit", junit(&outcome)),
         ("HTML", visible(&read("report.html"))),
     ];
     assert_reports(name, &reports, &outcome.shown_path());
@@ -94,22 +92,6 @@ fn assert_reports(name: &str, reports: &[(&str, String)], folder: &str) {
     insta::with_settings!({ prepend_module_to_snapshot => false, omit_expression => true }, {
         insta::assert_snapshot!(name, all);
     });
-}
-
-#[allow(deprecated, reason = "the only JUnit report of single runs")]
-fn junit(outcome: &Outcome) -> String {
-    let run: RunSummary = serde_json::from_value(serde_json::json!({
-        "seed": 7,
-        "system": outcome.plan.system.name,
-        "workload": outcome.plan.workload.name,
-        "verdict": outcome.verdict(),
-        "reason": Document::of_run(outcome).reason,
-        "unavailable": outcome.unavailable,
-        "operations": 0,
-        "elapsed_ms": 1_500,
-    }))
-    .unwrap();
-    crate::reports::junit::render(&[run]).unwrap()
 }
 
 /// Returns the text that a browser shows without running scripts, with a line for each block.
@@ -409,7 +391,17 @@ fn a_foreign_history() {
     };
     let document = Document::of_check(&judged).with_history(&history);
     let reports = [
-        ("text", text::render(&judged, &history, &Default::default())),
+        (
+            "text",
+            text::render(
+                &judged,
+                &history,
+                &Default::default(),
+                None,
+                None,
+                super::screen::Extent::Whole,
+            ),
+        ),
         ("JSON", json::to_text(&document)),
         ("HTML", visible(&page.render())),
     ];

@@ -47,13 +47,8 @@ pub struct Context<'a> {
     pub unavailable: &'a [UnavailableFault],
 }
 
-/// Renders the report, with a trailing newline.
-pub fn render(judged: &Judged, history: &History, context: &Context<'_>) -> String {
-    render_with_keys(judged, history, context, None, None, Extent::Whole)
-}
-
 /// Renders the report with a summary of all violated keys, and one of the scenarios' states.
-pub(crate) fn render_with_keys(
+pub(crate) fn render(
     judged: &Judged,
     history: &History,
     context: &Context<'_>,

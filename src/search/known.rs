@@ -21,7 +21,7 @@ use crate::plan::{PlanError, programs};
 use crate::store::StoreError;
 use package::{Package, expand_home};
 pub use rows::{Listed, Row, render, render_junit, render_list};
-pub use table::{Behaviour, Expect, NamedSchedule, Table};
+pub use table::{Behaviour, Expect, Table};
 
 /// The configuration for reproducing known behaviours.
 #[derive(Debug)]
@@ -40,20 +40,11 @@ pub struct Search<'a> {
     pub folder: &'a Path,
 }
 
-/// Tries to reproduce each behaviour.
+/// Tries to reproduce each behaviour. A `binary` takes the place of its program, whatever its version.
 ///
 /// # Errors
 /// Fails if a run folder cannot be created or removed.
-pub fn run(
-    search: &Search<'_>,
-    interrupt: &Interrupt,
-    on_row: &mut dyn FnMut(&Row),
-) -> Result<Vec<Row>, StoreError> {
-    run_with(search, None, interrupt, on_row)
-}
-
-/// Like [`run`]. A `binary` takes the place of each behaviour's program, whatever its version.
-pub(crate) fn run_with(
+pub(crate) fn run(
     search: &Search<'_>,
     binary: Option<&Path>,
     interrupt: &Interrupt,

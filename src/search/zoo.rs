@@ -17,7 +17,7 @@ use super::recipe::{self, Finding, Recipe};
 use crate::interrupt::Interrupt;
 use crate::judge::outcome::Outcome;
 use crate::store::StoreError;
-pub use rows::{Row, Status, exit, render, render_junit};
+pub use rows::{Row, exit, render, render_junit};
 
 /// The configuration of a bug search.
 #[derive(Debug)]
@@ -48,21 +48,11 @@ pub enum Method {
 }
 
 /// Searches for each bug with `method`, `jobs` bugs at a time. Returns rows in the bugs' order.
+/// `options` are further options of `run`.
 ///
 /// # Errors
 /// Fails if a run folder cannot be created or removed.
-pub fn search(
-    zoo: &Zoo<'_>,
-    method: Method,
-    jobs: u64,
-    interrupt: &Interrupt,
-    on_row: &mut dyn FnMut(&Row),
-) -> Result<Vec<Row>, StoreError> {
-    search_with(zoo, method, &[], jobs, interrupt, on_row)
-}
-
-/// Like [`search`], with further options of `run`.
-pub(crate) fn search_with(
+pub(crate) fn search(
     zoo: &Zoo<'_>,
     method: Method,
     options: &[String],
@@ -149,6 +139,7 @@ fn names_any(check: &Check, anomalies: &[&str]) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use super::rows::Status;
     use super::*;
     use crate::exit::Exit;
 

@@ -10,7 +10,6 @@
 #[doc(hidden)]
 pub mod built_in;
 mod captured;
-mod compat;
 #[doc(hidden)]
 pub mod definition;
 #[doc(hidden)]
@@ -27,14 +26,11 @@ mod validate;
 
 #[doc(hidden)]
 pub use captured::Captured;
+#[doc(hidden, no_inline)]
+pub use definition::{
+    Extract, File, List, Logs, On, Program, ProgramVersion, RaftKvMembers, Setting,
+    Status as Standing, Test, Times, Vary, Version, is_version_name, version_numbers,
+};
 pub use parse::Problem;
 #[doc(hidden)]
 pub use scope::{Place, Scope};
-#[doc(hidden, no_inline)]
-pub use {
-    compat::*,
-    definition::{
-        Extract, File, List, Logs, On, Program, ProgramVersion, RaftKvMembers, Setting,
-        Status as Standing, Test, Times, Vary, Version, is_version_name, version_numbers,
-    },
-};

@@ -1,6 +1,8 @@
 //! Each case gets the verdict that others established, with a small counterexample.
 
-use checkers::{Cancel, Limits, ModelOptions, NilReads, Verdict, linearizability};
+use checkers::judge::linearizability;
+use checkers::models::ModelOptions;
+use checkers::{Cancel, Limits, NilReads, Verdict};
 use histories::{Format, Value};
 
 /// Parses `nil`, a number, or a map such as `{:x,0,:y,0}`.

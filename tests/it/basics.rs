@@ -5,7 +5,7 @@ use std::path::Path;
 
 use clap::CommandFactory;
 use clap::error::ErrorKind;
-use whitewater::cli::args::Cli;
+use whitewater::cli::Cli;
 
 use crate::support::{store, text, whitewater};
 

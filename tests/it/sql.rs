@@ -109,7 +109,7 @@ fn repeatable_read_of_mariadb_is_snapshot_isolation_only_with_its_switch() {
 #[test]
 #[ignore = "slow"]
 fn postgresql_without_xml_has_a_digest_that_tells_rows_apart() {
-    let (_, builtin) = systems::BUILTIN
+    let (_, builtin) = systems::built_in::ALL
         .iter()
         .find(|it| it.0 == "postgresql")
         .unwrap();
@@ -139,7 +139,7 @@ fn postgresql_without_xml_has_a_digest_that_tells_rows_apart() {
 #[test]
 #[ignore = "slow"]
 fn a_replica_that_cannot_replicate_ends_the_start_with_its_reason() {
-    let (_, builtin) = systems::BUILTIN
+    let (_, builtin) = systems::built_in::ALL
         .iter()
         .find(|it| it.0 == "mariadb")
         .unwrap();

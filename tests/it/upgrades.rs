@@ -5,7 +5,6 @@ use std::fs;
 use std::path::Path;
 
 use histories::{FaultSpan, History};
-use whitewater::versions::{VersionSpan, versions};
 
 use crate::support::{
     assert_nothing_left, cluster_lock, only_run, read_json, run_in, runs, store, text, whitewater,
@@ -30,9 +29,11 @@ fn history(run: &Path) -> History {
 /// What each node ran, one version after the other: `n1 1 2`.
 fn ran(run: &Path) -> Vec<String> {
     let mut nodes: Vec<String> = Vec::new();
-    for VersionSpan { node, version, .. } in versions(&history(run)) {
+    let verdict = read_json(&run.join("verdict.json"));
+    for span in verdict["versions"].as_array().unwrap() {
+        let [node, version] = ["node", "version"].map(|field| span[field].as_str().unwrap());
         match nodes.last_mut() {
-            Some(last) if last.starts_with(&node) => *last += &format!(" {version}"),
+            Some(last) if last.starts_with(node) => *last += &format!(" {version}"),
             _ => nodes.push(format!("{node} {version}")),
         }
     }
@@ -153,7 +154,9 @@ args = ["--reads", "lease"]
 #[ignore = "slow, in CI"]
 fn all_nodes_are_rolled_back_and_upgraded_again() {
     let (_lock, store) = (cluster_lock(), store());
-    let definition = systems::BUILTIN.iter().find(|(name, _)| *name == "raft-kv");
+    let definition = systems::built_in::ALL
+        .iter()
+        .find(|(name, _)| *name == "raft-kv");
     let (_, definition) = definition.unwrap();
     let (before, rest) = definition.split_once("[versions.1]").unwrap();
     let (_, after) = rest.split_once("[ports]").unwrap();

@@ -92,7 +92,5 @@ pub use registry::register;
 #[doc(hidden)]
 pub use {complaints::Complaints, options::Factory, protocol::Node};
 
-#[doc(hidden, no_inline)]
-pub use crate::compat::clients::*;
 #[doc(hidden)]
 pub use crate::data::Data;

@@ -21,7 +21,7 @@ pub(crate) mod unique_ids;
 pub(crate) mod watch;
 
 use basics::{Error, Result};
-pub(crate) use descriptor::{Described, names_of};
+pub(crate) use descriptor::names_of;
 pub use descriptor::{Draws, Reads, WorkloadKind};
 use parking_lot::RwLock;
 #[doc(hidden)]

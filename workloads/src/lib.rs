@@ -11,7 +11,6 @@
 
 mod client;
 pub mod clients;
-mod compat;
 mod data;
 #[doc(hidden)]
 pub mod foreign;
@@ -32,7 +31,6 @@ pub use operation::{Completion, Invocation, Outcome};
 pub use workload::{Context, Generator};
 #[doc(hidden, no_inline)]
 pub use {
-    compat::workloads::*,
     keys::SLOTS_MAX,
     kinds::bank::{ACCOUNTS, INITIAL_BALANCE},
     options::{KeyChoice, Mix, Options, TransactionOptions, UnknownValues, Values},

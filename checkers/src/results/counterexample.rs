@@ -11,7 +11,7 @@ use crate::results::guarantees::Guarantees;
 use crate::results::pattern::Pattern;
 
 /// Why a history is not linearizable: a few of its operations that contradict each other.
-#[derive(Debug, Clone, PartialEq, Serialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct Counterexample {
     /// The common anomaly that the operations show, if any.

@@ -4,7 +4,6 @@ use histories::History;
 
 use super::{Check, Concern, Counterexample, EdgeKind, Pattern, Report, Verdict};
 use crate::analyses::{Analysis, AnalysisContext};
-use crate::compat;
 use crate::judge::linearizability;
 use crate::limits::{Cancel, Limits};
 use crate::models::{ModelKind, ModelOptions};
@@ -67,8 +66,8 @@ fn facts(report: &Report) -> Vec<String> {
     facts
 }
 
-/// Asserts that a result keeps its facts in other words, and that its own words tell a released
-/// type the same. The helpers of the tests of models and analyses pass every result through this.
+/// Asserts that a result keeps its facts in other words.
+/// The helpers of the tests of models and analyses pass every result through this.
 #[track_caller]
 pub(crate) fn assert_facts_are_typed(check: &Check, counterexample: Option<&Counterexample>) {
     let rival = Check::invalid("terms", "why").with_concern(Concern::NodeState);
@@ -77,7 +76,6 @@ pub(crate) fn assert_facts_are_typed(check: &Check, counterexample: Option<&Coun
     for words in ["", "stale read: no", MISLEADING] {
         assert_eq!(facts(&reworded(report.clone(), words)), expected, "{words}");
     }
-    assert_eq!(facts(&compat::Report::from(report).into()), expected);
 }
 
 #[test]

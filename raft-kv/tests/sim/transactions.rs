@@ -1,7 +1,8 @@
 //! Clients that run list-append transactions. The checker of
 //! `whitewater run --workload list-append` verifies strict serializability.
 
-use checkers::{Analysis, AnalysisContext, Cancel, Limits, Verdict};
+use checkers::analyses::{Analysis, AnalysisContext};
+use checkers::{Cancel, Limits, Verdict};
 use histories::{History, Outcome, Point, Value};
 use raft_kv::kv::{RequestNumber, Step};
 use raft_kv::raft::Chance;
@@ -35,14 +36,8 @@ pub fn check(history: &[Operation]) -> Result<(), String> {
     let numbered = (0..).zip(history);
     let transactions = numbered.filter_map(|(number, done)| transaction(number, done));
     let history = History::from_operations(&transactions.collect::<Vec<_>>());
-    let context = AnalysisContext {
-        initial: None,
-        linearizable: None,
-        settled_index: None,
-        consistency: &[],
-        limits: &Limits::default(),
-        cancel: &Cancel::new(),
-    };
+    let (limits, cancel) = (Limits::default(), Cancel::new());
+    let context = AnalysisContext::new(&limits, &cancel);
     let check = Analysis::ListAppend.check(&history.operations(), &context);
     match check.verdict {
         Verdict::Valid => Ok(()),

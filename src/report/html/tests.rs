@@ -9,8 +9,7 @@ use checkers::{
 use histories::{Event, EventType, Fault, FaultPhase, Header, Process, RunInfo, Value};
 
 use super::*;
-use crate::plan::Plan;
-use crate::reports::html::{Input, render};
+use crate::Plan;
 
 const MS: u64 = 1_000_000;
 
@@ -96,20 +95,34 @@ impl Story {
 
 /// Builds a counterexample whose last operation is the culprit.
 fn found(core: Vec<CoreOperation>) -> Counterexample {
-    Counterexample {
-        key: Some(Value::from("k1")),
-        culprit: core.len().saturating_sub(1),
-        core,
-        any_start: false,
-        prefix_events: 9,
-        confirmed: true,
-        minimal: true,
-        explanation: vec![
-            "the first reason".to_owned(),
-            "the second reason".to_owned(),
-        ],
-        guarantees: None,
-    }
+    let mut found = Counterexample::default();
+    found.key = Some(Value::from("k1"));
+    found.culprit = core.len().saturating_sub(1);
+    found.core = core;
+    found.prefix_events = 9;
+    (found.confirmed, found.minimal) = (true, true);
+    found.explanation = ["the first reason", "the second reason"]
+        .map(Into::into)
+        .into();
+    found
+}
+
+fn render(plan: &Plan, history: &History, report: &Report, title: &str, command: &str) -> String {
+    let page = Page {
+        title,
+        history,
+        report,
+        violations: &Violations::find(history, report, None),
+        command,
+        checked_in_ms: Some(12),
+        plan: Some(plan),
+        folder: None,
+        is_in_folder: false,
+        failure: None,
+        unavailable: &[],
+        messages: None,
+    };
+    page.render()
 }
 
 fn core_of(history: &History) -> Vec<CoreOperation> {
@@ -128,16 +141,8 @@ fn page_of(history: &History, counterexample: Option<Counterexample>) -> String 
         None => Check::valid("linearizability"),
     };
     let report = Report::new(1, 1, vec![check], counterexample);
-    let input = Input {
-        plan: &Plan::default(),
-        history,
-        report: &report,
-        folder: "run-7",
-        replay_command: "whitewater replay runs/run-7",
-        checked_in_ms: Some(12),
-        unavailable: &[],
-    };
-    let page = render(&input);
+    let command = "whitewater replay runs/run-7";
+    let page = render(&Plan::default(), history, &report, "run-7", command);
     check_page(&page);
     page
 }
@@ -332,24 +337,14 @@ fn all_input_text_is_escaped() {
     plan.workload.name = EVIL.to_owned();
     plan.check.model = EVIL.to_owned();
     let report = Report::new(3, 1, checks, Some(counterexample));
-    let page = render(&Input {
-        plan: &plan,
-        history: &history,
-        report: &report,
-        folder: EVIL,
-        replay_command: EVIL,
-        checked_in_ms: None,
-        unavailable: &[],
-    });
-    let clean = render(&Input {
-        plan: &Plan::default(),
-        history: &History::default(),
-        report: &report_without_text(),
-        folder: "run",
-        replay_command: "replay",
-        checked_in_ms: None,
-        unavailable: &[],
-    });
+    let page = render(&plan, &history, &report, EVIL, EVIL);
+    let clean = render(
+        &Plan::default(),
+        &History::default(),
+        &report_without_text(),
+        "run",
+        "replay",
+    );
     assert!(page.matches("&lt;script&gt;").count() > 20);
     for opening in ["<script", "<img", "</style>", "</title></style>"] {
         let expected = clean.matches(opening).count();
@@ -401,10 +396,8 @@ fn little_input_still_makes_a_page() {
 fn a_culprit_out_of_range_does_not_panic() {
     let history = stale().history();
     for culprit in [3, 100, usize::MAX] {
-        let counterexample = Counterexample {
-            culprit,
-            ..found(core_of(&history))
-        };
+        let mut counterexample = found(core_of(&history));
+        counterexample.culprit = culprit;
         page_of(&history, Some(counterexample));
     }
 }
@@ -423,10 +416,8 @@ fn a_large_counterexample_is_drawn_up_to_the_culprit() {
         );
     }
     let history = story.history();
-    let counterexample = Counterexample {
-        culprit: 150,
-        ..found(core_of(&history))
-    };
+    let mut counterexample = found(core_of(&history));
+    counterexample.culprit = 150;
     let page = page_of(&history, Some(counterexample));
     assert!(page.contains("40 of the 200 operations are drawn"));
     assert_eq!(page.matches("class=\"lane\"").count(), 40);

@@ -45,7 +45,7 @@ async fn play(
     let mut plan = Plan::default();
     plan.workload.clients = 4;
     (plan.workload.rate_per_s, plan.workload.rate_thousandths) = (rate / 1_000, rate % 1_000);
-    let workload = workloads::by_name("register").unwrap();
+    let workload: &dyn workloads::Workload = workloads::kinds::find("register").unwrap();
     let options = workload.defaults();
     let client = move |_| -> Box<dyn Client> { Box::new(Slow(Duration::from_millis(delay_ms))) };
     let load = Load {

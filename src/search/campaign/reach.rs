@@ -95,7 +95,7 @@ states that the definition cannot show: voter-restarted (needs events.vote)";
         assert!(expected.lines().all(|it| text.contains(it)), "{text}");
         let json = serde_json::json!(summary);
         assert_eq!(json["states"][""]["leader-changed"]["aimed"], 2);
-        let released: crate::campaign::Summary = serde_json::from_value(json).unwrap();
-        assert_eq!(released.runs[0].scenarios.len(), 2);
+        let stored: Summary = serde_json::from_value(json).unwrap();
+        assert_eq!(stored.runs[0].scenarios.len(), 2);
     }
 }

@@ -323,20 +323,6 @@ fn a_merge_names_only_its_own_copies() {
 }
 
 #[test]
-fn the_released_summary_has_the_same_json() {
-    let summary = shard("1/2", "ax a? b! b.");
-    // That type has no groups. They follow from the runs.
-    let text = serde_json::to_string(&Summary {
-        groups: Vec::new(),
-        ..summary.clone()
-    })
-    .unwrap();
-    let released: crate::campaign::Summary = serde_json::from_str(&text).unwrap();
-    assert_eq!(serde_json::to_string(&released).unwrap(), text);
-    assert_eq!(crate::campaign::render(&released), report::render(&summary));
-}
-
-#[test]
 fn a_merge_goes_beside_a_folder_that_has_plans() {
     let folder = tempfile::tempdir().unwrap();
     let out = folder.path().join("out");

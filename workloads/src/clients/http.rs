@@ -5,6 +5,3 @@ mod stream;
 
 pub use line::{Line, Reply, Request};
 pub use stream::{Next, Stream};
-
-#[doc(no_inline)]
-pub use crate::compat::http::*;

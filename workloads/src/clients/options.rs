@@ -20,14 +20,11 @@ use crate::kinds::{self, WorkloadKind};
 
 /// A client and its options: the `[client.NAME]` table of a system's definition.
 ///
-/// The options types of the built-in clients are frozen. An option that all clients share belongs
-/// here, and reaches them through [`Setting`].
+/// An option that all clients share belongs here, and reaches them through [`Setting`].
 #[derive(Debug, Clone)]
 pub struct ClientOptions {
     name: &'static str,
     protocol: Arc<dyn Protocol>,
-    /// The same options as a released type that has a successor.
-    twin: Option<Arc<dyn Protocol>>,
     /// The options as data, to compare them and to write those of a registered client.
     pub(super) table: Arc<Json>,
 }
@@ -63,7 +60,6 @@ impl ClientOptions {
         let table = Arc::new(serde_json::to_value(&options).unwrap_or_default());
         ClientOptions {
             name: P::name(),
-            twin: super::http::HttpOptions::twin_of(P::name(), &table),
             table,
             protocol: Arc::new(options),
         }
@@ -76,8 +72,7 @@ impl ClientOptions {
 
     /// Returns the options if they are those of the client `P`.
     pub fn of<P: Protocol>(&self) -> Option<&P> {
-        let mut forms = [&self.protocol].into_iter().chain(&self.twin);
-        forms.find_map(|form| (&**form as &dyn Any).downcast_ref())
+        (&*self.protocol as &dyn Any).downcast_ref()
     }
 
     /// Returns how the client runs this workload, or `None` if it cannot.

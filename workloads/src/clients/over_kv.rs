@@ -24,8 +24,6 @@ use histories::{Position, Value};
 
 use crate::client::Client;
 use crate::clients::Factory;
-#[doc(hidden, no_inline)]
-pub use crate::compat::over_kv::*;
 use crate::kinds::WorkloadKind;
 use crate::kinds::over_kv::{Change, Plan, Step};
 use crate::operation::{Completion, Invocation, Outcome};

@@ -157,36 +157,25 @@ impl WorkloadKind {
     }
 }
 
-/// A workload that a [`WorkloadKind`] describes.
-pub(crate) trait Described: Sync + Debug {
-    fn kind(&self) -> &WorkloadKind;
-}
-
-impl Described for WorkloadKind {
-    fn kind(&self) -> &WorkloadKind {
-        self
-    }
-}
-
-impl<T: Described> Workload for T {
+impl Workload for WorkloadKind {
     fn name(&self) -> &'static str {
-        self.kind().name
+        self.name
     }
 
     fn model(&self) -> Option<&'static str> {
-        self.kind().model.map(ModelKind::as_str)
+        self.model.map(ModelKind::as_str)
     }
 
     fn checks(&self) -> &'static [&'static str] {
-        names_of(self.kind().checks)
+        names_of(self.checks)
     }
 
     fn initial(&self) -> Option<Value> {
-        (self.kind().initial)()
+        (self.initial)()
     }
 
     fn read(&self) -> Option<&'static str> {
-        match self.kind().reads {
+        match self.reads {
             Reads::Pure(f) | Reads::From(f, _) | Reads::Draining(f) => Some(f),
             Reads::Polls => Some(kafka::POLL),
             Reads::Never | Reads::InTransactions => None,
@@ -194,11 +183,11 @@ impl<T: Described> Workload for T {
     }
 
     fn has_pure_reads(&self) -> bool {
-        matches!(self.kind().reads, Reads::Pure(_) | Reads::From(..))
+        matches!(self.reads, Reads::Pure(_) | Reads::From(..))
     }
 
     fn operations(&self) -> Vec<&'static str> {
-        match self.kind().draws {
+        match self.draws {
             Draws::ByWeight { weights, .. } | Draws::Mixed(&Recipe { weights, .. }) => {
                 weights.iter().map(|(f, _)| *f).collect()
             }
@@ -208,20 +197,20 @@ impl<T: Described> Workload for T {
     }
 
     fn optional(&self) -> &'static [&'static str] {
-        self.kind().optional
+        self.optional
     }
 
     fn defaults(&self) -> Options {
         Options {
-            keys: self.kind().keys,
-            ops_per_key: self.kind().ops_per_key,
+            keys: self.keys,
+            ops_per_key: self.ops_per_key,
             values: Values::Unique,
         }
     }
 
     fn generator(&self, seed: u64, context: &Context, options: &Options) -> Box<dyn Generator> {
         let client = context.client;
-        match self.kind().draws {
+        match self.draws {
             Draws::ByWeight {
                 weights,
                 argument,
@@ -236,11 +225,11 @@ impl<T: Described> Workload for T {
     }
 
     fn has_mix(&self) -> bool {
-        matches!(self.kind().draws, Draws::Mixed(_))
+        matches!(self.draws, Draws::Mixed(_))
     }
 
     fn has_text_values(&self) -> bool {
-        matches!(self.kind().draws, Draws::Mixed(recipe) if recipe.has_text_values)
+        matches!(self.draws, Draws::Mixed(recipe) if recipe.has_text_values)
     }
 
     fn transactions(
@@ -249,7 +238,7 @@ impl<T: Described> Workload for T {
         context: &Context,
         options: &TransactionOptions,
     ) -> Option<Box<dyn Generator>> {
-        let Draws::Transactions { write } = self.kind().draws else {
+        let Draws::Transactions { write } = self.draws else {
             return None;
         };
         let generator = Transactions::new(write, seed, context.client, options.clone());
@@ -258,7 +247,7 @@ impl<T: Described> Workload for T {
 
     fn final_reads(&self, keys: &KeyRing) -> Vec<Invocation> {
         let read = |key| {
-            let (f, value) = match self.kind().reads {
+            let (f, value) = match self.reads {
                 Reads::Never => return None,
                 Reads::InTransactions => return Some(read_of(key)),
                 Reads::Polls => return Some(kafka::poll(key, 0)),
@@ -276,11 +265,11 @@ impl<T: Described> Workload for T {
 
     fn is_unfinished(&self, _read: &Invocation, outcome: &Outcome) -> bool {
         let found_more = matches!(outcome, Outcome::Ok(value) if !value.is_nil());
-        found_more && matches!(self.kind().reads, Reads::Draining(_))
+        found_more && matches!(self.reads, Reads::Draining(_))
     }
 
     fn next_final_read(&self, read: &Invocation, outcome: &Outcome) -> Option<Invocation> {
-        match self.kind().reads {
+        match self.reads {
             Reads::Polls => kafka::next_poll(read, outcome),
             _ => self.is_unfinished(read, outcome).then(|| read.clone()),
         }

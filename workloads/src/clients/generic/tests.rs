@@ -8,10 +8,10 @@ use serde_json::json;
 use tokio::net::TcpListener;
 
 use crate::client::Client;
-use crate::clients::http::{Http, HttpOptions};
+use crate::clients::generic::{Http, client::Generic};
 use crate::clients::scripted::{Act, Scripted, answer, http, redirect};
 use crate::clients::testing::refusing;
-use crate::clients::{Login, Node, Setting, protocol};
+use crate::clients::{Login, Node, protocol};
 use crate::operation::{Completion, Invocation, Outcome};
 
 /// A timeout that no test reaches.
@@ -20,7 +20,7 @@ const NEVER_MS: u64 = 60_000;
 const SOON_MS: u64 = 500;
 
 /// Client 0 of these nodes.
-fn client(addresses: &[SocketAddr], timeout_ms: u64) -> Http {
+fn client(addresses: &[SocketAddr], timeout_ms: u64) -> Generic {
     let options = json!({
         "fail_pause_ms": 0,
         "answers": [
@@ -53,20 +53,14 @@ fn client(addresses: &[SocketAddr], timeout_ms: u64) -> Http {
             },
         },
     });
-    let options: HttpOptions = serde_json::from_value(options).expect("options");
+    let options: Http = serde_json::from_value(options).expect("options");
     let node = |(place, &address): (usize, &SocketAddr)| Node {
         name: format!("n{}", place + 1).into(),
         address,
     };
-    let setting = Setting {
-        seed: 1,
-        nodes: addresses.iter().enumerate().map(node).collect(),
-        timeout_ms,
-        workload: "kv".into(),
-        complaints: Default::default(),
-        log_folder: Default::default(),
-    };
-    let mut client = Http::new(0, &setting, Arc::new(options));
+    let nodes = addresses.iter().enumerate().map(node).collect();
+    let setting = protocol::Setting::new(1, nodes, "kv", timeout_ms, Default::default());
+    let mut client = Generic::of(0, &setting, options.0);
     client.open(40);
     client
 }
@@ -147,7 +141,7 @@ async fn outcomes_are_classified_conservatively() {
 async fn a_refused_login_fails() {
     let write = json!({ "path": "/", "answers": [{ "status": 200, "ok": "nil" }] });
     let options = json!({ "fail_pause_ms": 0, "operations": { "write": write } });
-    let options: Arc<HttpOptions> = Arc::new(serde_json::from_value(options).expect("options"));
+    let options: Arc<Http> = Arc::new(serde_json::from_value(options).expect("options"));
     for (token, expected) in [(Some("x"), Outcome::Fail), (None, Outcome::Info)] {
         let server = Scripted::start([answer(401, "who?")]).await;
         let (name, address) = ("n1".into(), server.address);

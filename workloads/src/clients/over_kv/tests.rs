@@ -6,7 +6,10 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex};
 
-use checkers::{Analysis, AnalysisContext, Cancel, Limits, ModelOptions, Verdict, linearizability};
+use checkers::analyses::{Analysis, AnalysisContext};
+use checkers::judge::linearizability;
+use checkers::models::ModelOptions;
+use checkers::{Cancel, Limits, Verdict};
 use histories::{History, Operation, Outcome as Recorded, Point};
 use seeds::{Purpose, Stream};
 
@@ -240,23 +243,16 @@ fn judge(
     let initial = workload.initial();
     let own = initial.clone();
     let checks = workload.checks().iter().map(move |name| {
-        let context = AnalysisContext {
-            settled_index: None,
-            consistency: &[],
-            initial: own.as_ref(),
-            linearizable: None,
-            limits: &Limits::default(),
-            cancel: &Cancel::new(),
-        };
+        let (limits, cancel) = (Limits::default(), Cancel::new());
+        let mut context = AnalysisContext::new(&limits, &cancel);
+        context.initial = own.as_ref();
         let analysis: Analysis = name.parse().expect("a check's name");
         let check = analysis.check(&history.operations(), &context);
         (format!("{name}: {:?}", check.reason), check.verdict)
     });
     let model = workload.model().into_iter().map(move |name| {
-        let options = ModelOptions {
-            initial: initial.clone(),
-            ..ModelOptions::new(name.parse().expect("a model's name"))
-        };
+        let options =
+            ModelOptions::new(name.parse().expect("a model's name")).with_initial(initial.clone());
         let (limits, cancel) = (Limits::default(), Cancel::new());
         let judged = linearizability(&history.operations(), &options, &limits, &cancel);
         let check = judged.expect("the workload's own operations").check;

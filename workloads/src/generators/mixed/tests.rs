@@ -256,7 +256,7 @@ fn every_operation_has_its_share_and_many_compare_and_sets_succeed() {
 
 #[test]
 fn appended_values_split_into_the_written_words() {
-    let workload = crate::by_name("kv").expect("a known workload");
+    let workload = crate::kinds::find("kv").expect("a known workload");
     let (done, _) = run(workload, &workload.defaults(), (7, 10, 500));
     let known: BTreeSet<Value> = done.iter().filter_map(|(_, i, _)| written(i)).collect();
     let mut longest = 0;

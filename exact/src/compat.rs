@@ -1,3 +1,0 @@
-//! Released names that the engine does not use.
-
-pub mod temporary;
