@@ -33,7 +33,9 @@ pub(crate) mod zoo;
 
 use std::cell::RefCell;
 use std::ffi::OsString;
+use std::io::{stderr, stdout};
 use std::process::ExitCode;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use basics::{Context, Error, ErrorKind, Result};
 use clap::{ArgMatches, FromArgMatches};
@@ -44,6 +46,7 @@ use crate::report::progress::{self, say};
 use crate::report::screen::Extent;
 use crate::report::{colour, json};
 use crate::run::controller;
+use crate::store::output::{self, Output};
 use crate::terminal::{inert, one_message};
 pub use command::Cli;
 use command::Command;
@@ -83,15 +86,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
     }
     let (cli, matches) = match parse(&args).map_err(crate::options::reworded) {
         Ok(parsed) => parsed,
-        Err(error) => {
-            // clap returns help and version output as errors, but they are not failures.
-            let _ = error.print();
-            return End::Command(if error.use_stderr() {
-                Exit::Usage
-            } else {
-                Exit::Valid
-            });
-        }
+        Err(error) => return End::Command(with_printing(print_usage(&error))),
     };
     let options = args
         .iter()
@@ -163,7 +158,22 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
     {
         print_json(&serde_json::json!({ "error": error }));
     }
-    End::Command(exit)
+    End::Command(with_printing(exit))
+}
+
+/// Prints a mistake in the command line, or the help or version, which clap also returns as errors.
+fn print_usage(error: &clap::Error) -> Exit {
+    if !error.use_stderr() {
+        note_printing(error.print());
+        return Exit::Valid;
+    }
+    // It repeats what was typed.
+    let text = error.to_string();
+    let _ = match inert(&text) {
+        same if same == text => error.print(),
+        escaped => output::send(escaped.as_bytes(), stderr()),
+    };
+    Exit::Usage
 }
 
 /// Prints an error, and returns its exit code. For a command that goes on after the error.
@@ -261,37 +271,53 @@ fn fail(exit: Exit, problem: impl std::fmt::Display) -> Exit {
 /// Writes JUnit XML if requested. A write failure worsens `exit`, so that a CI job does not pass
 /// without its report.
 fn write_junit<E: std::fmt::Display>(
-    path: Option<&std::path::Path>,
+    output: Option<Output>,
     exit: Exit,
     render: impl FnOnce() -> Result<String, E>,
 ) -> Exit {
-    let Some(path) = path else {
-        return exit;
-    };
-    let xml = render().map_err(|error| error.to_string());
-    let written = xml.and_then(|xml| std::fs::write(path, xml).map_err(|error| error.to_string()));
-    match written {
-        Ok(()) => exit,
-        Err(error) => {
-            let path = path.display();
-            say(format_args!("whitewater: failed to write {path}: {error}"));
-            exit.worse(Exit::NotRun)
-        }
+    let write = |output: Output| output.write(render().map_err(Error::failed)?);
+    match output.map(write) {
+        Some(Err(error)) => exit.worse(complain(error)),
+        _ => exit,
     }
 }
 
-/// Prints to standard output with control characters and CI commands escaped. Ignores write errors,
-/// such as a pipe closed by `head`.
+/// Prints to standard output with control characters and CI commands escaped. If an option sends a
+/// document there, the text goes to standard error instead.
 fn print(text: &str) {
-    use std::io::Write;
     ENDING.set(Ending::Printed);
     let text = inert(text);
+    if output::has_stdout() {
+        let _ = output::send(text.as_bytes(), stderr().lock());
+        return;
+    }
     let text = if colour::is_wanted() {
         colour::verdicts(&text)
     } else {
         text
     };
-    let _ = std::io::stdout().lock().write_all(text.as_bytes());
+    note_printing(output::send(text.as_bytes(), stdout().lock()));
+}
+
+static HAS_FAILED_TO_PRINT: AtomicBool = AtomicBool::new(false);
+
+/// Reports the first failure to write to standard output. The command goes on, since a run must heal
+/// its faults and store its verdict. A pipe that `head` has closed is no failure.
+fn note_printing(printed: std::io::Result<()>) {
+    if let Err(error) = printed
+        && error.kind() != std::io::ErrorKind::BrokenPipe
+        && !HAS_FAILED_TO_PRINT.swap(true, Ordering::Relaxed)
+    {
+        remark(format!("failed to write standard output: {error}"));
+    }
+}
+
+/// Worsens the exit code of a command whose result did not reach standard output.
+fn with_printing(exit: Exit) -> Exit {
+    match HAS_FAILED_TO_PRINT.swap(false, Ordering::Relaxed) {
+        true => exit.worse(Exit::NotRun),
+        false => exit,
+    }
 }
 
 /// Prints a document as JSON.

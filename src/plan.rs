@@ -16,6 +16,7 @@ pub(crate) mod for_maelstrom;
 pub(crate) mod format;
 mod groups;
 pub(crate) mod images;
+mod inputs;
 pub(crate) mod lacks;
 mod liveness;
 pub(crate) mod make;

@@ -74,8 +74,13 @@ pub(crate) fn write_verdict(outcome: &Outcome) -> basics::Result<()> {
 
 /// Returns the command that replays a run folder, quoted for a shell.
 pub(crate) fn replay_command(folder: &str) -> String {
-    let quoted = shlex::try_quote(folder).unwrap_or(folder.into());
-    format!("whitewater replay {quoted}")
+    command_on("replay", folder)
+}
+
+/// Returns the command that takes a run folder, quoted for a shell.
+pub(crate) fn command_on(command: &str, folder: &str) -> String {
+    let here = if folder.starts_with('-') { "./" } else { "" };
+    format!("whitewater {command} {here}{}", basics::shell_word(folder))
 }
 
 impl Outcome {

@@ -17,6 +17,8 @@ pub(crate) mod examination;
 pub(crate) mod log_times;
 #[cfg(target_os = "linux")]
 mod masks;
+pub(crate) mod output;
+pub(crate) mod records;
 pub(crate) mod rewind;
 pub(crate) mod stack;
 use std::fs;
@@ -30,6 +32,7 @@ use tempfile::NamedTempFile;
 pub use crate::options::DEFAULT_STORE;
 use crate::plan::PlanError;
 use crate::plan::format::Plan;
+use crate::terminal::inert;
 
 /// The part of a run folder that has the logs of the user's own tests.
 pub(crate) const TESTS: &str = "tests";
@@ -306,8 +309,11 @@ pub(crate) fn is_draft_of(original: &str, name: &str) -> bool {
     name.starts_with(&format!(".{original}.")) && name.ends_with(DRAFT_SUFFIX)
 }
 
-/// Replaces a file through a draft and a rename.
+/// Replaces a file of the store through a draft and a rename. Plain text is escaped as on the
+/// terminal, since a CI job may print it.
 pub(crate) fn replace(folder: &Path, name: &str, contents: &[u8]) -> Result<(), StoreError> {
+    let escaped = (name.ends_with(".txt")).then(|| inert(&String::from_utf8_lossy(contents)));
+    let contents = escaped.as_ref().map_or(contents, String::as_bytes);
     let path = folder.join(name);
     let written = draft_of(&path).and_then(|mut draft| {
         draft.as_file_mut().write_all(contents)?;

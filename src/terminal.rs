@@ -28,12 +28,21 @@ pub fn harmless(text: &str) -> Cow<'_, str> {
 /// Like `harmless`, but for whole lines on their way to a job's log: none remains a command to the
 /// CI system. Only here is it known what starts a line, since wrapping can put any word there.
 pub(crate) fn inert(lines: &str) -> String {
-    let lines = without_marks(harmless(lines), "\\u{23}");
+    without_commands(lines, "\\u{23}", "\\u{3a}")
+}
+
+/// Like `inert`, but uses character references, which preserve the document's meaning.
+pub(crate) fn inert_xml(xml: &str) -> String {
+    without_commands(xml, "&#35;", "&#58;")
+}
+
+fn without_commands(lines: &str, hash: &str, colon: &str) -> String {
+    let lines = without_marks(harmless(lines), hash);
     let line = |line: &str| {
         // GitHub's runner skips blanks, and may skip invisible characters.
         let start = line.trim_start_matches(|it: char| it == ' ' || !it.is_ascii());
         match start.starts_with("::") {
-            true => line.replacen(':', "\\u{3a}", 1),
+            true => line.replacen(':', colon, 1),
             false => line.to_owned(),
         }
     };
@@ -200,6 +209,7 @@ mod tests {
         ] {
             assert_eq!(inert(text), shown);
         }
+        assert_eq!(inert_xml("<a>##[b]\n::c</a>"), "<a>#&#35;[b]\n&#58;:c</a>");
         let json = harmless_json("\"##vso[a] ##[b]\"");
         assert_eq!(inert(&json), json);
         assert_eq!(

@@ -1,4 +1,4 @@
-//! Quotes what another program said, for a message.
+//! Quotes what another program said for a message, and words for a shell.
 
 use crate::secrets;
 
@@ -34,9 +34,23 @@ pub fn quoted(text: &str) -> String {
     }
 }
 
+/// Quotes a path, a name or a value for a command that the user may paste into a shell.
+pub fn shell_word(word: impl std::fmt::Display) -> String {
+    // No shell can pass this character on.
+    let word = word.to_string().replace('\0', "\\0");
+    shlex::try_quote(&word).unwrap_or_default().into_owned()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_shell_reads_a_word_as_it_was() {
+        for word in ["runs/a-1", "", "my runs; echo $(oops)", "it's \"*\""] {
+            assert_eq!(shlex::split(&shell_word(word)), Some(vec![word.to_owned()]));
+        }
+    }
 
     #[test]
     fn a_quote_is_one_readable_and_harmless_line() {

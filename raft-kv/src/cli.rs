@@ -103,8 +103,17 @@ pub struct Args {
 /// also with exit code 2.
 pub fn run(args: Args) -> ExitCode {
     if args.list_bugs {
-        print!("{}", list_bugs());
-        return ExitCode::SUCCESS;
+        use std::io::{ErrorKind, Write, stderr, stdout};
+        return match stdout().write_all(list_bugs().as_bytes()) {
+            Err(error) if error.kind() != ErrorKind::BrokenPipe => {
+                let _ = writeln!(
+                    stderr(),
+                    "raft-kv: failed to write standard output: {error}"
+                );
+                ExitCode::FAILURE
+            }
+            _ => ExitCode::SUCCESS,
+        };
     }
     let (log_format, asserts) = (args.log_format, args.assertions == "on");
     let trace = (args.trace == "on").then(open_trace).transpose();

@@ -28,9 +28,15 @@ pub fn campaign(args: &CampaignArgs, typed: &[String]) -> Result<Exit> {
     let Ended {
         summary,
         folder,
-        junit,
+        reports,
     } = nightly.run(wanted, &interrupt()?, tell)?;
-    let exit = summary::publish(&summary, &folder.path, &junit, &args.results, &args.output);
+    let exit = summary::publish(
+        &summary,
+        &folder.path,
+        &reports,
+        &args.results,
+        &args.output,
+    );
     if !summary.unfinished {
         folder.release();
     }

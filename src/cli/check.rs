@@ -16,7 +16,7 @@ use serde::Serialize;
 use super::bounds::Bounds;
 use super::{complain, print, print_json, print_verdict, remark, undecided};
 use crate::exit::Exit;
-use crate::import::input::{Source, history_file};
+use crate::import::input::Source;
 use crate::import::options::CheckOptions;
 use crate::import::{Checked, Numbers};
 use crate::judge::certificates::{self, WriteError};
@@ -26,6 +26,7 @@ use crate::plan::criteria::Criteria;
 use crate::plan::format::Plan;
 use crate::report::json::Document;
 use crate::report::{html, progress};
+use crate::store::output::{Output, Outputs};
 use crate::units::amount;
 
 /// `check`.
@@ -65,12 +66,15 @@ pub fn check(args: &CheckArgs) -> Result<Exit> {
         return Err(Error::usage("certificates are only for built-in models")
             .with_hint("leave out --certificate and --verify, or use --model"));
     }
-    let bounds = Bounds::new(&args.options.limits, args.output.json);
     let source = Source {
         file: &args.file,
         options: &args.options,
         remark: &remark,
     };
+    let mut outputs = Outputs::new(|| source.inputs()).with_json(args.output.json);
+    let report = outputs.claim_any("--report", args.report.as_deref())?;
+    let certificate = outputs.claim_any("--certificate", args.certificate.as_deref())?;
+    let bounds = Bounds::new(&args.options.limits, args.output.json);
     if let Some(certificate) = &args.verify {
         let prepared = source.prepare(Numbers::AsRead);
         bounds.end();
@@ -85,17 +89,20 @@ pub fn check(args: &CheckArgs) -> Result<Exit> {
     bounds.end();
     // The process exits next. Freeing millions of values would take a tenth of its time.
     let checked = ManuallyDrop::new(checked?);
-    let exit = show(args, &checked);
-    match &args.certificate {
+    let verdict = show(args, &checked);
+    let unwritten = report.and_then(|it| it.write(page(args, it.name(), &checked)).err());
+    let floor = unwritten.map_or(Exit::Valid, complain);
+    let exit = match &certificate {
         Some(file) => certify(
             args,
             file,
             &checked.history,
             model_of(&checked.criteria)?,
-            exit,
-        ),
-        None => Ok(exit),
-    }
+            verdict,
+        )?,
+        None => verdict,
+    };
+    Ok(exit.worse(floor))
 }
 
 /// Prints the verdict and returns its exit code.
@@ -108,29 +115,16 @@ fn show(args: &CheckArgs, checked: &Checked) -> Exit {
     } else {
         print_verdict(&checked.text_within(progress::extent()));
     }
-    let exit = Exit::from(judged.report.verdict);
-    let Some(file) = &args.report else {
-        return exit;
-    };
-    match write_report(args, file, checked).or_usage(format!("failed to write {}", file.display()))
-    {
-        Ok(()) => exit,
-        Err(error) => exit.worse(complain(error)),
-    }
+    Exit::from(judged.report.verdict)
 }
 
-fn write_report(args: &CheckArgs, file: &Path, checked: &Checked) -> std::io::Result<()> {
+/// Renders the report that is to be written to `file`.
+fn page(args: &CheckArgs, file: &Path, checked: &Checked) -> String {
     let Checked {
         history,
         criteria,
         judged,
     } = checked;
-    let source = history_file(&args.file)
-        .ok()
-        .and_then(|it| it.canonicalize().ok());
-    if source.is_some() && source == file.canonicalize().ok() {
-        return Err(std::io::Error::other("that is the history itself"));
-    }
     let typed: Vec<String> = std::env::args_os()
         .skip(1)
         .map(|word| word.to_string_lossy().into_owned())
@@ -157,13 +151,13 @@ fn write_report(args: &CheckArgs, file: &Path, checked: &Checked) -> std::io::Re
         unavailable: &[],
         messages: None,
     };
-    std::fs::write(file, page.render())
+    page.render()
 }
 
 /// Writes the certificate for a valid verdict. Returns a failing exit code if none is written.
 fn certify(
     args: &CheckArgs,
-    file: &Path,
+    file: &Output,
     history: &History,
     model: &ModelOptions,
     exit: Exit,
@@ -190,14 +184,13 @@ fn certify(
     match certificates::write(file, &certificate, &operations, model) {
         Ok(accepted) => {
             remark(format!(
-                "{} orders {} operations on {}, and is verified",
-                file.display(),
+                "{file} orders {} operations on {}, and is verified",
                 accepted.placed,
                 amount(accepted.parts, "key")
             ));
             Ok(exit)
         }
-        Err(WriteError::File(error)) => Err(error).or_usage(NONE),
+        Err(WriteError::File(error)) => Err(error.within(NONE)),
         Err(error @ WriteError::Refused(_)) => none(Error::failed(error), DEFECT),
     }
 }

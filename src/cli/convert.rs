@@ -1,14 +1,14 @@
 //! `whitewater convert`: write a history in another format.
 
 use std::fs::{self, File};
-use std::io::{self, BufWriter, Write};
+use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::Duration;
 
 use basics::{Context, Error, Result};
 use clap::Args;
-use histories::{Format, History};
+use histories::{Format, History, WriteError};
 
 use super::remark;
 use crate::exit::Exit;
@@ -20,7 +20,7 @@ use crate::import::store::Test;
 use crate::interrupt::{ENDED_BY_SIGNAL, Interrupt};
 use crate::notes::Note;
 use crate::plan::criteria::Criteria;
-use crate::store;
+use crate::store::output::{Output, Outputs};
 
 /// The options of `convert`.
 #[derive(Debug, Clone, Args)]
@@ -29,7 +29,7 @@ pub struct ConvertArgs {
     /// A history file, a run directory, or - for standard input
     #[arg(value_name = "IN")]
     pub input: PathBuf,
-    /// The output file; an existing file is overwritten only with --force
+    /// The output file, or - for standard output; an existing file is overwritten only with --force
     #[arg(value_name = "OUT")]
     pub output: PathBuf,
     /// More files. The last file is then the output, and all others are read as one history
@@ -39,7 +39,7 @@ pub struct ConvertArgs {
     #[arg(long, value_name = "FORMAT", default_value = "auto")]
     pub from: String,
     /// The format of OUT: jsonl, binary, jepsen-log, edn, elle-json or porcupine-kv; auto uses the
-    /// extension: .jsonl, .bin, .log, .edn or .json
+    /// extension: .jsonl, .bin, .log, .edn or .json, and jsonl for -
     #[arg(long, value_name = "FORMAT", default_value = "auto")]
     pub to: String,
     /// Where to find keys in IN, as for `check --keys`
@@ -70,12 +70,10 @@ pub fn convert(args: &ConvertArgs) -> Result<Exit> {
     let mut more_files = [std::slice::from_ref(&args.output), &args.more_files].concat();
     let output = &more_files.pop().unwrap_or_default();
     let format = match args.to.as_str() {
+        "auto" if output == "-" => Format::Jsonl,
         "auto" => format_from_extension(output)?,
         name => format_named(name)?,
     };
-    if output.exists() && !args.force {
-        return Err(exists(output));
-    }
     let options = CheckOptions {
         more_files,
         records: args.records.clone(),
@@ -89,6 +87,8 @@ pub fn convert(args: &ConvertArgs) -> Result<Exit> {
         options: &options,
         remark: &remark,
     };
+    let mut outputs = Outputs::new(|| source.inputs()).with_force(args.force);
+    let output = &outputs.claim("OUT", output)?;
     let (mut history, _) = source.read()?;
     // OUT would have invocations, and no longer show that their arguments are made up.
     require_invocations(&history, &Criteria::default())
@@ -101,10 +101,11 @@ pub fn convert(args: &ConvertArgs) -> Result<Exit> {
     {
         test.append_to(&mut history);
     }
-    write(&history, format, output, args.force)?;
+    write(&history, format, output)?;
     if let Some(initial) = history.origin().and_then(|origin| origin.initial.clone()) {
         remark(format!(
-            "{format} has no place for the initial value: check it with --initial '{initial}'"
+            "{format} has no place for the initial value: check it with --initial {}",
+            basics::shell_word(initial)
         ));
     }
     let left_out = histories::left_out(&history, format);
@@ -115,8 +116,7 @@ pub fn convert(args: &ConvertArgs) -> Result<Exit> {
         ));
     }
     remark(format!(
-        "{} holds {} events, as {format}",
-        output.display(),
+        "{output} holds {} events, as {format}",
         history.events.len()
     ));
     Ok(Exit::Valid)
@@ -138,21 +138,17 @@ fn format_from_extension(file: &Path) -> Result<Format> {
     })
 }
 
-/// Writes the history to a temporary file, verifies that it reads back unchanged, and moves it into
-/// place. OUT is always either the old file or the complete new one.
-fn write(history: &History, format: Format, output: &Path, force: bool) -> Result<()> {
+/// Writes the history, which reaches `output` only if it reads back unchanged.
+fn write(history: &History, format: Format, output: &Output) -> Result<()> {
     // From before the draft exists, so that no signal leaves it behind.
     let interrupt = Interrupt::listen();
-    let draft = store::draft_of(output).or_usage("cannot be written");
-    let (file, draft) = draft
-        .map_err(|why| why.within(output.display()))?
-        .into_parts();
-    if let Ok(interrupt) = interrupt {
-        remove_on_signal(interrupt, draft.to_path_buf());
-    }
-    write_into(file, history, format).map_err(|why| why.within(output.display()))?;
-    verify_round_trip(history, format, &draft, output)?;
-    put_in_place(&draft, output, force)
+    output.write_with(|draft| {
+        if let Ok(interrupt) = interrupt {
+            remove_on_signal(interrupt, draft.path().to_owned());
+        }
+        write_into(draft.as_file(), history, format, output)?;
+        verify_round_trip(history, format, draft.path(), output)
+    })
 }
 
 /// Removes the partial file and exits, once a signal comes.
@@ -166,17 +162,17 @@ fn remove_on_signal(interrupt: Interrupt, partial: PathBuf) {
     });
 }
 
-fn write_into(file: File, history: &History, format: Format) -> Result<()> {
+fn write_into(file: &File, history: &History, format: Format, name: &Output) -> Result<()> {
     let mut out = BufWriter::new(file);
-    histories::write(history, format, &mut out).map_err(Error::usage)?;
-    out.flush()
-        .and_then(|()| out.get_ref().sync_all())
-        .or_usage("cannot be written")
+    match histories::write(history, format, &mut out) {
+        Ok(()) => out.flush().or_failed(name.failure()),
+        Err(WriteError::Io(error)) => Err(error).or_failed(name.failure()),
+        Err(error) => Err(Error::usage(error).within(name)),
+    }
 }
 
 /// Reads the output back to detect data that the format cannot express.
-fn verify_round_trip(history: &History, format: Format, path: &Path, output: &Path) -> Result<()> {
-    let name = output.display();
+fn verify_round_trip(history: &History, format: Format, path: &Path, name: &Output) -> Result<()> {
     let again = histories::read_file(path, Some(format)).map_err(|error| {
         let kind = error.kind;
         Error::usage(format!(
@@ -184,45 +180,4 @@ fn verify_round_trip(history: &History, format: Format, path: &Path, output: &Pa
         ))
     })?;
     histories::compare(history, &again, format).or_usage(name)
-}
-
-/// Moves the temporary file to `output`.
-fn put_in_place(temporary: &Path, output: &Path, force: bool) -> Result<()> {
-    let cannot = |error: io::Error| {
-        Error::usage("cannot be written")
-            .with_source(error)
-            .within(output.display())
-    };
-    if force {
-        return fs::rename(temporary, output).map_err(cannot);
-    }
-    // Unlike a rename, a hard link never replaces a file created in the meantime.
-    match fs::hard_link(temporary, output) {
-        Ok(()) => Ok(()),
-        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Err(exists(output)),
-        Err(_) if !output.exists() => fs::rename(temporary, output).map_err(cannot),
-        Err(_) => Err(exists(output)),
-    }
-}
-
-fn exists(output: &Path) -> Error {
-    Error::usage(format!("{} exists already", output.display())).with_hint("--force overwrites it")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Processes in two containers can have the same number.
-    #[test]
-    fn a_file_beside_the_output_is_left_alone() {
-        let folder = tempfile::tempdir().unwrap();
-        let output = folder.path().join("out.jsonl");
-        let beside = output.with_file_name(format!(".out.jsonl.{}.new", std::process::id()));
-        fs::write(&beside, "mine").unwrap();
-        let history = History::from_operations(&[]);
-        write(&history, Format::Jsonl, &output, false).unwrap();
-        assert_eq!(fs::read_to_string(beside).unwrap(), "mine");
-        assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 2);
-    }
 }

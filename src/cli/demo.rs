@@ -79,7 +79,7 @@ pub fn demo(args: &DemoArgs) -> Result<Exit> {
     });
     let exit = run::make_each(plans, store, &Default::default())?;
     if exit == Exit::Valid {
-        let (programs, store) = (programs.display(), store.display());
+        let (programs, store) = (programs.display(), basics::shell_word(store.display()));
         print(&format!(
             "\nevery demo is valid\nprograms: {programs}\nreports:  whitewater serve --store {store}\n"
         ));
@@ -93,7 +93,8 @@ fn write_programs(store: &Path) -> io::Result<PathBuf> {
     let folder = std::path::absolute(store)?.join("demo-programs");
     std::fs::create_dir_all(&folder)?;
     for (name, text) in FILES.iter().filter(|(name, _)| !folder.join(name).exists()) {
-        std::fs::write(folder.join(name), text)?;
+        // Half a program would be kept as one that the user has edited.
+        crate::store::replace(&folder, name, text.as_bytes()).map_err(io::Error::other)?;
     }
     Ok(folder)
 }

@@ -9,7 +9,7 @@ use clap::Args;
 use serde_json::json;
 
 use super::replay::ProgramArgs;
-use super::shrink::{not_reproduced, save, save_step};
+use super::shrink::{not_reproduced, open, save_step};
 use super::{interrupt, print, print_json};
 use crate::exit::Exit;
 use crate::options::{OutputArgs, StoreArgs};
@@ -19,7 +19,6 @@ use crate::report::progress::inform;
 use crate::search::campaign::options::JobsArgs;
 use crate::search::explain::{self, Explanation, TIMES};
 use crate::search::runner::Runner;
-use crate::search::shrink::Original;
 use crate::search::trials::Bench;
 use crate::terminal::{hanging, one_line};
 use crate::units::{amount, ms, time_ms};
@@ -58,14 +57,14 @@ pub struct ExplainArgs {
 
 /// Makes the experiments, writes the minimal plan and prints what they showed.
 pub fn explain(args: &ExplainArgs) -> Result<Exit> {
-    let mut original = Original::read(&args.run, |plan| args.programs.apply(plan, &args.run))?;
+    let out = (args.out.clone()).unwrap_or_else(|| args.run.join("minimal.toml"));
+    let (mut original, out) = open(&args.run, &args.programs, &out, &args.output)?;
     let (stored_plan, interrupt) = (original.plan.clone(), interrupt()?);
     if args.deterministic {
         original.plan.make_deterministic();
         original.plan.validate().map_err(Error::usage)?;
     }
     let goal = original.goal(args.any);
-    let out = (args.out.clone()).unwrap_or_else(|| args.run.join("minimal.toml"));
     let runner = Runner::of_plan(
         &original.plan,
         &args.store.store,
@@ -95,7 +94,7 @@ pub fn explain(args: &ExplainArgs) -> Result<Exit> {
     else {
         return not_reproduced(bench);
     };
-    let saved = save(&out, &explanation.plan);
+    let saved = out.write(&explanation.plan);
     let minimal_run = bench.keep_example(&args.run);
     if args.output.json {
         print_json(&json!({
@@ -103,7 +102,7 @@ pub fn explain(args: &ExplainArgs) -> Result<Exit> {
             "explanation": explanation,
             "stack": taken,
             "others": Vec::from_iter(bench.others.keys()),
-            "plan": out.to_string_lossy(),
+            "plan": out.name().to_string_lossy(),
             "runs": bench.all.runs,
             "elapsed_ms": bench.elapsed_ms(),
         }));
@@ -128,7 +127,7 @@ pub fn explain(args: &ExplainArgs) -> Result<Exit> {
         text += &format!(
             "\n{}plan: {}\n",
             hanging("", &one_line(&format!("{goal}: {}.", explanation.sentence))),
-            one_line(&out.to_string_lossy())
+            one_line(&out.to_string())
         );
         print(&text);
     }

@@ -5,8 +5,7 @@ mod procfile;
 mod requests;
 
 use std::ffi::OsString;
-use std::fs::File;
-use std::io::{BufRead, ErrorKind, IsTerminal, Write};
+use std::io::{BufRead, IsTerminal};
 use std::path::{Path, PathBuf};
 
 use basics::{Context, Error, Result};
@@ -16,6 +15,7 @@ use systems::definition::Definition;
 use super::print;
 use crate::exit::Exit;
 use crate::report::progress::say;
+use crate::store::output::Outputs;
 use crate::terminal::{hanging, harmless};
 
 /// The options of `init`.
@@ -234,7 +234,7 @@ pub fn init(options @ InitOptions { args, .. }: &InitOptions) -> Result<Exit> {
         return Err(Error::usage(why));
     };
     let text = definition(&answers, &words, &args.dir);
-    finish(args, &answers, text)
+    finish(options, &answers, text)
 }
 
 fn from_commands(options @ InitOptions { args, .. }: &InitOptions) -> Result<Exit> {
@@ -249,7 +249,7 @@ fn from_commands(options @ InitOptions { args, .. }: &InitOptions) -> Result<Exi
         ..Answers::unasked(options, None)
     };
     remark(&converted.remarks);
-    finish(args, &answers, answers.around(&converted.text))
+    finish(options, &answers, answers.around(&converted.text))
 }
 
 fn remark(remarks: &[String]) {
@@ -281,11 +281,15 @@ fn from_compose(options @ InitOptions { args, .. }: &InitOptions, file: &Path) -
             .push_str(&filled(&answers.client_table(), &answers));
     }
     remark(&Vec::from_iter(converted.remarks));
-    finish(args, &answers, converted.text)
+    finish(options, &answers, converted.text)
 }
 
 /// Checks a definition, and writes it with its client.
-fn finish(args: &InitArgs, answers: &Answers, text: String) -> Result<Exit> {
+fn finish(
+    options @ InitOptions { args, .. }: &InitOptions,
+    answers: &Answers,
+    text: String,
+) -> Result<Exit> {
     Definition::parse(&text).map_err(Error::usage)?;
     let path = args.dir.join(format!("{}.toml", answers.name));
     let mut files = vec![(path.clone(), text)];
@@ -295,40 +299,23 @@ fn finish(args: &InitArgs, answers: &Answers, text: String) -> Result<Exit> {
     }
     std::fs::create_dir_all(&args.dir)
         .or_usage(format!("failed to create {}", args.dir.display()))?;
-    write(&files, args.force)?;
+    let inputs = || Vec::from_iter(options.compose.iter().chain(&options.procfile).cloned());
+    let mut outputs = Outputs::new(inputs).with_force(args.force);
+    // None is written if one is refused.
+    let claimed = files.iter().map(|(path, _)| outputs.claim("init", path));
+    for (output, (_, text)) in claimed.collect::<Result<Vec<_>>>()?.iter().zip(&files) {
+        output.write(text)?;
+        print(&format!("wrote {output}\n"));
+    }
     let shown = match path.has_root() || path.components().count() > 1 {
         true => path.display().to_string(),
         false => format!("./{}", path.display()),
     };
+    let shown = basics::shell_word(shown);
     print(&format!(
         "Look through what the comments say, then:\n  whitewater doctor --system {shown}\n  whitewater run --system {shown}\n"
     ));
     Ok(Exit::Valid)
-}
-
-/// Writes the files. Unless `overwrite` is set, writes none if any already exists.
-fn write(files: &[(PathBuf, String)], overwrite: bool) -> Result<()> {
-    let exists_error = |path: &Path| {
-        let path = path.display();
-        Error::usage(format!("{path} already exists")).with_hint("--force overwrites it")
-    };
-    let taken = files.iter().find(|(path, _)| !overwrite && path.exists());
-    if let Some((path, _)) = taken {
-        return Err(exists_error(path));
-    }
-    for (path, text) in files {
-        let file = match overwrite {
-            true => File::create(path),
-            false => File::create_new(path),
-        };
-        let written = file.and_then(|mut file| file.write_all(text.as_bytes()));
-        written.map_err(|error| match error.kind() {
-            ErrorKind::AlreadyExists => exists_error(path),
-            _ => Error::usage(format!("failed to write {}", path.display())).with_source(error),
-        })?;
-        print(&format!("wrote {}\n", path.display()));
-    }
-    Ok(())
 }
 
 fn ask(

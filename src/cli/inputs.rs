@@ -11,6 +11,7 @@ use systems::parse;
 use super::command::Command;
 use crate::plan::format::Plan;
 use crate::plan::options::PlanArgs;
+use crate::report::command_on;
 use crate::search::campaign::SUMMARY_FILE;
 use crate::search::campaign::options::CampaignArgs;
 use crate::store::RunFolder;
@@ -116,7 +117,7 @@ impl Input {
             return Some(error.with_hint(format!("name its directory, {}", folder.display())));
         }
         Some(match command {
-            Some(it) => error.with_hint(format!("`whitewater {it} {}`", path.display())),
+            Some(it) => error.with_hint(format!("`{}`", command_on(it, &path.to_string_lossy()))),
             None => error,
         })
     }
@@ -138,7 +139,7 @@ fn kinds(path: &Path) -> Vec<Kind> {
     } else if bytes > WHOLE_BYTES_MAX {
         vec![(Kind::History, begins_as_history(path))]
     } else {
-        let text = std::fs::read_to_string(path).unwrap_or_default();
+        let text = basics::read_text(path).unwrap_or_default();
         match parse::toml::<toml::Table>(&text) {
             Ok(table) if !table.is_empty() => vec![
                 (Kind::Definition, Definition::parse(&text).is_ok()),

@@ -10,9 +10,10 @@ use crate::exit::Exit;
 use crate::options::OutputArgs;
 use crate::options::StoreArgs;
 use crate::report::progress::{inform, say};
-use crate::search::campaign::report::withdraw;
 use crate::search::known::{self, Behaviour, Listed, Row, Search, Table};
+use crate::search::nightly::reports::Reports;
 use crate::search::recipe;
+use crate::store::output::Outputs;
 use crate::units::amount;
 use crate::units::time_ms;
 
@@ -64,7 +65,9 @@ pub struct KnownArgs {
 
 /// Lists the known behaviours, or runs the selected ones and prints the results.
 pub fn known(args: &KnownArgs) -> Result<Exit> {
-    withdraw(args.junit.as_deref(), None);
+    let outputs = Outputs::new(|| Vec::from_iter(args.binary.clone())).with_json(args.output.json);
+    let outputs = outputs.creating(&args.store.store);
+    let junit = Reports::claim(outputs, args.junit.as_deref(), None)?.junit;
     let table = Table::builtin().map_err(Error::failed)?;
     let named: Result<Vec<&Behaviour>, _> = args
         .behaviours
@@ -124,9 +127,7 @@ pub fn known(args: &KnownArgs) -> Result<Exit> {
     }
     let statuses: Vec<_> = rows.iter().map(|row| row.status).collect();
     let exit = recipe::exit(&statuses, behaviours.len());
-    Ok(write_junit(args.junit.as_deref(), exit, || {
-        known::render_junit(&rows)
-    }))
+    Ok(write_junit(junit, exit, || known::render_junit(&rows)))
 }
 
 /// Downloads the programs that these behaviours need and prints their paths.

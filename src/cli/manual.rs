@@ -7,6 +7,7 @@ use clap::Args;
 
 use super::{help, print};
 use crate::exit::Exit;
+use crate::store::output::Outputs;
 
 /// The link and the text of each page in docs/SUMMARY.md.
 const PAGES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/pages.rs"));
@@ -130,7 +131,16 @@ pub fn completions(args: &CompletionsArgs) -> Result<Exit> {
 /// Writes a man page for each command.
 pub fn man(args: &ManArgs) -> Result<Exit> {
     std::fs::create_dir_all(&args.folder)
-        .and_then(|()| clap_mangen::generate_to(help::command(), &args.folder))
-        .or_usage(format!("failed to write into {}", args.folder.display()))?;
+        .or_usage(format!("failed to create {}", args.folder.display()))?;
+    let mut whole = help::command().disable_help_subcommand(true);
+    whole.build();
+    let commands = whole.get_subcommands().filter(|it| !it.is_hide_set());
+    for command in commands.chain([&whole]) {
+        let (page, mut text) = (clap_mangen::Man::new(command.clone()), Vec::new());
+        page.render(&mut text)
+            .or_failed("failed to render a page")?;
+        let path = args.folder.join(page.get_filename());
+        Outputs::new(Vec::new).claim("man", &path)?.write(text)?;
+    }
     Ok(Exit::Valid)
 }

@@ -9,9 +9,10 @@ use super::summary::publish;
 use crate::exit::Exit;
 use crate::options::OutputArgs;
 use crate::search::campaign::options::SummaryArgs;
-use crate::search::campaign::report::withdraw;
 use crate::search::merge;
+use crate::search::nightly::reports::Reports;
 use crate::search::nightly::results;
+use crate::store::output::Outputs;
 
 /// The options of `merge`.
 #[derive(Debug, Clone, Args)]
@@ -37,12 +38,21 @@ pub struct MergeArgs {
 
 /// Joins the campaigns, copies their evidence and writes the summary.
 pub fn merge(args: &MergeArgs) -> Result<Exit> {
-    withdraw(args.junit.as_deref(), args.results.summary.as_deref());
+    let (junit, page) = (args.junit.as_deref(), args.results.summary.as_deref());
+    let inputs = || merge::inputs(args.sources.iter().chain(&args.results.against));
+    let outputs = Outputs::new(inputs).with_json(args.output.json);
+    Reports::claim(outputs.creating(&args.out), junit, page)?;
     let (mut merged, sources) = merge::gather(&args.sources)?;
     merged.allow_untried(args.results.untried);
     results::judge(&mut merged, &args.results)?;
     let out = merge::create_folder(&args.out, args.junit.is_none())?;
+    let reports = Reports::beside(&out, junit, page)?;
     merge::collect_evidence(&mut merged, &sources, &out);
-    let junit = args.junit.clone().unwrap_or_else(|| out.join("junit.xml"));
-    Ok(publish(&merged, &out, &junit, &args.results, &args.output))
+    Ok(publish(
+        &merged,
+        &out,
+        &reports,
+        &args.results,
+        &args.output,
+    ))
 }

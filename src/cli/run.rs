@@ -12,6 +12,7 @@ use crate::plan::for_maelstrom::make::{plan_of, remarks};
 use crate::plan::for_maelstrom::options::MaelstromCommand;
 use crate::plan::format::Plan;
 use crate::plan::options::RunArgs;
+use crate::report::command_on;
 use crate::report::json::Document;
 use crate::report::progress::{Display, Outline, extent, inform};
 use crate::search::images::{self, Imaged};
@@ -143,8 +144,8 @@ fn tell(outcome: &Outcome, output: &OutputArgs) {
         print_verdict(&text);
         if outcome.exit() == Exit::Violation {
             inform(format_args!(
-                "to find its cause: whitewater explain {}",
-                outcome.folder.path().display()
+                "to find its cause: {}",
+                command_on("explain", &outcome.folder.path().to_string_lossy())
             ));
             if let Some(options) = outcome.plan.debugger_options() {
                 inform(format_args!(

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use basics::{Context, Result};
+use basics::{Error, Result};
 use clap::Args;
 
 use super::replay::ProgramArgs;
@@ -19,6 +19,8 @@ use crate::search::rate::Rate;
 use crate::search::runner::Runner;
 use crate::search::shrink::{Original, Search, plan_file};
 use crate::search::trials::{Bench, Trials};
+use crate::store::output::{Output, Outputs};
+use crate::store::{RunFolder, records};
 use crate::units::time_ms;
 use crate::units::{amount, ms};
 
@@ -58,10 +60,9 @@ pub struct ShrinkArgs {
 /// Shrinks the run's plan, reports each step and prints the result.
 pub fn shrink(args: &ShrinkArgs) -> Result<Exit> {
     let start = Instant::now();
-    let relocate = |plan: &mut _| args.programs.apply(plan, &args.run);
-    let original = Original::read(&args.run, relocate)?;
-    let goal = original.goal(args.any);
     let out = (args.out.clone()).unwrap_or_else(|| args.run.join("shrunk.toml"));
+    let (original, out) = open(&args.run, &args.programs, &out, &args.output)?;
+    let goal = original.goal(args.any);
     let runner = Runner::of_plan(
         &original.plan,
         &args.store.store,
@@ -84,22 +85,15 @@ pub fn shrink(args: &ShrinkArgs) -> Result<Exit> {
     } else {
         rate
     };
-    save(
-        &out,
-        &plan_file(
-            &plan,
-            goal.0.as_ref(),
-            measured,
-            &format!("Fails {}.", rate.with_interval()),
-        ),
-    )?;
+    let note = format!("Fails {}.", rate.with_interval());
+    out.write(plan_file(&plan, goal.0.as_ref(), measured, &note))?;
     if !is_complete {
         inform("not every step was tried (hint: a longer --time)");
     }
     print(&match args.output.json {
         true => {
             json::to_text(&serde_json::json!({
-                "plan": out.to_string_lossy(),
+                "plan": out.name().to_string_lossy(),
                 "signature": original.signature,
                 "before": sizes(&original.plan),
                 "after": sizes(&plan),
@@ -109,11 +103,7 @@ pub fn shrink(args: &ShrinkArgs) -> Result<Exit> {
                 "elapsed_ms": ms(start.elapsed()),
             })) + "\n"
         }
-        false => format!(
-            "{}; fails {rate}: {}\n",
-            changes(&original.plan, &plan),
-            out.display()
-        ),
+        false => format!("{}; fails {rate}: {out}\n", changes(&original.plan, &plan)),
     });
     match (bench.error.take(), rate.failed) {
         (Some(error), _) => Err(error),
@@ -124,22 +114,34 @@ pub fn shrink(args: &ShrinkArgs) -> Result<Exit> {
     }
 }
 
+/// Reads an invalid run, and claims `out` for a smaller plan.
+pub(super) fn open(
+    run: &Path,
+    programs: &ProgramArgs,
+    out: &Path,
+    output: &OutputArgs,
+) -> Result<(Original, Output)> {
+    let plan = RunFolder::open(run).and_then(|folder| folder.read_plan());
+    let mut plan = plan.map_err(Error::usage)?;
+    programs.apply(&mut plan, run)?;
+    let inputs = || [records::of_run(run), plan.inputs()].concat();
+    let out = Outputs::new(inputs)
+        .with_json(output.json)
+        .claim("--out", out)?;
+    Ok((Original::of_plan(run, plan)?, out))
+}
+
 /// Reports a better plan and saves it at once, so that a kill loses one step.
-pub(super) fn save_step(original: &Original, goal: &Goal, plan: &Plan, rate: Rate, out: &Path) {
+pub(super) fn save_step(original: &Original, goal: &Goal, plan: &Plan, rate: Rate, out: &Output) {
     inform(format_args!(
         "{}: fails {rate}",
         changes(&original.plan, plan)
     ));
     let note = format!("The search did not end. This step failed {rate} runs.");
-    let saved = save(
-        out,
-        &plan_file(plan, goal.0.as_ref(), Rate::default(), &note),
-    );
-    saved.unwrap_or_else(|error| remark(error.to_string()));
-}
-
-pub(super) fn save(out: &Path, text: &str) -> Result<()> {
-    std::fs::write(out, text).or_failed(format!("failed to write {}", out.display()))
+    if !out.is_stream() {
+        let saved = out.write(plan_file(plan, goal.0.as_ref(), Rate::default(), &note));
+        saved.unwrap_or_else(|error| remark(error.to_string()));
+    }
 }
 
 pub(super) fn not_reproduced(mut bench: Bench) -> Result<Exit> {

@@ -14,20 +14,22 @@ use crate::report::screen::Extent;
 use crate::search::campaign::Summary;
 use crate::search::campaign::options::SummaryArgs;
 use crate::search::campaign::report;
+use crate::search::nightly::reports::Reports;
 use crate::search::nightly::results;
 
 /// Writes, prints and uploads the summary. Returns the command's exit code.
 pub fn publish(
     summary: &Summary,
     folder: &Path,
-    junit: &Path,
+    reports: &Reports,
     args: &SummaryArgs,
     output: &OutputArgs,
 ) -> Exit {
-    let mut complaints = results::write(summary, folder, junit, args);
+    let mut complaints = report::save(summary, folder);
+    complaints.extend(reports.write(summary));
     print(&match output.json {
         true => json::to_text(summary) + "\n",
-        false => text(summary, folder, junit),
+        false => text(summary, folder, reports),
     });
     // For shards, the merge annotates.
     if summary.shard.is_none() && std::env::var_os("GITHUB_ACTIONS").is_some_and(|it| it == "true")
@@ -48,12 +50,12 @@ pub fn publish(
     }
 }
 
-fn text(summary: &Summary, folder: &Path, junit: &Path) -> String {
+fn text(summary: &Summary, folder: &Path, reports: &Reports) -> String {
     let paths = format!(
         "report:   {}\nevidence: {}\njunit:    {}\n",
         folder.join("report.html").display(),
         folder.display(),
-        junit.display()
+        String::from_iter(reports.junit.iter().map(ToString::to_string))
     );
     if summary.verdict != Verdict::Invalid || extent() == Extent::Whole {
         return report::render(summary) + &paths;

@@ -11,8 +11,9 @@ use super::{interrupt, print, print_json, write_junit};
 use crate::exit::Exit;
 use crate::options::{OutputArgs, StoreArgs};
 use crate::report::progress::inform;
-use crate::search::campaign::report::withdraw;
+use crate::search::nightly::reports::Reports;
 use crate::search::zoo::{self, Method, Row, Zoo};
+use crate::store::output::Outputs;
 use crate::units::amount;
 use crate::units::time_ms;
 
@@ -65,7 +66,9 @@ pub struct ZooArgs {
 
 /// Searches for the bugs, reports each result and prints the table.
 pub fn zoo(args: &ZooArgs) -> Result<Exit> {
-    withdraw(args.junit.as_deref(), None);
+    let outputs = Outputs::new(Vec::new).with_json(args.output.json);
+    let outputs = outputs.creating(&args.store.store);
+    let junit = Reports::claim(outputs, args.junit.as_deref(), None)?.junit;
     let named: Result<Vec<Bug>, _> = args.bugs.iter().map(|name| Bug::from_str(name)).collect();
     let mut bugs = named.map_err(Error::usage)?;
     if bugs.is_empty() {
@@ -101,9 +104,7 @@ pub fn zoo(args: &ZooArgs) -> Result<Exit> {
         false => print(&zoo::render(&rows)),
     }
     let exit = zoo::exit(&rows, bugs.len());
-    Ok(write_junit(args.junit.as_deref(), exit, || {
-        zoo::render_junit(&rows)
-    }))
+    Ok(write_junit(junit, exit, || zoo::render_junit(&rows)))
 }
 
 fn report_row(row: &Row) {

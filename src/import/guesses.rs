@@ -2,6 +2,7 @@
 
 use std::collections::HashSet;
 
+use basics::shell_word;
 use checkers::Verdict;
 use checkers::models::ModelKind;
 use checkers::results::Report;
@@ -25,20 +26,28 @@ fn alternative(guess: &Guess, verdict: Verdict, criteria: &Criteria) -> Option<A
     match (guess, verdict) {
         (Guess::Success(path), Verdict::Invalid) => Some(Alternative {
             condition: format!("the field {path} reports errors"),
-            options: format!("--field error={path} if it does, or else --field ignore={path}"),
+            options: format!(
+                "--field error={0} if it does, or else --field ignore={0}",
+                shell_word(path)
+            ),
             apply: |operation, _| dialects::doubt(operation),
         }),
         (Guess::Echo(name), Verdict::Valid) if criteria.has_model(ModelKind::Counter) => {
             Some(Alternative {
                 condition: format!("each {name} returns the new total"),
-                options: format!("--op {name}=add-and-get if it does, or else --op {name}=add"),
+                options: format!(
+                    "--op {0}=add-and-get if it does, or else --op {0}=add",
+                    shell_word(name)
+                ),
                 apply: |addition, _| addition.f = "add-and-get".into(),
             })
         }
         (Guess::Timeout(status), Verdict::Valid) => Some(Alternative {
             condition: format!("the status {status} is the system's answer"),
             options: format!(
-                "--status '{status}=ok' if it is, or else --status '{status}=unknown'"
+                "--status {} if it is, or else --status {}",
+                shell_word(format!("{status}=ok")),
+                shell_word(format!("{status}=unknown"))
             ),
             apply: |operation, origin| {
                 let output = origin.withheld_outputs.get(&operation.invoked.index);

@@ -10,6 +10,7 @@ use super::options::{CheckOptions, FailedCasArg, KeysArg};
 use super::store::{self, Test};
 use super::{polls, records};
 use crate::notes::Note;
+use crate::plan::model_program::ModelProgram;
 use crate::store::history_in;
 
 /// A recorded history, and how to read it.
@@ -74,6 +75,21 @@ impl Source<'_> {
             is_respelled,
         };
         Ok((history, form))
+    }
+
+    /// Returns the files that reading, judging and reporting it may use.
+    pub(crate) fn inputs(&self) -> Vec<PathBuf> {
+        let mut files = records::files(self).unwrap_or_default();
+        if let Some(history) = files.first().filter(|it| store::is_history(it)).cloned() {
+            files.extend(Test::files_around(&history));
+            let texts = polls::TEXTS.iter().filter(|_| self.file.is_dir());
+            files.extend(texts.map(|name| history.with_file_name(name)));
+        }
+        files.extend(crate::store::records::of_run(self.file));
+        let program = self.options.model_program.as_deref();
+        let program = program.and_then(|it| ModelProgram::parse(it).ok());
+        files.extend(program.iter().flat_map(ModelProgram::files));
+        files
     }
 
     /// Returns what Jepsen's store says of the history, if it is in one or was converted from one.

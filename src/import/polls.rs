@@ -5,7 +5,7 @@ use std::path::Path;
 use histories::{Format, History};
 
 /// The files of a stored run that have those results.
-const TEXTS: [&str; 4] = [
+pub(super) const TEXTS: [&str; 4] = [
     "history.txt",
     "history.txt.gz",
     "jepsen.log",

@@ -142,7 +142,7 @@ pub fn open(source: &Source<'_>) -> Result<(History, Format)> {
 }
 
 /// Lists the files of a source. A folder without a history stands for its files of records.
-fn files(source: &Source<'_>) -> Result<Vec<PathBuf>> {
+pub(super) fn files(source: &Source<'_>) -> Result<Vec<PathBuf>> {
     let more = source.options.more_files.iter().map(PathBuf::as_path);
     let (mut files, mut seen) = (Vec::new(), BTreeSet::new());
     for path in [source.file].into_iter().chain(more) {

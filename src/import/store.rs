@@ -59,13 +59,19 @@ impl Note for Test {
 }
 
 impl Test {
-    /// Reads the files around a history. What is missing or unreadable says nothing.
-    pub fn around(file: &Path) -> Test {
+    /// Returns the log of a history's run, and the history's results.
+    pub(super) fn files_around(file: &Path) -> [PathBuf; 2] {
         let folder = file.parent().filter(|it| !it.as_os_str().is_empty());
         let folder = fs::canonicalize(folder.unwrap_or(Path::new("."))).unwrap_or_default();
         let is_of_key = folder.parent().is_some_and(|it| name(it) == "independent");
         let run = folder.ancestors().nth(2 * usize::from(is_of_key));
-        let run = run.unwrap_or(&folder);
+        [run.unwrap_or(&folder).join(LOG), folder.join("results.edn")]
+    }
+
+    /// Reads the files around a history. What is missing or unreadable says nothing.
+    pub fn around(file: &Path) -> Test {
+        let [log, results] = Test::files_around(file);
+        let run = log.parent().unwrap_or(&log);
         let mut test = Test {
             is_maelstroms: run.join("node-logs").is_dir(),
             ..Test::default()
@@ -75,8 +81,8 @@ impl Test {
         {
             test.options = [("name".to_owned(), vec![name(parent).to_owned()])].into();
         }
-        test.read_log(&start_of(&run.join(LOG), LOG_BYTES_MAX));
-        test.read_results(&start_of(&folder.join("results.edn"), RESULTS_BYTES_MAX));
+        test.read_log(&start_of(&log, LOG_BYTES_MAX));
+        test.read_results(&start_of(&results, RESULTS_BYTES_MAX));
         test
     }
 

@@ -1,9 +1,10 @@
 //! Certificate files: JSON lines with a header, then one line with each key's linearization order.
 
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
 
+use basics::Context;
 use checkers::certificates::{
     self, Accepted, Certificate, FORMAT, Header, PartOrder, VERSION, VerifyError,
 };
@@ -11,29 +12,24 @@ use checkers::models::ModelOptions;
 use histories::Operations;
 use serde::de::DeserializeOwned;
 
-use crate::store;
+use crate::store::output::Output;
 
 /// The bytes allowed per line for the key, in addition to the operations.
 const KEY_BYTES_MAX: u64 = 64 << 20;
 /// One operation in a line, in bytes: 20 digits, a comma, and perhaps a space.
 const OPERATION_BYTES_MAX: u64 = 22;
 
-/// Why a certificate cannot be written or read.
+/// Why a certificate cannot be read.
 #[derive(Debug, thiserror::Error)]
 pub enum FileError {
     /// An I/O operation failed.
-    #[error("failed to {action} {}: {source}", path.display())]
+    #[error("failed to read {}: {source}", path.display())]
     Io {
-        /// The attempted action.
-        action: &'static str,
         /// The affected path.
         path: PathBuf,
         /// The underlying error.
         source: io::Error,
     },
-    /// The path exists and is not a regular file, so it must not be replaced.
-    #[error("{} is not a file, so no certificate is written there", .0.display())]
-    NoFile(PathBuf),
     /// A line is malformed.
     #[error("{}: line {line}: {problem}", path.display())]
     Line {
@@ -51,36 +47,26 @@ pub enum FileError {
 pub enum WriteError {
     /// The file could not be written.
     #[error(transparent)]
-    File(#[from] FileError),
+    File(#[from] basics::Error),
     /// The certificate failed verification when read back.
     #[error("the certificate that was found is refused: {0}")]
     Refused(VerifyError<FileError>),
 }
 
-/// Writes a certificate to a temporary file, verifies it and renames it to `path`. A partial or
-/// wrong certificate therefore never appears at `path`.
+/// Writes a certificate, which reaches `output` only after it has been read back and verified.
 ///
 /// # Errors
 /// Fails if the certificate cannot be written or does not verify.
-pub fn write(
-    path: &Path,
+pub(crate) fn write(
+    output: &Output,
     certificate: &Certificate,
     operations: &Operations<'_>,
     model: &ModelOptions,
 ) -> Result<Accepted, WriteError> {
-    match fs::metadata(path) {
-        Ok(found) if !found.is_file() => return Err(FileError::NoFile(path.to_owned()).into()),
-        _ => {}
-    }
-    let failed = |source| io_error("write", path, source);
-    let draft = store::draft_of(path).map_err(failed)?;
-    write_lines(draft.as_file(), certificate).map_err(failed)?;
-    let draft = draft.into_temp_path();
-    let accepted = verify(&draft, operations, model).map_err(WriteError::Refused)?;
-    draft
-        .persist(path)
-        .map_err(|refused| failed(refused.error))?;
-    Ok(accepted)
+    output.write_with(|draft| {
+        write_lines(draft.as_file(), certificate).or_failed(output.failure())?;
+        verify(draft.path(), operations, model).map_err(WriteError::Refused)
+    })
 }
 
 /// Checks the certificate in a file, reading one line after another.
@@ -116,13 +102,11 @@ fn write_lines(file: &File, certificate: &Certificate) -> io::Result<()> {
         serde_json::to_writer(&mut file, order)?;
         file.write_all(b"\n")?;
     }
-    file.flush()?;
-    file.get_ref().sync_data()
+    file.flush()
 }
 
-fn io_error(action: &'static str, path: &Path, source: io::Error) -> FileError {
+fn io_error(path: &Path, source: io::Error) -> FileError {
     FileError::Io {
-        action,
         path: path.to_owned(),
         source,
     }
@@ -139,7 +123,7 @@ struct Lines<'a> {
 
 impl<'a> Lines<'a> {
     fn open(path: &'a Path, operations: u64) -> Result<Self, FileError> {
-        let file = File::open(path).map_err(|source| io_error("read", path, source))?;
+        let file = File::open(path).map_err(|source| io_error(path, source))?;
         Ok(Lines {
             path,
             file: BufReader::new(file),
@@ -156,7 +140,7 @@ impl<'a> Lines<'a> {
         let mut limited = (&mut self.file).take(self.line_bytes_max);
         let read = limited
             .read_until(b'\n', &mut self.buffer)
-            .map_err(|source| io_error("read", self.path, source))?;
+            .map_err(|source| io_error(self.path, source))?;
         if read == 0 {
             return Ok(None);
         }

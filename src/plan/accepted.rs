@@ -46,7 +46,7 @@ struct File {
 impl Accepted {
     pub fn read(file: &Path) -> Result<Vec<Self>, PlanError> {
         let read = || {
-            let text = std::fs::read_to_string(file).map_err(|error| {
+            let text = basics::read_text(file).map_err(|error| {
                 PlanError::new(format!("failed to read the accepted problems: {error}"))
             })?;
             let File { accepted } = parse::toml(&text)?;

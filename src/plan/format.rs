@@ -433,7 +433,7 @@ pub type PlanError = systems::Problem;
 impl Plan {
     /// Reads and validates a plan file. Missing fields get their defaults.
     pub fn read(file: &Path) -> Result<Self, PlanError> {
-        let text = std::fs::read_to_string(file).map_err(|error| {
+        let text = basics::read_text(file).map_err(|error| {
             PlanError::new(format!("failed to read the plan: {error}")).in_file(file, None)
         })?;
         let mut plan = Plan::parse(&text).map_err(|error| {

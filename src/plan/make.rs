@@ -289,7 +289,7 @@ pub(crate) fn parse_options(options: &[&str]) -> basics::Result<RunArgs> {
 
 /// Reads a file of `[[schedule]]` tables.
 fn read_schedule(file: &Path) -> Result<Schedule, PlanError> {
-    let text = std::fs::read_to_string(file).map_err(|error| {
+    let text = basics::read_text(file).map_err(|error| {
         PlanError::new(format!("failed to read the schedule: {error}")).in_file(file, None)
     })?;
     let read: ScheduleFile = parse::toml(&text).map_err(|error| {

@@ -52,6 +52,13 @@ impl ModelProgram {
         }
     }
 
+    /// Returns the paths that the words of its command may stand for.
+    pub(crate) fn files(&self) -> impl Iterator<Item = PathBuf> {
+        let words = self.command.iter().flat_map(|word| word.split('='));
+        let program = cluster::programs::find(&self.executable().to_string_lossy());
+        words.map(|word| self.folder.join(word)).chain(program)
+    }
+
     /// Returns the program's path, or its name if it is to be found in `PATH`.
     pub(crate) fn executable(&self) -> PathBuf {
         let name = Path::new(self.command.first().map_or("", String::as_str));

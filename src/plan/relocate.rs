@@ -301,7 +301,7 @@ fn is_public(_: &Path, _: &Path) -> bool {
     true
 }
 
-fn binaries(system: &SystemPlan) -> Vec<PathBuf> {
+pub(super) fn binaries(system: &SystemPlan) -> Vec<PathBuf> {
     let versions = system.versions.iter().map(|it| &it.binary);
     versions
         .chain([&system.binary])
@@ -312,7 +312,7 @@ fn binaries(system: &SystemPlan) -> Vec<PathBuf> {
 
 /// Returns the paths that follow `{here}` in the definition and its options. A client program that
 /// runs in such a folder adds the words of its command.
-fn named_files(system: &SystemPlan) -> BTreeSet<PathBuf> {
+pub(super) fn named_files(system: &SystemPlan) -> BTreeSet<PathBuf> {
     fn collect(value: &Value, names: &mut BTreeSet<PathBuf>) {
         match value {
             Value::String(text) => {

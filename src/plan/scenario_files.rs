@@ -56,7 +56,7 @@ pub(crate) fn read_all(list: &str) -> Result<Vec<Source>, PlanError> {
 
 impl Source {
     fn read(path: &Path) -> Result<Self, PlanError> {
-        let text = std::fs::read_to_string(path).map_err(|error| {
+        let text = basics::read_text(path).map_err(|error| {
             PlanError::new(format!("failed to read the scenario: {error}")).in_file(path, None)
         })?;
         let mut file: ScenarioFile = parse::toml(&text).map_err(|error| {

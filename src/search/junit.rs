@@ -5,7 +5,7 @@ use std::time::Duration;
 use quick_junit::{NonSuccessKind, Report, SerializeError, TestCase, TestCaseStatus, TestSuite};
 
 use crate::search::recipe::Status;
-use crate::terminal::harmless;
+use crate::terminal::inert_xml;
 
 /// A test case that stands for one search.
 pub(crate) struct Case<'a> {
@@ -56,5 +56,5 @@ pub(crate) fn document(name: &str, mut suite: TestSuite) -> Result<String, Seria
         .to_string()?
         .replacen(&format!(" skipped=\"{}\"", report.skipped), "", 1);
     // The library lets U+FFFE and U+FFFF through.
-    Ok(harmless(&xml).into_owned())
+    Ok(inert_xml(&xml))
 }

@@ -48,6 +48,19 @@ pub(crate) fn gather(names: &[String]) -> Result<(Summary, Sources)> {
     Ok((merged, sources))
 }
 
+/// Returns the files that reading these sources may use.
+pub(crate) fn inputs<'a>(sources: impl IntoIterator<Item = &'a String>) -> Vec<PathBuf> {
+    let files = |source: &String| {
+        let path = Path::new(source.trim_start_matches("file://"));
+        let folder = path.parent().filter(|_| path.ends_with(SUMMARY_FILE));
+        let folder = folder.map(|it| Path::new(".").join(it));
+        store::records::below(folder.as_deref().unwrap_or(path), |it| {
+            archives::Kind::of(it).is_some()
+        })
+    };
+    sources.into_iter().flat_map(files).collect()
+}
+
 /// Creates the folder, or a numbered one beside it if the merge could overwrite something in it.
 pub(crate) fn create_folder(out: &Path, writes_junit: bool) -> Result<PathBuf, StoreError> {
     let is_written = |name: &str| match name {

@@ -1,22 +1,25 @@
 //! A campaign as a job runs it: planned from options, kept in a store, and resumed after a kill.
 
 mod jobs;
+pub(crate) mod reports;
 pub(crate) mod results;
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use basics::{Error, Result};
 
 use super::campaign::file::{self, Request};
 use super::campaign::folders::{Folder, Retention};
 use super::campaign::options::CampaignArgs;
-use super::campaign::report::{preview, save, withdraw};
+use super::campaign::report::save;
 use super::campaign::{Campaign, Cell, Progress, Rules, Shard, Summary};
-use super::load;
+use super::{load, merge};
 use crate::interrupt::Interrupt;
 use crate::notice::Notice;
 use crate::plan::format::Plan;
+use crate::store::output::Outputs;
+use reports::Reports;
 
 /// What a nightly campaign reports as it goes.
 pub(crate) enum Event<'a> {
@@ -48,7 +51,7 @@ pub(crate) struct Nightly {
 pub(crate) struct Ended {
     pub summary: Summary,
     pub folder: Folder,
-    pub junit: PathBuf,
+    pub reports: Reports,
 }
 
 impl Nightly {
@@ -60,8 +63,10 @@ impl Nightly {
         let requests = file::requests(args, &typed).map_err(Error::usage)?;
         // The file may name others.
         withdraw_reports(&requests[0].args);
+        let cells = plan_cells(&requests, fresh_seed)?;
+        claim_reports(&requests, &cells)?;
         Ok(Nightly {
-            cells: plan_cells(&requests, fresh_seed)?,
+            cells,
             is_fresh: args.fresh || requests[0].args.fresh,
             requests,
             typed,
@@ -116,7 +121,8 @@ impl Nightly {
         };
         tell(Event::Began(&summary, jobs));
         let (cells, args) = (std::mem::take(&mut self.cells), self.args());
-        let junit = (args.junit.clone()).unwrap_or_else(|| folder.path.join("junit.xml"));
+        let (junit, page) = (args.junit.as_deref(), args.results.summary.as_deref());
+        let reports = Reports::beside(&folder.path, junit, page)?;
         let retention = Retention {
             age: args.retention.keep,
             bytes: args.retention.keep_size,
@@ -131,7 +137,7 @@ impl Nightly {
             for error in save(summary, &folder.path) {
                 tracing::debug!(%error, "failed to save the campaign so far");
             }
-            preview(summary, Some(&junit), args.results.summary.as_deref());
+            reports.preview(summary);
         };
         prune(&mut summary, tell);
         checkpoint(&summary);
@@ -163,7 +169,7 @@ impl Nightly {
         Ok(Ended {
             summary,
             folder,
-            junit,
+            reports,
         })
     }
 
@@ -186,8 +192,25 @@ impl Nightly {
 
 fn withdraw_reports(args: &CampaignArgs) {
     if args.spread.emit.is_none() {
-        withdraw(args.junit.as_deref(), args.results.summary.as_deref());
+        Reports::withdraw(args.junit.as_deref(), args.results.summary.as_deref());
     }
+}
+
+fn claim_reports(requests: &[Request], cells: &[Cell]) -> Result<()> {
+    let args = &requests[0].args;
+    if args.spread.emit.is_some() {
+        return Ok(());
+    }
+    let inputs = || {
+        let mut files = merge::inputs(&args.results.against);
+        files.extend(args.file.clone());
+        files.extend(requests.iter().flat_map(|it| it.args.plan.inputs()));
+        files.extend(cells.iter().flat_map(|it| it.plan.inputs()));
+        files
+    };
+    let outputs = Outputs::new(inputs).with_json(args.output.json);
+    let (junit, page) = (args.junit.as_deref(), args.results.summary.as_deref());
+    Reports::claim(outputs.creating(&args.store.store), junit, page).map(drop)
 }
 
 fn plan_cells(requests: &[Request], seed: u64) -> Result<Vec<Cell>> {

@@ -550,7 +550,10 @@ pub(super) fn as_options(plan: &Plan) -> String {
         words.truncate(1);
     }
     let options = plan.system.options.iter();
-    words.extend(options.map(|(name, value)| format!("--system-option {name}={value}")));
+    words.extend(
+        options
+            .map(|(name, value)| format!("--system-option {name}={}", basics::shell_word(value))),
+    );
     words.join(" ")
 }
 

@@ -17,7 +17,7 @@ impl Definition {
     /// Fails if the file is unreadable or invalid. The error names the file, line and field, and
     /// may suggest a correction.
     pub fn read(file: &Path) -> Result<Self, Problem> {
-        let text = std::fs::read_to_string(file).map_err(|error| {
+        let text = basics::read_text(file).map_err(|error| {
             Problem::new(format!(
                 "failed to read the definition of a system: {error}"
             ))

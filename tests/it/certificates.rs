@@ -150,7 +150,7 @@ fn only_a_valid_verdict_has_a_certificate() {
     fs::write(&file, history(7)).unwrap();
     check(&file, "--certificate", folder.path(), &[])
         .expect(2)
-        .says(&["is not a file, so no certificate is written there"]);
+        .says(&["failed to write", "is a directory"]);
     let nowhere = folder.path().join("nowhere/cert");
     check(&file, "--certificate", &nowhere, &[])
         .expect(2)

@@ -88,7 +88,7 @@ fn overwrites_and_inexpressible_histories_are_refused() {
     let args = ["convert", text(&input), text(&output)];
     whitewater(&args)
         .expect(2)
-        .says(&["exists already", "--force"]);
+        .says(&["already exists", "--force"]);
     assert_eq!(fs::read_to_string(&output).unwrap(), "mine");
     whitewater(&[&args[..], &["--force"]].concat()).expect(0);
     assert!(
@@ -115,7 +115,7 @@ fn overwrites_and_inexpressible_histories_are_refused() {
     let nowhere = folder.path().join("nowhere").join("out.jsonl");
     whitewater(&["convert", text(&input), text(&nowhere)])
         .expect(2)
-        .says(&["cannot be written"]);
+        .says(&["failed to write"]);
     let missing = folder.path().join("missing.jsonl");
     whitewater(&["convert", text(&missing), text(&log)])
         .expect(2)

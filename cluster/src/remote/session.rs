@@ -45,7 +45,7 @@ impl Place {
     pub fn host(host: &str) -> Self {
         Place {
             name: format!("host {host}"),
-            heal: format!("whitewater heal --hosts {host}"),
+            heal: format!("whitewater heal --hosts {}", basics::shell_word(host)),
         }
     }
 

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Instant;
 
-use basics::{Context, Error, Named, Result};
+use basics::{Named, Result};
 use checkers::Verdict;
 use checkers::raft::{Changes, Rule, Settings};
 use checkers::results::Report;
@@ -16,12 +16,15 @@ use super::CheckArgs;
 use crate::cli::bounds::Bounds;
 use crate::cli::{complain, print_json, print_verdict, remark};
 use crate::exit::Exit;
+use crate::import::input::history_file;
 use crate::import::raft_trace;
 use crate::judge::checks::raft::{Rulings, located};
 use crate::plan::format::Plan;
 use crate::report::progress::extent;
 use crate::report::screen::{Extent, Rank};
 use crate::report::{html, text};
+use crate::store::output::Outputs;
+use crate::store::records;
 use crate::terminal::hanging;
 use crate::units::{ms, precise_seconds};
 
@@ -94,15 +97,12 @@ fn settings(args: &CheckArgs) -> Result<Settings> {
 pub(super) fn check(args: &CheckArgs) -> Result<Exit> {
     let begun = Instant::now();
     let files = raft_trace::files([&args.file].into_iter().chain(&args.options.more_files))?;
-    let is_report = |file: &PathBuf| {
-        args.report
-            .iter()
-            .flat_map(|report| report.canonicalize())
-            .any(|report| file.canonicalize().is_ok_and(|file| file == report))
+    let inputs = || {
+        let named = |file: &PathBuf| history_file(file).unwrap_or_else(|_| file.clone());
+        Vec::from_iter(files.iter().map(named).chain(records::of_run(&args.file)))
     };
-    if files.iter().any(is_report) {
-        return Err(Error::usage("--report names one of the traces"));
-    }
+    let mut outputs = Outputs::new(inputs).with_json(args.output.json);
+    let page = outputs.claim_any("--report", args.report.as_deref())?;
     let (settings, bounds) = (
         settings(args)?,
         Bounds::new(&args.options.limits, args.output.json),
@@ -143,16 +143,9 @@ pub(super) fn check(args: &CheckArgs) -> Result<Exit> {
         false => print_verdict(&describe(&report, &rulings)),
     }
     let exit = Exit::from(report.verdict);
-    let Some(file) = &args.report else {
-        return Ok(exit);
-    };
-    let written = std::fs::write(
-        file,
-        html::raft::page("Raft trace", &report.checks[0], &rulings),
-    );
-    Ok(written
-        .or_usage(format!("failed to write {}", file.display()))
-        .map_or_else(|error| exit.worse(complain(error)), |()| exit))
+    let render = || html::raft::page("Raft trace", &report.checks[0], &rulings);
+    let unwritten = page.and_then(|page| page.write(render()).err());
+    Ok(unwritten.map_or(exit, |error| exit.worse(complain(error))))
 }
 
 fn describe(report: &Report, rulings: &Rulings) -> String {

@@ -112,7 +112,7 @@ fn await_editor(
         listener.local_addr().or_failed("failed to listen")?,
         program.to_string_lossy(),
     );
-    let quoted = one_line(&shlex::try_quote(&path).unwrap_or_default());
+    let quoted = one_line(&basics::shell_word(path));
     print(&format!(
         "waiting for: gdb {quoted} -ex 'set sysroot /' -ex 'target remote {address}'\n"
     ));

@@ -30,7 +30,7 @@ impl Commands {
     /// Reads lines of the form `NAME: COMMAND`, for a definition in the folder `here`.
     pub fn read(file: &Path, here: &Path) -> Result<Self> {
         let text =
-            std::fs::read_to_string(file).or_usage(format!("failed to read {}", file.display()))?;
+            basics::read_text(file).or_usage(format!("failed to read {}", file.display()))?;
         let mut commands = Vec::new();
         for (line, number) in text
             .trim_start_matches('\u{feff}')

@@ -1,9 +1,18 @@
+use std::fs;
+
 use checkers::certificates::{Refused, certify};
 use checkers::models::ModelKind;
 use checkers::{Cancel, Limits};
 use histories::{History, Operation, Outcome, Point, Value};
 
 use super::*;
+use crate::store::output::Outputs;
+
+fn output(path: &Path) -> Output {
+    Outputs::new(Vec::new)
+        .claim("--certificate", path)
+        .expect("writable")
+}
 
 /// Sequential writes, each followed by one read.
 fn history() -> History {
@@ -54,7 +63,8 @@ fn written() -> (tempfile::TempDir, PathBuf, History, ModelOptions) {
         &Cancel::new(),
     )
     .expect("linearizable");
-    let accepted = write(&path, &certificate, &history.operations(), &model).expect("writable");
+    let accepted =
+        write(&output(&path), &certificate, &history.operations(), &model).expect("writable");
     assert_eq!((accepted.placed, accepted.parts), (20, 1));
     (folder, path, history, model)
 }
@@ -108,29 +118,11 @@ fn a_wrong_certificate_is_not_written() {
     .expect("linearizable");
     certificate.orders[0].order.swap(3, 4);
     let path = folder.path().join("other");
-    let error =
-        write(&path, &certificate, &history.operations(), &model).expect_err("out of order");
+    let error = write(&output(&path), &certificate, &history.operations(), &model)
+        .expect_err("out of order");
     assert!(matches!(error, WriteError::Refused(_)), "{error}");
     assert!(!path.exists());
     assert_eq!(fs::read_dir(folder.path()).expect("readable").count(), 1);
-}
-
-#[test]
-fn a_folder_is_not_replaced() {
-    let (folder, _, history, model) = written();
-    let certificate = certify(
-        &history.operations(),
-        &model,
-        &Limits::default(),
-        &Cancel::new(),
-    )
-    .expect("linearizable");
-    let error =
-        write(folder.path(), &certificate, &history.operations(), &model).expect_err("a folder");
-    assert!(
-        matches!(error, WriteError::File(FileError::NoFile(_))),
-        "{error}"
-    );
 }
 
 #[test]
@@ -169,6 +161,6 @@ fn a_file_beside_the_certificate_is_left_alone() {
     fs::write(&beside, "mine").unwrap();
     let operations = history.operations();
     let certificate = certify(&operations, &model, &Limits::default(), &Cancel::new()).unwrap();
-    write(&path, &certificate, &operations, &model).unwrap();
+    write(&output(&path), &certificate, &operations, &model).unwrap();
     assert_eq!(fs::read_to_string(beside).unwrap(), "mine");
 }

@@ -179,7 +179,7 @@ fn program(bin: &std::path::Path) -> Result<PathBuf, PlanError> {
         ));
     }
     if !cluster::programs::is_program(bin) {
-        let hint = format!("chmod +x {}", bin.display());
+        let hint = format!("chmod +x {}", basics::shell_word(bin.display()));
         return Err(problem("it is not executable".to_owned(), &hint));
     }
     std::path::absolute(bin).map_err(|error| problem(error.to_string(), "another path"))

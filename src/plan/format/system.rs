@@ -140,7 +140,8 @@ impl SystemPlan {
         if system.ends_with(".yml") || system.ends_with(".yaml") {
             let error = PlanError::new(format!("{system} is YAML, and a definition is TOML"));
             return Err(error.with_hint(format!(
-                "`whitewater init --compose {system}` writes a definition for a Compose file"
+                "`whitewater init --compose {}` writes a definition for a Compose file",
+                basics::shell_word(system)
             )));
         }
         if !system.contains('/') && !system.ends_with(".toml") {

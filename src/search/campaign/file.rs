@@ -71,7 +71,7 @@ pub(crate) fn requests(args: &CampaignArgs, typed: &[String]) -> Result<Vec<Requ
             suffix: String::new(),
         }]);
     };
-    let read = std::fs::read_to_string(path)
+    let read = basics::read_text(path)
         .map_err(|error| PlanError::new(format!("failed to read the campaign: {error}")));
     let made = read.and_then(|text| {
         File {

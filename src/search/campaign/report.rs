@@ -5,7 +5,7 @@ mod text;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use basics::{Context, Error};
+use basics::Error;
 use checkers::Verdict;
 use faults::kinds::Kind;
 
@@ -20,7 +20,7 @@ use crate::report::text::not_tried;
 use crate::search::campaign::{Problem, RUNS_UNLIMITED, Reach, SUMMARY_FILE, Status, Summary};
 use crate::search::run_summary::{RunSummary, Study};
 use crate::store;
-use crate::terminal::{harmless, one_line, shortened};
+use crate::terminal::{inert, one_line, shortened};
 use crate::units::amount;
 pub(crate) use text::{ending, render, run_table};
 
@@ -231,7 +231,7 @@ pub(crate) fn markdown(summary: &Summary) -> String {
             ("To accept it", problem.entry_to_accept()),
         ] {
             let Some(text) = &text else { continue };
-            let text: String = harmless(text).chars().take(REPORT_CHARS_MAX).collect();
+            let text: String = inert(text).chars().take(REPORT_CHARS_MAX).collect();
             lines.push(format!(
                 "\n<details><summary>{title}</summary>\n\n{}\n\n</details>",
                 fenced("text", &text)
@@ -349,21 +349,8 @@ pub(crate) fn annotations(summary: &Summary) -> Vec<String> {
         .collect()
 }
 
-/// Writes `campaign.json`, `summary.txt`, `report.html`, the minimal plans and the JUnit XML.
-/// Returns what went wrong.
-pub(crate) fn write(summary: &Summary, folder: &Path, junit: &Path) -> Vec<Error> {
-    let mut complaints = save(summary, folder);
-    let xml = super::junit::render(summary).map_err(std::io::Error::other);
-    let written = xml.and_then(|xml| std::fs::write(junit, xml));
-    complaints.extend(
-        written
-            .or_failed(format!("failed to write {}", junit.display()))
-            .err(),
-    );
-    complaints
-}
-
-/// Like `write`, without the JUnit XML.
+/// Writes `campaign.json`, `summary.txt`, `report.html` and the minimal plans. Returns what went
+/// wrong.
 pub(crate) fn save(summary: &Summary, folder: &Path) -> Vec<Error> {
     // The plans come first, so that a kill leaves no summary that names a missing file.
     let mut complaints = super::folders::save_plans(summary, folder);
@@ -377,41 +364,4 @@ pub(crate) fn save(summary: &Summary, folder: &Path) -> Vec<Error> {
         .map(|(name, text)| store::replace(folder, name, text.as_bytes()));
     complaints.extend(written.filter_map(Result::err).map(Error::from));
     complaints
-}
-
-/// Writes the reports of a campaign that has not ended, unless they go to a stream, which takes
-/// one document. The last write reports errors.
-pub(crate) fn preview(summary: &Summary, junit: Option<&Path>, page: Option<&Path>) {
-    let is_stream = |path: &Path| {
-        // /dev/stdout is a link to a file if the output is redirected.
-        let is_handle =
-            path.is_symlink() && (path.starts_with("/dev") || path.starts_with("/proc"));
-        is_handle || path.metadata().is_ok_and(|it| !it.is_file())
-    };
-    let write = |path: &Path, text: String| {
-        if let Err(error) = std::fs::write(path, text) {
-            tracing::debug!(?path, %error, "failed to write the preview of a report");
-        }
-    };
-    if let Some(path) = junit.filter(|it| !is_stream(it))
-        && let Ok(xml) = super::junit::render(summary)
-    {
-        write(path, xml);
-    }
-    if let Some(path) = page.filter(|it| !is_stream(it)) {
-        write(path, markdown(summary));
-    }
-}
-
-/// Replaces the reports of an earlier command by failing ones. They would pass for this command's
-/// if it ended before it wrote its own.
-pub(crate) fn withdraw(junit: Option<&Path>, page: Option<&Path>) {
-    let mut summary = Summary::new(0, RUNS_UNLIMITED, Vec::new());
-    summary.unfinished = false;
-    summary.problems = vec![format!(
-        "the command that began at {} has given no result",
-        summary.began
-    )];
-    let [junit, page] = [junit, page].map(|path| path.filter(|it| it.exists()));
-    preview(&summary, junit, page);
 }

@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
-use basics::{Context, Error, Result};
+use basics::{Error, Result};
 
+use crate::search::campaign::Summary;
 use crate::search::campaign::options::SummaryArgs;
-use crate::search::campaign::{Summary, report};
 use crate::search::merge::{self, objects};
 
 /// Applies `--against` and `--undecided`, and checks `--upload` before any work is done.
@@ -25,25 +25,6 @@ pub(crate) fn judge(summary: &mut Summary, args: &SummaryArgs) -> Result<()> {
     }
     summary.conclude();
     Ok(())
-}
-
-/// Writes all reports of the summary. Returns what went wrong.
-pub(crate) fn write(
-    summary: &Summary,
-    folder: &Path,
-    junit: &Path,
-    args: &SummaryArgs,
-) -> Vec<Error> {
-    let mut errors = report::write(summary, folder, junit);
-    if let Some(path) = &args.summary {
-        let written = std::fs::write(path, report::markdown(summary));
-        errors.extend(
-            written
-                .or_failed(format!("failed to write {}", path.display()))
-                .err(),
-        );
-    }
-    errors
 }
 
 /// Stores the folder under the URL of `--upload`, if there is one.

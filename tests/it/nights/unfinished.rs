@@ -48,22 +48,7 @@ fn a_stopped_or_killed_shard_is_not_green() {
     for signal in [Signal::SIGTERM, Signal::SIGKILL] {
         let mut running = start(here, &line);
         running.await_said(": valid\n");
-        // A kill could fall between emptying a report and writing it.
-        eventually("a pause between two writes", || {
-            running.signal(Signal::SIGSTOP);
-            let status = format!("/proc/{}/status", running.pid());
-            eventually("a stop", || {
-                fs::read_to_string(&status).unwrap().contains("(stopped)")
-            });
-            let is_whole =
-                ["j.xml", "s.md"].map(|it| fs::metadata(here.join(it)).unwrap().len() > 0);
-            if is_whole != [true; 2] {
-                running.signal(Signal::SIGCONT);
-            }
-            is_whole == [true; 2]
-        });
         running.signal(signal);
-        running.signal(Signal::SIGCONT);
         let output = running.finish();
         match signal {
             Signal::SIGTERM => output.expect(4).says(&["has not ended"]),

@@ -211,7 +211,8 @@ impl<'m> Calls<'m> {
         if set.any(|it| Some(it) != argument) || from.is_some_and(|it| !is_zero(it)) {
             return Err(
                 Error::usage(format!("the {f} has more than one argument")).with_hint(format!(
-                    "--field ignore=NAME for the others, or --op {f}=cas"
+                    "--field ignore=NAME for the others, or --op {}=cas",
+                    basics::shell_word(f)
                 )),
             );
         }

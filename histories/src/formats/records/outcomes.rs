@@ -267,8 +267,10 @@ fn weighed(record: &Record<'_>, f: &str, mapping: &Mapping) -> Said {
             };
             said.doubt = Some(format!(
                 "the {f} has {word:?} in {field}, which is not a known outcome (hint: \
-                 --status '{rule}=MEANING' with ok, fail, unknown, missing or mismatch; --status \
-                 '*=unknown' for all such words; or --field ignore={field})"
+                 --status {} with ok, fail, unknown, missing or mismatch; --status \
+                 '*=unknown' for all such words; or --field ignore={})",
+                basics::shell_word(format!("{rule}=MEANING")),
+                basics::shell_word(field)
             ));
         }
         (None, None, _) if is_mismatch => said.meaning = Some(Meaning::Negative),

@@ -81,8 +81,10 @@ impl<'a> Record<'a> {
                 "both {one} and {other} could be the {role}"
             ))
             .with_hint(format!(
-                "--field {role}={one} or --field {role}={other}; --field status=NAME for one \
-                 that tells the outcome"
+                "--field {role}={} or --field {role}={}; --field status=NAME for one \
+                 that tells the outcome",
+                basics::shell_word(one),
+                basics::shell_word(other)
             ))),
             _ => Ok(()),
         }

@@ -53,7 +53,8 @@ impl Successes {
             .flat_map(|(f, all)| all.iter().map(move |it| (f, it)));
         let doubts = usages.filter_map(|(f, it)| Some((it.lacking?, f, it.demand.as_ref()?)));
         let (place, f, demand) = doubts.min()?;
-        let hint = format!("--status '{f}:=MEANING' with ok, fail, unknown, missing or mismatch");
+        let rule = basics::shell_word(format!("{f}:=MEANING"));
+        let hint = format!("--status {rule} with ok, fail, unknown, missing or mismatch");
         Some((place, format!("the {f} {demand} (hint: {hint})")))
     }
 }

@@ -292,7 +292,8 @@ impl<'m> Table<'m> {
                         word_of(call.value)
                     ))
                     .with_hint(format!(
-                        "--no-return={written} if that stands for no return"
+                        "--no-return={} if that stands for no return",
+                        basics::shell_word(&written)
                     )));
                 }
                 time

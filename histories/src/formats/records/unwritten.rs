@@ -37,8 +37,9 @@ pub(super) fn doubt(timeline: &Timeline, is_table: bool) -> Option<(Place, Strin
         }
         let cause = match status {
             Some(word) => format!(
-                "may be a status (hint: --status '{word}=MEANING' with unknown, fail or missing; \
-                 --field status=NAME for a field of statuses; {IF_A_VALUE})"
+                "may be a status (hint: --status {} with unknown, fail or missing; \
+                 --field status=NAME for a field of statuses; {IF_A_VALUE})",
+                basics::shell_word(format!("{word}=MEANING"))
             ),
             None => {
                 let twin = *by_letters.get(&letters(entry.output))?;

@@ -58,7 +58,7 @@ impl Compose {
         compose.read_dot_env()?;
         let mut documents = Vec::new();
         for file in compose.files(file) {
-            let text = fs::read_to_string(&file).or_usage(failed(&file))?;
+            let text = basics::read_text(&file).or_usage(failed(&file))?;
             compose.remark_on_numbers(&text);
             for document in Deserializer::from_str(&text) {
                 let yaml = Yaml::deserialize(document).or_usage(failed(&file))?;
