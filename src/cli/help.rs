@@ -165,7 +165,10 @@ const CAMPAIGN_DEFAULTS: &[(&str, &str)] = &[
     ),
     ("scenarios", "all"),
     ("election-timeout", "the definition's, otherwise measured"),
-    ("disk", "ext4; strict with --disk-faults or --faults"),
+    (
+        "disk",
+        "the definition's, otherwise ext4; strict with --disk-faults or --faults",
+    ),
 ];
 
 /// Returns the command line with its help arranged.

@@ -4,6 +4,7 @@ use faults::kinds::{Action, CrashKind, Kind};
 use faults::target::Reordering;
 use seeds::{Purpose, Stream};
 use serde::{Deserialize, Serialize};
+use systems::definition::Disk;
 
 use super::format::Plan;
 use super::{DiskKind, PlanError};
@@ -22,9 +23,6 @@ pub enum DiskModel {
 }
 
 impl DiskModel {
-    /// The default for disks that are enabled implicitly. They are no stricter than a common file system.
-    pub(crate) const IMPLICIT: DiskModel = DiskModel::Ext4;
-
     /// Returns the released kind that is most like it.
     pub(crate) fn kind(self) -> DiskKind {
         match self {
@@ -51,6 +49,26 @@ impl Plan {
     pub(crate) fn set_disk_model(&mut self, model: DiskModel) {
         self.disk = model.kind();
         self.exact_disk = Some(model).filter(|model| *model != DiskModel::of(self.disk));
+    }
+
+    /// Returns the disks that the definition says its system must survive.
+    pub(crate) fn declared_disk(&self) -> Option<DiskModel> {
+        Some(match self.system.definition().ok()?.disk? {
+            Disk::Ext4 => DiskModel::Ext4,
+            _ => DiskModel::Strict,
+        })
+    }
+
+    /// Gives the nodes disks that nobody has asked for. Unless the user has chosen a model, they are
+    /// no stricter than a common file system.
+    pub(super) fn enable_disks(&mut self, typed: Option<DiskModel>) {
+        self.disk_faults = true;
+        self.set_disk_model(typed.or(self.declared_disk()).unwrap_or(DiskModel::Ext4));
+    }
+
+    /// Follows the definition, if it declares a model.
+    pub(crate) fn follow_declared_disk(&mut self) {
+        self.set_disk_model(self.declared_disk().unwrap_or(self.disk_model()));
     }
 
     /// Returns the exclusion that rules out reordered writes, and its reason. They need a power loss,
@@ -122,6 +140,39 @@ mod tests {
                 line
             );
             assert_eq!((plan.disk, read(&stored)), (kind, plan));
+        }
+    }
+
+    #[test]
+    fn the_definition_chooses_the_model_unless_an_option_does() {
+        use DiskModel::{Ext4, Strict};
+        let undeclared = "--system examples/rafts/pysyncobj/system.toml";
+        for (options, expected) in [
+            ("--system etcd --faults power-loss", Ext4),
+            ("--system etcd --faults power-loss --disk strict", Strict),
+            ("--profile explore", Strict),
+            ("--profile explore --disk ext4", Ext4),
+            (&format!("{undeclared} --faults disk-full"), Strict),
+            (&format!("{undeclared} --profile explore"), Ext4),
+        ] {
+            let words = Vec::from_iter(options.split(' '));
+            let plan = crate::plan::of_options(&words, "", None, 1).unwrap();
+            assert_eq!(plan.disk_model(), expected, "{options}");
+        }
+    }
+
+    #[test]
+    fn a_plan_file_that_has_disks_keeps_its_model() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let words = ["--plan", file.path().to_str().unwrap(), "--disk-faults"];
+        for (line, expected) in [
+            ("disk_faults = true", DiskModel::Strict),
+            ("disk = 'strict'", DiskModel::Strict),
+            ("disk_faults = false", DiskModel::Ext4),
+        ] {
+            std::fs::write(&file, format!("{line}\nsystem.name = 'etcd'")).unwrap();
+            let plan = crate::plan::of_options(&words, "", None, 1).unwrap();
+            assert_eq!(plan.disk_model(), expected, "{line}");
         }
     }
 

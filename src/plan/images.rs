@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 use workloads::Workload;
 use workloads::kinds::Draws;
 
-use super::disks::DiskModel;
 use super::format::Plan;
 use super::options::PlanArgs;
 use super::{PlanError, SandboxMode};
@@ -304,8 +303,7 @@ impl Plan {
     /// Makes the run record its disks, and boot images for so long afterwards.
     pub(crate) fn boot_images(&mut self, images: ImagePlan, typed: &PlanArgs) {
         if !self.disk_faults {
-            self.disk_faults = true;
-            self.set_disk_model(typed.disk.unwrap_or(DiskModel::IMPLICIT));
+            self.enable_disks(typed.disk);
         }
         if self.workload.rate_per_s == 0 && typed.rate.is_none() {
             self.workload.rate_per_s = TOUR_RATE_PER_S;

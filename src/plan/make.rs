@@ -63,9 +63,12 @@ impl Plan {
         let from_file = args.plan.is_some();
         plan.disk_faults |= args.disk_faults;
         plan.stacks |= args.stacks;
-        plan.set_disk_model(args.disk.unwrap_or(plan.disk_model()));
         let schedule_inputs = schedule_inputs(&plan);
         overlay(&mut plan, args)?;
+        if !from_file {
+            plan.follow_declared_disk();
+        }
+        plan.set_disk_model(args.disk.unwrap_or(plan.disk_model()));
         super::explored::narrow(&mut plan);
         exclude_kinds(&mut plan)?;
         set(&mut plan.seed, args.seed);
@@ -102,7 +105,7 @@ impl Plan {
         if !plan.disk_faults && plan.faults.kinds.keys().any(|kind| kind.needs_disk()) {
             plan.disk_faults = true;
             if plan.faults.profile == Profile::Explore && !plan.faults.required {
-                plan.set_disk_model(args.disk.unwrap_or(DiskModel::IMPLICIT));
+                plan.enable_disks(args.disk);
             }
         }
         if args.disk.is_some() && !plan.disk_faults {
@@ -194,6 +197,10 @@ pub(super) fn follow_system(plan: &mut Plan, text: &str, file: &Path) -> Result<
             0 => plan.system.set_nodes(None),
             _ => plan.system.fit_nodes_to_hosts(),
         }
+    }
+    // A stored plan leaves the strict model out.
+    if !parse::has_field(text, "disk") && !plan.disk_faults {
+        plan.follow_declared_disk();
     }
     plan.system.docker = plan.system.docker.take().or(definition.image.clone());
     if !parse::has_field(text, "workload.name") {

@@ -205,7 +205,8 @@ pub struct PlanArgs {
     /// restore-data
     #[arg(long)]
     pub disk_faults: bool,
-    /// What a fault-injecting disk guarantees about directory changes [default: strict]
+    /// What a fault-injecting disk guarantees about directory changes [default: the definition's
+    /// `disk`, otherwise strict]
     #[arg(long, value_name = "KIND")]
     pub disk: Option<DiskModel>,
     /// Take the stacks of all threads when the run ends or is stopped, even if no node is stuck

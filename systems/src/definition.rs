@@ -61,6 +61,10 @@ of_the_system {
     /// The faults that the system does not tolerate.
     #[serde(default, skip_serializing_if = "Faults::is_empty")]
     pub faults: Faults,
+    /// The disks on which the system must survive a power loss: `strict` or `ext4`. It is the
+    /// default for `--disk`. If omitted, a campaign is `unknown` once a failure needs strict disks.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub disk: Option<Disk>,
     /// The settings that a campaign may vary between runs.
     #[serde(default, skip_serializing_if = "is_default")]
     pub vary: Vary,
@@ -201,6 +205,18 @@ pub struct Tests {
     /// Extra environment variables. The values are templates, filled in for the first node that
     /// clients talk to.
     pub env: BTreeMap<String, String>,
+}
+
+/// The guarantees of a file system that a system may rely on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Disk {
+    /// Only those of POSIX: a file's name needs an fsync of its directory.
+    Strict,
+    /// Those of ext4 with its default options.
+    Ext4,
 }
 
 /// Restrictions on the faults for a system.

@@ -127,6 +127,11 @@ fn changed_system(folder: &tempfile::TempDir, from: &str, to: &str) -> String {
     format!("--system {}", file.display())
 }
 
+/// Returns the option for a raft-kv that does not say which disks it must survive.
+fn undeclared(folder: &tempfile::TempDir) -> String {
+    changed_system(folder, "disk = \"strict\"\n", "")
+}
+
 #[test]
 fn scenarios_are_played_if_any_size_has_room_for_them() {
     let folder = tempfile::tempdir().expect("a folder");
@@ -170,7 +175,8 @@ fn power_losses_on_disks_that_forgive_a_missing_directory_sync_are_pointed_out()
         ("--disk ordered", "power-loss", false),
         ("--profile disk", "power-loss", false),
     ] {
-        let mut generator = generator(options).unwrap();
+        let folder = tempfile::tempdir().unwrap();
+        let mut generator = generator(&format!("{} {options}", undeclared(&folder))).unwrap();
         for seed in 0..20 {
             generator.next(seed, u64::MAX).unwrap();
         }

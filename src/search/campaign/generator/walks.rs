@@ -120,7 +120,7 @@ impl Walks {
                 }
             }
         }
-        if may_draw(Dimension::Disk) && args.disk.is_none() {
+        if may_draw(Dimension::Disk) && args.disk.is_none() && definition.disk.is_none() {
             walks.settings.push(Some(Unasked::StrictDisks));
         }
         Ok(walks)

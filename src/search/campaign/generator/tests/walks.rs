@@ -125,7 +125,7 @@ fn ten_thousand_plans_have_every_type_pair_target_size_and_end_of_a_range() {
             .iter()
             .all(|(one, other)| drawn.contains(&one) && drawn.contains(&other))
     );
-    let words = "1 nodes,3 nodes,4 nodes,5 nodes,Strict true,Ext4 true,register,kv,set,idle,ends at an event,first start,one link,\
+    let words = "1 nodes,3 nodes,4 nodes,5 nodes,Strict true,register,kv,set,idle,ends at an event,first start,one link,\
                  failed read,Time,Leaders,Progress,Writes,Logs,Does,Joining,Stopping";
     let loads = Load::ALL
         .iter()
@@ -197,12 +197,18 @@ fn what_the_user_has_set_or_excluded_is_not_drawn() {
         "[vary]\n",
         "[walk]\nexclude = ['nodes', 'workload']\n[vary]\n",
     );
+    let other_folder = tempfile::tempdir().unwrap();
+    let open = undeclared(&other_folder);
     for (options, expected) in [
-        ("--workload kv", &["--disk strict", "--nodes 1"][..]),
-        ("--workload kv --nodes 3 --disk ext4", &[]),
-        ("--reads 20 --nodes 3", &["--disk strict", "--workload kv"]),
+        ("--workload kv", &["--nodes 1"][..]),
+        (
+            &format!("{open} --nodes 3"),
+            &["--disk strict", "--workload kv"],
+        ),
+        (&format!("{open} --workload kv --nodes 3 --disk ext4"), &[]),
+        ("--reads 20 --nodes 3", &["--workload kv"]),
         ("--faults kill,power-loss", &[]),
-        (&excluding, &["--disk strict"]),
+        (&excluding, &[]),
     ] {
         assert_eq!(unasked(options), expected, "{options}");
     }
