@@ -2,6 +2,7 @@
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream, UdpSocket};
+use std::os::fd::AsRawFd;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -10,8 +11,9 @@ use cluster::network::Relaying;
 use faults::{
     CLIENTS, Delays, Distribution, Link, Network, NetworkAbility, Rule, Target, Treatment,
 };
+use nix::errno::Errno;
 use skips::{Lacks, skip};
-use socket2::{Domain, Socket, Type};
+use socket2::{Domain, SockAddr, Socket, Type};
 
 use crate::support::{LIMIT, PORT, Started, Test, eventually};
 
@@ -31,6 +33,8 @@ pub const TESTS: &[Test] = &[
     ("a_delay_holds_data_until_it_is_healed", || relayed(delay)),
     ("resets_and_refusals_are_errors", || relayed(reset)),
     ("a_closed_socket_frees_its_port", || relayed(freed)),
+    ("a_restarted_bind_repeats_its_result", || relayed(rebind)),
+    ("a_ring_that_is_refused_is_no_leak", || relayed(ring)),
     ("a_leak_lifts_the_rules_and_their_claims", || relayed(leak)),
 ];
 
@@ -305,6 +309,38 @@ fn freed(_: &Lab<'_>) {
     drop(probe);
     drop(TcpListener::bind(address).unwrap());
     TcpListener::bind(address).unwrap();
+}
+
+/// The kernel restarts a call by running its instruction again, with the same registers.
+fn rebind(_: &Lab<'_>) {
+    let socket = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
+    let address = SockAddr::from(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)));
+    let bind = |address: &SockAddr| {
+        let (fd, length) = (socket.as_raw_fd(), address.len());
+        // SAFETY: the address has this length, and outlives the call.
+        let bound = unsafe { libc::syscall(libc::SYS_bind, fd, address.as_ptr(), length, 0, 0, 0) };
+        Errno::result(bound)
+    };
+    let elsewhere = address.clone();
+    assert_eq!(
+        [&address, &address, &elsewhere].map(bind),
+        [Ok(0), Ok(0), Err(Errno::EINVAL)]
+    );
+}
+
+fn ring(lab: &Lab<'_>) {
+    let set_up = |entries: u32, parameters: *mut u64| {
+        // SAFETY: the pointer is null, or leads to as many bytes as the call reads and writes.
+        Errno::result(unsafe { libc::syscall(libc::SYS_io_uring_setup, entries, parameters) })
+    };
+    let mut parameters = [0; 15];
+    // A client's leak counts only under a fault of its links.
+    lab.impose(1, &[(CLIENTS, "n1")], &[], CUT);
+    set_up(1, std::ptr::null_mut()).unwrap_err();
+    set_up(0, parameters.as_mut_ptr()).unwrap_err();
+    assert_eq!(lab.network.can(NetworkAbility::Cut), Ok(()));
+    let ring = set_up(1, parameters.as_mut_ptr());
+    assert_eq!(lab.network.can(NetworkAbility::Cut).is_err(), ring.is_ok());
 }
 
 fn leak(lab: &Lab<'_>) {

@@ -93,6 +93,7 @@ impl Topic {
                 namespaces(facts)
             ),
             Topic::Proc => namespaces(facts),
+            Topic::Ptrace if facts.lacks_payload => "use an x86-64 machine".into(),
             Topic::Ptrace => ptrace(facts),
             Topic::Device(path) => device(path, facts),
             Topic::SockDiag => format!(
@@ -105,6 +106,9 @@ impl Topic {
                  CONFIG_NF_TABLES_BRIDGE; {}",
                 namespaces(facts)
             ),
+            Topic::Relay if facts.ptrace_scope > Some(1) => {
+                format!("{}; or the sandbox: {}", ptrace(facts), namespaces(facts))
+            }
             Topic::Relay => format!(
                 "Linux 5.14 or later, where seccomp(2) is allowed and no other program holds our \
                  system calls; or the sandbox: {}",
@@ -161,7 +165,6 @@ fn namespaces(facts: &Facts) -> String {
 
 fn ptrace(facts: &Facts) -> String {
     match facts.ptrace_scope {
-        _ if facts.lacks_payload => "use an x86-64 machine".into(),
         Some(2) => "`sudo sysctl -w kernel.yama.ptrace_scope=1`, or run as root".into(),
         Some(3) => "boot with kernel.yama.ptrace_scope at 1 (3 cannot be lowered before)".into(),
         _ if facts.is_in_container => "start the container with `--cap-add SYS_PTRACE`".into(),

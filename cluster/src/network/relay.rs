@@ -20,8 +20,10 @@ mod sockets;
 mod tcp;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
 use std::net::SocketAddr;
 use std::panic::{RefUnwindSafe, UnwindSafe};
+use std::process::{Command, Stdio};
 use std::sync::{Arc, OnceLock, mpsc};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
@@ -309,6 +311,7 @@ impl Gate {
 
 /// Checks that a connection between two hosts is held, led to the relay and silently cut.
 pub(crate) fn try_cut() -> basics::Result<()> {
+    try_reading_a_child()?;
     let addresses = Addresses::plan(Mode::Plain, &["one", "two"])?;
     let relay = Relay::start(&addresses, 0, &BTreeMap::new(), &BTreeSet::new(), true)?;
     let (from, to) = (Name::from("one"), Name::from("two"));
@@ -340,4 +343,41 @@ pub(crate) fn try_cut() -> basics::Result<()> {
         thread::sleep(Duration::from_millis(1));
     }
     Ok(())
+}
+
+/// The trial's hosts are threads of this process, which may always read itself. Yama can hide a node.
+fn try_reading_a_child() -> Result<(), SystemCall> {
+    let shell = Command::new("/bin/sh").stdin(Stdio::piped()).spawn();
+    let mut shell = shell.call("start a shell")?;
+    let memory = File::open(format!("/proc/{}/mem", shell.id()));
+    // This closes its input first, at which it ends.
+    let _ = shell.wait();
+    memory.map(drop).call("read the memory of a child process")
+}
+
+#[cfg(test)]
+mod tests {
+    use skips::{Lacks, skip};
+
+    use super::*;
+
+    /// Without capabilities, root may read its own process but not a child, as under Yama's scope 2.
+    #[test]
+    fn the_trial_fails_where_a_child_cannot_be_read() {
+        if !nix::unistd::geteuid().is_root() {
+            return skip(
+                Lacks::Root,
+                "only root can start a child that it may not read",
+            );
+        }
+        let without_capabilities = || {
+            let (version_and_thread, sets) = ([0x2008_0522_u32, 0], [0_u32; 6]);
+            // SAFETY: both arrays have the sizes of that version, and the call changes only this thread.
+            let done = unsafe { libc::syscall(libc::SYS_capset, &version_and_thread, &sets) };
+            assert_eq!(done, 0);
+            try_cut().unwrap_err().to_string()
+        };
+        let error = thread::spawn(without_capabilities).join().unwrap();
+        assert!(error.contains("the memory of a child"), "{error}");
+    }
 }

@@ -25,6 +25,9 @@ pub(super) struct Call {
     pub host: usize,
 }
 
+/// The thread, the instruction and the arguments of a call. They stay the same if it is restarted.
+pub(super) type Site = (u32, u64, [u64; 6]);
+
 /// A socket address that a call names.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Address {
@@ -45,6 +48,11 @@ impl Call {
         let errno = |error: io::Error| Errno::from_raw(error.raw_os_error().unwrap_or(libc::EIO));
         // This fails only if the caller is gone, or has its answer.
         let _ = (self.listener).answer(self.held.id, result.map(|it| it.map_err(errno)));
+    }
+
+    pub fn site(&self) -> Site {
+        let data = self.held.data;
+        (self.held.pid, data.instruction_pointer, data.args)
     }
 
     pub fn is_waiting(&self) -> bool {
@@ -90,7 +98,12 @@ impl Call {
     /// Reads the socket address at which this argument points. The next one has its length.
     pub fn address_bytes(&self, at: usize) -> io::Result<Vec<u8>> {
         let length = u64::from(self.int(at + 1).cast_unsigned()).min(ADDRESS_BYTES_MAX);
-        let mut bytes = vec![0; length as usize];
+        self.bytes(at, length as usize)
+    }
+
+    /// Reads the memory at which this argument points.
+    pub fn bytes(&self, at: usize, length: usize) -> io::Result<Vec<u8>> {
+        let mut bytes = vec![0; length];
         File::open(self.in_proc("mem"))?.read_exact_at(&mut bytes, self.held.data.args[at])?;
         Ok(bytes)
     }

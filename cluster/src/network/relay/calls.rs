@@ -27,6 +27,10 @@ use super::services::is_localhost;
 use super::sockets::{Connecting, Made, Stage};
 use super::tcp::{can_reach_ipv4, events, in_family_of, leave_port_to_connect, local_address};
 use crate::process::listener::{Listener, Selector};
+use crate::process::owned;
+
+/// The size of `io_uring_params`.
+const RING_PARAMETERS_BYTES: usize = 120;
 
 pub(super) const HELD: &[Selector] = &[
     // SOCK_STREAM is 1.
@@ -95,9 +99,7 @@ fn answer(shared: &Arc<Shared>, call: &Call) {
         libc::SYS_getpeername => peer_name(shared, call),
         libc::SYS_sendto if call.int(3) & libc::MSG_FASTOPEN == 0 => send_to(shared, call),
         libc::SYS_sendto | libc::SYS_sendmsg => Err(Leak::FastOpen),
-        // libuv sets up a ring for every loop, and does as well without. Node.js would never be cut.
-        _ if call.has_libuv() => Ok(Reply::Return(Err(Errno::ENOSYS.into()))),
-        _ => Err(Leak::IoUring),
+        _ => set_up_ring(call),
     };
     let reply = reply.unwrap_or_else(|leak| {
         // The kernel itself rejects a bad descriptor or pointer.
@@ -137,7 +139,12 @@ fn socket(shared: &Shared, call: &Call) -> Result<Reply, Leak> {
         Ok(number) => {
             let descriptor = descriptors.join(number.to_string());
             let stage = Stage::Unused(copy.into());
-            (shared.sockets.lock().0).insert(inode, Made { descriptor, stage });
+            let made = Made {
+                descriptor,
+                stage,
+                bound_by: None,
+            };
+            shared.sockets.lock().0.insert(inode, made);
             Ok(Reply::Given)
         }
         // The caller is at its own limit of descriptors.
@@ -157,7 +164,12 @@ fn bind(shared: &Shared, call: &Call) -> Result<Reply, Leak> {
     };
     // A program may have tried this port with a socket that only our copy keeps open.
     shared.sockets.lock().release_closed();
-    let Some(copy) = shared.sockets.lock().copy(call.inode()?) else {
+    let (inode, this) = (call.inode()?, Some((call.site(), asked)));
+    // A signal can restart a call whose answer is under way. The kernel may not tell us that it was lost.
+    if (shared.sockets.lock().0.get(&inode)).is_some_and(|made| made.bound_by == this) {
+        return Ok(Reply::Return(Ok(())));
+    }
+    let Some(copy) = shared.sockets.lock().copy(inode) else {
         let (protocol, port) = (call.protocol()?, asked.port());
         // Programs that only ask, as for a name, take any address and any port.
         let can_be_found = port != 0 || !asked.ip().to_canonical().is_unspecified();
@@ -173,6 +185,10 @@ fn bind(shared: &Shared, call: &Call) -> Result<Reply, Leak> {
     };
     if bound.is_ok() && asked.port() != 0 {
         services.note(call.host, asked.ip(), local_address(&copy)?);
+    }
+    drop(services);
+    if let (Ok(()), Some(made)) = (&bound, shared.sockets.lock().0.get_mut(&inode)) {
+        made.bound_by = this;
     }
     Ok(Reply::Return(bound))
 }
@@ -299,6 +315,24 @@ fn send_to(shared: &Shared, call: &Call) -> Result<Reply, Leak> {
         address => check_destination(shared, call, address)?,
     }
     Ok(Reply::Proceed)
+}
+
+/// A program that gets no ring falls back to the calls that we hold.
+fn set_up_ring(call: &Call) -> Result<Reply, Leak> {
+    // libuv sets up a ring for every loop, and does as well without. Node.js would never be cut.
+    if call.has_libuv() {
+        return Ok(Reply::Return(Err(Errno::ENOSYS.into())));
+    }
+    call.bytes(1, RING_PARAMETERS_BYTES)?;
+    // The kernel decides only after us, as by `kernel.io_uring_disabled`. So we ask it for the smallest ring.
+    let entries = call.int(0).cast_unsigned().min(1);
+    let mut parameters = [0_u64; RING_PARAMETERS_BYTES / 8];
+    // SAFETY: the parameters have the size that the call reads and writes, and outlive it.
+    let ring = unsafe { libc::syscall(libc::SYS_io_uring_setup, entries, parameters.as_mut_ptr()) };
+    match owned(ring) {
+        Ok(_) => Err(Leak::IoUring),
+        Err(error) => Ok(Reply::Return(Err(error.into()))),
+    }
 }
 
 fn peer_name(shared: &Shared, call: &Call) -> Result<Reply, Leak> {

@@ -12,7 +12,7 @@ use socket2::Socket;
 use tokio::net::TcpListener;
 
 use super::Shared;
-use super::caller::Call;
+use super::caller::{Call, Site};
 use super::tcp::{begin_to_connect, local_address};
 
 /// How soon a copy is closed after the program has closed its socket unused.
@@ -26,6 +26,8 @@ pub(super) struct Made {
     /// The program's descriptor, under /proc.
     pub descriptor: PathBuf,
     pub stage: Stage,
+    /// The call that has bound it.
+    pub bound_by: Option<(Site, SocketAddr)>,
 }
 
 pub(super) enum Stage {
