@@ -335,6 +335,17 @@ impl Checker {
             .or_else(|| self.reader.clocks.doubt(rule))
     }
 
+    /// Says why rules that have their events were not checked, if lines may be lost or out of order.
+    fn skipped(&self, unchecked: &[Unchecked]) -> Option<String> {
+        let Reader {
+            sampling, clocks, ..
+        } = &self.reader;
+        let mut with_events = unchecked.iter().filter(|it| it.needs.len() == 1);
+        let need =
+            with_events.find_map(|it| sampling.doubt(it.rule).or(clocks.disorder(it.rule)))?;
+        Some(format!("most rules cannot be checked without {need}"))
+    }
+
     /// Whether the trace names a node, apart from the field in question.
     fn is_node(&self, slot: Slot, node: &Id) -> bool {
         self.clusters.values().any(|cluster| {
@@ -445,6 +456,7 @@ impl Checker {
             |rule| self.doubt(rule).or_else(|| self.reader.etcd.lack(rule)),
             &mut summary,
         );
+        summary.limits.extend(self.skipped(&summary.unchecked));
         if self.output.unlisted_defects > 0 {
             summary.defects.push(format!(
                 "and {}",

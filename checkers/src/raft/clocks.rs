@@ -73,12 +73,15 @@ impl Clocks {
                 "a `time` of its own in every line, or in none"
             }
             Rule::FreshRead if self.other_origin.is_some() => "a date and an offset in every time",
-            _ if self.step_back.is_some() && !rule.compares_two_lines() => {
-                "`seq`, as a node's lines may be out of order"
-            }
-            _ => return None,
+            _ => return self.disorder(rule),
         };
         Some(need.to_owned())
+    }
+
+    /// Returns what the trace must have for a rule that rests on the order of a node's lines.
+    pub fn disorder(&self, rule: Rule) -> Option<String> {
+        (self.step_back.is_some() && !rule.compares_two_lines())
+            .then(|| "`seq`, as a node's lines may be out of order".to_owned())
     }
 
     /// Returns why the times cannot be from a shared clock.

@@ -354,3 +354,28 @@ fn a_node_whose_time_steps_back_is_not_blamed_for_the_order_of_its_lines() {
         "{defects:?}"
     );
 }
+
+#[test]
+fn a_trace_that_may_be_sampled_or_out_of_order_does_not_pass() {
+    let limits = |count: u64, envelope: &dyn Fn(u64) -> String| {
+        let mut steps = lines("a boot");
+        for index in 1..=count {
+            let step = lines(&format!("a commit {index}; a apply {index} term=1"));
+            steps.extend(step.iter().map(|line| wrapped(&envelope(index), line)));
+        }
+        let (violations, summary) = check(&steps);
+        assert!(
+            violations.is_empty() && summary.defects.is_empty(),
+            "{summary:?}"
+        );
+        summary.limits.concat()
+    };
+    let zap =
+        |time: String| format!(r#"{{"level":"info","ts":{time},"caller":"raft.go:9",FIELDS}}"#);
+    let burst = |index| zap(format!("1770000000.{index:05}"));
+    assert_eq!(limits(40, &burst), "");
+    assert!(limits(60, &burst).contains("zap may have dropped lines"));
+    assert_eq!(limits(200, &burst), "");
+    let backwards = |index| zap(format!("{}.5", 1_770_000_100 - 10 * index));
+    assert!(limits(2, &backwards).contains("out of order"));
+}
