@@ -86,7 +86,10 @@ pub fn review(
     let passed = choice.test.as_ref().and_then(|test| test.passed);
     // A violation stands if the test's own checker has found one too.
     if report.verdict != Verdict::Invalid || passed != Some(false) {
-        compare(report, &choice.readings, judge);
+        compare(report, &choice.readings, &judge);
+    }
+    if choice.row.is_some() && report.verdict == Verdict::Valid {
+        object_to_tolerated(report, &choice.criteria, &judge);
     }
     if choice.row.is_some_and(|row| row.tool == Tool::Maelstrom) {
         require_evidence(report, history);
@@ -122,6 +125,38 @@ fn compare(
     );
     let hint = "name the test's workload with --workload, and give its settings as options";
     withhold(report, reason, hint);
+}
+
+/// Makes the verdict `unknown` if a workload's original checker passes data that is lost or invented.
+/// Only `--check` declares that the user accepts that checker's blind spots.
+fn object_to_tolerated(
+    report: &mut Report,
+    criteria: &Criteria,
+    judge: impl Fn(&Criteria) -> Option<Verdict>,
+) {
+    let [theirs] = criteria.analyses[..] else {
+        return;
+    };
+    let impossible: &[&str] = match theirs {
+        Analysis::SetFull => &["unexpected", "duplicated"],
+        Analysis::FinalSet => &["failed but read"],
+        Analysis::TotalQueue => &["failed but delivered"],
+        _ => &[],
+    };
+    let findings = report.checks.iter().filter_map(|it| it.findings.as_ref());
+    let mut anomalies = findings.flat_map(|it| &it.anomalies);
+    let seen = anomalies.find(|it| impossible.contains(&it.kind));
+    let of_own_check = || {
+        let (own, mut stricter) = (Analysis::UnorderedQueue, criteria.clone());
+        stricter.analyses = vec![own];
+        let fails = theirs == Analysis::AtMostOnce && judge(&stricter)? == Verdict::Invalid;
+        fails.then(|| format!("--check {own} finds a violation, such as a lost value"))
+    };
+    if let Some(what) = seen.map(|it| it.text.clone()).or_else(of_own_check) {
+        let reason = format!("the workload's original checker passes the history, but {what}");
+        let hint = format!("--check {theirs} tolerates that");
+        add(report, Check::unknown("reading", reason).with_hint(hint));
+    }
 }
 
 /// Makes the verdict `unknown`, because it depends on how the history is read.

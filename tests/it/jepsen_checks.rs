@@ -19,6 +19,16 @@ const MARKED: &str = "\
 {:process 1, :type :ok, :f :read, :value 0}
 {:process 0, :type :ok, :f :read, :value 4, :final? true}";
 
+const INVENTED: &str = "\
+{:process 0, :type :ok, :f :add, :value 4}
+{:process 0, :type :ok, :f :read, :value [4 5]}";
+
+const LOST: &str = "\
+{:process 0, :type :ok, :f :enqueue, :value 1}
+{:process 0, :type :ok, :f :enqueue, :value 2}
+{:process 0, :type :ok, :f :dequeue, :value 2}
+{:process 0, :type :ok, :f :dequeue, :value nil}";
+
 #[test]
 fn settings_and_marks_change_the_verdict() {
     let folder = store();
@@ -53,6 +63,10 @@ fn settings_and_marks_change_the_verdict() {
         ),
         (STALE, "--check set --linearizable", 2, "does nothing"),
         (STALE, "--check set --negative-balances", 2, "does nothing"),
+        (INVENTED, "--workload jepsen/set-full", 3, "no client added"),
+        (INVENTED, "--check set-full", 0, "unexpected 1"),
+        (LOST, "--workload jepsen/queue", 3, "--check at-most-once"),
+        (LOST, "--check at-most-once", 0, "VALID"),
         (MARKED, "--check final-counter", 0, "final reads 1"),
     ] {
         fs::write(&file, history).unwrap();
