@@ -8,6 +8,7 @@ use std::path::Path;
 const BYTES_MAX: u64 = 64 << 20;
 /// Binary data shows within this many bytes.
 const START_BYTES: u64 = 8 << 10;
+const NO_TEXT: &str = "it is not UTF-8 text";
 
 /// Like [`std::fs::read_to_string`], but gives up early on binary data and on a file that is too long.
 ///
@@ -17,19 +18,18 @@ pub fn read_text(path: impl AsRef<Path>) -> io::Result<String> {
     let invalid = |why: &str| io::Error::new(ErrorKind::InvalidData, why);
     let (file, mut bytes) = (File::open(path)?, Vec::new());
     (&file).take(START_BYTES).read_to_end(&mut bytes)?;
-    if !bytes.contains(&0) {
-        file.take(BYTES_MAX).read_to_end(&mut bytes)?;
+    // Of a short file, the parser can name the line.
+    if bytes.len() as u64 == START_BYTES && bytes.contains(&0) {
+        return Err(invalid(NO_TEXT));
     }
+    file.take(BYTES_MAX).read_to_end(&mut bytes)?;
     if bytes.len() as u64 > BYTES_MAX {
         return Err(invalid(&format!(
             "it is longer than {} MiB",
             BYTES_MAX >> 20
         )));
     }
-    let text = String::from_utf8(bytes)
-        .ok()
-        .filter(|it| !it.contains('\0'));
-    text.ok_or_else(|| invalid("it is not UTF-8 text"))
+    String::from_utf8(bytes).map_err(|_| invalid(NO_TEXT))
 }
 
 #[cfg(all(test, unix))]

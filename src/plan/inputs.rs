@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use systems::definition::Definition;
 use walkdir::WalkDir;
 
 use super::format::Plan;
@@ -41,6 +42,14 @@ impl Plan {
             .into_iter()
             .flat_map(|it| it.each_group());
         files.extend(groups.filter_map(|it| programs::first_of(&it.program.candidates, here)));
+        // A plan file may name its definition, of which the plan keeps only the folder.
+        let beside = system.here.iter().flat_map(|it| it.read_dir()).flatten();
+        for file in beside.flatten().map(|entry| entry.path()) {
+            let is_toml = file.is_file() && file.extension().is_some_and(|it| it == "toml");
+            if is_toml && Definition::read(&file).is_ok_and(|it| it.name == system.name) {
+                files.extend([file.with_extension("accepted.toml"), file]);
+            }
+        }
         files.extend(system.options.values().map(PathBuf::from));
         files.extend(self.check.program.iter().flat_map(ModelProgram::files));
         if let Some(tests) = &self.tests {
