@@ -160,10 +160,19 @@ pub fn check_pause_under_quota(mode: Mode) {
         cluster.resume("n1").unwrap();
         eventually("it runs again", || cpu_time(cluster) > used);
     }
+    // The second thread stops after the first, and much later if it has to wait for its quota.
+    let pid = cluster.node_pids("n1").unwrap()[0];
+    for _ in 0..50 {
+        cluster.pause("n1").unwrap();
+        for thread in fs::read_dir(format!("/proc/{pid}/task")).unwrap() {
+            let stat = fs::read_to_string(thread.unwrap().path().join("stat")).unwrap();
+            assert!(stat.contains(") T "), "{stat}");
+        }
+        cluster.resume("n1").unwrap();
+    }
     // Lifting the limit must not resume a paused node.
     cluster.pause("n1").unwrap();
     limit(cluster, Resource::CpuPercent, None);
-    let pid = cluster.node_pids("n1").unwrap()[0];
     assert_eq!(ProcessStat::of(pid).unwrap().state, "T");
     cluster.resume("n1").unwrap();
     let used = cpu_time(cluster);

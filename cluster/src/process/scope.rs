@@ -86,13 +86,14 @@ impl Scope {
         Ok(members)
     }
 
-    /// Stops every process with SIGSTOP, including any started meanwhile. Returns their new states,
-    /// omitting zombies.
+    /// Stops every thread of every process with SIGSTOP, including any started meanwhile. Returns the
+    /// processes' new states, omitting zombies.
     pub fn stop_all(&self) -> io::Result<Vec<Process>> {
         let begin = Instant::now();
         let mut signalled: Vec<Pid> = Vec::new();
         loop {
             let mut processes = self.processes()?;
+            processes.iter_mut().for_each(Process::stop_other_threads);
             processes.retain(|process| !process.has_ended());
             let mut is_new = false;
             for process in &processes {
@@ -164,6 +165,27 @@ impl Scope {
 }
 
 impl Process {
+    /// The kernel reports a process's state as that of its first thread. Once that one rests, this stops
+    /// the threads that do not, and takes their state. A signal to the process may wait for the first.
+    fn stop_other_threads(&mut self) {
+        let rests = |state| matches!(state, 'T' | 't' | 'D' | 'I' | 'Z' | 'X');
+        if !rests(self.state) {
+            return;
+        }
+        let pid = self.pid;
+        for thread in numbers_in(&format!("/proc/{pid}/task")).unwrap_or_default() {
+            match stat(format_args!("{pid}/task/{thread}")).map(|it| it.state) {
+                Some(state) if !rests(state) => {
+                    self.state = state;
+                    send_to_thread(pid, thread, Signal::SIGSTOP);
+                }
+                // If one has stopped, the kernel stops the others as soon as they leave it.
+                Some(state @ ('T' | 't')) if rests(self.state) => self.state = state,
+                _ => {}
+            }
+        }
+    }
+
     /// Returns whether the process counts as stopped, this long after SIGSTOP. One in state `D`
     /// usually waits for a disk and stops right after. It may instead wait for a stopped process
     /// (vfork(2)), so it counts after `HANG_LIMIT`.
@@ -188,6 +210,13 @@ pub(crate) fn send(pid: Pid, signal: Signal) -> io::Result<()> {
         Ok(()) | Err(Errno::ESRCH) => Ok(()),
         Err(error) => Err(error.into()),
     }
+}
+
+/// Sends a signal to one thread of a process, if that still exists.
+pub(crate) fn send_to_thread(process: Pid, thread: Pid, signal: Signal) {
+    let [process, thread] = [process, thread].map(Pid::as_raw);
+    // SAFETY: the call takes no pointer.
+    unsafe { libc::syscall(libc::SYS_tgkill, process, thread, signal as i32) };
 }
 
 /// Returns the pids of this PID namespace.
