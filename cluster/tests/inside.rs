@@ -46,6 +46,7 @@ tests![
     a_killed_node_starts_again_on_its_data,
     a_pause_stops_every_process,
     an_unexpected_exit_is_reported,
+    no_process_erases_the_assertions_of_another,
     a_node_that_never_serves_is_named,
     many_nodes_fit,
     a_node_sees_the_uptime_of_its_own_machine,
@@ -281,6 +282,24 @@ pub fn check_pause(mode: Mode) {
         cluster.start("n1").unwrap();
         assert!(!states(&cluster.pause("n1").unwrap()).is_empty());
     }
+}
+
+fn no_process_erases_the_assertions_of_another() {
+    check_assertions(Mode::Sandbox);
+}
+
+pub fn check_assertions(mode: Mode) {
+    let started = Started::new(mode, &["n1"], &["assert", "16", "16"], &Readiness::Started);
+    assert!(started.exits.recv_timeout(LIMIT).unwrap().status.success());
+    let home = started.log("n1", "stdout").with_file_name("");
+    cluster::sdk::Collector::new(&home).finish().unwrap();
+    let log = fs::read_to_string(home.join(cluster::sdk::LOG)).unwrap();
+    let mut lines = Vec::from_iter(log.lines());
+    lines.sort_unstable();
+    let mut written =
+        Vec::from_iter((0..=16).flat_map(|it| [format!("{it} begins"), format!("{it} ends")]));
+    written.sort_unstable();
+    assert_eq!(lines, written);
 }
 
 fn an_unexpected_exit_is_reported() {

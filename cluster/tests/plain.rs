@@ -70,6 +70,9 @@ pub const TESTS: &[Test] = &[
     ("a_node_starts_as_the_version_that_was_chosen", || {
         crate::versions::check_chosen_version(Mode::Plain)
     }),
+    ("no_process_erases_the_assertions_of_another", || {
+        crate::inside::check_assertions(Mode::Plain)
+    }),
     ("a_port_in_use_is_named", port_in_use),
     ("what_a_node_leaves_behind_ends_with_it", leftovers),
 ];

@@ -26,6 +26,7 @@ pub fn run(name: &str, args: &[&str]) -> ExitCode {
         ("park", []) => park(),
         ("uptime", []) => uptime(),
         ("spin", []) => spin(),
+        ("assert", [name, children]) => assert_as_go(name, children.parse().unwrap()),
         ("open", []) => open(),
         ("give-back", []) => give_back(),
         ("allocate", []) => allocate(),
@@ -42,6 +43,34 @@ fn spawn(program: &str) -> process::Child {
         .stdin(Stdio::null())
         .spawn()
         .unwrap()
+}
+
+/// Writes lines as Go's SDK 0.7.2 does, before and after it has run several such programs at once.
+fn assert_as_go(name: &str, children: u32) -> ExitCode {
+    extern "C" fn ignore(_: i32) {}
+    // SAFETY: the handler does nothing.
+    unsafe { libc::signal(libc::SIGURG, ignore as *const () as usize) };
+    let path = std::env::var_os("ANTITHESIS_SDK_LOCAL_OUTPUT").unwrap();
+    let mut options = fs::File::options();
+    let mut file = options
+        .read(true)
+        .write(true)
+        .create(true)
+        .truncate(false)
+        .open(path)
+        .unwrap();
+    file.set_len(0).unwrap();
+    file.write_all(format!("{name} begins\n").as_bytes())
+        .unwrap();
+    let start = |child: u32| {
+        let args = ["program", "assert", &child.to_string(), "0"];
+        Command::new(OWN).args(args).spawn().unwrap()
+    };
+    for mut child in Vec::from_iter((0..children).map(start)) {
+        assert!(child.wait().unwrap().success());
+    }
+    file.write_all(format!("{name} ends\n").as_bytes()).unwrap();
+    ExitCode::SUCCESS
 }
 
 /// Sends back whatever it receives.

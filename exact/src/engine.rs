@@ -99,6 +99,8 @@ struct World {
     socket_timeouts: BTreeMap<String, [Timeout; 2]>,
     timers: Timers,
     inodes: Inodes,
+    /// How often an SDK has opened its file.
+    sdk_opens: u64,
     images: Images,
     leaves: instructions::Leaves,
     loops: spin::Loops,
@@ -157,6 +159,7 @@ pub fn supervise_with_debugger(
         journal,
         is_stirred: true,
         is_unsettled: true,
+        sdk_opens: 0,
         has_disks: false,
         servants: Vec::new(),
         is_serving: false,

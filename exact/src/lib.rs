@@ -29,6 +29,8 @@ pub mod record;
 #[doc(hidden)]
 pub mod relayed;
 mod request;
+#[doc(hidden)]
+pub mod sdk;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

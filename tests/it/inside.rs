@@ -128,6 +128,26 @@ fn an_assertion_that_fails_after_a_restart_ends_the_run() {
 
 #[test]
 #[ignore = "slow, in CI"]
+fn a_second_process_that_empties_the_sdks_file_erases_no_failure() {
+    if !has_namespaces() {
+        return;
+    }
+    let failed = assertion("always", "it stays", false);
+    let file = "$ANTITHESIS_SDK_LOCAL_OUTPUT";
+    let test = format!("echo '{failed}' >{file}; : >{file}");
+    for mode in [&[][..], &["--deterministic"]] {
+        if !mode.is_empty() && !cfg!(target_arch = "x86_64") {
+            return skip(Lacks::X86, "deterministic runs need x86-64");
+        }
+        let (_lock, here) = (cluster_lock(), store());
+        let args = [&["--faults", "none", "--tests", &test], mode].concat();
+        let (output, _) = run(None, here.path(), "pass", "", &args);
+        output.expect(1).says(&["\"it stays\" failed"]);
+    }
+}
+
+#[test]
+#[ignore = "slow, in CI"]
 fn the_assertions_of_the_python_sdk_are_read() {
     let found = Command::new("python3")
         .args(["-c", "import antithesis"])

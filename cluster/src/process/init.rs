@@ -1,6 +1,7 @@
 //! The init of a PID namespace or process tree. It starts programs, reaps orphans, and exits with
 //! the programs.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command};
@@ -8,11 +9,12 @@ use std::process::{Child, Command};
 use nix::sys::signal::{SigSet, SigmaskHow, Signal, kill, sigprocmask};
 use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
 use nix::unistd::Pid;
-use tracing::debug;
+use tracing::{debug, warn};
 
 use crate::process::hold;
 use crate::process::orders::{Order, Orders};
-use crate::{raft_trace, sdk};
+use crate::raft_trace;
+use crate::sdk::{self, Turnstile};
 
 /// A request sent to the init by a signal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -48,9 +50,10 @@ pub(crate) fn run(
     signals.add(Signal::SIGCHLD);
     signals.add(Signal::SIGTERM);
     signals.add(Signal::SIGHUP);
+    signals.add(Signal::SIGIO);
     sigprocmask(SigmaskHow::SIG_BLOCK, Some(&signals), None)?;
     let unblock = || Ok(SigSet::empty().thread_set_mask()?);
-    let mut running = Vec::new();
+    let (mut running, mut turnstiles) = (Vec::new(), BTreeMap::new());
     for (at, program) in programs.iter_mut().enumerate() {
         // SAFETY: between fork and exec the closure makes one system call (rt_sigprocmask), which is
         // async-signal-safe; it allocates nothing and takes no lock.
@@ -58,7 +61,7 @@ pub(crate) fn run(
         if begin == Begin::Stopped {
             hold::stop_at_exec(program);
         }
-        running.push(start(program, at, begin)?);
+        running.push(start(program, at, begin, &mut turnstiles)?);
     }
     let mut started = running.clone();
     let (mut first_code, mut is_terminating) = (None, false);
@@ -79,7 +82,7 @@ pub(crate) fn run(
             match (order, pid) {
                 (Order::Release, _) => running.retain(|it| it != last),
                 (Order::Start, None) if !is_terminating => {
-                    *last = start(program, at, begin)?;
+                    *last = start(program, at, begin, &mut turnstiles)?;
                     kill(*last, Signal::SIGCONT)?;
                     running.push(*last);
                     return Ok(Some(*last));
@@ -95,15 +98,27 @@ pub(crate) fn run(
                 on_request(Request::Terminate, &running);
             }
             Signal::SIGHUP => on_request(Request::HangUp, &running),
+            Signal::SIGIO => turnstiles.retain(|_, turnstile| {
+                let turned = turnstile.turn();
+                turned
+                    .inspect_err(|error| warn!(%error, "the SDK's file is shared from now on"))
+                    .is_ok()
+            }),
             _ => {}
         }
     }
 }
 
-fn start(program: &mut Command, at: usize, begin: Begin) -> io::Result<Pid> {
+fn start(
+    program: &mut Command,
+    at: usize,
+    begin: Begin,
+    turnstiles: &mut BTreeMap<usize, Turnstile>,
+) -> io::Result<Pid> {
     let name = program.get_program().display().to_string();
     let cannot_run = |error| io::Error::other(format!("cannot run {name}: {error}"));
-    sdk::renew(program, at).map_err(cannot_run)?;
+    let turnstile = sdk::renew(program, at).map_err(cannot_run)?;
+    turnstiles.extend(turnstile.map(|it| (at, it)));
     raft_trace::offer(program, at == 0).map_err(cannot_run)?;
     let pid = pid_of(&program.spawn().map_err(cannot_run)?);
     if begin == Begin::Stopped {

@@ -81,3 +81,30 @@ fn a_link_is_not_followed() {
     assert!(Collector::new(home.path()).finish().is_err());
     assert!(!home.path().join(LOG).exists());
 }
+
+#[test]
+fn the_files_of_a_start_come_in_the_order_of_their_opens() {
+    let log = play(&[
+        ("0-1/local-10.jsonl", "ten\n"),
+        ("0-1/local-9.jsonl", "nine\n"),
+    ]);
+    assert_eq!(log, "nine\nten\n");
+}
+
+#[test]
+fn a_shared_file_is_not_trusted_with_an_sdk_that_empties_it() {
+    for (file, version, is_trusted) in [
+        ("local.jsonl", "0.7.2", false),
+        ("local.jsonl", "0.10.0", true),
+        ("local-1.jsonl", "0.7.2", true),
+    ] {
+        let home = tempfile::tempdir().unwrap();
+        let folder = home.path().join("sdk/0-1");
+        fs::create_dir_all(&folder).unwrap();
+        let sdk = serde_json::json!({"language": {"name": "Go"}, "sdk_version": version});
+        let line = format!("{{\"antithesis_sdk\":{sdk}}}\n");
+        fs::write(folder.join(file), &line).unwrap();
+        assert_eq!(Collector::new(home.path()).finish().is_ok(), is_trusted);
+        assert_eq!(fs::read_to_string(home.path().join(LOG)).unwrap(), line);
+    }
+}

@@ -9,6 +9,7 @@ use super::{Call, DONE, Handled, Outcome};
 use crate::engine::kernel::Tracee;
 use crate::engine::kernel::page::SCRATCH;
 use crate::engine::{HOME, NS_PER_S, World};
+use crate::{FOLDER, sdk};
 
 const RELEASE: &str = "5.15.0";
 const MEMORY_BYTES: u64 = 8 << 30;
@@ -98,6 +99,11 @@ impl World {
         }
         if call.int(index + 1) & libc::O_CREAT != 0 {
             self.journal.note_output(&path);
+            if let Some(folder) = sdk_folder(&path) {
+                self.sdk_opens += 1;
+                let own = format!("{folder}/{}", sdk::own_file(self.sdk_opens));
+                return open_instead(call, index, &own);
+            }
         }
         if call.int(index + 1) & libc::O_ACCMODE != libc::O_RDONLY {
             return Ok(Outcome::Run);
@@ -114,10 +120,7 @@ impl World {
         let substitute = format!("{HOME}/file");
         let _ = fs::remove_file(&substitute);
         fs::write(&substitute, text).map_err(|_| Errno::EIO)?;
-        call.thread
-            .write(SCRATCH, format!("{substitute}\0").as_bytes())?;
-        call.with(index, SCRATCH)
-            .then(|_, _, result| Ok(Outcome::Return(result)))
+        open_instead(call, index, &substitute)
     }
 
     fn find_file(&mut self, call: &Call, path: &str) -> Found {
@@ -203,6 +206,20 @@ impl World {
         };
         text.map_or(Found::Nothing, Found::Text)
     }
+}
+
+/// Opens another path than the one in this argument.
+fn open_instead(call: &Call, index: usize, path: &str) -> Handled {
+    call.thread.write(SCRATCH, format!("{path}\0").as_bytes())?;
+    call.with(index, SCRATCH)
+        .then(|_, _, result| Ok(Outcome::Return(result)))
+}
+
+/// Returns the folder of a file that an init has offered to an SDK.
+fn sdk_folder(path: &str) -> Option<&str> {
+    let folder = path.strip_suffix(sdk::OFFERED)?.strip_suffix('/')?;
+    let is_offered = path.starts_with(FOLDER) && folder.rsplit('/').nth(1) == Some(sdk::FOLDER);
+    is_offered.then_some(folder)
 }
 
 fn uuid(high: u64, low: u64) -> String {
