@@ -3,7 +3,8 @@
 //! * [`unsynced`]: the unsynced writes of a file (no I/O).
 //! * [`journal`]: the unsynced directory changes (no I/O).
 //! * [`tree`]: the files by inode number and name.
-//! * [`files`], [`content`], [`durability`], [`loss`]: apply those three to a real folder, without FUSE.
+//! * [`files`], [`content`], [`attributes`], [`durability`], [`loss`]: apply those three to a real folder, without FUSE.
+//! * [`allocation`]: when ext4 writes a file back without a sync.
 //! * [`reorder`], [`subsets`]: a power failure that keeps some unsynced changes, and which.
 //! * [`rules`]: the active faults.
 //! * [`census`]: counts and watches the operations.
@@ -22,6 +23,8 @@
 //! undo data for a power failure is held in memory.
 
 mod adapter;
+mod allocation;
+mod attributes;
 mod census;
 mod content;
 mod conversions;

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::process::ExitCode;
 
-use cluster::Sandbox;
+use cluster::{ClusterOptions, Sandbox};
 use faults::target::{Harm, Reordering, Trap};
 use faults::{Crash, Damage, DiskOperation, DiskRule, Spot, Target};
 use histories::Value;
@@ -33,6 +33,7 @@ tests![
     a_kill_loses_nothing,
     a_power_loss_drops_unsynced_data,
     names_are_durable_after_a_directory_fsync,
+    ext4_commits_a_replaced_file_with_its_data,
     a_crash_hits_the_chosen_operation,
     a_synchronous_write_can_overtake_an_earlier_one,
     each_kind_in_the_census_can_be_crashed_at,
@@ -46,6 +47,7 @@ tests![
     matching_operations_fail_until_healed,
     a_later_fsync_repairs_only_pages_that_changed_again,
     a_failed_fsync_does_not_strand_direct_writes,
+    a_direct_read_does_not_see_stranded_writes,
     a_mapped_write_outlasts_a_failed_writeback,
     a_full_disk_rejects_growth,
     an_fsync_can_be_slow_or_hang,
@@ -258,6 +260,19 @@ fn a_synchronous_write_can_overtake_an_earlier_one() {
         let reordered = evidence.get("crash").unwrap().get("reordered");
         assert_eq!(reordered.is_some(), first_byte == "x");
     }
+}
+
+fn ext4_commits_a_replaced_file_with_its_data() {
+    let mut options = ClusterOptions::default();
+    options.ext4_disks = true;
+    let node = Node::with(options);
+    let shell = &node.shell;
+    shell.all(&["append a old", "append b old", "sync"]);
+    shell.all(&["append next new", "rename next a", "rewrite b new"]);
+    shell.all(&["append c new", "sync ."]);
+    node.lose_power();
+    let found = ["a", "b", "c"].map(|name| shell.ask(&format!("read {name}")));
+    assert_eq!(found, ["new", "new", ""]);
 }
 
 fn a_crash_hits_the_chosen_operation() {
@@ -578,6 +593,16 @@ fn a_failed_fsync_does_not_strand_direct_writes() {
     shell.all(&["sync log"]);
     node.lose_power();
     assert_eq!(shell.ask("read log"), "one");
+}
+
+fn a_direct_read_does_not_see_stranded_writes() {
+    let node = Node::new();
+    let shell = &node.shell;
+    shell.all(&["append log old", "sync log", "write log 0 new"]);
+    node.impose(1, fail(DiskOperation::Fsync, "log", true));
+    assert_eq!(shell.ask("sync log"), "EIO");
+    assert_eq!(shell.ask("read log direct"), "old");
+    assert_eq!(shell.ask("read log"), "new");
 }
 
 fn a_mapped_write_outlasts_a_failed_writeback() {

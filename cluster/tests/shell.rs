@@ -120,6 +120,12 @@ fn execute(words: &[&str], open: &mut Vec<(String, File)>) -> io::Result<String>
             let mut file = options.append(true).create(true).open(path)?;
             file.write_all(text.as_bytes())?;
         }
+        ["rewrite", path, text] => fs::write(path, text)?,
+        ["read", path, "direct"] => {
+            let mut options = OpenOptions::new();
+            let file = options.read(true).custom_flags(libc::O_DIRECT).open(path)?;
+            return io::read_to_string(file);
+        }
         ["write", path, offset, text] => {
             let mut file = OpenOptions::new()
                 .write(true)

@@ -104,20 +104,19 @@ impl Started {
     }
 
     /// Nodes that all run one of the test programs, with disks that can fail.
-    pub fn on_disks(mode: Mode, nodes: &[&str], program: &[&str], readiness: &Readiness) -> Self {
+    pub fn on_disks(
+        mode: Mode,
+        nodes: &[&str],
+        program: &[&str],
+        readiness: &Readiness,
+        options: ClusterOptions,
+    ) -> Self {
         let args = ["program"].into_iter().chain(program.iter().copied());
         let args: Vec<OsString> = args.map(OsString::from).collect();
         let command = |_| NodeCommand::own(args.clone());
         let network = NetworkSpec::default();
         Self::start(
-            mode,
-            nodes,
-            command,
-            readiness,
-            LIMIT,
-            network,
-            true,
-            ClusterOptions::default(),
+            mode, nodes, command, readiness, LIMIT, network, true, options,
         )
     }
 

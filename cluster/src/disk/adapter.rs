@@ -23,7 +23,7 @@ use nix::sys::statvfs::statvfs;
 use parking_lot::{Mutex, MutexGuard};
 
 use super::conversions::{
-    GENERATION, TTL, attributes, file_type, fuse_errno, owner, reply_empty, reply_entry,
+    GENERATION, TTL, attributes, file_type, fuse_errno, owner, reply_empty, reply_entry, route_of,
     system_time,
 };
 use super::durability::Extent;
@@ -451,13 +451,14 @@ impl Filesystem for Adapter {
         _: FileHandle,
         offset: u64,
         size: u32,
-        _: OpenFlags,
+        opened: OpenFlags,
         _: Option<LockOwner>,
         reply: ReplyData,
     ) {
         let paths = |files: &Files| vec![files.visible_path(ino.0)];
-        let bytes = self.with_faults(Read, ino.0, paths, |state| {
-            state.files.read(ino.0, offset, size as usize)
+        let bytes = self.with_faults(Read, ino.0, paths, |state| match route_of(opened) {
+            Route::Cached => state.files.read(ino.0, offset, size as usize),
+            Route::Direct => state.files.read_direct(ino.0, offset, size as usize),
         });
         match bytes {
             Ok(bytes) => reply.data(&bytes),
@@ -479,16 +480,12 @@ impl Filesystem for Adapter {
     ) {
         let ino = ino.0;
         let grows = |files: &Files| Ok(offset + data.len() as u64 > files.size(ino)?);
-        let route = match opened.0 & libc::O_DIRECT {
-            0 => Route::Cached,
-            _ => Route::Direct,
-        };
         let is_mapped = flags.contains(WriteFlags::FUSE_WRITE_CACHE);
         let write = |files: &mut Files| {
             if is_mapped {
                 files.record(&Edit::Mapped, &[]);
             }
-            files.write(ino, offset, data, route)
+            files.write(ino, offset, data, route_of(opened))
         };
         let done = self.write_to(Write, ino, grows, write);
         // O_SYNC includes this bit, and the kernel also sets it for RWF_DSYNC.

@@ -6,6 +6,7 @@ use std::os::unix::fs::FileExt;
 use nix::errno::Errno;
 use nix::fcntl::{FallocateFlags, fallocate};
 
+use super::allocation::Blocks;
 use super::files::Files;
 use super::journal::Ino;
 use super::recording::Edit;
@@ -20,6 +21,15 @@ const HELD_BYTES_MAX: u64 = 256 << 20;
 impl Files {
     pub fn read(&self, ino: Ino, offset: u64, length: usize) -> Result<Vec<u8>, Errno> {
         self.with_file(ino, |file| read_sparse(file, offset, length))
+    }
+
+    /// Reads past the page cache, as with O_DIRECT. That does not see what a failed fsync has stranded.
+    pub fn read_direct(&self, ino: Ino, offset: u64, length: usize) -> Result<Vec<u8>, Errno> {
+        let mut bytes = self.read(ino, offset, length)?;
+        if let Some(unsynced) = self.unsynced.get(&ino) {
+            unsynced.hide_stranded(offset, &mut bytes);
+        }
+        Ok(bytes)
     }
 
     /// Writes all of `bytes` or fails.
@@ -37,6 +47,7 @@ impl Files {
             Ok(()) => self.record(&Edit::Write(ino, offset, route), bytes),
             Err(_) => self.cut_recording(),
         }
+        self.note_blocks(ino, size, offset..offset + length, Blocks::Written(route));
         // A failed write may still have changed part of the range.
         self.record_change(ino, size, |unsynced| {
             unsynced.wrote(size, offset, length, old, route);
@@ -47,6 +58,7 @@ impl Files {
     /// Shrinks a file or extends it with zeros.
     pub fn truncate(&mut self, ino: Ino, new_size: u64) -> Result<(), Errno> {
         let size = self.size(ino)?;
+        self.note_truncation(ino, size, new_size);
         // Even a truncation that changes nothing makes the last page dirty, which may save it.
         if size == new_size && !self.unsynced.get(&ino).is_some_and(Unsynced::has_failed) {
             return Ok(());
@@ -97,6 +109,11 @@ impl Files {
             fallocate(file, flags, from, signed_length).map_err(io::Error::from)
         })?;
         self.record(&Edit::Allocate(ino, offset, length, mode), &[]);
+        let what = match flags.contains(FallocateFlags::FALLOC_FL_PUNCH_HOLE) {
+            true => Blocks::Freed,
+            false => Blocks::Preallocated,
+        };
+        self.note_blocks(ino, size, offset..offset + length, what);
         if cleared > HELD_BYTES_MAX {
             self.write_back()?;
         } else if cleared > 0 {

@@ -8,6 +8,7 @@ use nix::errno::Errno;
 
 use super::files::{Attributes, Owner};
 use super::tree::FileKind;
+use super::unsynced::Route;
 
 /// How long the kernel may cache replies. It can be long because only the node changes the files.
 pub(super) const TTL: Duration = Duration::from_secs(3600);
@@ -84,5 +85,12 @@ pub(super) fn file_type(kind: FileKind) -> FileType {
         FileKind::Pipe => FileType::NamedPipe,
         FileKind::Socket => FileType::Socket,
         FileKind::Device => FileType::CharDevice,
+    }
+}
+
+pub(super) fn route_of(opened: fuser::OpenFlags) -> Route {
+    match opened.0 & libc::O_DIRECT {
+        0 => Route::Cached,
+        _ => Route::Direct,
     }
 }

@@ -1,6 +1,6 @@
 //! What each sync makes durable, under each model of a file system (docs/disk-faults.md).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -99,10 +99,12 @@ impl Files {
     fn sync_part(&mut self, ino: Ino, range: Range<u64>, has_inode: bool) -> Result<(), Errno> {
         let is_ext4 = self.model == Model::Ext4;
         if is_ext4 {
-            let inode = *self.tree.inode(ino).ok_or(Errno::ESTALE)?;
+            self.note_writeback(ino, &range);
+            let inode = self.tree.inode(ino).ok_or(Errno::ESTALE)?;
             let resized_at = (self.unsynced.get(&ino)).map_or(0, |file| file.resized_at(range.end));
             let changed_at = if has_inode { inode.changed_at } else { 0 };
-            self.commit_journal(inode.made_at.max(resized_at).max(changed_at));
+            let number = inode.made_at.max(resized_at).max(changed_at);
+            self.commit_journal(number);
         } else if self.model == Model::Ordered {
             self.sync_names();
         }
@@ -128,19 +130,29 @@ impl Files {
 
     /// Makes all directory changes durable.
     pub(super) fn sync_names(&mut self) {
+        self.commit_flushes(u64::MAX);
         self.commit_journal(self.changes);
     }
 
-    /// Makes the directory changes up to this number durable, and on ext4 the truncations too.
+    /// Makes the directory changes up to this number durable, and on ext4 the truncations and flushes too.
     fn commit_journal(&mut self, number: u64) {
         let durable = self.journal.take_up_to(number);
         self.made_durable(durable);
+        self.commit_flushes(number);
         if self.model == Model::Ext4 && self.truncated_at.min(number) > self.committed_at {
             for ino in Vec::from_iter(self.unsynced.keys().copied()) {
                 self.update_unsynced(ino, |unsynced| unsynced.commit_truncations(number));
             }
         }
         self.committed_at = self.committed_at.max(number);
+    }
+
+    fn commit_flushes(&mut self, number: u64) {
+        let count = self.flushes_before(number).len();
+        let last = self.flushes.drain(..count).map(|it| (it.ino, it.after));
+        for (ino, after) in BTreeMap::from_iter(last) {
+            self.update_unsynced(ino, |unsynced| unsynced.commit_up_to(after));
+        }
     }
 
     /// Lets `commit` make some of a file's changes durable, and frees their memory.
@@ -171,7 +183,9 @@ impl Files {
     /// Notes a change of a file's times.
     pub(super) fn touch(&mut self, ino: Ino) {
         // It matters only to what an fsync of the file commits.
-        let has_uncommitted = self.journal.len() > 0 || self.truncated_at > self.committed_at;
+        let has_uncommitted = self.journal.len() > 0
+            || self.truncated_at > self.committed_at
+            || !self.flushes.is_empty();
         if self.model == Model::Ext4 && has_uncommitted {
             self.record(&Edit::Touch(ino), &[]);
             self.note_inode_change(ino);
@@ -200,6 +214,7 @@ impl Files {
         self.record(&Edit::Settle(self.model), &[]);
         self.unsynced.clear();
         self.held_bytes = 0;
+        self.forget_allocations();
         self.sync_names();
     }
 
@@ -211,6 +226,7 @@ impl Files {
     /// Records a failed fsync. A later fsync writes only the pages that change again.
     pub fn fail_sync(&mut self, ino: Ino) {
         self.record(&Edit::FailSync(ino), &[]);
+        self.note_writeback(ino, &(0..u64::MAX));
         if let Some(unsynced) = self.unsynced.get_mut(&ino) {
             unsynced.fail();
         }

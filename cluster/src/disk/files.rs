@@ -12,17 +12,15 @@ use std::os::unix::fs::{
     DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt, chown, lchown, symlink,
 };
 use std::path::{Path, PathBuf};
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use nix::errno::Errno;
-use nix::fcntl::AT_FDCWD;
 use nix::fcntl::{PosixFadviseAdvice, posix_fadvise};
-use nix::sys::stat::{Mode as NixMode, SFlag, UtimensatFlags, mknod, utimensat};
-use nix::sys::time::{TimeSpec, TimeValLike};
+use nix::sys::stat::{Mode as NixMode, SFlag, mknod};
 
+use super::allocation::Flush;
 use super::durability::Model;
 use super::journal::{Change, Ino, Journal};
-use super::recording::{Edit, Recorder, foreign};
+use super::recording::{Edit, Recorder};
 use super::tree::{FileKind, KEPT, Tree};
 use super::unsynced::Unsynced;
 
@@ -78,6 +76,8 @@ pub(super) struct Files {
     pub(super) truncated_at: u64,
     /// The journal is durable up to the change with this number.
     pub(super) committed_at: u64,
+    /// In order.
+    pub(super) flushes: Vec<Flush>,
     pub(super) recorder: Option<Recorder>,
 }
 
@@ -110,6 +110,7 @@ impl Files {
             synced_after: 0,
             truncated_at: 0,
             committed_at: 0,
+            flushes: Vec::new(),
             recorder: None,
         })
     }
@@ -370,6 +371,7 @@ impl Files {
         if let Some((old, kept)) = &replaced {
             self.tree.remove(&to);
             self.keep(*old, kept);
+            self.flush(ino);
         }
         self.tree.remove(&from);
         self.tree.add(to.clone(), ino);
@@ -507,38 +509,6 @@ impl Files {
             None => open_real(&self.real_path(ino)?).and_then(|file| act(&file)),
         }
         .map_err(errno)
-    }
-
-    pub fn set_mode(&mut self, ino: Ino, mode: u32) -> Result<(), Errno> {
-        let path = self.real_path(ino)?;
-        fs::set_permissions(path, Permissions::from_mode(mode & 0o7777)).map_err(errno)?;
-        self.record(&Edit::SetMode(ino, mode), &[]);
-        self.note_inode_change(ino);
-        Ok(())
-    }
-
-    pub fn set_owner(&mut self, ino: Ino, uid: Option<u32>, gid: Option<u32>) -> Result<(), Errno> {
-        lchown(self.real_path(ino)?, uid, gid).map_err(errno)?;
-        self.record(&Edit::SetOwner(ino, foreign(uid, gid)), &[]);
-        self.note_inode_change(ino);
-        Ok(())
-    }
-
-    /// Sets the access and modification times.
-    pub fn set_times(&mut self, ino: Ino, times: [Option<SystemTime>; 2]) -> Result<(), Errno> {
-        let [read, written] = times.map(|time| match time {
-            None => TimeSpec::UTIME_OMIT,
-            Some(time) => match time.duration_since(UNIX_EPOCH) {
-                Ok(since) => TimeSpec::from_duration(since),
-                Err(before) => {
-                    TimeSpec::nanoseconds(-i64::try_from(before.duration().as_nanos()).unwrap_or(0))
-                }
-            },
-        });
-        let (path, link) = (self.real_path(ino)?, UtimensatFlags::NoFollowSymlink);
-        utimensat(AT_FDCWD, &path, &read, &written, link)?;
-        self.touch(ino);
-        Ok(())
     }
 
     pub fn target_of(&self, ino: Ino) -> Result<PathBuf, Errno> {

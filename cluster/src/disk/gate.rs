@@ -125,6 +125,10 @@ impl Shared {
     pub fn release(&self, life: u64, ino: Ino) {
         let mut state = self.state.lock();
         if state.is_life(life) {
+            // The kernel also closes the files of a node that has lost its power.
+            if state.has_power(life) {
+                state.files.note_close(ino);
+            }
             state.files.release(ino);
             state.open_files = state.open_files.saturating_sub(1);
             if state.open_files == 0 {

@@ -170,7 +170,7 @@ impl Replay {
                     return Ok(survey);
                 }
                 Edit::Mapped => survey.has_mapped_writes = true,
-                Edit::Sync(_) | Edit::Touch(_) => {}
+                Edit::Sync(_) | Edit::Flush(_) | Edit::Touch(_) => {}
                 Edit::Write(ino, offset, _) => {
                     let (ino, length) = (self.ino(ino), record.bytes.len() as u64);
                     let bytes = pending.entry(ino).or_default();

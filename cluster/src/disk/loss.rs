@@ -33,6 +33,7 @@ impl Files {
             // The file may get longer, and ext4 commits that after all earlier entries of its journal.
             self.sync_names();
         }
+        self.forget_allocations();
         let mut loss = Losses::default();
         loss.written_back = self.written_back;
         let mut unsynced: Vec<_> = std::mem::take(&mut self.unsynced).into_iter().collect();

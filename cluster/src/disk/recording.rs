@@ -47,6 +47,8 @@ pub(super) enum Edit {
     Allocate(Ino, u64, u64, i32),
     Sync(Extent),
     FailSync(Ino),
+    /// A file was closed after a truncation to zero.
+    Flush(Ino),
     SetMode(Ino, u32),
     SetOwner(Ino, Foreign),
     /// The file's times have changed.

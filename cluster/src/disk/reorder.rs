@@ -6,6 +6,7 @@
 //! * A file's length changes in order.
 //! * On a strict disk, a directory change needs those that [the journal](super::journal) names.
 //! * On the others, directory changes and lengths share one order.
+//! * On ext4, each of those needs the writes that were [flushed](super::allocation) before it.
 
 use std::collections::HashMap;
 use std::ops::Range;
@@ -128,11 +129,12 @@ impl Files {
     fn obey_rules<'a>(&self, pending: &'a [Pending], mut lost: Lost) -> (Lost, Vec<Missing<'a>>) {
         self.journal.keep_needed(&mut lost);
         let (mut files, mut missing) = (HashMap::<_, Later>::new(), Vec::new());
-        let mut is_committed = false;
+        let (mut is_committed, mut flushed) = (false, HashMap::new());
         for change in pending.iter().rev() {
             let later = files.entry(change.file).or_default();
             let is_needed = match change.what {
-                What::Write { .. } => false,
+                What::Write { .. } => (change.file.and_then(|ino| flushed.get(&ino)))
+                    .is_some_and(|after| change.number <= *after),
                 What::Resize { .. } => is_committed || later.has_length,
                 What::Name => is_committed,
             };
@@ -150,7 +152,11 @@ impl Files {
             };
             later.bytes.extend(bytes);
             later.has_length |= is_in_journal;
-            is_committed |= is_in_journal && self.model != Model::Strict;
+            if !is_committed && is_in_journal && self.model != Model::Strict {
+                is_committed = true;
+                let flushes = self.flushes_before(change.number).iter();
+                flushed.extend(flushes.map(|flush| (flush.ino, flush.after)));
+            }
             if let What::Write { unsynced, .. } = &change.what {
                 let gaps = Vec::from_iter(unsynced.iter().flat_map(|part| later.bytes.gaps(part)));
                 missing.extend((!gaps.is_empty()).then_some((change, gaps)));

@@ -113,6 +113,7 @@ impl Replay {
             }
             Edit::Sync(extent) => self.files.sync_extent(self.extent(*extent))?,
             Edit::FailSync(ino) => self.files.fail_sync(self.ino(*ino)),
+            Edit::Flush(ino) => self.files.flush(self.ino(*ino)),
             Edit::SetMode(ino, mode) => {
                 self.files.set_mode(self.ino(*ino), *mode | OWNER_RIGHTS)?;
                 self.modes.insert(self.ino(*ino), *mode);

@@ -578,9 +578,11 @@ fn a_failed_fsync_loses_the_pages_that_linux_loses() {
         let (folder, mut files, ino) = after_a_failed_fsync();
         let path = folder.path().join("data/log");
         steps(&mut files, ino).unwrap();
-        files.sync(ino).unwrap();
         let mut expected = fs::read(&path).unwrap();
         expected[lost.clone()].fill(0);
+        let direct = files.read_direct(ino, 7, 1 << 20).unwrap();
+        assert!(direct == expected[7..], "row {row}");
+        files.sync(ino).unwrap();
         let loss = files.lose_unsynced(None).unwrap();
         assert!(fs::read(&path).unwrap() == expected, "row {row}");
         let bytes = (!lost.is_empty()).then(|| ("log".to_owned(), lost.len() as u64));

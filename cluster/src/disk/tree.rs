@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use nix::errno::Errno;
 use serde::{Deserialize, Serialize};
 
+use super::allocation::Allocation;
 use super::journal::{Ino, Name};
 
 /// The inode number of the data folder, fixed by FUSE.
@@ -55,13 +56,15 @@ struct Node {
 
 /// When a file's inode changed, as numbers of the disk's changes. A sync on ext4 waits for that entry of
 /// its journal, and so for all earlier ones.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Default)]
 pub(super) struct Inode {
     pub made_at: u64,
     /// The last change of its names, mode, owner or times.
     pub changed_at: u64,
     /// Its modification time, in ticks of the kernel's clock.
     pub tick: u128,
+    /// `None` until its content changes.
+    pub allocation: Option<Allocation>,
 }
 
 /// Maps between names and inode numbers. Numbers are never reused.
@@ -162,6 +165,10 @@ impl Tree {
 
     pub fn inode(&mut self, ino: Ino) -> Option<&mut Inode> {
         self.nodes.get_mut(&ino).map(|node| &mut node.inode)
+    }
+
+    pub fn inodes(&mut self) -> impl Iterator<Item = &mut Inode> {
+        self.nodes.values_mut().map(|node| &mut node.inode)
     }
 
     pub fn entries(&self, dir: Ino) -> Result<&BTreeMap<OsString, Ino>, Errno> {

@@ -13,12 +13,13 @@ mod partial;
 use std::ops::Range;
 
 use faults::Crash;
+use rangemap::RangeSet;
 use serde::{Deserialize, Serialize};
 
-pub(super) use partial::{SECTOR_BYTES, whole_sectors};
+pub(super) use partial::{SECTOR_BYTES, whole_pages, whole_sectors};
 
 /// The unit in which Linux writes a file back.
-const PAGE_BYTES: u64 = 4096;
+pub(super) const PAGE_BYTES: u64 = 4096;
 
 /// The unsynced changes of one file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -232,6 +233,38 @@ impl Unsynced {
         let spared = self.spared_count();
         for change in &mut self.changes[spared..] {
             change.has_failed = true;
+        }
+    }
+
+    /// Puts the disk's content in place of the stranded writes, in bytes that were read at `offset`.
+    /// A direct read first writes the dirty pages, and with them what was stranded in those.
+    pub fn hide_stranded(&self, offset: u64, bytes: &mut [u8]) {
+        if !self.has_failed {
+            return;
+        }
+        let (read, mut dirty) = (offset..offset + bytes.len() as u64, RangeSet::new());
+        for change in self.changes.iter().rev() {
+            if !change.is_stranded() {
+                let (begin, end) = change.reach();
+                dirty.extend((begin < end).then_some(begin..end));
+                continue;
+            }
+            for old in &change.old {
+                let both = old.offset.max(read.start)..old.range().end.min(read.end);
+                if both.is_empty() {
+                    continue;
+                }
+                for gap in dirty.gaps(&both) {
+                    let from =
+                        |start: u64| (gap.start - start) as usize..(gap.end - start) as usize;
+                    match &old.content {
+                        Content::Bytes(it) => {
+                            bytes[from(offset)].copy_from_slice(&it[from(old.offset)])
+                        }
+                        Content::Zeros(_) => bytes[from(offset)].fill(0),
+                    }
+                }
+            }
         }
     }
 

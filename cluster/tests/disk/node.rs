@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use cluster::{Cluster, Mode, Readiness};
+use cluster::{Cluster, ClusterOptions, Mode, Readiness};
 use faults::{DiskRule, Disks, Target};
 use histories::Value;
 
@@ -17,8 +17,12 @@ pub struct Node {
 
 impl Node {
     pub fn new() -> Self {
+        Self::with(ClusterOptions::default())
+    }
+
+    pub fn with(options: ClusterOptions) -> Self {
         let readiness = Readiness::Started;
-        let started = Started::on_disks(Mode::Sandbox, &["n1"], &["shell"], &readiness);
+        let started = Started::on_disks(Mode::Sandbox, &["n1"], &["shell"], &readiness, options);
         let shell = Shell::new(&started.folder.path().join("n1"));
         started.cluster();
         Node { started, shell }

@@ -86,6 +86,23 @@ proptest! {
 }
 
 #[test]
+fn an_image_has_the_data_that_ext4_flushes_at_a_close() {
+    let folder = tempfile::tempdir().unwrap();
+    let [log, image] = ["log", "image"].map(|name| folder.path().join(name));
+    let mut trial = Trial::new(folder.path(), DiskModel::Ext4);
+    trial.act(&Step::Make(0, 0));
+    trial.files.begin_recording(&log, Instant::now()).unwrap();
+    trial.act(&Step::Truncate(0, 0));
+    trial.act(&Step::Write(0, 0, b"new".into()));
+    trial.files.note_close(trial.file(0).unwrap().1);
+    trial.files.sync_extent(Extent::One(ROOT)).unwrap();
+    trial.files.cut_recording();
+    let end_ns = survey(&log, &folder.path().join("scratch")).unwrap().end_ns;
+    derive(&log, end_ns, Crash::PowerLoss, None, &image).unwrap();
+    assert_eq!(fs::read(image.join("a")).unwrap(), b"new");
+}
+
+#[test]
 fn a_live_reordering_is_replayed_as_it_happened() {
     let earlier = [
         Step::Make(0, 0),

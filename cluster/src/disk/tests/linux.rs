@@ -5,6 +5,7 @@ use std::os::fd::AsRawFd;
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::process::Command;
 
+use nix::fcntl::{FallocateFlags, fallocate};
 use nix::sched::{CloneFlags, unshare};
 use nix::sys::stat::{major, minor};
 use nix::time::{ClockId, clock_gettime};
@@ -32,7 +33,7 @@ fn random_program(stream: &mut Stream) -> Vec<Call> {
         let start = stream.below(20_000) / unit * unit;
         let bytes = (1 + stream.below(6_000)).next_multiple_of(unit);
         let range = start..start + bytes;
-        match stream.below(24) {
+        match stream.below(28) {
             0..3 => Call::Write(file, range),
             3..5 => Call::WriteLater(file, range),
             5..7 => Call::WriteSynced(file, range),
@@ -44,6 +45,8 @@ fn random_program(stream: &mut Stream) -> Vec<Call> {
             16..18 => Call::Rename(file, other),
             18 => Call::Unlink(other),
             19 => Call::Create(other),
+            20 => Call::Preallocate(file, bytes),
+            21..24 => Call::Rewrite(file, bytes),
             _ => Call::WriteBack(file, range),
         }
     };
@@ -70,19 +73,36 @@ fn call_linux(folder: &Path, call: &Call, byte: u8) -> std::io::Result<()> {
         }
         Call::Append(name, bytes) => write(name, libc::O_APPEND, 0..bytes),
         Call::Truncate(name, size) => open(name, 0)?.set_len(size),
+        Call::Rewrite(name, bytes) => write(name, libc::O_TRUNC, 0..bytes),
+        Call::Preallocate(name, bytes) => {
+            let mode = FallocateFlags::FALLOC_FL_KEEP_SIZE;
+            Ok(fallocate(open(name, 0)?, mode, 0, bytes.cast_signed())?)
+        }
         Call::Fsync(name) => open(name, 0)?.sync_all(),
         Call::Fdatasync(name) => open(name, 0)?.sync_data(),
         Call::SyncFolder => File::open(folder)?.sync_all(),
         Call::Rename(from, to) => fs::rename(folder.join(from), folder.join(to)),
         Call::Unlink(name) => fs::remove_file(folder.join(name)),
         Call::WriteBack(name, range) => {
-            let (file, start) = (open(name, 0)?, range.start.cast_signed());
-            let bytes = (range.end - range.start).cast_signed();
             let flags = libc::SYNC_FILE_RANGE_WRITE | libc::SYNC_FILE_RANGE_WAIT_AFTER;
-            // SAFETY: The descriptor is open, and the call takes no pointer.
-            let result = unsafe { libc::sync_file_range(file.as_raw_fd(), start, bytes, flags) };
-            Ok(Errno::result(result).map(drop)?)
+            sync_file_range(&open(name, 0)?, range, flags)
         }
+    }
+}
+
+/// An empty range stands for the rest of the file.
+fn sync_file_range(file: &File, range: std::ops::Range<u64>, flags: u32) -> std::io::Result<()> {
+    let [start, bytes] = [range.start, range.end - range.start].map(u64::cast_signed);
+    // SAFETY: The descriptor is open, and the call takes no pointer.
+    let result = unsafe { libc::sync_file_range(file.as_raw_fd(), start, bytes, flags) };
+    Ok(Errno::result(result).map(drop)?)
+}
+
+/// Waits for the writes that ext4 has started by itself, and starts none. With `dioread_nolock`, a commit
+/// can overtake them. That breaks the promise of `auto_da_alloc`, and the model does not imitate it.
+fn await_flushes(folder: &Path) {
+    for file in FILES.iter().flat_map(|name| File::open(folder.join(name))) {
+        sync_file_range(&file, 0..0, libc::SYNC_FILE_RANGE_WAIT_BEFORE).unwrap();
     }
 }
 
@@ -226,6 +246,7 @@ fn the_model_allows_every_state_that_ext4_leaves() {
                     Some(libc::ENOENT | libc::EEXIST)
                 ));
             }
+            await_flushes(&mounted.0);
         }
         fs::write(&crashed, mounted.snapshot(&live)).unwrap();
         let state = state_of(&Mounted::new(&crashed).unwrap().0);

@@ -19,6 +19,10 @@ pub enum Call {
     WriteLater(&'static str, Range<u64>),
     Append(&'static str, u64),
     Truncate(&'static str, u64),
+    /// Opens the file with O_TRUNC, writes so many bytes, and closes it.
+    Rewrite(&'static str, u64),
+    /// Allocates so many bytes at the start with fallocate(2), and keeps the length.
+    Preallocate(&'static str, u64),
     Fsync(&'static str),
     Fdatasync(&'static str),
     SyncFolder,
@@ -124,7 +128,21 @@ impl Played {
                 let size = self.files.size(ino).unwrap();
                 self.write(ino, size..size + bytes, byte);
             }
-            Call::Truncate(name, size) => self.files.truncate(self.ino(name)?, size).unwrap(),
+            Call::Truncate(name, size) => {
+                self.files.truncate(self.ino(name)?, size).unwrap();
+                self.files.note_close(self.ino(name)?);
+            }
+            Call::Rewrite(name, bytes) => {
+                let ino = self.ino(name)?;
+                self.files.truncate(ino, 0).unwrap();
+                self.note_version();
+                self.write(ino, 0..bytes, byte);
+                self.files.note_close(ino);
+            }
+            Call::Preallocate(name, bytes) => {
+                let mode = libc::FALLOC_FL_KEEP_SIZE;
+                (self.files.allocate(self.ino(name)?, 0, bytes, mode)).unwrap();
+            }
             Call::Fsync(name) => self.sync(Extent::of(self.ino(name)?, None, false)),
             Call::Fdatasync(name) => self.sync(Extent::of(self.ino(name)?, None, true)),
             Call::SyncFolder => self.sync(Extent::One(ROOT)),

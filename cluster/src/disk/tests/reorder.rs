@@ -74,6 +74,8 @@ type Litmus = (
 fn litmus_tests() -> Vec<Litmus> {
     const ALL: &[DiskModel] = &[Strict, Ordered, Ext4];
     let is_header_alone: fn(&State) -> bool = |state| byte(state, "a", 0) != Some(INITIAL) && byte(state, "a", PAGE) == Some(INITIAL);
+    let is_without_data: fn(&State) -> bool = |state| state.values().any(|bytes| !bytes.iter().any(|byte| *byte != 0));
+    let is_replaced_by_nothing: fn(&State) -> bool = |state| matches!(byte(state, "a", 0), None | Some(0));
     let is_renamed_back: fn(&State) -> bool = |state| state.contains_key("a");
     vec![
         ("a later write without an earlier one", vec![Write("a", BODY), Write("a", HEAD)], is_header_alone, ALL),
@@ -87,7 +89,18 @@ fn litmus_tests() -> Vec<Litmus> {
         ("a later write to a sector without an earlier one", vec![Write("a", 0..9), Write("a", 9..18)], |state| byte(state, "a", 0) != Some(1) && byte(state, "a", 9) == Some(2), &[]),
         ("a length without its data", vec![Append("a", 9)], |state| byte(state, "a", 2 * PAGE) == Some(0), ALL),
         ("old data in an appended part", vec![Truncate("a", 0), Append("a", 600)], |state| length(state, "a") == Some(600) && byte(state, "a", 599) == Some(INITIAL), &[]),
-        ("a rename without the file's data", vec![Create("c"), Append("c", 9), Rename("c", "a"), SyncFolder], |state| length(state, "a") == Some(0), ALL),
+        ("a replacement without the file's data", vec![Create("c"), Append("c", 9), Rename("c", "a"), SyncFolder], is_without_data, &[Strict, Ordered]),
+        ("the same without any sync", vec![Create("c"), Append("c", 9), Rename("c", "a")], is_replaced_by_nothing, &[Strict, Ordered]),
+        ("the same with data in a hole", vec![Create("c"), Truncate("c", 9), Write("c", 0..9), Rename("c", "a"), SyncFolder], is_without_data, &[Strict, Ordered]),
+        ("the same with preallocated blocks", vec![Create("c"), Preallocate("c", 9), Append("c", 9), Rename("c", "a"), SyncFolder], is_without_data, ALL),
+        ("the same with a rename that replaces nothing", vec![Unlink("a"), Create("c"), Append("c", 9), Rename("c", "a"), SyncFolder], is_without_data, ALL),
+        ("a replacement without an overwrite", vec![Write("b", HEAD), Rename("b", "a"), SyncFolder], |state| byte(state, "a", 0) == Some(INITIAL), ALL),
+        ("a replacement without a later write", vec![Create("c"), Append("c", 9), Rename("c", "a"), Append("a", 9), SyncFolder], |state| byte(state, "a", 9) != Some(4), ALL),
+        ("a lost replacement", vec![Create("c"), Append("c", 9), Rename("c", "a")], |state| byte(state, "a", 0) == Some(INITIAL), ALL),
+        ("a rewritten file without its data", vec![Truncate("a", 0), Fsync("a"), Rewrite("a", 9)], is_without_data, ALL),
+        ("a rewrite without its data after a commit", vec![Rewrite("a", 9), SyncFolder], |state| byte(state, "a", 0) != Some(1), &[Strict, Ordered]),
+        ("the same with a later directory change", vec![Rewrite("a", 9), Unlink("b")], |state| state.len() == 1 && byte(state, "a", 0) != Some(1), &[Strict, Ordered]),
+        ("the same with a close before the write", vec![Truncate("a", 0), Fsync("a"), Append("a", 9), SyncFolder], is_without_data, ALL),
         ("the same after an fsync", vec![Create("c"), Append("c", 9), Fsync("c"), Rename("c", "a")], |state| !matches!(byte(state, "a", 8), Some(2 | INITIAL)), &[]),
         ("a later rename without an earlier one", vec![Create("c"), SyncFolder, Unlink("b"), Rename("c", "a")], |state| state.len() == 2 && state.contains_key("b"), &[Strict]),
         ("a later removal without an earlier rename", vec![Rename("a", "c"), Unlink("b")], |state| state.contains_key("a") && !state.contains_key("b"), &[Strict]),

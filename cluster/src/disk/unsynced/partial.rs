@@ -17,6 +17,12 @@ pub(in crate::disk) fn whole_sectors(range: &Range<u64>) -> Range<u64> {
     range.start / SECTOR_BYTES * SECTOR_BYTES..range.end.next_multiple_of(SECTOR_BYTES)
 }
 
+/// Widens a range to the pages that it touches.
+pub(in crate::disk) fn whole_pages(range: &Range<u64>) -> Range<u64> {
+    let end = range.end.checked_next_multiple_of(PAGE_BYTES);
+    range.start / PAGE_BYTES * PAGE_BYTES..end.unwrap_or(u64::MAX)
+}
+
 static NOTHING: Remnant = Remnant {
     sectors: Vec::new(),
     length: 0,
@@ -74,7 +80,7 @@ impl Unsynced {
     /// Records the sync of a write with O_DSYNC. Its pages become durable, and the length that it needs.
     pub fn commit_range(&mut self, range: Range<u64>) {
         self.went_on = self.has_failed;
-        let pages = range.start / PAGE_BYTES * PAGE_BYTES..range.end.next_multiple_of(PAGE_BYTES);
+        let pages = whole_pages(&range);
         supersede(&mut self.changes, pages.start, pages.end);
         self.commit_truncations(u64::MAX);
         self.durable_size = self.durable_size.max(range.end);
@@ -85,6 +91,13 @@ impl Unsynced {
     pub fn commit_truncations(&mut self, number: u64) {
         self.keep_remnants(|change| {
             (!change.is_truncation() || change.number > number).then_some(&NOTHING)
+        });
+    }
+
+    /// Makes the changes up to this number durable, except those that a failed fsync has stranded.
+    pub fn commit_up_to(&mut self, number: u64) {
+        self.keep_remnants(|change| {
+            (change.is_stranded() || change.number > number).then_some(&NOTHING)
         });
     }
 
