@@ -40,4 +40,5 @@ mod vdso;
 mod process;
 
 pub(crate) use node::NodeClocks;
+pub(crate) use process::name_us_as_tracer;
 pub(crate) use trial::attempt;

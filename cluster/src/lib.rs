@@ -9,7 +9,7 @@
 //! | `hidden` | runs the hidden stages |
 //! | `remote` | nodes on other hosts and in containers, through agents |
 //! | `cluster` | the nodes and their network, as a `faults::Target` |
-//! | `doctor` | tries which features this machine allows |
+//! | `doctor`, `debugging` | tries which features this machine allows; prepares a process for giving its stacks |
 //! | `node`, `sandbox` | one node's processes; the namespaces in which a controller cannot leak |
 //! | `network` | a namespace, an address and a cable for each node; in plain mode, a relay |
 //! | `switch`, `clock`, `disk`, `limits` | the faults of packets, time, files and resources |
@@ -27,6 +27,9 @@
 
 #[doc(hidden)]
 pub mod crash;
+#[cfg(target_os = "linux")]
+#[doc(hidden)]
+pub mod debugging;
 #[cfg(target_os = "linux")]
 #[doc(hidden)]
 pub mod doctor;

@@ -113,7 +113,7 @@ fn a_deadlock_in_c_is_named() {
 fn a_deadlock_in_go_is_named() {
     if has_namespaces() && there_is("go", "version") {
         assert_compiled_is_named(
-            &["go", "build"],
+            &["go", "build", "-ldflags=-buildid="],
             "deadlock.go",
             "main.takeTwice (deadlock.go:16)",
         );

@@ -26,3 +26,8 @@ pub(super) fn change(
 ) -> Result<Option<Reading>, ClockError> {
     Err(ClockError::vdso(members[0], PROBLEM))
 }
+
+/// Always fails.
+pub(crate) fn name_us_as_tracer(pid: Pid) -> Result<(), ClockError> {
+    Err(ClockError::vdso(pid, PROBLEM))
+}

@@ -82,6 +82,28 @@ pub(crate) fn change(
     })
 }
 
+/// Makes a process allow our descendants to trace it. Only clocks need to inject any other call.
+pub(crate) fn name_us_as_tracer(pid: Pid) -> Result<(), ClockError> {
+    on_own_thread(|| {
+        let mut session = Session::begin(&[pid])?;
+        let instruction = Vdso::find(pid, session.memory())?.syscall;
+        let worker = session.await_worker()?;
+        let arguments = [
+            libc::PR_SET_PTRACER as u64,
+            std::process::id().into(),
+            0,
+            0,
+            0,
+            0,
+        ];
+        Injection::with(&session, worker, instruction, |remote| {
+            remote
+                .system_call("name a tracer", libc::SYS_prctl, arguments)
+                .map(drop)
+        })
+    })
+}
+
 /// The state of a process's vDSO and payload.
 struct PatchState {
     vdso: Vdso,

@@ -24,7 +24,7 @@ pub struct Thread {
 
 /// The first line of a thread in each format. The frames follow up to an empty line.
 static FORMATS: [(Pattern, &Stack); 4] = [
-    (pattern(r"^goroutine \d+ .*\]:$"), &GO),
+    (pattern(r"^goroutine \d+ .*\].*:$"), &GO),
     (pattern(r#"^".*" .*\btid=0x"#), &JVM),
     (
         pattern(r"^(?:Current thread|Thread) 0x\w+ .*\(most recent call first\):$"),
@@ -78,6 +78,10 @@ main.(*Log).apply(0xc00009e028)
 main.serve()
 	/src/main.go:9 +0x25
 
+goroutine 12 [chan receive] {shard: "3", task: apply}:
+main.next()
+	/src/log.go:8 +0x25
+
 "applier" #21 daemon prio=5 os_prio=0 tid=0x00007f3c nid=0x2a waiting on condition  [0x00007f3b]
    java.lang.Thread.State: WAITING (parking)
 	at jdk.internal.misc.Unsafe.park(java.base@17.0.15/Native Method)
@@ -105,6 +109,7 @@ Thread 2 (Thread 0x7f5e (LWP 9) "store"):
             Vec::from_iter(found),
             [
                 "Blocked: main.(*Log).apply (log.go:5), main.serve (main.go:9)",
+                "Waiting: main.next (log.go:8)",
                 "Waiting: kv.Log.take (Log.java:7)",
                 "Other: <module> (server.py:30)",
                 "Blocked: commit (store.c:12), kv::apply",

@@ -7,6 +7,7 @@ use std::process::{Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use cluster::debugging::{admit_debugger, is_go};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use procfs::process::Process;
@@ -19,11 +20,11 @@ const POLL: Duration = Duration::from_millis(20);
 /// A runtime prints its stacks in one go, so a pause this long is their end.
 const PAUSE: Duration = Duration::from_millis(400);
 const DUMP_BYTES_MAX: u64 = 4 << 20;
-/// The type and name of the ELF note that Go's linker writes near the start of a program.
-const GO_NOTE: &[u8] = b"\x04\0\0\0Go\0\0";
 const BACKTRACES: &str = "thread apply all bt 48";
-/// What `faulthandler` calls. It needs neither debugging symbols nor the interpreter's lock.
-const PYTHON_DUMP: &str = "call (void) _Py_DumpTracebackThreads(2, (void *) 0, (void *) 0)";
+/// The only function that prints all stacks and that every version exports. It needs neither debugging
+/// symbols nor the interpreter's lock. gdb takes back the abort with which it ends.
+const PYTHON_DUMP: &str =
+    r#"call ((void (*)(const char *)) Py_FatalError)("whitewater takes the stacks")"#;
 
 /// The threads of a node's processes.
 #[derive(Debug, Default)]
@@ -63,7 +64,7 @@ pub(super) fn of_node(pids: &[i32], folder: &Path) -> Dump {
             let call = || gdb(process.pid, PYTHON_DUMP, deadline).is_some();
             (
                 logged(folder, deadline, call),
-                "set PYTHONFAULTHANDLER = \"1\" in [node.env], or install gdb",
+                "set PYTHONFAULTHANDLER = \"1\" in [node.env], or let gdb trace the nodes",
             )
         } else {
             (
@@ -124,13 +125,6 @@ fn states(process: &Process) -> String {
     lines.collect()
 }
 
-fn is_go(pid: i32) -> bool {
-    let mut start = Vec::new();
-    let read = File::open(format!("/proc/{pid}/exe"))
-        .and_then(|file| file.take(64 << 10).read_to_end(&mut start));
-    read.is_ok() && start.windows(GO_NOTE.len()).any(|bytes| bytes == GO_NOTE)
-}
-
 /// Returns what a node writes to its standard output and error once `ask` has succeeded.
 fn logged(folder: &Path, deadline: Instant, ask: impl FnOnce() -> bool) -> Option<String> {
     let open = |name| {
@@ -165,6 +159,7 @@ fn logged(folder: &Path, deadline: Instant, ask: impl FnOnce() -> bool) -> Optio
 /// Attaches gdb for one command, and returns its output.
 fn gdb(pid: i32, command: &str, deadline: Instant) -> Option<String> {
     let mut output = tempfile::tempfile().ok()?;
+    admit_debugger(pid);
     let mut gdb = Command::new("gdb");
     gdb.args([
         "-nx",
@@ -173,6 +168,8 @@ fn gdb(pid: i32, command: &str, deadline: Instant) -> Option<String> {
         "set auto-load off",
         "-iex",
         "set width 0",
+        "-iex",
+        "set unwindonsignal on",
     ]);
     gdb.args([
         "-iex",
