@@ -4,6 +4,7 @@
 import json
 import socket
 import sys
+import uuid
 from typing import Any
 
 Json = dict[str, Any]
@@ -52,7 +53,9 @@ def operate(address: str, timeout_s: float, f: str, key: str, value: Any) -> Any
     # A transaction that changes nothing is served from the node's own copy, which may be stale.
     touch = {**row, "op": "mutate", "mutations": [["touched", "+=", 1]]}
     for _ in range(2):
-        touched, done = transact(address, timeout_s, "kv", touch, step)
+        # The server silently reruns a transaction whose commit takes long. This index then fails the rerun.
+        once = [] if f == "read" else [{"op": "insert", "table": "Done", "row": {"request": uuid.uuid4().hex}}]
+        touched, done, *_ = transact(address, timeout_s, "kv", touch, step, *once)
         if touched["count"] and f == "read":
             return None if (found := done["rows"][0]["value"]) == NIL else found
         if touched["count"]:
