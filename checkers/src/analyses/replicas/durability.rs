@@ -22,6 +22,29 @@ struct FinalRead {
     found: FxHashSet<Value>,
 }
 
+/// When the value that a register has in the end was written.
+#[derive(Default)]
+struct Origin {
+    writers: u64,
+    /// The event index by which all had committed. It is the highest if one has an unknown outcome.
+    committed: u64,
+    /// The index by which a committed transaction had read the value.
+    seen: Option<u64>,
+}
+
+impl Origin {
+    /// Returns whether `writer` certainly replaced that value.
+    fn precedes(&self, writer: &Operation, key: &Value, last: &FinalRead) -> bool {
+        let first = steps(writer).find(|(_, own, _)| *own == key);
+        let has_read_it = first.is_some_and(|(f, _, value)| f == "r" && last.found.contains(value));
+        // A dirty read may come before the commit, so it is used only where that has no known time.
+        let was_seen =
+            self.committed == u64::MAX && self.seen.is_some_and(|at| at < writer.invoked.index);
+        self.writers > 0 && self.committed < writer.invoked.index
+            || self.writers == 1 && (has_read_it || was_seen)
+    }
+}
+
 /// Looks for each committed write in the final read of its key.
 pub fn durability(operations: &Operations<'_>, nemesis: &[Event]) -> Check {
     let Some((index, rest)) = super::rest(nemesis) else {
@@ -35,7 +58,8 @@ pub fn durability(operations: &Operations<'_>, nemesis: &[Event]) -> Check {
         numbers.map(|number| operations.get(number))
     };
     let reads = final_reads(committed(true));
-    let is_settled = is_settled(&rest);
+    let is_settled = is_settled(&rest) || has_one_server(operations);
+    let (origins, disturbed) = (origins(operations, &reads), last_disturbance(nemesis));
     let mut tally = Tally::new(NAME, PATTERNS, &["writes", "not read again", "lost"]);
     for writer in committed(false) {
         for (f, key, value) in steps(&writer).filter(|(f, ..)| *f != "r") {
@@ -44,8 +68,13 @@ pub fn durability(operations: &Operations<'_>, nemesis: &[Event]) -> Check {
                 tally.add("not read again", 1);
                 continue;
             };
-            // Any other write to a register may have come later.
-            if read.found.contains(value) || f == "w" && !read.found.is_empty() {
+            // Without a fault, a model without real time may put a later write first.
+            let was_undone = || {
+                let origin = origins.get(key);
+                Some(writer.invoked.index) < disturbed
+                    && origin.is_some_and(|origin| origin.precedes(&writer, key, read))
+            };
+            if read.found.contains(value) || f == "w" && !read.found.is_empty() && !was_undone() {
                 continue;
             }
             let text = || {
@@ -78,6 +107,45 @@ fn is_settled(rest: &Rest) -> bool {
     }
 }
 
+/// Returns whether one node has answered every transaction, so that no replica has served a read.
+fn has_one_server(operations: &Operations<'_>) -> bool {
+    let committed = (0..operations.len()).filter(|at| operations.outcome(*at).0 == Outcome::Ok);
+    let mut nodes = committed.map(|at| operations.events().node(operations.positions(at).1?));
+    let first = nodes.next().flatten();
+    first.is_some() && nodes.all(|node| node == first)
+}
+
+/// Returns the index of the last event of a fault, or of a node's exit.
+fn last_disturbance(nemesis: &[Event]) -> Option<u64> {
+    let disturbs = |event: &&Event| event.value.get("phase").is_some() || &*event.f == "node-exit";
+    nemesis.iter().rfind(disturbs).map(|event| event.index)
+}
+
+fn origins(
+    operations: &Operations<'_>,
+    reads: &FxHashMap<Value, FinalRead>,
+) -> FxHashMap<Value, Origin> {
+    let mut origins: FxHashMap<Value, Origin> = FxHashMap::default();
+    for operation in operations.iter().filter(|it| it.outcome != Outcome::Fail) {
+        let (steps, ended) = match operation.ended.filter(|_| operation.outcome == Outcome::Ok) {
+            Some(ended) => (&operation.output, ended.index),
+            None => (&operation.input, u64::MAX),
+        };
+        for (f, key, value) in steps_in(steps).filter(|(f, ..)| ["r", "w"].contains(f)) {
+            if reads.get(key).is_some_and(|it| it.found.contains(value)) {
+                let origin = origins.entry(key.clone()).or_default();
+                if f == "w" {
+                    origin.writers += 1;
+                    origin.committed = origin.committed.max(ended);
+                } else {
+                    origin.seen = Some(origin.seen.map_or(ended, |at| at.min(ended)));
+                }
+            }
+        }
+    }
+    origins
+}
+
 fn final_reads(readers: impl Iterator<Item = Operation>) -> FxHashMap<Value, FinalRead> {
     let mut reads = FxHashMap::default();
     for operation in readers {
@@ -96,7 +164,11 @@ fn final_reads(readers: impl Iterator<Item = Operation>) -> FxHashMap<Value, Fin
 
 /// Yields the name, key and value of each step.
 fn steps(transaction: &Operation) -> impl Iterator<Item = (&str, &Value, &Value)> {
-    let steps = transaction.output.as_list().unwrap_or_default().iter();
+    steps_in(&transaction.output)
+}
+
+fn steps_in(list: &Value) -> impl Iterator<Item = (&str, &Value, &Value)> {
+    let steps = list.as_list().unwrap_or_default().iter();
     steps.filter_map(|step| match step.as_list()? {
         [f, key, value] => Some((f.as_text()?, key, value)),
         _ => None,
@@ -107,6 +179,65 @@ fn steps(transaction: &Operation) -> impl Iterator<Item = (&str, &Value, &Value)
 mod tests {
     use super::*;
     use crate::results::Verdict::{Invalid, Unknown, Valid};
+
+    fn note(f: &str, value: &str) -> String {
+        format!(r#""process":"nemesis","type":"info","f":"{f}","value":{value}"#)
+    }
+
+    /// Each step is an event of a process on the key `k`, a fault, or the rest before the final read.
+    fn verdict_on(steps: &str) -> crate::Verdict {
+        let fields = |step: &str| match Vec::from_iter(step.split(' '))[..] {
+            ["kill"] => note("kill", r#"{"id":1,"phase":"inject"}"#),
+            ["rest", nodes] => note("replicas", &format!(r#"{{"nodes":[{nodes}]}}"#)),
+            [process, kind, ref steps @ ..] => {
+                let step = |it: &&str| format!(r#"["{}","k",{}]"#, &it[..1], &it[1..]);
+                let steps = Vec::from_iter(steps.iter().map(step)).join(",");
+                let node = if process == "9" { "n2" } else { "n1" };
+                let client = format!(r#""process":{process},"node":"{node}""#);
+                format!(r#"{client},"type":"{kind}","f":"txn","value":[{steps}]"#)
+            }
+            _ => panic!("{step}"),
+        };
+        let mut lines = r#"{"format":"whitewater-history","version":1}"#.to_owned() + "\n";
+        for (at, step) in steps.split("; ").enumerate() {
+            lines += &format!("{{\"index\":{at},\"time\":{at},{}}}\n", fields(step));
+        }
+        let history = histories::read("lines", lines.as_bytes(), None).unwrap();
+        let nemesis: Vec<Event> = history.events.nemesis().collect();
+        durability(&history.operations(), &nemesis).verdict
+    }
+
+    #[test]
+    fn a_register_must_not_return_to_a_value_that_was_certainly_replaced() {
+        let (one, two) = ("0 invoke w1; 0 ok w1", "1 invoke w2; 1 ok w2");
+        let doubtful = "0 invoke w1; 0 info w1";
+        for (before, expected) in [
+            (format!("{one}; {two}; kill"), Invalid),
+            (format!("{two}; {one}; kill"), Valid),
+            (format!("kill; {one}; {two}"), Valid),
+            (format!("0 invoke w1; {two}; 0 ok w1; kill"), Valid),
+            (format!("{one}; 1 invoke w2; 1 info w2; kill"), Valid),
+            (format!("{one}; {two}; 2 invoke w1; 2 info w1; kill"), Valid),
+            (format!("{doubtful}; {two}; kill"), Valid),
+            (
+                format!("{doubtful}; 2 invoke rnull; 2 ok r1; {two}; kill"),
+                Invalid,
+            ),
+            (
+                "0 invoke w1; 1 invoke rnull w2; 1 ok r1 w2; 0 ok w1; kill".to_owned(),
+                Invalid,
+            ),
+        ] {
+            let steps = format!(r#"{before}; rest "n1"; 8 invoke rnull; 8 ok r1"#);
+            assert_eq!(verdict_on(&steps), expected, "{steps}");
+        }
+        // Process 9 reads through another node, which may lag.
+        for (reader, expected) in [(8, Invalid), (9, Unknown)] {
+            let read = format!("{reader} invoke rnull; {reader} ok r1");
+            let steps = format!(r#"{one}; {two}; kill; rest "n1","n2"; {read}"#);
+            assert_eq!(verdict_on(&steps), expected, "{steps}");
+        }
+    }
 
     #[test]
     fn a_committed_write_must_be_in_the_final_read_unless_nodes_may_lag() {
