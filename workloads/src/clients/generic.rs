@@ -87,7 +87,7 @@ impl<const TRANSPORT: usize> Protocol for Over<TRANSPORT> {
     }
 
     fn promise(&self) -> Option<Consistency> {
-        None
+        self.0.promises.map(Consistency::from)
     }
 
     fn validate(&self) -> Result<(), Invalid> {

@@ -45,6 +45,7 @@ use serde_json::json;
 use crate::client::Client;
 use crate::clients::protocol::{Invalid, Protocol, Setting};
 use crate::clients::route::{FAIL_PAUSE_MS, pause_if_failed};
+use crate::clients::sql::Promise;
 use crate::clients::{Complaints, Node, log_position, transaction};
 use crate::kinds::{self, WorkloadKind};
 use crate::operation::{Completion, Invocation, Outcome};
@@ -76,6 +77,10 @@ pub struct ProgramOptions {
     pub open_timeout_ms: u64,
     /// The delay before a failed operation returns, in milliseconds.
     pub fail_pause_ms: u64,
+    /// The consistency model that the system promises for transactions. Defaults to
+    /// `strict-serializable`. `--consistency-model` overrides it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub promises: Option<Promise>,
     /// Collects errors in the program itself.
     #[serde(skip)]
     pub complaints: Complaints,
@@ -91,6 +96,7 @@ impl Default for ProgramOptions {
             timeout_ms: 1_000,
             open_timeout_ms: 10_000,
             fail_pause_ms: FAIL_PAUSE_MS,
+            promises: None,
             complaints: Complaints::default(),
         }
     }
@@ -106,7 +112,7 @@ impl Protocol for ProgramOptions {
     }
 
     fn promise(&self) -> Option<Consistency> {
-        None
+        self.promises.map(Consistency::from)
     }
 
     fn validate(&self) -> Result<(), Invalid> {

@@ -9,6 +9,7 @@ use super::position::PositionSource;
 use super::transport::Transport;
 use crate::clients::Data;
 use crate::clients::route::FAIL_PAUSE_MS;
+use crate::clients::sql::Promise;
 use crate::pattern::Pattern;
 
 /// Options of the clients `http`, `grpc`, `lines`, `resp` and `command`. Each operation maps to a
@@ -43,6 +44,10 @@ pub struct Table {
     /// For `http` and `grpc`: headers of every request.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub headers: BTreeMap<String, String>,
+    /// The consistency model that the system promises for transactions. Defaults to
+    /// `strict-serializable`. `--consistency-model` overrides it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub promises: Option<Promise>,
     /// How to choose the node for a request.
     #[serde(default)]
     pub node: NodeChoice,

@@ -41,7 +41,7 @@ impl Isolation {
     }
 }
 
-/// A consistency model that a database documents for an isolation level.
+/// A consistency model that a database documents for its transactions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
@@ -81,7 +81,13 @@ impl Dialect {
                 Promise::ReadCommitted
             }
         };
-        match self.promises.get(&isolation).unwrap_or(&usual) {
+        (*self.promises.get(&isolation).unwrap_or(&usual)).into()
+    }
+}
+
+impl From<Promise> for Consistency {
+    fn from(promise: Promise) -> Self {
+        match promise {
             Promise::StrictSerializable => Consistency::StrictSerializable,
             Promise::Serializable => Consistency::Serializable,
             Promise::SnapshotIsolation => Consistency::SnapshotIsolation,
