@@ -18,6 +18,7 @@ mod groups;
 pub(crate) mod images;
 mod inputs;
 pub(crate) mod lacks;
+pub(crate) mod limits;
 mod liveness;
 pub(crate) mod make;
 pub(crate) mod model_program;

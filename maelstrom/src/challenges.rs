@@ -35,9 +35,6 @@ pub const ALL: &[&Challenge] = &[
     &kafka::KAFKA,
 ];
 
-/// The maximum number of keys read at the end of a run.
-const FINAL_READS_MAX: usize = 200;
-
 /// Sends the nodes what they must know before the first operation.
 type SetUp = fn(&[Name], Topology, &mut Client) -> Result<()>;
 
@@ -127,10 +124,6 @@ impl Workload for Challenge {
     }
 
     fn final_reads(&self, keys: &KeyRing) -> Vec<Invocation> {
-        let reads = self
-            .based_on
-            .into_iter()
-            .flat_map(|it| it.final_reads(keys));
-        reads.take(FINAL_READS_MAX).collect()
+        (self.based_on).map_or_else(Vec::new, |workload| workload.final_reads(keys))
     }
 }

@@ -6,13 +6,14 @@ use checkers::results::{Check, Concern, Report};
 use histories::{Outcome, Value};
 
 use super::checks::{
-    assumptions, availability, emulation, joins, linearizability, liveness, nodes, protocol,
+    assumptions, availability, emulation, failover, joins, linearizability, liveness, protocol,
     recovery, replicas,
 };
 use super::record::Record;
-use crate::notes::ending::{Nodes, ReadBack, Recovery, Replicas, Settled};
-use crate::notes::incidents::{CutShort, NodeExit};
+use crate::notes::ending::{ReadBack, Recovery, Settled};
+use crate::notes::incidents::CutShort;
 use crate::notes::stall::Stall;
+use crate::plan::limits::Basis;
 
 /// The hint for a deadline that the machine may have broken.
 pub(super) const RUN_LESS: &str = "run less at the same time, such as with a lower --jobs";
@@ -23,12 +24,10 @@ type Rule = fn(&Record<'_>, &Check) -> Option<Check>;
 /// The rules, in order. Each sees what the earlier ones made of a result.
 const RULES: &[Rule] = &[
     a_gap_of_the_emulation_may_explain_anything,
-    a_stalled_machine_excuses_a_missed_deadline,
     a_lost_host_may_have_held_the_majority,
     replicas_may_lag_without_recovery,
     a_node_that_is_no_member_may_lag,
     a_cluster_that_never_served_cannot_fail_to_recover,
-    recovery_may_only_be_reported,
     mistaken_replies_explain_missing_answers,
     unsettled_nodes_need_not_agree,
     a_placeholder_may_stand_for_a_missing_key,
@@ -69,43 +68,59 @@ fn a_gap_of_the_emulation_may_explain_anything(
     emulation::excuse(record, violated(check)?).map(|why| withdrawn(check, &why))
 }
 
-fn a_stalled_machine_excuses_a_missed_deadline(
-    record: &Record<'_>,
-    check: &Check,
-) -> Option<Check> {
-    let stall = match violated(check)? {
-        recovery::NAME => record.note::<Recovery>()?.stall,
-        nodes::NAME if !has_dead_node(record) => record.note::<Nodes>()?.stall,
-        replicas::NAME => {
-            let mut stalls = record.notes::<Replicas>().filter_map(|it| it.ok()?.stall);
-            stalls.find(|it| it.is_severe())
-        }
-        _ => None,
-    };
-    let stall = stall.filter(|it| it.is_severe())?;
-    Some(stalled(check.name, stall).with_details(found(check)))
+/// A wait that ended without what it was for.
+pub(super) struct Missed {
+    pub stall: Option<Stall>,
+    pub basis: Basis,
+    /// How to declare its limit.
+    pub setting: &'static str,
 }
 
-/// Returns whether a node that does not serve has exited since the ending started it. More time
-/// would not have helped it.
-fn has_dead_node(record: &Record<'_>) -> bool {
-    let healed = record.faults.iter().filter_map(|it| it.heal);
-    let healed_ns = healed.map(|it| it.time_ns).max().unwrap_or(0);
-    let ending_ns = record.notes::<Recovery>().last().and_then(|noted| {
-        let waited_ms = noted.note.ok()?.stall?.waited_ms;
-        noted.time_ns.checked_sub(waited_ms.checked_mul(1_000_000)?)
-    });
-    let is_dead = |node: &str| {
-        let is_own = |it: &NodeExit| it.node == node && it.died_of.is_none();
-        let exits = record
-            .notes()
-            .filter(|it| it.note.as_ref().is_ok_and(is_own));
-        let exits = Vec::from_iter(exits.map(|it| it.time_ns).filter(|it| *it > healed_ns));
-        // The start is not recorded. It lies before a second exit, and before the wait for recovery.
-        exits.len() > 1 || ending_ns.is_some_and(|at_ns| exits.iter().any(|it| *it > at_ns))
-    };
-    let Nodes { problems, .. } = record.note().unwrap_or_default();
-    (problems.iter()).any(|(node, why)| why.is_some() && is_dead(node))
+impl Missed {
+    pub fn recovery(stall: Option<Stall>, basis: Basis) -> Self {
+        let setting = "`recovery_limit_ms` under [ready], or --recovery-limit";
+        Missed {
+            stall,
+            basis,
+            setting,
+        }
+    }
+
+    pub fn settling(stall: Option<Stall>, basis: Basis) -> Self {
+        let setting = "`settle_ms` under [replicas], or --recovery-limit";
+        Missed {
+            stall,
+            basis,
+            setting,
+        }
+    }
+
+    /// Decides whether a violation stands that more time could have avoided. It does if the machine gave
+    /// the nodes that time, and the limit was declared or follows from an election timeout. The run
+    /// itself may have measured one.
+    pub fn judge(self, record: &Record<'_>, check: Check) -> Check {
+        let Some(reason) = violated(&check).and(check.reason.as_ref()) else {
+            return check;
+        };
+        if let Some(stall) = self.stall.filter(|stall| stall.is_severe()) {
+            return stalled(check.name, stall).with_details(found(&check));
+        }
+        if self.basis > Basis::Assumed || failover::was_quick(record) {
+            return check;
+        }
+        let hint = match record.conventions.has_client_settings {
+            true => format!(
+                "to make this a violation or to wait longer, declare one: {}; `election_ms` under \
+                 [timing] implies one",
+                self.setting
+            ),
+            false => "to make this a violation or to wait longer, pass --recovery-limit".to_owned(),
+        };
+        Check::unknown(check.name, format!("no limit is declared, but {reason}"))
+            .with_concern(Concern::Liveness)
+            .with_details(check.details.clone())
+            .with_hint(hint)
+    }
 }
 
 /// Returns the result of a check whose deadline a stall may have broken.
@@ -149,15 +164,6 @@ fn a_cluster_that_never_served_cannot_fail_to_recover(
         && record.operations.iter().all(|it| it.outcome != Outcome::Ok);
     applies.then(|| {
         Check::unknown(check.name, "the cluster never served").with_details(check.details.clone())
-    })
-}
-
-fn recovery_may_only_be_reported(record: &Record<'_>, check: &Check) -> Option<Check> {
-    let reason = check.reason.as_ref()?;
-    let may = check.name == recovery::NAME && !record.conventions.has_client_settings;
-    (may && !record.note::<Recovery>()?.decides).then(|| {
-        let detail = format!("{reason}; this decides only with --recovery-limit");
-        Check::valid(check.name).with_details(vec![detail])
     })
 }
 
@@ -261,6 +267,77 @@ mod tests {
                 "n1 write 1\nrecovery {{:limit_ms 9 :took_ms nil}}\nemulation {{:gaps {gaps}}}"
             );
             assert_eq!(verdict("recovery", &steps), Some(expected), "{gaps}");
+        }
+    }
+
+    #[test]
+    fn a_missed_limit_counts_unless_it_is_only_assumed() {
+        let failover = "leader {:leader :n3}\npause {:id 1 :phase :inject :targets [:n3] :effective true}\n\
+                        leader {:leader :n1}\n";
+        let recovered = "recovery {:limit_ms 9 :took_ms 1}\n";
+        let rejoined = "member-change {:id 2 :phase :inject :targets [:n2]}\n";
+        for (name, before, note) in [
+            ("recovery", "", "recovery {:limit_ms 9 :took_ms nil"),
+            (
+                "recovery",
+                &format!("n1 read nil -> nil\nn1 read nil -> 1\n{recovered}"),
+                "read-back {:keys 3 :unread 3 :answers 0 :limit_ms 9",
+            ),
+            ("nodes", "", "nodes {:problems {:n1 :refused}"),
+            ("replicas", recovered, "replicas {:digests {:n1 :a :n2 :b}"),
+            (
+                "replicas",
+                recovered,
+                "replicas {:digests {:n1 :a :n2 :b} :positions {:n1 9 :n2 3}",
+            ),
+            (
+                "replicas",
+                recovered,
+                "replicas {:digests {} :positions {:n1 9 :n2 3} :behind [:n2]",
+            ),
+            (
+                "idle",
+                "",
+                "idle {:lag {:leader :n1 :position 5 :behind {:n2 3}}",
+            ),
+            (
+                "joins",
+                rejoined,
+                "unjoined {:nodes [:n2] :rejoined [:member-change]",
+            ),
+            ("first-start", "", "unformed {:why :x :logs {}"),
+            ("crash-image", "crash-image 7\n", "unserved {:nodes [:n1]"),
+        ] {
+            for (measured, basis, expected) in [
+                ("", "", Invalid),
+                ("", ":basis :elections", Invalid),
+                ("", ":basis :assumed", Unknown),
+                (failover, ":basis :assumed", Invalid),
+            ] {
+                let steps = format!(
+                    "n1 write 1\n{measured}{before}{note} {basis} :stalled_ms 0 :waited_ms 9}}"
+                );
+                assert_eq!(verdict(name, &steps), Some(expected), "{steps}");
+            }
+        }
+    }
+
+    #[test]
+    fn what_no_wait_could_mend_needs_no_limit() {
+        let recovered = "recovery {:limit_ms 9 :took_ms 1 :stalled_ms 0 :waited_ms 1}\n";
+        for (name, note) in [
+            (
+                "nodes",
+                "node-exit {:node :n1 :text :gone}\nnodes {:problems {:n1 :refused}",
+            ),
+            (
+                "replicas",
+                "replicas {:digests {:n1 :a :n2 :b} :positions {:n1 9 :n2 9}",
+            ),
+            ("first-start", "unformed {:why :x :logs {} :has_exited true"),
+        ] {
+            let steps = format!("{recovered}{note} :basis :assumed :stalled_ms 0 :waited_ms 9}}");
+            assert_eq!(verdict(name, &steps), Some(Invalid), "{steps}");
         }
     }
 

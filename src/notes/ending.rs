@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::stall::Stall;
 use super::{Note, Ordered};
+use crate::plan::limits::Basis;
 
 /// How long the cluster took to acknowledge an update again.
 #[derive(Debug, Serialize, Deserialize)]
@@ -18,12 +19,15 @@ pub(crate) struct Recovery {
     pub took_ms: Option<u64>,
     #[serde(flatten)]
     pub stall: Option<Stall>,
-    /// Whether recovery affects the verdict.
+    /// False if an earlier release only reported the recovery of Maelstrom's nodes.
     #[serde(default = "yes", skip_serializing_if = "Clone::clone")]
     pub decides: bool,
     /// The Raft groups that still had no leader, although an update had succeeded.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub leaderless: Vec<String>,
+    /// What the limit rests on, unless it was declared.
+    #[serde(default, skip_serializing_if = "Basis::is_declared")]
+    pub basis: Basis,
 }
 
 impl Note for Recovery {
@@ -43,6 +47,9 @@ pub(crate) struct Unjoined {
     pub rejoined: BTreeSet<Kind>,
     #[serde(flatten)]
     pub stall: Stall,
+    /// What the limit rests on, unless it was declared.
+    #[serde(default, skip_serializing_if = "Basis::is_declared")]
+    pub basis: Basis,
 }
 
 impl Note for Unjoined {
@@ -70,6 +77,15 @@ pub(crate) struct Nodes {
     pub late: Vec<String>,
     #[serde(flatten)]
     pub stall: Option<Stall>,
+    /// The nodes that served before, and of which it is not known whether they do again, with the reason.
+    #[serde(default, skip_serializing_if = "Ordered::is_empty")]
+    pub unclear: Ordered<String>,
+    /// The other nodes that answered neither a client nor a probe, and did not have to.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unheard: Vec<String>,
+    /// What the limit rests on, unless it was declared.
+    #[serde(default, skip_serializing_if = "Basis::is_declared")]
+    pub basis: Basis,
 }
 
 impl Note for Nodes {
@@ -85,7 +101,7 @@ impl Note for Settled {
 }
 
 /// The state no longer changes, and the final reads begin.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Replicas {
     /// Set if the system has several groups.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -103,6 +119,9 @@ pub(crate) struct Replicas {
     pub states: Option<States>,
     #[serde(flatten)]
     pub stall: Option<Stall>,
+    /// What the limit rests on, unless it was declared.
+    #[serde(default, skip_serializing_if = "Basis::is_declared")]
+    pub basis: Basis,
 }
 
 impl Note for Replicas {
@@ -119,6 +138,9 @@ pub(crate) struct States {
     /// How far each node has applied its log.
     #[serde(default)]
     pub positions: Ordered<i64>,
+    /// Those of them that should have had one.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unread: Vec<String>,
     /// The nodes that were still catching up.
     #[serde(default)]
     pub advancing: Vec<String>,
@@ -139,8 +161,8 @@ pub(crate) struct ReadBack {
     pub unread: u64,
     /// How many reads were answered. A queue takes many.
     pub answers: u64,
-    /// Whether older keys were left out, since there were too many.
-    #[serde(default)]
+    /// Whether an earlier release left out the older keys.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_partial: bool,
     /// How long the reads were tried after the last answer.
     pub limit_ms: u64,
@@ -155,6 +177,9 @@ pub(crate) struct ReadBack {
     pub absent_key_value: Option<Value>,
     #[serde(flatten)]
     pub stall: Option<Stall>,
+    /// What the limit rests on, unless it was declared.
+    #[serde(default, skip_serializing_if = "Basis::is_declared")]
+    pub basis: Basis,
 }
 
 impl Note for ReadBack {

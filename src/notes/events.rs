@@ -130,6 +130,9 @@ pub(crate) struct LogEvents {
     /// The declared Raft groups that no matching line named.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unnamed: Vec<String>,
+    /// Whether a logged vote may have been stored already, since the definition does not say otherwise.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub may_have_stored_votes: bool,
 }
 
 impl Note for LogEvents {

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::Note;
 use super::stall::Stall;
 use crate::plan::images::Window;
+use crate::plan::limits::Basis;
 
 /// The folder of a failed run that has each node's image as it was before the start.
 pub(crate) const IMAGES: &str = "images";
@@ -18,7 +19,6 @@ pub(crate) struct Recording {
     pub generations: Vec<u64>,
     /// How long the cluster took for its first start.
     pub start_ms: u64,
-    pub recovery_limit_ms: u64,
 }
 
 impl Note for Recording {
@@ -78,6 +78,9 @@ pub(crate) struct Unserved {
     pub nodes: Vec<String>,
     #[serde(flatten)]
     pub stall: Stall,
+    /// What the limit rests on, unless it was declared.
+    #[serde(default, skip_serializing_if = "Basis::is_declared")]
+    pub basis: Basis,
 }
 
 impl Note for Unserved {

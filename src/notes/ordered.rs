@@ -17,6 +17,10 @@ impl<T> Ordered<T> {
         self.0.iter().map(|(name, value)| (&**name, value))
     }
 
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     pub fn get(&self, name: &str) -> Option<&T> {
         self.iter().find(|it| it.0 == name).map(|it| it.1)
     }

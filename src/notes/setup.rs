@@ -13,6 +13,7 @@ use super::Note;
 use crate::plan::accepted::Accepted;
 use crate::plan::disks::DiskModel;
 use crate::plan::lacks::checks::OffCheck;
+use crate::plan::limits::Basis;
 use crate::plan::obligations::Obligation;
 
 /// The names of the run's obligations. Recorded first, so a run that is cut short owes them.
@@ -138,6 +139,12 @@ pub(crate) struct Unformed {
     /// The wait, as `waited_ms` and `stalled_ms`.
     #[serde(flatten)]
     pub stall: super::stall::Stall,
+    /// Whether a node had exited for good, so that more time would not have helped.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_exited: bool,
+    /// What the limit rests on, unless it was declared.
+    #[serde(default, skip_serializing_if = "Basis::is_declared")]
+    pub basis: Basis,
 }
 
 impl Note for Unformed {

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::stall::Stall;
 use super::{Note, Ordered};
+use crate::plan::limits::Basis;
 
 /// An undisturbed majority must acknowledge an update within this limit.
 #[derive(Debug, Serialize, Deserialize)]
@@ -91,6 +92,9 @@ pub(crate) struct Idle {
     pub lag: Lag,
     #[serde(flatten)]
     pub stall: Stall,
+    /// What the limit rests on, unless it was declared.
+    #[serde(default, skip_serializing_if = "Basis::is_declared")]
+    pub basis: Basis,
 }
 
 impl Note for Idle {

@@ -6,7 +6,7 @@ use faults::scenario::Scenario;
 use faults::schedule::{Condition, Planned};
 
 use super::format::Plan;
-use super::scenarios::TIME_MS_MAX;
+use super::scenarios::{MEASURING_ELECTION_MS, NOMINAL_ELECTION_MS, TIME_MS_MAX};
 
 /// The profiles' times and the polls' intervals suit election timeouts up to this one.
 pub(crate) const USUAL_MS: u64 = 1_000;
@@ -27,15 +27,24 @@ impl Plan {
         if let Some(scenarios) = &self.faults.scenarios {
             return Some(scenarios.timing.election_ms);
         }
-        let definition = self.system.definition().ok();
-        let definition = definition.filter(|_| self.maelstrom.is_none())?;
-        let timing = definition.timing_with(&self.system.options, None).ok()?;
-        let election_ms = timing.map(|it| it.election_ms).max(self.followed_ms())?;
-        Some(election_ms.min(TIME_MS_MAX))
+        let election_ms = self.defined_election_ms().max(self.followed_ms())?;
+        Some(election_ms.min(TIME_MS_MAX)).filter(|_| self.maelstrom.is_none())
     }
 
-    /// Returns the timeout that `follow_election` was given. The plan has no field for one that was
-    /// typed or measured, but its two quiet times keep it.
+    fn defined_election_ms(&self) -> Option<u64> {
+        let definition = self.system.definition().ok()?;
+        let timing = definition.timing_with(&self.system.options, None).ok()??;
+        self.maelstrom.is_none().then_some(timing.election_ms)
+    }
+
+    /// Returns whether the election timeout was declared or measured, and is no stand-in.
+    pub(super) fn knows_election_timeout(&self) -> bool {
+        let is_real = |ms: &u64| ![NOMINAL_ELECTION_MS, MEASURING_ELECTION_MS].contains(ms);
+        let stated = self.faults.election_ms.or(self.defined_election_ms());
+        stated.or(self.election_ms().filter(is_real)).is_some()
+    }
+
+    /// Returns the timeout that `follow_election` was given. The two quiet times keep it.
     fn followed_ms(&self) -> Option<u64> {
         let (faults, usual) = (&self.faults, self.faults.profile.rhythm());
         let election_ms = faults.quiet_end_ms.saturating_mul(USUAL_MS) / usual.quiet_end_ms;

@@ -272,6 +272,9 @@ pub struct FaultPlan {
     /// limit. If unset, it follows from the definition and the election timeout.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub liveness_limit_ms: Option<u64>,
+    /// The election timeout, if it was typed or measured. The limits that follow from it count.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) election_ms: Option<u64>,
     /// The kinds, with their weights: how often each comes in a round.
     pub kinds: BTreeMap<Kind, u32>,
     /// The scenarios, or `None` for single faults at fixed times. A run continues until its last
@@ -297,6 +300,7 @@ impl FaultPlan {
             quiet_end_ms: rhythm.quiet_end_ms,
             recovery_limit_ms: 0,
             liveness_limit_ms: None,
+            election_ms: None,
             kinds: Kind::of_profile(profile),
             scenarios: None,
         }

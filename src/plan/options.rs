@@ -170,7 +170,7 @@ pub struct PlanArgs {
     pub timeout: Option<u64>,
     /// Time limit for the cluster to serve again after healing [default: set by the system
     /// definition, otherwise the longest of 10s, three times the start-up time and five election
-    /// timeouts]
+    /// timeouts; without a known election timeout, at least 60s, and missing it is only `unknown`]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub recovery_limit: Option<u64>,
     /// Time limit for a majority that no fault affects to serve requests, or `none` [default: for
@@ -424,6 +424,7 @@ fn overlay_faults(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
         *faults = FaultPlan {
             recovery_limit_ms: faults.recovery_limit_ms,
             liveness_limit_ms: faults.liveness_limit_ms,
+            election_ms: faults.election_ms,
             explicit: faults.explicit,
             must_have: std::mem::take(&mut faults.must_have),
             ..FaultPlan::of(profile)
@@ -448,6 +449,7 @@ fn overlay_faults(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
     set(&mut faults.overlap_max, args.fault_overlap);
     set(&mut faults.recovery_limit_ms, args.recovery_limit);
     faults.liveness_limit_ms = args.liveness_limit.or(faults.liveness_limit_ms);
+    faults.election_ms = args.scenarios.election_timeout.or(faults.election_ms);
     Ok(())
 }
 

@@ -26,6 +26,8 @@ pub(super) const TIME_MS_MAX: u64 = 600_000;
 const ELECTION_MS_MIN: u64 = 10;
 /// What stands in for the election timeout of a system that has none, or whose timeout is not known.
 pub(crate) const NOMINAL_ELECTION_MS: u64 = 400;
+/// What stands in for it in the runs that measure it. No measurement is rounded to either of these.
+pub(crate) const MEASURING_ELECTION_MS: u64 = 200;
 /// With fewer nodes, hardly any script fits.
 const NODES_MIN: usize = 3;
 

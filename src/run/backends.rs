@@ -145,9 +145,6 @@ pub trait Backend: Sync {
         Ok(())
     }
 
-    /// Returns whether the cluster must recover even if the user has set no limit for that.
-    fn must_recover(&self) -> bool;
-
     /// Returns whether a node is known to have written nothing to disk.
     fn has_no_data(&self, _node: &Place) -> bool {
         false

@@ -1,5 +1,6 @@
 //! Runs the clients concurrently on one thread, each with one operation in flight.
 
+pub mod answers;
 mod arrivals;
 mod back_off;
 pub mod final_reads;
@@ -25,6 +26,7 @@ use workloads::{Client, Context, Generator};
 use super::clock::Clock;
 use super::phase::{Phase, Signal};
 use crate::plan::format::Plan;
+use answers::{Answers, Reply};
 use arrivals::{Arrivals, Polls};
 use back_off::BackOff;
 use final_reads::{ATTEMPTS_MAX, Doubt, Doubts, FinalReads};
@@ -56,6 +58,9 @@ pub struct Clients<'a> {
     /// Started when every client is ready.
     clock: Clock,
     pub tally: Tally,
+    pub answers: Answers,
+    /// Whether any operation may go to any node.
+    are_steered: bool,
     /// Whether a fault is active.
     pub disturbed: AtomicBool,
     /// Whether they begin no operation, so that the replicas can be compared.
@@ -105,6 +110,8 @@ impl<'a> Clients<'a> {
             recorder,
             clock,
             tally: Tally::default(),
+            answers: Answers::default(),
+            are_steered: plan.steers_clients(),
             disturbed: AtomicBool::default(),
             is_held: AtomicBool::default(),
             in_flight: AtomicU64::default(),
@@ -213,6 +220,8 @@ struct ClientLoop {
     /// How long it waited after its last final read.
     pause_ms: u64,
     turns: Turns,
+    /// Whether its last operation went to a node whose answer is awaited.
+    has_called: bool,
 }
 
 impl ClientLoop {
@@ -237,6 +246,7 @@ impl ClientLoop {
             is_done_reading: false,
             pause_ms: 0,
             turns: Turns::default(),
+            has_called: false,
         }
     }
 
@@ -432,7 +442,8 @@ impl ClientLoop {
         drawn.next()
     }
 
-    /// Runs a generated operation, at the node that a partition's `targets_get` asks for, if any.
+    /// Runs a generated operation, at the node that a partition's `targets_get` asks for or whose answer
+    /// is awaited, if any.
     async fn operate_on_a_side(
         &mut self,
         all: &Clients<'_>,
@@ -447,9 +458,20 @@ impl ClientLoop {
         };
         let choice = all.sides.lock().as_ref().and_then(choose);
         let choice = choice.filter(|choice| self.client.keep_to(Some(&choice.node), false));
+        // Every other operation is left alone, or a node that hangs would hold up all clients.
+        let workload = all.load.workload;
+        let is_harmless = workload.is_read(invocation)
+            && (workload.has_pure_reads() || invocation.is_read_only_txn());
+        self.has_called = choice.is_none()
+            && !self.has_called
+            && (all.are_steered || is_harmless)
+            && (all.answers.take_wanted()).is_some_and(|it| self.client.keep_to(Some(&it), false));
         all.in_flight.fetch_add(1, Ordering::Relaxed);
         let outcome = self.operate(all, invocation).await?.outcome;
         all.in_flight.fetch_sub(1, Ordering::Relaxed);
+        if self.has_called {
+            self.client.keep_to(None, false);
+        }
         if let Some(choice) = choice {
             self.client.keep_to(None, false);
             if !matches!(outcome, workloads::Outcome::Ok(_)) {
@@ -474,7 +496,16 @@ impl ClientLoop {
             value: invocation.value.clone(),
             node: None,
         })?;
+        let (round, begun) = (all.answers.round(), Instant::now());
         let mut completion = self.client.invoke(invocation).await;
+        let reply = if self.client.was_redirected() {
+            Reply::Redirect
+        } else if begun.elapsed() < Duration::from_millis(all.plan.workload.timeout_ms) {
+            Reply::Prompt
+        } else {
+            Reply::TimedOut
+        };
+        all.answers.observe(round, &completion, reply);
         let is_read = all.load.workload.is_read(invocation);
         let (outcome, value, count) = match &completion.outcome {
             workloads::Outcome::Ok(value) => {

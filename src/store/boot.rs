@@ -64,7 +64,6 @@ impl Boot {
         plan.images.take_if(|_| !self.is_recorded);
         plan.faults.kinds.clear();
         plan.faults.must_have.clear();
-        plan.faults.recovery_limit_ms = self.recording.recovery_limit_ms;
         // The copied faults were judged in their own run.
         plan.faults.liveness_limit_ms = Some(0);
         plan.check.availability = None;

@@ -418,13 +418,14 @@ pub struct Ready {
     /// A probe that must also succeed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ask: Option<Probe>,
-    /// How long a node may take to become ready, in milliseconds. In the first start on this
-    /// machine, the default grows to as much as two minutes while a node is using the CPU.
+    /// How long a node may take to become ready, in milliseconds. Defaults to 15000, which in the
+    /// first start on this machine grows to as much as two minutes while a node is using the CPU.
+    #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, schemars(range(min = 1)))]
-    pub limit_ms: u64,
+    pub limit_ms: Option<u64>,
     /// How long the cluster may take to recover after all faults are healed, in milliseconds.
     /// Defaults to the longest of ten seconds, three times its start-up time and five election
-    /// timeouts.
+    /// timeouts. Without an election timeout, missing the default is only `unknown`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub recovery_limit_ms: Option<u64>,
@@ -500,15 +501,21 @@ pub struct Crashes {
 }
 
 impl Ready {
+    /// The default of `limit_ms`.
+    pub const LIMIT_MS: u64 = 15_000;
+
+    /// Returns `limit_ms`, or its default.
+    pub fn limit_ms(&self) -> u64 {
+        self.limit_ms.unwrap_or(Ready::LIMIT_MS)
+    }
+
     /// Returns the range within which the limit of the first start may grow.
     #[doc(hidden)]
     pub fn limits_ms(&self) -> std::ops::RangeInclusive<u64> {
         const GROWN_MS_MAX: u64 = 120_000;
-        let is_default = self.limit_ms == Ready::default().limit_ms;
-        self.limit_ms..=if is_default {
-            GROWN_MS_MAX
-        } else {
-            self.limit_ms
+        match self.limit_ms() {
+            Ready::LIMIT_MS => Ready::LIMIT_MS..=GROWN_MS_MAX,
+            limit_ms => limit_ms..=limit_ms,
         }
     }
 }
@@ -519,7 +526,7 @@ impl Default for Ready {
             port: client(),
             only_ask: false,
             ask: None,
-            limit_ms: 15_000,
+            limit_ms: None,
             recovery_limit_ms: None,
         }
     }

@@ -200,8 +200,9 @@ impl Definition {
         if self.ready.only_ask && self.ready.ask.is_none() {
             return Err(invalid("ready.only_ask", "it needs `ask`"));
         }
-        if !(1..=3_600_000).contains(&self.ready.limit_ms) {
-            let found = self.ready.limit_ms;
+        if let Some(found) = self.ready.limit_ms
+            && !(1..=3_600_000).contains(&found)
+        {
             let message = format!("found {found}, expected 1 to 3600000");
             return Err(invalid("ready.limit_ms", message));
         }

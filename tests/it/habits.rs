@@ -95,7 +95,7 @@ fn part(name: &str) -> &'static str {
         }
         "digest" => {
             r#"
-            replicas = { ask.http.path = "/digest", digest.pattern = '(?<position>\d+), "hash": (\d+)' }"#
+            replicas = { ask.http.path = "/digest", digest.pattern = '(?<position>\d+), "hash": (\d+)', settle_ms = 5000 }"#
         }
         "events" => {
             r"

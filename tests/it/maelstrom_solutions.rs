@@ -94,12 +94,12 @@ fn mistakes_are_named() {
 
 #[test]
 #[ignore = "slow"]
-fn recovery_is_only_reported_unless_a_limit_is_given() {
+fn a_node_that_never_serves_again_is_no_pass_without_a_limit() {
     check(&[(
         "quirks.py",
         "-w echo --node-count 1 --time-limit 4 --rate 10 --seed 1 gives-up",
-        0,
-        &["not serving again", "--recovery-limit"],
+        3,
+        &["no limit is declared", "--recovery-limit"],
     )]);
 }
 

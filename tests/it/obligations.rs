@@ -7,7 +7,7 @@ use std::thread;
 use crate::support::flawed_store::{DEFINITION, FlawedStore, KILL, KILL_AND_END, without};
 use crate::support::{Output, there_is};
 
-const RUN: &str = "run --time 60s";
+const RUN: &str = "run --time 60s --recovery-limit 10s";
 
 fn run(left_out: &[&str], flaw: &str) -> Output {
     FlawedStore::new(&without(left_out), KILL_AND_END).test(RUN, flaw)
@@ -54,7 +54,11 @@ fn a_client_that_cannot_see_a_missing_key_is_named_in_each_output() {
         return;
     }
     FlawedStore::new(&without(&["not-found"]), KILL_AND_END)
-        .campaign_says("", "loses-all", "could not be read after the last fault")
+        .campaign_says(
+            " --recovery-limit 10s",
+            "loses-all",
+            "could not be read after the last fault",
+        )
         .expect(3)
         .says(&[
             "::warning title=Whitewater::`read-back` was undecided",
@@ -148,5 +152,50 @@ fn a_tool_is_found_beside_the_binary_or_is_an_error_of_the_set_up() {
         store
             .test(&format!("{RUN} --binary bin/python3"), "none")
             .expect(0);
+    }
+}
+
+#[test]
+#[ignore = "slow, in CI"]
+fn a_node_that_served_must_answer_again_whatever_its_port_and_its_probe_say() {
+    if !there_is("python3", "--version") {
+        return;
+    }
+    let quick = DEFINITION.replace("60000 }", "3000 }");
+    let probed =
+        Vec::from_iter(quick.lines().filter(|line| !line.starts_with("replicas"))).join("\n");
+    let unprobed = without(&["ready", "roles", "replicas"]) + "\nready.limit_ms = 3000";
+    for definition in [probed, unprobed] {
+        let store = FlawedStore::new(&definition, KILL_AND_END);
+        store.test(RUN, "all-serve").expect(0);
+        let output = store.test(
+            "run --time 60s --recovery-limit 3s",
+            "all-serve-until-restart",
+        );
+        // On a stalled machine, the verdict is unknown.
+        let output = output.says(&["n1 does not serve", "answered none of"]);
+        assert!(matches!(output.status.code(), Some(1 | 3)), "{output}");
+    }
+}
+
+#[test]
+#[ignore = "slow, in CI"]
+fn a_former_leader_may_refuse_as_its_followers_did() {
+    if there_is("python3", "--version") {
+        run(&["ready", "roles", "replicas"], "steps-down")
+            .expect(0)
+            .says(&["VALID"]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_slow_recovery_is_awaited_unless_a_limit_is_declared() {
+    if there_is("python3", "--version") {
+        let store = FlawedStore::new(DEFINITION, KILL_AND_END);
+        store.test("run --time 60s", "holds-a-lease").expect(0);
+        let output = store.test("run --time 60s --recovery-limit 2s", "holds-a-lease");
+        let output = output.says(&["did not serve again"]);
+        assert!(matches!(output.status.code(), Some(1 | 3)), "{output}");
     }
 }

@@ -77,7 +77,7 @@ fn a_follower_must_catch_up_before_the_next_write() {
         .expect(0)
         .says(&["followers caught up 1 time without operations"]);
     store
-        .test("run --time 60s", "waits-for-a-write")
+        .test("run --time 60s --recovery-limit 5s", "waits-for-a-write")
         .expect(1)
         .says(&["stays behind in an idle cluster", "still at 0"]);
 }

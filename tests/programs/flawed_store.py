@@ -25,9 +25,12 @@ data.mkdir(exist_ok=True)
 lock = threading.Lock()
 status_requests = itertools.count()
 reads = itertools.count()
+began = time.monotonic()
 
 
 def load():
+    if flaw == "steps-down":
+        (data / "restarted").touch()
     if flaw in ("flickers", "serves-once"):
         (data / "probes").touch()
     if flaw.endswith("loses-all"):
@@ -96,8 +99,12 @@ def answer(path, value):
     if path == "/digest":
         files = sorted(data.glob("k*"))
         return 200, str(zlib.crc32(b"".join(file.read_bytes() for file in files)))
-    if name != "n1" and flaw != "never-replicates":
+    leader = "n2" if flaw == "steps-down" and (data / "restarted").exists() else "n1"
+    if name != leader and flaw != "never-replicates" and not flaw.startswith("all-serve"):
         return 503, "not the leader"
+    has_lease = flaw == "holds-a-lease" and time.monotonic() - began < 12
+    if life > 0 and (has_lease or flaw == "all-serve-until-restart"):
+        return 503, "not now"
     file = data / path[1:]
     if value is not None:
         if flaw == "takes-only-numbers" and not value.isdigit():
@@ -110,8 +117,8 @@ def answer(path, value):
         if flaw.startswith("complains-on-"):
             complain(f"\x1b[31mcannot\x1b[0m store <b>entry</b> {time.time_ns()}\x1b[2J")
         elif flaw != "ignores-writes":
-            (data / "new").write_bytes(value)
-            (data / "new").rename(file)
+            (data / f"new-{name}").write_bytes(value)
+            (data / f"new-{name}").rename(file)
         return 200, ""
     if flaw.startswith("stale-reads") and life == 0 and file.exists() and next(reads) % 5 == 4:
         return 404, "no such key"

@@ -55,6 +55,12 @@ pub trait Client: Send {
         None
     }
 
+    /// Returns whether the last operation failed because the pinned node named another as its leader.
+    #[doc(hidden)]
+    fn was_redirected(&self) -> bool {
+        false
+    }
+
     /// Pins the client to a node, or unpins it with `None`. With `stale`, the node serves reads
     /// from its local state. Returns false and changes nothing if the client cannot do this.
     fn keep_to(&mut self, _node: Option<&str>, _stale: bool) -> bool {

@@ -36,5 +36,5 @@ pub use {
     options::{KeyChoice, Mix, Options, TransactionOptions, UnknownValues, Values},
     pattern::Pattern,
     signature::Signature,
-    workload::{FINAL_READS_MAX, Workload},
+    workload::Workload,
 };

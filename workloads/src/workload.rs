@@ -78,8 +78,7 @@ pub trait Workload: Sync + std::fmt::Debug {
     }
 
     /// Returns a read of every key used, to run after all faults are healed. These reads expose any
-    /// acknowledged write that was lost. The newest keys come first, and those beyond
-    /// [`FINAL_READS_MAX`] are omitted.
+    /// acknowledged write that was lost. The newest keys come first.
     fn final_reads(&self, keys: &KeyRing) -> Vec<Invocation> {
         let Some(f) = self.read() else {
             return Vec::new();
@@ -90,7 +89,7 @@ pub trait Workload: Sync + std::fmt::Debug {
             key: Some(key),
             value: Value::Nil,
         };
-        keys.used(FINAL_READS_MAX).into_iter().map(read).collect()
+        keys.used(usize::MAX).into_iter().map(read).collect()
     }
 
     /// Returns whether to repeat a final read with this outcome, as when draining a queue.
@@ -104,9 +103,6 @@ pub trait Workload: Sync + std::fmt::Debug {
         self.is_unfinished(read, outcome).then(|| read.clone())
     }
 }
-
-/// The maximum number of final reads.
-pub const FINAL_READS_MAX: usize = 2_000;
 
 /// One client's operations, drawn one by one. Pure: no clock, no network.
 pub trait Generator: Send {

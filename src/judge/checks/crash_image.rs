@@ -6,7 +6,7 @@ use checkers::results::{Check, Concern};
 
 use super::{Checker, Method, Scope};
 use crate::judge::record::Record;
-use crate::judge::rules::stalled;
+use crate::judge::rules::Missed;
 use crate::notes::Noted;
 use crate::notes::images::{CrashImage, Unserved};
 
@@ -23,16 +23,23 @@ pub(super) const CHECK: Checker = Checker {
 
 fn crash_image(record: &Record<'_>) -> Option<Check> {
     let check = match record.note() {
-        Some(Unserved { stall, .. }) if stall.is_severe() => stalled(NAME, stall),
-        Some(Unserved { nodes, stall }) => {
+        Some(Unserved {
+            nodes,
+            stall,
+            basis,
+        }) => {
             let (nodes, waited_ms) = (nodes.join(", "), stall.waited_ms);
             let reason =
                 format!("on the crash images of {nodes}, no update succeeded in {waited_ms} ms");
-            Check::invalid(NAME, reason)
+            Missed::recovery(Some(stall), basis).judge(record, Check::invalid(NAME, reason))
         }
         None if record.has::<Unserved>() => Check::unknown(NAME, "its note is malformed"),
         None => Check::valid(NAME),
     };
     let images = record.notes::<CrashImage>().filter_map(Noted::ok);
-    Some(check.with_details(images.flat_map(|image| image.sentences()).collect()))
+    let details = check.details.iter().cloned();
+    let details = details
+        .chain(images.flat_map(|image| image.sentences()))
+        .collect();
+    Some(check.with_details(details))
 }

@@ -161,6 +161,25 @@ fn time_alone_ns(fault: &FaultSpan, faults: &[FaultSpan]) -> Option<u64> {
     joined.fold(to_ns, u64::min).checked_sub(from_ns)
 }
 
+/// Returns whether a leader that fell silent was soon replaced, which measures the election
+/// timeout. A killed one does not count, since
+/// its closed connections may start an election, however long the timeout is.
+pub(crate) fn was_quick(record: &Record<'_>) -> bool {
+    const USUAL_FAILOVER_NS: u64 = 4_000_000_000;
+    let changes_ns = record.roles.changes_ns();
+    let shows_it = |fault: &FaultSpan| {
+        let at_ns = fault.inject?.time_ns;
+        let leader = record.roles.leader_at(at_ns)?.node.as_deref()?;
+        let soon = at_ns..at_ns.saturating_add(USUAL_FAILOVER_NS);
+        Some(
+            !fault.kind.parse().is_ok_and(Kind::ends_nodes)
+                && removes(fault, leader, record)
+                && changes_ns.iter().any(|it| soon.contains(it)),
+        )
+    };
+    record.faults.iter().any(|it| shows_it(it) == Some(true))
+}
+
 #[cfg(test)]
 mod tests {
     use checkers::Verdict;

@@ -4,7 +4,7 @@ use checkers::results::{Check, Concern};
 
 use super::{Checker, Method, Scope};
 use crate::judge::record::Record;
-use crate::judge::rules::stalled;
+use crate::judge::rules::Missed;
 use crate::notes::setup::Unformed;
 
 pub(crate) const NAME: &str = "first-start";
@@ -20,17 +20,24 @@ pub(super) const CHECK: Checker = Checker {
 };
 
 fn first_start(record: &Record<'_>) -> Option<Check> {
-    let Some(Unformed { why, logs, stall }) = record.note() else {
+    let Some(Unformed {
+        why,
+        logs,
+        stall,
+        has_exited,
+        basis,
+    }) = record.note()
+    else {
         return Some(Check::unknown(NAME, "its note is malformed"));
     };
     let found = format!("the cluster did not form after faults in its first start: {why}");
     let tails = (logs.iter()).map(|(node, lines)| format!("the log of {node} ends with: {lines}"));
-    Some(match stall.is_severe() {
-        true => stalled(NAME, stall).with_details([found].into_iter().chain(tails).collect()),
-        false => {
-            let control = "a second cluster formed without faults".to_owned();
-            Check::invalid(NAME, found).with_details([control].into_iter().chain(tails).collect())
-        }
+    let control = "a second cluster formed without faults".to_owned();
+    let check =
+        Check::invalid(NAME, found).with_details([control].into_iter().chain(tails).collect());
+    Some(match has_exited {
+        true => check,
+        false => Missed::recovery(Some(stall), basis).judge(record, check),
     })
 }
 
@@ -42,7 +49,7 @@ mod tests {
     use crate::judge::tests::verdict;
 
     #[test]
-    fn only_a_stall_excuses_a_cluster_that_did_not_form() {
+    fn a_stall_excuses_a_cluster_that_did_not_form() {
         for (stalled_ms, expected) in [(0, Verdict::Invalid), (9_000, Verdict::Unknown)] {
             let note = format!(
                 "unformed {{:why :x :logs {{}} :stalled_ms {stalled_ms} :waited_ms 10000}}"

@@ -5,7 +5,7 @@ use checkers::results::{Check, Concern};
 
 use super::{Checker, Method, Scope};
 use crate::judge::record::Record;
-use crate::judge::rules::stalled;
+use crate::judge::rules::Missed;
 use crate::notes::groups::label;
 use crate::notes::watch::Idle;
 use crate::units::amount;
@@ -29,6 +29,7 @@ fn idle(record: &Record<'_>) -> Option<Check> {
             raft_group,
             lag,
             stall,
+            basis,
         }) = noted.ok()
         else {
             return Some(Check::unknown(NAME, "its notes are malformed"));
@@ -45,11 +46,10 @@ fn idle(record: &Record<'_>) -> Option<Check> {
              still at {position}, and its leader {} at {}",
             stall.waited_ms, lag.leader, lag.position
         );
-        return Some(match stall.is_severe() {
-            true => stalled(NAME, stall).with_details(vec![found]),
-            false => Check::invalid(NAME, found)
-                .with_hint("a leader must send missing entries and its commit index by itself, not only with the next write"),
-        });
+        let check = Check::invalid(NAME, found).with_hint(
+            "a leader must send missing entries and its commit index by itself, not only with the next write",
+        );
+        return Some(Missed::settling(Some(stall), basis).judge(record, check));
     }
     let detail = format!(
         "followers caught up {} without operations, within {longest_ms} ms",

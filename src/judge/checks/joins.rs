@@ -12,7 +12,7 @@ use histories::FaultSpan;
 
 use super::{Checker, Method, Scope};
 use crate::judge::record::Record;
-use crate::judge::rules::stalled;
+use crate::judge::rules::Missed;
 use crate::notes::ending::Unjoined;
 
 pub(crate) const NAME: &str = "joins";
@@ -68,9 +68,7 @@ fn joins(record: &Record<'_>) -> Check {
         kind_of(stuck).is_some_and(|kind| note.rejoined.contains(&kind))
             || alike.any(|fault| fault.effective == Some(true) && has_rejoined(fault))
     });
-    if note.stall.is_severe() {
-        stalled(NAME, note.stall).with_details(vec![found])
-    } else if record
+    if record
         .faults
         .iter()
         .filter_map(kind_of)
@@ -79,8 +77,9 @@ fn joins(record: &Record<'_>) -> Check {
         Check::unknown(NAME, found)
             .with_hint("a node may refuse to go on without what it had synced")
     } else if has_worked {
-        Check::invalid(NAME, found)
-            .with_details(vec!["the same requests have worked before".to_owned()])
+        let check = Check::invalid(NAME, found)
+            .with_details(vec!["the same requests have worked before".to_owned()]);
+        Missed::recovery(Some(note.stall), note.basis).judge(record, check)
     } else {
         Check::unknown(NAME, found).with_hint(
             "no node has joined in this way before, so the requests under [members] may be wrong; \

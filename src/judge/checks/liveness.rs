@@ -10,17 +10,17 @@ use std::ops::Range;
 
 use checkers::Verdict;
 use checkers::results::{Check, Concern};
-use faults::kinds::Kind;
 use histories::FaultSpan;
 
-use super::{Checker, Method, Obligation, Scope, failover, groups};
+use super::{Checker, Method, Obligation, Scope, groups};
 use crate::judge::obligations::waived;
 use crate::judge::record::Record;
-use crate::judge::rules::stalled;
+use crate::judge::rules::{Missed, stalled};
 use crate::notes::groups::{Group, Within, in_raft_group, label};
 use crate::notes::roles::Roles;
 use crate::notes::stall::Stall;
 use crate::notes::watch::{Liveness, Outage};
+use crate::plan::limits::Basis;
 use crate::units::{amount, seconds, span};
 use windows::{Others, Window};
 
@@ -43,8 +43,6 @@ const STEP_MAX_MS: u64 = 1_000;
 /// A standstill is reported from this fraction of the limit on: by default, two election timeouts or more.
 const STANDSTILLS_PER_LIMIT: u64 = 10;
 const UNJUDGED_SHOWN_MAX: usize = 5;
-/// A failover within this time shows that the election timeout is a usual one.
-const USUAL_FAILOVER_NS: u64 = 4_000_000_000;
 
 /// The cluster, which must take updates, or one of its Raft groups, which must have a leader.
 struct Subject<'a> {
@@ -218,23 +216,27 @@ impl Wait {
         );
         let excused = |why: &str| Check::valid(NAME).with_details(vec![format!("{found}; {why}")]);
         let had_time = self.stall.waited_ms - self.stall.stalled_ms >= noted.limit_ms;
-        let check = match (had_time, self.was_asked) {
-            (false, _) if !self.is_open => return excused("a stall lengthened that limit"),
-            (true, false) => return excused("not checked, since clients did not ask each node"),
-            (false, _) => stalled(NAME, self.stall),
-            _ if self.stall.is_severe() => stalled(NAME, self.stall),
-            _ if noted.is_assumed && !has_usual_failover(record) => Check::unknown(
-                NAME,
-                "a majority did not serve for long, but the election timeout is not known",
-            )
-            .with_hint("give `election_ms` under [timing] in the definition, or --liveness-limit"),
-            _ => {
-                return Check::invalid(NAME, found)
-                    .with_hint("the nodes' logs may say why; --liveness-limit sets another limit")
-                    .with_details(self.circumstances(record, subject));
+        let circumstances = self.circumstances(record, subject);
+        match (had_time, self.was_asked) {
+            (false, _) if !self.is_open => excused("a stall lengthened that limit"),
+            (true, false) => excused("not checked, since clients did not ask each node"),
+            (false, _) => {
+                stalled(NAME, self.stall).with_details([vec![found], circumstances].concat())
             }
-        };
-        check.with_details([vec![found], self.circumstances(record, subject)].concat())
+            (true, true) => {
+                let missed = Missed {
+                    stall: Some(self.stall),
+                    basis: match noted.is_assumed {
+                        true => Basis::Assumed,
+                        false => Basis::Declared,
+                    },
+                    setting: "--liveness-limit",
+                };
+                let check = Check::invalid(NAME, found)
+                    .with_hint("the nodes' logs may say why; --liveness-limit sets another limit");
+                missed.judge(record, check.with_details(circumstances))
+            }
+        }
     }
 
     /// Describes the faults in force, and what each node of the majority did.
@@ -273,23 +275,6 @@ impl Wait {
         let promise = promise.map(|what| format!("[liveness] of the definition promises {what}"));
         faults.chain(promise).chain(nodes).collect()
     }
-}
-
-/// Returns whether a leader that fell silent was soon replaced. A killed one does not count, since
-/// its closed connections may start an election, however long the timeout is.
-fn has_usual_failover(record: &Record<'_>) -> bool {
-    let changes_ns = record.roles.changes_ns();
-    let shows_it = |fault: &FaultSpan| {
-        let at_ns = fault.inject?.time_ns;
-        let leader = record.roles.leader_at(at_ns)?.node.as_deref()?;
-        let soon = at_ns..at_ns.saturating_add(USUAL_FAILOVER_NS);
-        Some(
-            !fault.kind.parse().is_ok_and(Kind::ends_nodes)
-                && failover::removes(fault, leader, record)
-                && changes_ns.iter().any(|it| soon.contains(it)),
-        )
-    };
-    record.faults.iter().any(|it| shows_it(it) == Some(true))
 }
 
 fn in_ms(time_ns: u64) -> u64 {

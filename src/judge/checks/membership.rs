@@ -18,7 +18,8 @@ pub(crate) const NAME: &str = "membership";
 
 pub(super) const CHECK: Checker = Checker {
     name: NAME,
-    applies: |record| record.has::<Nodes>(),
+    // Maelstrom's nodes are told of each other, and do not join.
+    applies: |record| record.has::<Nodes>() && record.conventions.has_client_settings,
     concern: None,
     discharges: Some(Obligation::Membership),
     scope: Scope::WholeRun,

@@ -10,8 +10,8 @@ use histories::{FaultSpan, Operations, Outcome};
 
 use super::{Checker, Method, Obligation, Scope};
 use crate::judge::record::Record;
-use crate::judge::rules::RUN_LESS;
-use crate::notes::ending::Nodes;
+use crate::judge::rules::{Missed, RUN_LESS};
+use crate::notes::ending::{Nodes, Recovery};
 use crate::notes::incidents::{NodeExit, Severity};
 use crate::notes::roles::Roles;
 use crate::units::amount;
@@ -42,7 +42,13 @@ fn nodes(record: &Record<'_>) -> Option<Check> {
             let but = refused.get(node).map_or_else(String::new, |count| {
                 format!(", and acknowledged none of {}", amount(*count, "operation"))
             });
-            details.push(format!("{node} serves{but}"));
+            details.push(match noted.unclear.get(node) {
+                Some(why) => format!("{node} may not serve: {why}"),
+                None if noted.unheard.iter().any(|it| it == node) => {
+                    format!("{node} is up, but no answer shows that it serves{but}")
+                }
+                None => format!("{node} serves{but}"),
+            });
             continue;
         };
         let damages = |fault: &&FaultSpan| fault.kind.parse().is_ok_and(Kind::damage_lasts);
@@ -87,7 +93,19 @@ fn nodes(record: &Record<'_>) -> Option<Check> {
             Check::unknown(NAME, reason)
                 .with_hint("give `ready.ask` a request that takes under 5 s")
         }
-        [] => Check::valid(NAME),
+        [] => match noted.unclear.iter().next() {
+            Some((node, why)) => {
+                let reason = format!(
+                    "{node} served before, but was not seen to after the last fault: {why}"
+                );
+                let check = Check::unknown(NAME, reason);
+                match record.conventions.has_client_settings {
+                    true => check.with_hint("add `ask` under [ready], with a request that a healthy follower answers too"),
+                    false => check.with_hint("a higher --rate shows how healthy followers answer"),
+                }
+            }
+            None => Check::valid(NAME),
+        },
         dead => {
             let do_not = match dead.len() {
                 1 => "does not",
@@ -107,7 +125,28 @@ fn nodes(record: &Record<'_>) -> Option<Check> {
             check.with_hint("the nodes' logs are in the run directory, under nodes")
         }
     };
-    Some(check.with_details(details))
+    let check = check.with_details(details);
+    Some(match dead.iter().any(|node| has_exited(record, node)) {
+        true => check,
+        false => Missed::recovery(noted.stall, noted.basis).judge(record, check),
+    })
+}
+
+/// Returns whether a node has exited since the ending started it. More time would not have helped it.
+fn has_exited(record: &Record<'_>, node: &str) -> bool {
+    let healed = record.faults.iter().filter_map(|it| it.heal);
+    let healed_ns = healed.map(|it| it.time_ns).max().unwrap_or(0);
+    let ending_ns = record.notes::<Recovery>().last().and_then(|noted| {
+        let waited_ms = noted.note.ok()?.stall?.waited_ms;
+        noted.time_ns.checked_sub(waited_ms.checked_mul(1_000_000)?)
+    });
+    let is_own = |it: &NodeExit| it.node == node && it.died_of.is_none();
+    let exits = record
+        .notes()
+        .filter(|it| it.note.as_ref().is_ok_and(is_own));
+    let exits = Vec::from_iter(exits.map(|it| it.time_ns).filter(|it| *it > healed_ns));
+    // The start is not recorded. It lies before a second exit, and before the wait for recovery.
+    exits.len() > 1 || ending_ns.is_some_and(|at_ns| exits.iter().any(|it| *it > at_ns))
 }
 
 /// Returns the gravest of a log's last lines. That a peer is out of reach explains nothing.
@@ -177,6 +216,20 @@ mod tests {
             ));
             let check = checks.iter().find(|check| check.name == NAME).unwrap();
             assert_eq!(check.reason.as_deref(), Some(expected));
+        }
+    }
+
+    #[test]
+    fn a_node_that_may_not_serve_again_is_no_pass() {
+        for (more, expected, detail) in [
+            (":unclear {:n1 :why}", Verdict::Unknown, "n1 may not serve"),
+            (":unheard [:n1]", Verdict::Valid, "n1 is up, but"),
+            ("", Verdict::Valid, "n1 serves"),
+        ] {
+            let checks = results(&format!("nodes {{:problems {{:n1 nil}} {more}}}"));
+            let check = checks.iter().find(|check| check.name == NAME).unwrap();
+            assert_eq!(check.verdict, expected);
+            assert!(check.details[0].starts_with(detail), "{check:?}");
         }
     }
 

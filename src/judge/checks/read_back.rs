@@ -35,7 +35,7 @@ fn read_back(record: &Record<'_>) -> Option<Check> {
     let reason = match (noted.unread, &noted.absent_key_error) {
         (0, None) if noted.is_partial => {
             let reason = format!("only the newest {keys} were read after the last fault");
-            return Some(waived(NAME, reason).with_hint("a higher --ops-per-key makes fewer keys"));
+            return Some(waived(NAME, reason));
         }
         (0, None) if noted.keys == 0 => {
             let detail = "the workload has no final reads".to_owned();

@@ -10,7 +10,7 @@ use histories::{Event, Outcome};
 use super::read_back::ABSENT_KEY_HINT;
 use super::{Checker, Method, Obligation, Scope};
 use crate::judge::record::Record;
-use crate::judge::rules::stalled;
+use crate::judge::rules::Missed;
 use crate::notes::ending::{Nodes, ReadBack, Recovery};
 
 pub(crate) const NAME: &str = "recovery";
@@ -26,10 +26,21 @@ pub(super) const CHECK: Checker = Checker {
 
 fn recovery(record: &Record<'_>) -> Option<Check> {
     let mut check = checkers::analyses::recovery(&record.nemesis)?;
-    if check.verdict == Verdict::Valid {
-        check = without_reads(record).unwrap_or(check);
+    let noted = record.note::<Recovery>();
+    if let Some(reason) = (check.reason.as_ref()).filter(|_| noted.iter().any(|it| !it.decides)) {
+        let detail = format!("{reason}; this decides only with --recovery-limit");
+        return Some(Check::valid(NAME).with_details(vec![detail]));
     }
-    if let Some(text) = record.note().as_ref().and_then(without_leaders) {
+    let mut missed = noted
+        .as_ref()
+        .map(|it| Missed::recovery(it.stall, it.basis));
+    if check.verdict == Verdict::Valid
+        && let Some(reads) = (record.note::<ReadBack>()).filter(|it| it.keys > 0 && it.answers == 0)
+    {
+        missed = Some(Missed::recovery(reads.stall, reads.basis));
+        check = without_reads(record, reads);
+    }
+    if let Some(text) = noted.as_ref().and_then(without_leaders) {
         match check.verdict {
             Verdict::Invalid => check.reason = Some(text),
             _ => check.details.push(text),
@@ -43,7 +54,10 @@ fn recovery(record: &Record<'_>) -> Option<Check> {
     if check.verdict == Verdict::Invalid {
         check.details.extend(last_errors(record));
     }
-    Some(check)
+    Some(match missed {
+        Some(missed) => missed.judge(record, check),
+        None => check,
+    })
 }
 
 /// Describes a cluster that took an update again, but only in some of its Raft groups.
@@ -58,13 +72,7 @@ fn without_leaders(recovery: &Recovery) -> Option<String> {
 }
 
 /// Judges a cluster that took an update again, but answered none of the final reads.
-fn without_reads(record: &Record<'_>) -> Option<Check> {
-    let reads = record
-        .note()
-        .filter(|reads: &ReadBack| reads.keys > 0 && reads.answers == 0)?;
-    if let Some(stall) = reads.stall.filter(|stall| stall.is_severe()) {
-        return Some(stalled(NAME, stall));
-    }
+fn without_reads(record: &Record<'_>, reads: ReadBack) -> Check {
     let reason = format!(
         "after every fault was healed, the cluster took updates but answered no read for {} ms{}",
         reads.limit_ms,
@@ -80,13 +88,13 @@ fn without_reads(record: &Record<'_>) -> Option<Check> {
     };
     let is_damaged =
         (record.faults.iter()).any(|fault| fault.kind.parse().is_ok_and(Kind::damage_lasts));
-    Some(if is_damaged {
+    if is_damaged {
         Check::unknown(NAME, reason).with_hint("a node may refuse to read damaged files")
-    } else if has_read(true) && has_read(false) {
+    } else if has_read(true) && has_read(false) || !record.conventions.has_client_settings {
         Check::invalid(NAME, reason).with_concern(Concern::Liveness)
     } else {
         Check::unknown(NAME, reason).with_hint(ABSENT_KEY_HINT)
-    })
+    }
 }
 
 /// Returns whether the cluster served again in time.

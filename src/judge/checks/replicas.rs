@@ -6,9 +6,11 @@ use histories::{Event, History};
 
 use super::{Checker, Method, Obligation, Scope, groups};
 use crate::judge::record::Record;
-use crate::notes::ending::Replicas;
+use crate::judge::rules::Missed;
+use crate::notes::ending::{Replicas, States};
 use crate::notes::groups::label;
 use crate::notes::{Note, Noted};
+use crate::plan::limits::Basis;
 
 pub(crate) const NAME: &str = "replicas";
 
@@ -36,7 +38,14 @@ fn replicas(record: &Record<'_>) -> Option<Check> {
         .map(|(event, note)| (event, note, None)))
     .chain(of_nodes);
     groups::join(all.filter_map(|(event, note, reads)| {
-        let check = compare(event, note.as_ref(), reads)?;
+        let mut check = compare(event, note.as_ref(), reads)?;
+        if let Some(note) = &note {
+            let basis = match note.states.as_ref().is_some_and(may_only_lag) {
+                true => note.basis,
+                false => Basis::Declared,
+            };
+            check = Missed::settling(note.stall, basis).judge(record, check);
+        }
         let label = note.and_then(|note| label(note.group.as_deref(), note.raft_group.as_deref()));
         Some((label, check))
     }))
@@ -58,8 +67,46 @@ fn compare(event: &Event, note: Option<&Replicas>, reads: Option<&Record<'_>>) -
     }
     match compared {
         Some(check) if check.verdict == Verdict::Invalid => Some(check),
-        compared => note.and_then(behind).or(compared),
+        compared => match note.and_then(behind).or(compared) {
+            Some(check) if check.verdict != Verdict::Valid => Some(check),
+            passed => match note.and_then(unread) {
+                Some(check) => {
+                    Some(check.with_details(passed.map_or_else(Vec::new, |it| it.details)))
+                }
+                None => passed,
+            },
+        },
     }
+}
+
+/// Returns whether the nodes differ, but none is shown to have diverged.
+fn may_only_lag(states: &States) -> bool {
+    let all = || states.digests.iter();
+    let differing = all().flat_map(|one| {
+        all()
+            .filter(move |other| other.1 != one.1)
+            .map(move |other| (one.0, other.0))
+    });
+    let places = Vec::from_iter(
+        differing.map(|(one, other)| [one, other].map(|node| states.positions.get(node))),
+    );
+    let has_diverged = places
+        .iter()
+        .any(|[one, other]| one.is_some() && one == other);
+    !has_diverged && !(places.is_empty() && states.behind.is_empty())
+}
+
+/// Objects to a node whose digest could not be read.
+fn unread(note: &Replicas) -> Option<Check> {
+    let states = note.states.as_ref()?;
+    let node = states.unread.first()?;
+    let reason = format!(
+        "the state of {node} was not compared: {}",
+        states.unasked.get(node)?
+    );
+    let hint =
+        "see why in its log; a node that holds no state must give `replicas.ask` an empty answer";
+    Some(Check::unknown(NAME, reason).with_hint(hint))
 }
 
 /// Returns the note on the first Raft group whose replicas differ or are stuck.
@@ -98,6 +145,16 @@ fn behind(note: &Replicas) -> Option<Check> {
 mod tests {
     use super::*;
     use crate::judge::tests::verdict;
+
+    #[test]
+    fn a_node_whose_digest_cannot_be_read_is_no_pass() {
+        for (unread, expected) in [("", Verdict::Valid), (":n3", Verdict::Unknown)] {
+            let steps = format!(
+                "replicas {{:digests {{:n1 :a :n2 :a}} :unasked {{:n3 :why}} :unread [{unread}]}}"
+            );
+            assert_eq!(verdict(NAME, &steps), Some(expected), "{unread}");
+        }
+    }
 
     #[test]
     fn without_digests_the_commit_indexes_must_catch_up() {

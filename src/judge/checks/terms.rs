@@ -90,7 +90,14 @@ fn of_group(record: &Record<'_>, group: &Group, later: &[Group]) -> Option<Check
              clusters need not show it"
         }
     };
+    let may_be_stored = search(record, group).is_some_and(|search| search.may_have_stored_votes);
+    let mut doubt = None;
     for vote in votes {
+        let is_open = !raft::settles(&record.nemesis, group.name.as_deref(), vote.breach.rule)
+            && !faults.clone().any(|fault| explains(fault, &vote.breach));
+        if may_be_stored && !vote.is_certain && is_open {
+            doubt.get_or_insert_with(|| vote.breach.text.clone());
+        }
         match vote.is_certain {
             true => all.push(vote.breach),
             false => excused.push(vote.breach.text + "; a crash may have undone the first vote"),
@@ -115,7 +122,13 @@ fn of_group(record: &Record<'_>, group: &Group, later: &[Group]) -> Option<Check
         true if record.notes::<Logged>().any(|it| it.note.is_err()) => {
             Check::unknown(NAME, "a logged event cannot be read")
         }
-        true => Check::valid(NAME),
+        true => match doubt {
+            Some(text) => Check::unknown(NAME, format!("{text}, with a crash between")).with_hint(
+                "a node that forgets its vote looks like this; if yours logs a vote before it stores \
+                 it, add `votes_precede_sync = true` under [events]",
+            ),
+            None => Check::valid(NAME),
+        },
         false if may_mix_groups && has_raft_groups => {
             let reason = format!(
                 "the logged events may be of different Raft groups: {}",

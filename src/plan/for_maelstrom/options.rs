@@ -137,7 +137,8 @@ pub struct MaelstromArgs {
     /// Time limit for a node to answer `init`
     #[arg(long, value_name = "TIME", value_parser = seconds, default_value = "10")]
     pub init_timeout: u64,
-    /// Time limit for the nodes to serve again after healing [default: recovery is only reported]
+    /// Time limit for the nodes to serve again after healing [default: 60s, and missing it is only
+    /// `unknown`]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub recovery_limit: Option<u64>,
     /// Continue after the live check finds a violation

@@ -91,7 +91,7 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
         },
         disk_faults: plan.disk_faults,
         one_by_one: system.definition.start.one_by_one,
-        ready_limit_ms: system.definition.ready.limit_ms,
+        ready_limit_ms: system.definition.ready.limit_ms(),
         on_exit: Arc::new(move |exit| exit_reporter.report(&exit)),
     };
     let mut options = ClusterOptions::default();
@@ -129,7 +129,7 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
         let (start, ready) = (&group.definition.start, &group.definition.ready);
         // Under the supervisor, computing takes no time.
         let limits_ms = match plan.deterministic {
-            Some(_) => ready.limit_ms..=ready.limit_ms,
+            Some(_) => ready.limit_ms()..=ready.limit_ms(),
             None => {
                 let (least_ms, most_ms) = ready.limits_ms().into_inner();
                 let grown_ms = plan.system.grown_start_limit_ms.unwrap_or(0);
@@ -204,10 +204,6 @@ impl Backend for Local {
             .try_for_each(|former| self.cluster.redirect_folder(node, &former))?;
         let (log, crash, selection) = boot.origin_of(node);
         (self.cluster).restore_image(node, &log, boot.instant_ns, crash, selection)
-    }
-
-    fn must_recover(&self) -> bool {
-        true
     }
 
     fn has_no_data(&self, node: &Place) -> bool {

@@ -102,10 +102,6 @@ impl Backend for Cluster {
         self.nodes().await_ready()
     }
 
-    fn must_recover(&self) -> bool {
-        false
-    }
-
     /// A program has exited, or has violated the protocol.
     fn lost(&self) -> Option<Error> {
         self.net().failure().map(Error::failed)

@@ -61,7 +61,7 @@ pub fn start(setup: &Setup<'_>, mut remote: Remote, places: &[NodePlace]) -> Res
             programs: group.remote_programs(),
             user: group.definition.node.user.clone(),
             one_by_one: group.definition.start.one_by_one,
-            ready_limit_ms: group.definition.ready.limit_ms,
+            ready_limit_ms: group.definition.ready.limit_ms(),
             on_exit: Arc::new(move |exit| exits.report(&exit)),
         };
         let started = remote.start_with(spec, options.clone());
@@ -99,10 +99,6 @@ fn nodes(system: &System, folder: &RunFolder) -> Result<Vec<RemoteNode>> {
 impl Backend for Remote {
     fn target(&self) -> &dyn Target {
         self
-    }
-
-    fn must_recover(&self) -> bool {
-        true
     }
 
     fn lost(&self) -> Option<Error> {

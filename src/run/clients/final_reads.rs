@@ -254,7 +254,7 @@ impl Doubts {
     pub fn sort(&self, reads: &mut [Invocation]) {
         let doubts = self.0.lock();
         let doubt = |read: &Invocation| doubts.get(read.key.as_ref()?).copied();
-        reads.sort_by_key(|read| std::cmp::Reverse(doubt(read)));
+        reads.sort_by_cached_key(|read| std::cmp::Reverse(doubt(read)));
     }
 }
 

@@ -14,6 +14,7 @@ mod notes;
 mod progress;
 mod read_back;
 mod relaying;
+mod serving;
 mod setup;
 mod testing;
 
@@ -39,6 +40,7 @@ use crate::notes::incidents::Disturbance;
 use crate::notes::watch::Outage;
 use crate::notice::{Failure, Notice, Notifier};
 use crate::plan::format::Plan;
+use crate::plan::limits::Limit;
 use crate::run::backends::{self, Backend, Setup, Started};
 use crate::run::clients::{Clients, Milestones};
 use crate::run::clock::Clock;
@@ -61,8 +63,6 @@ use group::Group;
 
 /// The polling interval for a stop request.
 const POLL_MS: u64 = 100;
-/// The minimum of the default recovery limit. An explicit limit may be lower.
-const RECOVERY_LIMIT_MIN_MS: u64 = 10_000;
 
 /// Executes the run on its own thread and passes notices to `watch`. The last notice is `Finished`
 /// or `Failed`.
@@ -193,7 +193,7 @@ fn start_run_and_stop(
         signal,
         pace: Pace::of(plan),
         recorder: &recorder,
-        start_took_ms: after_ms,
+        start_took_ms: (boot.as_ref()).map_or(after_ms, |boot| boot.recording.start_ms),
         awaits_stale_replicas: plan.accepts_stale_reads() && !boot.iter().any(|boot| boot.is_hasty),
         clock: &clock,
         notifier,
@@ -419,6 +419,7 @@ impl Run<'_> {
                 .map(|it| it.join().map_err(|_| bug("the tests"))?)
                 .transpose()?;
             let never_served = stopped && self.must_serve() && !self.clients.tally.has_served();
+            self.clients.answers.begin_round();
             self.signal.advance(match self.is_broken() || never_served {
                 true => Phase::Over,
                 false => Phase::Recover,
@@ -505,6 +506,30 @@ impl Run<'_> {
     /// Asks for the nodes' stacks at the end of the run, if a wait for them was in vain.
     fn suspect(&self, is_stuck: bool) {
         self.has_stuck_node.fetch_or(is_stuck, Ordering::Relaxed);
+    }
+
+    fn recovery_limit(&self) -> Limit {
+        self.plan.recovery_limit(self.start_took_ms)
+    }
+
+    fn readiness_limit(&self) -> Limit {
+        self.plan.readiness_limit(self.start_took_ms)
+    }
+
+    /// Returns how long to wait under a limit. The long wait of an assumed one is for a run that can
+    /// still be valid.
+    fn patience_ms(&self, limit: Limit) -> u64 {
+        let is_in_vain = || {
+            let has_served = self.clients.tally.has_served() || self.plan.has_only_tests();
+            self.has_stuck_node.load(Ordering::Relaxed)
+                || !self.starts.given_up().is_empty()
+                || !has_served && self.signal.phase() >= Phase::Recover
+                || self.is_asked_to_stop()
+        };
+        match limit.wait_ms() {
+            wait_ms if wait_ms > limit.ms && !is_in_vain() => wait_ms,
+            _ => limit.ms,
+        }
     }
 
     /// Returns whether a broken client or a lost cluster keeps the run from continuing.

@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-use systems::definition::Replicas;
-
 use crate::plan::format::Plan;
 
 /// The interval of the controller's heartbeats and the watchdog's checks.
@@ -37,10 +35,12 @@ impl Watchdog {
         let (load, faults) = (&plan.workload, &plan.faults);
         let mut limits_ms = vec![
             GRACE_MS,
-            plan.duration_ms * stretch,
+            // The final reads may take twice as long as the run.
+            3 * plan.duration_ms * stretch,
             load.settle_ms,
             2 * load.timeout_ms,
-            3 * faults.recovery_limit_ms,
+            // For an update, joins, probes, answers and reads.
+            6 * plan.recovery_limit(0).wait_ms(),
             // Scenarios may wait that long in several outages.
             (faults.liveness_limit_ms.unwrap_or(0)).saturating_mul(stretch),
             // For the first leader, update and copy, then for recovery, the nodes and their digests.
@@ -62,31 +62,17 @@ impl Watchdog {
             limits_ms.push(
                 definition
                     .ready
-                    .limit_ms
+                    .limit_ms()
                     .saturating_mul(4 * plan.system.nodes.len() as u64),
-            );
-            limits_ms.extend(
-                definition
-                    .ready
-                    .recovery_limit_ms
-                    .map(|it| it.saturating_mul(3)),
             );
             let steps = definition.prepare.iter().chain(&definition.teardown);
             let nodes = plan.system.nodes.len() as u64;
             limits_ms.extend(steps.filter_map(|step| Some(step.limit_ms?.saturating_mul(nodes))));
-            // Each Raft group settles in its turn.
+            // Each Raft group settles in its turn, and then the whole nodes.
             let raft_groups = definition.raft_group_names(&plan.system.options);
-            limits_ms.extend(raft_groups.iter().flatten().map(|_| {
-                (definition.replicas.as_ref())
-                    .map_or(Replicas::SETTLE_MS, |replicas| replicas.settle_ms)
-            }));
+            let turns = 1 + raft_groups.iter().flatten().count() as u64;
+            limits_ms.push(turns * plan.settle_limit(&definition, 0).wait_ms());
             limits_ms.extend(definition.commands.values().map(|command| command.limit_ms));
-            limits_ms.extend(
-                definition
-                    .replicas
-                    .as_ref()
-                    .map(|replicas| replicas.settle_ms),
-            );
         }
         let limit = Duration::from_millis(limits_ms.into_iter().fold(0, u64::saturating_add));
         Watchdog {
@@ -146,7 +132,7 @@ mod tests {
         assert_eq!(first(HEARTBEAT_INTERVAL * 3_600, false).0, 20);
         assert_eq!(
             first(HEARTBEAT_INTERVAL, true),
-            (638, "the run did not end within 637 s".to_owned())
+            (758, "the run did not end within 757 s".to_owned())
         );
     }
 }

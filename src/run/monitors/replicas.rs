@@ -148,12 +148,6 @@ impl<'a> Probes<'a> {
         })
     }
 
-    /// The definition's settle time.
-    pub fn settle_ms(&self) -> u64 {
-        let replicas = self.system.definition.replicas.as_ref();
-        replicas.map_or(Replicas::SETTLE_MS, |replicas| replicas.settle_ms)
-    }
-
     /// Asks all nodes at once.
     pub fn ask(&self) -> Result<Vec<State>> {
         let ask_all = || {
@@ -223,6 +217,9 @@ impl<'a> Probes<'a> {
     ) -> Result<Digests> {
         let mut digests = Digests::new(settle_ms);
         (digests.gone).extend(self.names.iter().filter(|it| is_gone(it)).cloned());
+        // Nodes that have applied as much have nothing to catch up on. A commit index does not show that.
+        let are_positions_applied = (self.replicas.as_ref())
+            .is_some_and(|replicas| replicas.settle_ms.is_none() && replicas.has_position());
         self.poll(|round, at_ms| {
             let is_caught_up =
                 |state: &State| state.position.is_some() && state.position == round[0].position;
@@ -231,6 +228,8 @@ impl<'a> Probes<'a> {
             let grace_ms = if has_diverged { 0 } else { grace_ms() };
             digests.settle_ms = if has_diverged {
                 settle_ms.min(DIVERGED_SETTLE_MS)
+            } else if are_positions_applied && round.iter().all(is_caught_up) {
+                settle_ms.min(Replicas::SETTLE_MS)
             } else {
                 settle_ms
             };
@@ -398,7 +397,10 @@ impl Digests {
                 DigestResult::Digest(digest) => note.digests.push(node, digest.clone()),
                 DigestResult::Nothing => note.unasked.push(node, "it has none".to_owned()),
                 DigestResult::Unasked => {}
-                DigestResult::Failed(why) => note.unasked.push(node, why.clone()),
+                DigestResult::Failed(why) => {
+                    note.unasked.push(node, why.clone());
+                    (note.unread).extend((!self.gone.contains(node)).then(|| node.clone()));
+                }
             }
             if let Some(position) = position.and_then(|it| i64::try_from(it).ok()) {
                 note.positions.push(node, position);

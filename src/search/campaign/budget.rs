@@ -29,7 +29,7 @@ impl Overheads {
     /// grows only while a node computes, and a slow start may also wait for a while.
     pub fn grown_start_limit_ms(&self) -> Option<u64> {
         let longest_ms = self.0.iter().map(|[start_ms, _]| *start_ms).max()?;
-        (longest_ms > Ready::default().limit_ms).then_some(2 * longest_ms)
+        (longest_ms > Ready::LIMIT_MS).then_some(2 * longest_ms)
     }
 
     /// Returns the longest workload of a run that must be over in `left_ms`.

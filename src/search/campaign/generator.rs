@@ -474,6 +474,7 @@ impl PlanGenerator {
     pub(super) fn set_timing(&mut self, measured: Option<(u64, u64)>) {
         if let Some((election_ms, start_ms)) = measured {
             self.measured = Some((election_ms, Some(start_ms)));
+            self.base.faults.election_ms = Some(election_ms);
             return self.remarks.push(format!(
                 "measured: an election timeout of about {election_ms} ms, a start within {start_ms} ms"
             ));

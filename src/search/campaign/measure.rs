@@ -11,14 +11,14 @@ use histories::{FaultSpan, History};
 
 use crate::notes::roles::{self, Roles};
 use crate::plan::format::Plan;
-use crate::plan::scenarios::ScenarioPlan;
+use crate::plan::scenarios::{MEASURING_ELECTION_MS, ScenarioPlan};
 use crate::plan::{self, PlanError};
 
 /// A measuring run waits this long for an election.
 const WAIT_MS: u64 = 20_000;
 /// The timeout is short so that roles are polled often. The start-up time stands for the real one.
 const MEASURING_TIMING: Timing = Timing {
-    election_ms: 200,
+    election_ms: MEASURING_ELECTION_MS,
     start_ms: WAIT_MS,
     snapshot_writes: None,
 };

@@ -82,6 +82,7 @@ pub(crate) fn keep(plan: &Plan, original: &Original, is_kept: impl Fn(u64) -> bo
         rejoined: plan.faults.rejoined.clone(),
         recovery_limit_ms: plan.faults.recovery_limit_ms,
         liveness_limit_ms: plan.faults.liveness_limit_ms,
+        election_ms: plan.faults.election_ms,
         scenarios: scenarios.filter(|it| !it.scenes.is_empty()),
         ..FaultPlan::default()
     };

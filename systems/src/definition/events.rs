@@ -43,6 +43,10 @@ pub struct Events {
     /// The node has installed a snapshot that it received.
     #[serde(skip_serializing_if = "Patterns::is_empty")]
     pub snapshot_installed: Patterns,
+    /// Whether a node may log a vote or a candidacy before it has stored it. A crash may then undo
+    /// that vote, and a second one in its term is no reason for `unknown`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub votes_precede_sync: bool,
 }
 
 /// A regular expression, or a list of them.

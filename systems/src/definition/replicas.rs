@@ -33,14 +33,15 @@ pub struct Replicas {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[serde(deserialize_with = "raft_groups::optional_pattern")]
     pub recent: Option<Pattern>,
-    /// How long nodes may differ while none of them changes, in milliseconds.
-    #[serde(default = "settle_ms")]
+    /// How long nodes may differ while none of them changes, in milliseconds. Defaults to the
+    /// recovery limit, and to at least 5000.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, schemars(range(min = 1, max = 600_000)))]
-    pub settle_ms: u64,
+    pub settle_ms: Option<u64>,
 }
 
 impl Replicas {
-    /// The default of `settle_ms`.
+    /// The least default of `settle_ms`.
     pub const SETTLE_MS: u64 = 5_000;
 
     /// Returns a copy with `{raft_group}` filled into its pointers and patterns.
@@ -74,6 +75,17 @@ impl Replicas {
         }
     }
 
+    /// Returns whether a response tells the position.
+    pub fn has_position(&self) -> bool {
+        let names_it = |it: &Pattern| {
+            it.regex()
+                .capture_names()
+                .any(|name| name == Some(POSITION))
+        };
+        self.position.is_some()
+            || matches!(&self.digest, Some(Extract::Pattern(it)) if names_it(it))
+    }
+
     /// Extracts the earlier positions and their digests.
     pub fn recent_in<'a>(&'a self, answer: &'a str) -> impl Iterator<Item = (u64, &'a str)> {
         let all = self.recent.iter().flat_map(|it| matches(it, answer));
@@ -86,8 +98,8 @@ impl Replicas {
             let mut names = it.regex().capture_names();
             names.len() < 3 || !names.any(|name| name == Some(POSITION))
         };
-        let (field, why) = if !(1..=600_000).contains(&self.settle_ms) {
-            let why = format!("found {}, expected 1 to 600000", self.settle_ms);
+        let (field, why) = if let Some(found @ (0 | 600_001..)) = self.settle_ms {
+            let why = format!("found {found}, expected 1 to 600000");
             return Some(("replicas.settle_ms", why));
         } else if self.position.is_some() && self.digest.is_none() {
             let why = "expected `digest` too, to tell the digest from the position";
@@ -117,10 +129,6 @@ fn matches<'a>(
         let position = found.name(POSITION).and_then(|it| it.as_str().parse().ok());
         Some((position, digest.as_str()))
     })
-}
-
-fn settle_ms() -> u64 {
-    Replicas::SETTLE_MS
 }
 
 #[cfg(test)]

@@ -229,8 +229,8 @@ mod tests {
             (option, "{ option = \"election-timout\" }", "did you mean"),
             (option, "\"1s\"", "expected a whole number"),
             (
-                "= 5000",
-                "= { option = 'kept' }",
+                "trailing_writes = 5000",
+                "trailing_writes = { option = 'kept' }",
                 "`snapshots.trailing_writes`",
             ),
             (nodes, "nodes = [0]", "`vary.nodes`"),

@@ -91,6 +91,10 @@ impl Client for OverKv {
         self.position
     }
 
+    fn was_redirected(&self) -> bool {
+        self.store.was_redirected()
+    }
+
     fn keep_to(&mut self, node: Option<&str>, stale: bool) -> bool {
         self.store.keep_to(node, stale)
     }

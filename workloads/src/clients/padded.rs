@@ -213,6 +213,10 @@ impl Client for Padded {
         self.store.position()
     }
 
+    fn was_redirected(&self) -> bool {
+        self.store.was_redirected()
+    }
+
     fn keep_to(&mut self, node: Option<&str>, stale: bool) -> bool {
         self.store.keep_to(node, stale)
     }

@@ -101,7 +101,7 @@ mod tests {
 
     use super::*;
     use crate::kinds::transactions::LIST_APPEND;
-    use crate::workload::{FINAL_READS_MAX, Workload};
+    use crate::workload::Workload;
 
     #[test]
     fn no_value_is_written_twice_and_keys_are_replaced() {
@@ -137,7 +137,7 @@ mod tests {
         assert!(read > 200 && values.len() > 200);
         assert!(written.len() > 50, "a key is replaced after four writes");
         let reads = LIST_APPEND.final_reads(&keys);
-        assert_eq!(reads.len(), keys.used(FINAL_READS_MAX).len());
+        assert_eq!(reads.len(), keys.used(usize::MAX).len());
     }
 
     /// Draws many transactions for one client, and compares their statistics with the options.

@@ -18,7 +18,7 @@ use crate::generators::weighted::{Draw, Weighted};
 use crate::keys::KeyRing;
 use crate::operation::{Invocation, Outcome};
 use crate::options::{Options, TransactionOptions, Values};
-use crate::workload::{Context, FINAL_READS_MAX, Generator, Workload};
+use crate::workload::{Context, Generator, Workload};
 
 /// A workload: its operations, what judges them, and what it needs of a client.
 ///
@@ -257,10 +257,7 @@ impl Workload for WorkloadKind {
             let (f, key) = (f.into(), Some(key));
             Some(Invocation { f, key, value })
         };
-        keys.used(FINAL_READS_MAX)
-            .into_iter()
-            .filter_map(read)
-            .collect()
+        keys.used(usize::MAX).into_iter().filter_map(read).collect()
     }
 
     fn is_unfinished(&self, _read: &Invocation, outcome: &Outcome) -> bool {

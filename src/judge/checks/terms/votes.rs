@@ -242,6 +242,15 @@ mod tests {
     }
 
     #[test]
+    fn a_crash_excuses_a_second_vote_only_if_votes_are_declared_to_precede_the_sync() {
+        let note = "log-events {:unmatched [] :unread [] :may_have_stored_votes true}";
+        for (fault, expected) in [("kill", Unknown), ("bit-flip", Valid)] {
+            let story = format!("n1 for b; +{fault} n1; -{fault} n1; n1 for c; {note}");
+            assert_eq!(judged(&story, false), Some(expected), "{story}");
+        }
+    }
+
+    #[test]
     fn a_system_may_log_the_vote_of_a_candidate_for_itself() {
         let own = "n1 candidate; n1 for a";
         assert_eq!(judged(own, true), Some(Valid));

@@ -7,8 +7,9 @@ use std::time::{Duration, Instant};
 
 use basics::{Error, Result};
 
-use super::{ClientsThread, RECOVERY_LIMIT_MIN_MS, Run};
+use super::{ClientsThread, Run};
 use crate::notes::groups::in_raft_group;
+use crate::plan::limits::RECOVERY_MIN_MS;
 use crate::run::monitors::replicas::{Probes, State};
 use crate::units::ms;
 
@@ -104,7 +105,7 @@ impl Run<'_> {
     }
 
     fn await_replication(&self, probes: &Probes<'_>, before: Vec<State>) -> Result<()> {
-        let limit_ms = self.settle_ms(probes).max(RECOVERY_LIMIT_MIN_MS);
+        let limit_ms = self.settle_limit(probes.system).ms.max(RECOVERY_MIN_MS);
         let idle = probes.await_replication(before, limit_ms, &|| self.is_over())?;
         if idle.is_empty() {
             return Ok(());
@@ -159,10 +160,10 @@ impl Run<'_> {
             .all(|group| group.roles().and(group.leaders.leader()).is_some())
         {
             true => self.plan.faults.recovery_limit_ms.max(self.start_took_ms),
-            false => self.recovery_limit_ms(),
+            false => self.recovery_limit().ms,
         };
         let two_attempts_ms = self.plan.workload.timeout_ms.saturating_mul(2);
-        patience_ms.max(two_attempts_ms).max(RECOVERY_LIMIT_MIN_MS)
+        patience_ms.max(two_attempts_ms).max(RECOVERY_MIN_MS)
     }
 
     /// Returns when the schedule's time begins: when the clients did, or so much later that the

@@ -22,7 +22,7 @@ impl Run<'_> {
         (is_drawn && !self.plan.schedule.faults.is_empty() && !self.groups.is_empty()).then(|| {
             let election_ms = self.plan.election_ms().unwrap_or(USUAL_MS);
             let [expected, election, limit] =
-                [self.start_took_ms, election_ms, self.recovery_limit_ms()]
+                [self.start_took_ms, election_ms, self.recovery_limit().ms]
                     .map(Duration::from_millis);
             // A scenario says itself when the cluster must serve.
             let rest = faults.scenarios.is_none().then_some(election);

@@ -15,7 +15,7 @@ use workloads::Invocation;
 use super::Run;
 use super::read_back::Wait;
 use crate::run::clients::final_reads::{FinalRead, Sample};
-use crate::run::monitors::replicas::{CATCH_UP_LIMIT_MS, Probes};
+use crate::run::monitors::replicas::CATCH_UP_LIMIT_MS;
 use crate::units::ms;
 
 /// How many retired keys are watched. A node that is far behind changes only those.
@@ -27,12 +27,7 @@ const ROUND_LIMIT_MS: u64 = 10_000;
 
 impl Run<'_> {
     /// Waits until the answers to these reads stand still. Returns `false` if they never do.
-    pub(super) fn await_current_reads(
-        &self,
-        reads: &[Invocation],
-        probes: &[Probes<'_>],
-        wait: Wait<'_>,
-    ) -> bool {
+    pub(super) fn await_current_reads(&self, reads: &[Invocation], wait: Wait<'_>) -> bool {
         let load = &self.clients.load;
         let is_pure = |read: &Invocation| load.workload.has_pure_reads() || read.is_read_only_txn();
         if !self.awaits_stale_replicas || !reads.first().is_some_and(is_pure) {
@@ -42,10 +37,8 @@ impl Run<'_> {
         let (newest, retired) = reads.split_at(reads.len().min(2 * load.keys.slots() as usize));
         let spread = retired.iter().step_by(retired.len() / RETIRED_KEYS_MAX + 1);
         let watched = Vec::from_iter(newest.iter().chain(spread));
-        let settle_ms = probes.iter().map(Probes::settle_ms).max();
-        let settle_ms = settle_ms
-            .unwrap_or(Replicas::SETTLE_MS)
-            .max(self.plan.elections_ms());
+        let limits_ms = self.groups.iter().map(|it| self.settle_limit(it.system).ms);
+        let settle_ms = limits_ms.max().unwrap_or(Replicas::SETTLE_MS);
         let (begun, back_off_ms) = (Instant::now(), self.back_off_ms());
         self.notifier.phase(format!(
             "waiting for the nodes to catch up, since stale reads are accepted: {} s, or less if \

@@ -14,6 +14,7 @@ use super::ending::being_replaced;
 use crate::notes::ending::Recovery;
 use crate::notes::stall::Watch;
 use crate::notes::watch::{Checkpoint, Idle, Problem};
+use crate::run::clients::answers::Standing;
 use crate::run::monitors::replicas::Probes;
 use crate::run::phase::Phase;
 use crate::units::ms;
@@ -54,6 +55,7 @@ impl Run<'_> {
         };
         let took_ms = ms(begun.elapsed());
         self.note(Checkpoint { took_ms, problem });
+        self.suspect(problem.is_some_and(|problem| problem != Problem::Replicas));
         if let Some(problem) = problem {
             (self.notifier).phase(format!("{problem} between scenarios, so the run ends here"));
             self.signal.advance(Phase::Heal);
@@ -83,7 +85,8 @@ impl Run<'_> {
             return;
         }
         for probes in probes {
-            let limit_ms = self.settle_ms(probes) + self.back_off_ms();
+            let limit = self.settle_limit(probes.system);
+            let limit_ms = self.patience_ms(limit) + self.back_off_ms();
             let (lag, stall) = self.watching(|watch| {
                 probes.idle_lag(&|| limit_ms + watch.granted_ms(), &|| self.is_over())
             });
@@ -100,6 +103,7 @@ impl Run<'_> {
                         raft_group,
                         lag,
                         stall,
+                        basis: limit.basis,
                     });
                     if problem.is_some() {
                         self.note(Checkpoint {
@@ -127,7 +131,9 @@ impl Run<'_> {
         probes: &[&Probes<'_>],
     ) -> Result<Option<Problem>> {
         self.start_exited_nodes(&being_replaced(injector))?;
-        let limit_ms = self.recovery_limit_ms() + self.back_off_ms();
+        self.clients.answers.begin_round();
+        let limit = self.recovery_limit();
+        let limit_ms = self.patience_ms(limit) + self.back_off_ms();
         let [.., fail, info] = self.clients.tally.counts();
         let (served, stall) = self.watching(|watch| self.await_update(limit_ms, watch));
         if served.is_none() {
@@ -153,6 +159,12 @@ impl Run<'_> {
         if unready?.iter().any(Option::is_some) {
             return Ok(Some(Problem::Nodes));
         }
+        let is_damaged = |node: &str| self.excuses.is_damaged(node);
+        let (standings, _) =
+            self.watching(|watch| self.await_answers(&is_damaged, watch, &|| self.is_over()));
+        if (standings.iter()).any(|(_, standing)| matches!(standing, Standing::Silent(_))) {
+            return Ok(Some(Problem::Nodes));
+        }
         self.read_retired_keys();
         // Tests cannot be held, so the replicas would never stand still.
         if probes.is_empty() || self.plan.tests.is_some() {
@@ -163,7 +175,9 @@ impl Run<'_> {
         for probes in probes {
             let (digests, _) =
                 self.watching(|watch| self.settle(probes, watch, &|| self.is_over()));
-            are_level &= digests?.are_level();
+            let digests = digests?;
+            self.suspect(digests.has_laggard() && !self.is_over());
+            are_level &= digests.are_level();
         }
         if are_level || self.is_over() {
             return Ok(None);
@@ -175,6 +189,7 @@ impl Run<'_> {
             stall: Some(stall),
             decides: true,
             leaderless,
+            basis: limit.basis,
         });
         Ok(Some(Problem::Replicas))
     }

@@ -9,25 +9,25 @@ use checkers::analyses::Analysis;
 use faults::Name;
 use faults::injector::Injector;
 
-use super::{ClientsThread, Group, POLL_MS, RECOVERY_LIMIT_MIN_MS, Run};
-use crate::notes::ending::{LargeValues, Nodes, Recovery, Replicas, Settled, Unjoined};
+use super::{ClientsThread, Group, POLL_MS, Run};
+use crate::notes::ending::{LargeValues, Recovery, Replicas, Settled, Unjoined};
 use crate::notes::incidents::Disturbance;
 use crate::notes::stall::{Stall, Watch};
+use crate::plan::criteria::Criteria;
+use crate::plan::limits::{Basis, Limit};
 use crate::run::clients::final_reads::FinalRead;
-use crate::run::monitors::logs;
-use crate::run::monitors::readiness;
 use crate::run::monitors::replicas::{self, Digests, Probes};
 use crate::run::nemesis;
 use crate::run::phase::Phase;
 use crate::run::system::System;
 use crate::units::{amount, ms};
 
-/// The default recovery limit, as a multiple of the cluster's startup time.
-const RECOVERY_PER_START: u64 = 3;
 /// The time limit for the operations in flight to end.
 const FINAL_READS_LIMIT_MS: u64 = 20_000;
 /// The time limit for the extra reads through every node.
 const REPLICA_READS_LIMIT_MS: u64 = 800;
+/// More keys than those reads can get to.
+const REPLICA_KEYS_MAX: usize = 20_000;
 /// The limit for those reads if the digests differ, to find a key that shows the difference.
 const DIFFERENCE_LIMIT_MS: u64 = 5_000;
 /// Polls need this long to find a leader, even if the recovery has used up its limit.
@@ -71,10 +71,8 @@ impl Run<'_> {
             return Ok(None);
         }
         // A change takes a commit, and the node must catch up.
-        let (begun, limit_ms) = (
-            Instant::now(),
-            2 * self.recovery_limit_ms() + self.back_off_ms(),
-        );
+        let (begun, limit) = (Instant::now(), self.recovery_limit());
+        let limit_ms = self.patience_ms(limit.at_least(2 * limit.ms)) + self.back_off_ms();
         let target = self.backend.target();
         let (is_healed, stall) = self.watching(|watch| {
             loop {
@@ -94,6 +92,7 @@ impl Run<'_> {
             nodes,
             rejoined: self.plan.faults.rejoined.clone(),
             stall,
+            basis: limit.basis,
         }))
     }
 
@@ -115,24 +114,6 @@ impl Run<'_> {
         Stall::watching(Some(self.folder.path()), wait)
     }
 
-    /// Returns the recovery limit: the user's, else the definition's, else one derived from the
-    /// startup time and the election timeout.
-    pub(super) fn recovery_limit_ms(&self) -> u64 {
-        let by_start = RECOVERY_LIMIT_MIN_MS.max(self.start_took_ms * RECOVERY_PER_START);
-        let by_start = by_start.max(self.plan.elections_ms());
-        let given = self
-            .groups
-            .iter()
-            .map(|it| it.system.definition.ready.recovery_limit_ms);
-        match self.plan.faults.recovery_limit_ms {
-            0 => given
-                .map(|it| it.unwrap_or(by_start))
-                .max()
-                .unwrap_or(by_start),
-            typed => typed,
-        }
-    }
-
     /// Waits until an update invoked after healing succeeds, and records the delay. Returns whether
     /// one succeeded within the limit, or `None` if the run is broken.
     pub(super) fn await_recovery(&self, recoveries: &mpsc::Receiver<()>) -> Option<bool> {
@@ -141,14 +122,17 @@ impl Run<'_> {
         if self.clients.is_held() || is_only_ready {
             return Some(true);
         }
-        let (usual_ms, mut healed) = (self.recovery_limit_ms(), Instant::now());
-        let (mut limit_ms, mut updated_ms, mut leaderless) = (usual_ms, None, Vec::new());
+        let (limit, mut healed) = (self.recovery_limit(), Instant::now());
+        let (mut limit_ms, mut updated_ms, mut leaderless) = (limit.ms, None, Vec::new());
         let (has_recovered, stall) = self.watching(|watch| {
             loop {
                 if self.start_dead_nodes() {
                     healed = Instant::now();
                 }
-                limit_ms = limit_ms.max(usual_ms + watch.granted_ms());
+                let usual_ms = self.patience_ms(limit);
+                // The patience may end at any time, and the note must tell how long it lasted.
+                let passed_ms = ms(healed.elapsed()).min(limit_ms);
+                limit_ms = passed_ms.max(usual_ms + watch.granted_ms());
                 let left = Duration::from_millis(limit_ms).saturating_sub(healed.elapsed());
                 let poll_interval = left.min(Duration::from_millis(POLL_MS));
                 match recoveries.recv_timeout(poll_interval) {
@@ -175,8 +159,9 @@ impl Run<'_> {
             limit_ms,
             took_ms: has_recovered.then_some(took_ms),
             stall: Some(stall),
-            decides: self.backend.must_recover() || self.plan.faults.recovery_limit_ms != 0,
+            decides: true,
             leaderless,
+            basis: limit.basis,
         });
         self.notifier.phase(if has_recovered {
             format!("serving again after {took_ms} ms")
@@ -210,97 +195,6 @@ impl Run<'_> {
             .iter()
             .map(|(leaders, _)| leaders.raft_group.clone());
         names.flatten().collect()
-    }
-
-    /// Waits until every node serves, since one update shows only that a majority does. Records the
-    /// nodes that do not, with their log tails. If no update succeeded, records all log tails.
-    pub(super) fn await_nodes(&self, has_recovered: bool, injector: &Injector) -> Result<()> {
-        if self.groups.is_empty() {
-            return Ok(());
-        }
-        let is_over = || self.signal.phase() >= Phase::Over || self.is_broken();
-        let replaced = Vec::from_iter(injector.outsiders().map(|node| &**node));
-        let ask = || {
-            let (problems, stall) = self.watching(|_| self.await_readiness(&replaced, &is_over));
-            problems.map(|problems| (problems, stall))
-        };
-        let (mut problems, mut stall) = ask()?;
-        // The stall would excuse a node that hangs for good, and the workload is its likeliest cause.
-        if stall.is_severe() && problems.iter().any(Option::is_some) && !is_over() {
-            self.notifier
-                .phase("the machine stalled: asking the nodes again, without load");
-            self.signal.advance(Phase::Rest);
-            (problems, stall) = ask()?;
-        }
-        tracing::info!(?problems, "asked every node whether it serves");
-        let mut note = Nodes {
-            limit_ms: self.readiness_limit_ms(),
-            stall: Some(stall),
-            ..Nodes::default()
-        };
-        for ((system, at), problem) in self.places().zip(problems) {
-            let place = system.place(at);
-            // The run itself may keep this node down, and may have emptied it.
-            if problem.is_some() && replaced.contains(&&*place.name) {
-                self.note_skip(&format!(
-                    "{} is not checked: it has not joined the cluster again",
-                    place.name
-                ));
-                continue;
-            }
-            if (problem.is_some() || !has_recovered)
-                && let Some(lines) = logs::last_lines(system, self.folder, at)
-            {
-                note.logs.push(&place.name, lines);
-            }
-            if self.backend.has_no_data(place) {
-                note.without_data.push(place.name.to_string());
-            }
-            if problem.as_ref().is_some_and(|it| it.is_starved) {
-                note.starved.push(place.name.to_string());
-            }
-            if problem.as_ref().is_some_and(|problem| problem.is_late) {
-                note.late.push(place.name.to_string());
-            }
-            self.suspect(problem.is_some() && !self.backend.stays_down(&place.name));
-            note.problems.push(&place.name, problem.map(|it| it.why));
-        }
-        self.note(note);
-        Ok(())
-    }
-
-    fn readiness_limit_ms(&self) -> u64 {
-        let limits_ms = self
-            .groups
-            .iter()
-            .map(|it| it.system.definition.ready.limit_ms);
-        limits_ms.fold(self.recovery_limit_ms(), u64::max)
-    }
-
-    /// Returns whether a node has refused its damaged files, as it may, or cannot start. No wait
-    /// brings it back.
-    fn has_given_up(&self, node: &str) -> bool {
-        let cannot_start = self.starts.given_up().contains(&node.into());
-        (cannot_start || self.excuses.is_damaged(node)) && self.backend.stays_down(node)
-    }
-
-    /// Waits until every node serves. Returns each node's error, if any.
-    pub(super) fn await_readiness(
-        &self,
-        except: &[&str],
-        is_over: &(dyn Fn() -> bool + Sync),
-    ) -> Result<Vec<Option<readiness::Unready>>> {
-        let (nodes, limit_ms) = (Vec::from_iter(self.places()), self.readiness_limit_ms());
-        let is_over = || is_over() || self.excuses.has_dead() || self.starts.has_retries();
-        let is_gone = |node: &str| except.contains(&node) || self.has_given_up(node);
-        let entrance = self.backend.control_entrance();
-        loop {
-            let problems =
-                entrance.run(|| readiness::await_all(&nodes, limit_ms, &is_gone, &is_over));
-            if !self.start_dead_nodes() {
-                return problems.map_err(Error::failed);
-            }
-        }
     }
 
     /// Quiesces the clients, compares the nodes' digests and reads every key once more. While time
@@ -340,11 +234,12 @@ impl Run<'_> {
             self.note(Settled);
         }
         let mut reads = workload.final_reads(&clients.load.keys);
-        if !self.await_current_reads(&reads, probes, &wait) {
+        if !self.await_current_reads(&reads, &wait) {
             self.note_skip("the nodes were still catching up, so there were no final reads; --settle gives them longer");
             return Ok(());
         }
         let (digests, stall) = self.compare_replicas(probes, reads.len() as u64)?;
+        self.note_rest_of_maelstrom(reads.len() as u64)?;
         self.notifier.phase(match reads.len() as u64 {
             0 => "last reads".to_owned(),
             keys => format!("reading {} once more", amount(keys, "key")),
@@ -355,8 +250,12 @@ impl Run<'_> {
             return Ok(());
         }
         clients.doubts.sort(&mut reads);
+        reads.truncate(REPLICA_KEYS_MAX);
         // The model judges reads of local state too, so they need nodes that must have caught up.
-        let had_time = has_recovered && !stall.is_severe();
+        let differ = digests.iter().any(Digests::differ);
+        let is_assumed = |it: &Probes<'_>| self.settle_limit(it.system).basis == Basis::Assumed;
+        let had_time =
+            has_recovered && !stall.is_severe() && !(differ && probes.iter().any(is_assumed));
         let kinds = match had_time && !digests.is_empty() && !digests.iter().any(Digests::may_lag) {
             true => &[true, false][..],
             false => &[false],
@@ -368,7 +267,6 @@ impl Run<'_> {
             };
             final_reads.add(reads.iter().flat_map(through));
         }
-        let differ = digests.iter().any(Digests::differ);
         let limit_ms = match differ {
             true => DIFFERENCE_LIMIT_MS,
             false => REPLICA_READS_LIMIT_MS,
@@ -376,6 +274,24 @@ impl Run<'_> {
         wait(limit_ms, &|| final_reads.are_over());
         final_reads.give_up();
         wait(FINAL_READS_LIMIT_MS, &|| final_reads.are_over());
+        Ok(())
+    }
+
+    /// Marks the beginning of the final reads for `durability`, if faults have restarted Maelstrom's
+    /// nodes. Otherwise its consistency models alone judge the transactions.
+    fn note_rest_of_maelstrom(&self, keys: u64) -> Result<()> {
+        let mut faults = self.plan.schedule.faults.iter();
+        if self.groups.is_empty()
+            && faults.any(|fault| fault.action.kind().ends_nodes())
+            && Criteria::of_plan(self.plan)?.has_transactions()
+        {
+            let nodes = self.plan.system.nodes.iter();
+            self.note(Replicas {
+                keys,
+                nodes: nodes.map(Name::to_string).collect(),
+                ..Replicas::default()
+            });
+        }
         Ok(())
     }
 
@@ -434,6 +350,7 @@ impl Run<'_> {
                 nodes: system.names().iter().map(|it| it.to_string()).collect(),
                 states,
                 stall: Some(stall),
+                basis: self.settle_limit(system).basis,
             });
         };
         let (mut all, mut worst) = (Vec::new(), Stall::default());
@@ -460,12 +377,12 @@ impl Run<'_> {
     ) -> Result<Digests> {
         let back_off_ms = self.back_off_ms();
         let grace_ms = || back_off_ms + watch.granted_ms();
-        let is_gone = |node: &str| self.has_given_up(node);
-        probes.settled(self.settle_ms(probes), &grace_ms, &is_gone, is_over)
+        let is_gone = |node: &str| self.has_given_up(node) || self.excuses.is_damaged(node);
+        let settle_ms = self.patience_ms(self.settle_limit(probes.system));
+        probes.settled(settle_ms, &grace_ms, &is_gone, is_over)
     }
 
-    /// Returns how long a replica may stand still. It may have to wait for an election.
-    pub(super) fn settle_ms(&self, probes: &Probes<'_>) -> u64 {
-        probes.settle_ms().max(self.plan.elections_ms())
+    pub(super) fn settle_limit(&self, system: &System) -> Limit {
+        (self.plan).settle_limit(&system.definition, self.start_took_ms)
     }
 }

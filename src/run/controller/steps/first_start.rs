@@ -46,6 +46,7 @@ impl Run<'_> {
             nemesis.join().map_err(|_| bug("the nemesis"))
         })?;
         self.heal(injector)?;
+        let limit = self.readiness_limit();
         let (why, stall) = self.watching(|_| -> Result<Option<String>> {
             let unready = self.await_readiness(&[], &|| false)?;
             let mut problems = self.places().zip(unready);
@@ -62,7 +63,8 @@ impl Run<'_> {
             let bootstrap = || system.run_steps(Moment::Bootstrap);
             (self.backend.control_entrance().run(bootstrap)?)
                 .map_err(|why| why.within("after faults in the first start"))?;
-            let led = setup::find_leaders(self.plan, self.groups, self.backend);
+            let led =
+                setup::await_first_leaders(self.patience_ms(limit), self.groups, self.backend);
             Ok(led.err().map(|why| why.message().to_owned()))
         });
         let Some(why) = why? else {
@@ -79,7 +81,14 @@ impl Run<'_> {
                 logs.push(&system.place(at).name, lines);
             }
         }
-        Ok(Some(Unformed { why, logs, stall }))
+        let mut nodes = self.plan.system.nodes.iter();
+        Ok(Some(Unformed {
+            why,
+            logs,
+            stall,
+            has_exited: nodes.any(|node| self.backend.stays_down(node)),
+            basis: limit.basis,
+        }))
     }
 }
 

@@ -13,12 +13,13 @@ use faults::{Crash, Name};
 use histories::{Completion, Encoding, EventType, Fault, FaultPhase, Outcome, Process, Value};
 use systems::definition::Moment;
 
-use super::{RECOVERY_LIMIT_MIN_MS, Run};
+use super::Run;
 use crate::notes::Note;
 use crate::notes::events::Logged;
 use crate::notes::images::{CrashImage, Recording, Unserved};
 use crate::notes::roles::{LeaderChange, RoleChange};
 use crate::plan::images::Activity;
+use crate::plan::limits::RECOVERY_MIN_MS;
 use crate::run::monitors::readiness;
 use crate::store::{self, boot::Boot};
 use crate::units::ms;
@@ -45,7 +46,6 @@ impl Run<'_> {
             lead_ns,
             generations: self.clients.load.keys.generations(),
             start_ms: self.start_took_ms,
-            recovery_limit_ms: self.recovery_limit_ms(),
         });
     }
 
@@ -101,10 +101,11 @@ impl Run<'_> {
         let has_served = || clients.tally.ok_writes.load(Ordering::Relaxed) > 0;
         let is_over = || self.is_over() || !self.starts.given_up().is_empty();
         let crashed = Duration::from_nanos(boot.recording.history_ns(boot.instant_ns));
-        let left_ms = (self.recovery_limit_ms())
+        let limit = self.recovery_limit();
+        let left_ms = (self.patience_ms(limit))
             .saturating_sub(ms(self.clock.elapsed().saturating_sub(crashed)));
         let ((), stall) = self.watching(|watch| {
-            let (begun, limit_ms) = (Instant::now(), left_ms.max(RECOVERY_LIMIT_MIN_MS));
+            let (begun, limit_ms) = (Instant::now(), left_ms.max(RECOVERY_MIN_MS));
             while !has_served() && !is_over() && ms(begun.elapsed()) < limit_ms + watch.granted_ms()
             {
                 self.start_dead_nodes();
@@ -122,7 +123,13 @@ impl Run<'_> {
             clients.rereads.lock().clear();
         } else if !is_over() {
             let nodes = [std::slice::from_ref(&boot.image.node), &boot.image.peers].concat();
-            self.note(Unserved { nodes, stall });
+            let basis = limit.basis;
+            self.suspect(true);
+            self.note(Unserved {
+                nodes,
+                stall,
+                basis,
+            });
         }
         self.end_crash(away)
     }

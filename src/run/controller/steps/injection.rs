@@ -258,6 +258,7 @@ impl Run<'_> {
                 since,
             });
         }
+        self.clients.answers.note_fault();
         self.clients
             .disturbed
             .store(!active.is_empty(), Ordering::Relaxed);

@@ -22,6 +22,7 @@ use crate::notes::setup::{
 use crate::notes::watch::Liveness;
 use crate::plan::criteria::Criteria;
 use crate::plan::lacks::checks::OffCheck;
+use crate::plan::limits::Basis;
 use crate::run::monitors::leader::{Answer, Leader, LeaderMonitor};
 use crate::run::phase::Phase;
 use crate::run::stacks;
@@ -99,12 +100,10 @@ impl Run<'_> {
     /// Returns the limit for serving under faults, unless the run has none.
     pub(super) fn liveness(&self) -> Option<Liveness> {
         let main = self.main().filter(|_| self.must_serve())?;
-        let (system, typed) = (main.system, self.plan.faults.liveness_limit_ms);
-        let default = self.plan.default_liveness_limit_ms(&system.definition);
-        let default = default.map(|it| it.max(self.recovery_limit_ms()));
+        let limit = (self.plan).liveness_limit(&main.system.definition, self.start_took_ms)?;
         Some(Liveness {
-            limit_ms: typed.or(default).filter(|it| *it > 0)?,
-            is_assumed: typed.is_none() && self.plan.election_ms().is_none(),
+            limit_ms: limit.ms,
+            is_assumed: limit.basis == Basis::Assumed,
             covers_partial_partitions: self.plan.survives_partial_partitions(),
             covers_hung_disks: self.plan.survives_hung_disk(),
             pre_vote_ms: (self.plan.election_ms())

@@ -10,7 +10,8 @@ use crate::run::clients::final_reads::FinalRead;
 use crate::run::phase::Phase;
 use crate::units::ms;
 
-/// How long reads go on that are still being answered.
+/// How long reads go on that are still being answered, beyond twice the length of the run. Each key
+/// took at least one operation of the run.
 const TOTAL_LIMIT_MS: u64 = 120_000;
 /// The time limit for the clients' own final reads, and for the last attempts of the others.
 const REST_LIMIT_MS: u64 = 20_000;
@@ -32,14 +33,21 @@ impl Run<'_> {
         );
         self.signal.advance(Phase::FinalReads);
         let two_attempts_ms = self.plan.workload.timeout_ms.saturating_mul(2);
-        // A cluster that has not recovered has had its time.
-        let limit_ms = match has_recovered {
-            true => self.recovery_limit_ms().max(two_attempts_ms),
-            false => two_attempts_ms,
+        let limit = self.recovery_limit().at_least(two_attempts_ms);
+        let keys = reads.len() as u64;
+        // A cluster that has not recovered has had its time, and no wait teaches a client "not found".
+        let is_unread = || queue.progress.lock().keys < keys;
+        let patience_ms = || match (has_recovered, is_unread()) {
+            (false, _) => two_attempts_ms,
+            (true, false) => limit.ms,
+            (true, true) => self.patience_ms(limit),
         };
+        let total_ms = TOTAL_LIMIT_MS + 2 * ms(self.clock.elapsed());
         let (begun, answers) = (Instant::now(), || queue.progress.lock().answers);
+        let mut limit_ms = patience_ms();
         let ((), stall) = self.watching(|watch| {
-            while !queue.are_over() && ms(begun.elapsed()) < TOTAL_LIMIT_MS {
+            while !queue.are_over() && ms(begun.elapsed()) < total_ms.max(limit_ms) {
+                limit_ms = patience_ms();
                 let before = answers();
                 let has_advanced = || answers() > before || queue.are_over();
                 if !wait(limit_ms, &has_advanced) && !wait(watch.granted_ms(), &has_advanced) {
@@ -49,12 +57,12 @@ impl Run<'_> {
         });
         queue.give_up();
         let has_ended = wait(REST_LIMIT_MS, &|| self.clients.has_read());
-        let (progress, keys) = (queue.progress.lock(), reads.len() as u64);
-        // Maelstrom's nodes need not serve in the end. Their checks say which reads they need.
-        if !has_ended || !self.must_serve() && progress.keys < keys {
+        let progress = queue.progress.lock();
+        if !has_ended {
             self.note_skip("the final reads ran out of time, so some keys were not read");
         }
-        if self.must_serve() && !self.is_broken() {
+        // The checks of Maelstrom's workloads without keys say which reads they need.
+        if (self.must_serve() || keys > 0) && !self.is_broken() {
             let absent_key_error =
                 absent
                     .filter(|_| progress.absent_key_value.is_none())
@@ -68,7 +76,7 @@ impl Run<'_> {
                 keys,
                 unread: keys - progress.keys,
                 answers: progress.answers,
-                is_partial: keys > 0 && load.keys.used(reads.len() + 1).len() > reads.len(),
+                is_partial: false,
                 limit_ms,
                 error: progress.errors.commonest().filter(|_| progress.keys < keys),
                 absent_key_error,
@@ -77,6 +85,7 @@ impl Run<'_> {
                     .clone()
                     .filter(|value| !value.is_nil()),
                 stall: Some(stall),
+                basis: limit.basis,
             });
         }
     }

@@ -18,13 +18,22 @@ use crate::store::{MISTAKE, RunFolder};
 
 /// Waits for the first leader of each group.
 pub(super) fn find_leaders(plan: &Plan, groups: &[Group<'_>], backend: &dyn Backend) -> Result<()> {
+    await_first_leaders(plan.elections_ms(), groups, backend)
+}
+
+/// Like [`find_leaders`], with the least time that each may take.
+pub(super) fn await_first_leaders(
+    least_ms: u64,
+    groups: &[Group<'_>],
+    backend: &dyn Backend,
+) -> Result<()> {
     let mut monitors = groups.iter().flat_map(Group::monitors);
-    monitors.try_for_each(|(group, leaders)| find_leader(plan, group.system, backend, leaders))
+    monitors.try_for_each(|(group, leaders)| find_leader(least_ms, group.system, backend, leaders))
 }
 
 /// Waits for the first leader, unless the system has none or its definition allows it to lack one.
 fn find_leader(
-    plan: &Plan,
+    least_ms: u64,
     system: &System,
     backend: &dyn Backend,
     monitor: &LeaderMonitor,
@@ -32,7 +41,7 @@ fn find_leader(
     let (Some(roles), ready) = (&system.definition.roles, &system.definition.ready) else {
         return Ok(());
     };
-    let limit_ms = ready.limit_ms.max(plan.elections_ms());
+    let limit_ms = ready.limit_ms().max(least_ms);
     tracing::info!(limit_ms, "waiting for the first leader");
     let led = (backend.control_entrance()).run(|| monitor.await_leader(limit_ms));
     monitor.begin(match led.map_err(Error::failed)? {

@@ -211,6 +211,7 @@ impl Follower {
                 unnamed: declared.filter(is_unnamed).collect(),
                 unmatched: of.events.shown().filter(|it| !has_matched(it)).collect(),
                 unread: std::mem::take(&mut unread),
+                may_have_stored_votes: !of.events.votes_precede_sync,
                 has_raft_groups: traces
                     .iter()
                     .any(|traces| traces.nodes == of.nodes && traces.has_raft_groups()),

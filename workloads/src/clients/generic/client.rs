@@ -40,6 +40,7 @@ pub struct Generic {
     /// How many requests the session has made. One that is redirected counts once.
     sequence: i64,
     last_answer: Option<Response>,
+    was_redirected: bool,
     position: Position,
 }
 
@@ -79,12 +80,13 @@ impl Generic {
             session: 0,
             sequence: 0,
             last_answer: None,
+            was_redirected: false,
             position: Position::default(),
         }
     }
 
     async fn operate(&mut self, invocation: &Invocation) -> Completion {
-        self.position = Position::default();
+        (self.position, self.was_redirected) = (Position::default(), false);
         let options = self.options.clone();
         let until = Instant::now() + self.timeout;
         let Some(operation) = operation_of(&options, invocation) else {
@@ -257,6 +259,7 @@ impl Generic {
             place = match hint.as_ref().and_then(|hint| self.hints.next(hint, tried)) {
                 Some(next) if !self.route.is_pinned() => next,
                 Some(_) => {
+                    self.was_redirected = true;
                     return Reading::NotDone(format!(
                         "redirected to {named}, which is not to be asked"
                     ));
@@ -321,6 +324,10 @@ impl Client for Generic {
 
     fn last_answer(&self) -> Option<&Response> {
         self.last_answer.as_ref()
+    }
+
+    fn was_redirected(&self) -> bool {
+        self.was_redirected
     }
 
     fn keep_to(&mut self, node: Option<&str>, stale: bool) -> bool {

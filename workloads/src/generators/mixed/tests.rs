@@ -320,11 +320,10 @@ fn final_reads_reach_every_key_newest_first() {
         let read: BTreeSet<&Value> = reads.iter().filter_map(|read| read.key.as_ref()).collect();
         assert_eq!(read, used);
         assert_eq!(reads.len(), used.len());
-        // If there are too many keys, only the newest are read.
         let keys = KeyRing::new(1, 1);
         (0..3_000).for_each(|_| drop(keys.take(0)));
         let reads = workload.final_reads(&keys);
-        assert_eq!(reads.len(), crate::workload::FINAL_READS_MAX);
+        assert_eq!(reads.len(), 3_000);
         assert_eq!(reads[0].key, Some("k0-2999".into()));
     }
 }

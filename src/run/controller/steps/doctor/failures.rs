@@ -149,7 +149,7 @@ impl Doctor<'_> {
         let wait = || {
             readiness::await_all(
                 &places,
-                system.definition.ready.limit_ms,
+                system.definition.ready.limit_ms(),
                 &|node| self.backend.stays_down(node),
                 &|| self.is_stopped(),
             )
