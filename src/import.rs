@@ -225,10 +225,8 @@ impl Source<'_> {
             is_respelled: false,
         };
         let criteria = choice::resolve(self, &mut parts.outline().clone(), form)?.criteria;
-        let decided = parts::Decided::default();
         let (history, judged) =
-            parts::judge_parts(parts, &decided, &criteria, &left(limits), cancel)
-                .map_err(Error::usage)?;
+            parts::judge_parts(parts, &criteria, &left(limits), cancel).map_err(Error::usage)?;
         if is_foreign {
             arguments::require(&history, &criteria)
                 .map_err(|why| why.within(self.file.display()))?;

@@ -106,7 +106,6 @@ fn execute_and_judge(
 ) -> Outcome {
     tracing::info!(folder = %folder.path().display(), seed = plan.seed, "run begins");
     let mut live_check = live::LiveCheck::begin(plan, &folder);
-    let parts_check = live::PartsCheck::start(plan, &folder);
     let execution = controller::execute(plan, &folder, interrupt, &mut |notice| {
         live_check.pass_on(notice, &mut |notice| {
             if let Notice::Progress(progress) = notice {
@@ -137,8 +136,7 @@ fn execute_and_judge(
     tracing::info!("checking the history");
     // A model program that fails ends the run, so it is the cause of whatever else went wrong.
     outcome.failure = (program_failure.clone().map(Into::into)).or(execution.failure);
-    let early = parts_check.finish();
-    match program_failure.map_or_else(|| judge_run(&outcome, early), Err) {
+    match program_failure.map_or_else(|| judge_run(&outcome), Err) {
         Ok(judged) => set_judged(&mut outcome, judged),
         Err(why) => {
             tracing::warn!(%why, "not checked");
@@ -179,8 +177,7 @@ pub(crate) fn reopen(run: &Path, plan: Plan) -> Result<Outcome> {
     // Only the verdict has what the controller told beside the history.
     let verdict = std::fs::read(folder.verdict_path()).unwrap_or_default();
     let told = &serde_json::from_slice::<serde_json::Value>(&verdict).unwrap_or_default()["run"];
-    let judged =
-        judge::judgement::judge_file(&crate::store::history_in(run), &plan, Default::default())?;
+    let judged = judge::judgement::judge_file(&crate::store::history_in(run), &plan)?;
     let mut outcome = Outcome {
         folder,
         plan,
@@ -208,7 +205,7 @@ fn set_judged(outcome: &mut Outcome, (history, judged): (History, Judged)) {
 const UNJUDGED: &str = "the final check did not end (hint: whitewater check RUN-DIR)";
 
 /// Reads and judges the history of a run.
-fn judge_run(run: &Outcome, early: judge::parts::Early) -> Result<(History, Judged)> {
+fn judge_run(run: &Outcome) -> Result<(History, Judged)> {
     let path = run
         .folder
         .history_path(Encoding::from(run.plan.history_format));
@@ -216,7 +213,7 @@ fn judge_run(run: &Outcome, early: judge::parts::Early) -> Result<(History, Judg
         return Err(Error::failed("nothing was recorded"));
     }
     let (history, judged) =
-        judge::judgement::judge_file(&path, &run.plan, early).map_err(Error::failed)?;
+        judge::judgement::judge_file(&path, &run.plan).map_err(Error::failed)?;
     let judged = live::confirm(judged, &run.live);
     Ok(
         match run.plan.replay().and_then(|it| it.original.as_ref()) {

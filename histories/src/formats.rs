@@ -34,7 +34,7 @@ use window::Window;
 pub use binary::{CHUNK_EVENTS_MAX, write_binary};
 pub use error::{ReadError, ReadErrorKind};
 pub use jsonl::{VERSION, write_jsonl};
-pub use parts::{PartId, Parts, Splitter};
+pub use parts::Parts;
 pub use tail::Tail;
 pub use write::{CannotExpress, WriteError, compare, left_out, write};
 

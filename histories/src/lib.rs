@@ -54,9 +54,9 @@ pub use {
     events::{EVENTS_MAX, Events, Iter, List, Packed, Symbol},
     fault::{Fault, FaultPhase, NotAFault},
     formats::{
-        CHUNK_EVENTS_MAX, CannotExpress, Encoding, HISTORY_BYTES_MAX, PartId, Parts, ReadErrorKind,
-        Splitter, Tail, UnknownFormat, VERSION, WriteError, compare, detect, left_out, open, write,
-        write_binary, write_jsonl,
+        CHUNK_EVENTS_MAX, CannotExpress, Encoding, HISTORY_BYTES_MAX, Parts, ReadErrorKind, Tail,
+        UnknownFormat, VERSION, WriteError, compare, detect, left_out, open, write, write_binary,
+        write_jsonl,
     },
     history::{FailedCas, Header, RunInfo},
     kafka::{REBALANCE_LOG, SEEK_TO_BEGINNING},

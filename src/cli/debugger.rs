@@ -11,7 +11,6 @@ use clap::{ArgGroup, Args};
 use crate::exit::Exit;
 use crate::judge::judgement::judge_file;
 use crate::judge::moment::Until;
-use crate::judge::parts::Early;
 use crate::plan::format::Plan;
 use crate::store;
 pub(super) use session::{check_gdb, take_stack};
@@ -55,8 +54,7 @@ impl DebuggerArgs {
     /// Replays the run in `original` up to the moment.
     pub(super) fn replay(&self, plan: &Plan, original: &Path, store: &Path) -> Result<Exit> {
         let moments = self.until.as_ref().unwrap_or(&Until::Failure).moments(|| {
-            let (history, judged) =
-                judge_file(&store::history_in(original), plan, Early::default())?;
+            let (history, judged) = judge_file(&store::history_in(original), plan)?;
             Ok((history, judged.report))
         })?;
         session::hold(self, plan, original, store, &moments).map(|()| Exit::Valid)

@@ -8,7 +8,7 @@ use basics::{Error, Result};
 use checkers::judge::Judgement;
 use checkers::results::{Check, Report};
 use checkers::{Cancel, Contention, JudgeError, Limits, Verdict};
-use histories::{Encoding, History, Value};
+use histories::{Encoding, History, Parts, Value};
 
 use super::checks::{self, Method, Search, assumptions};
 use super::coverage::{self, KindCoverage};
@@ -161,19 +161,15 @@ pub(crate) fn judge_as_planned(history: &History, plan: &Plan) -> Result<Judged>
     judge(history, &criteria, &limits(plan), &Cancel::new())
 }
 
-/// Reads and judges a run's history file, except for the parts that were decided `early`. Returns
-/// only one part of a long history.
-pub(crate) fn judge_file(
-    path: &Path,
-    plan: &Plan,
-    early: parts::Early,
-) -> Result<(History, Judged)> {
+/// Reads and judges a run's history file. Returns only one part of a long history.
+pub(crate) fn judge_file(path: &Path, plan: &Plan) -> Result<(History, Judged)> {
     let criteria = Criteria::of_plan(plan)?;
     let limits = limits(plan);
     if criteria.is_by_key()
-        && let Some((parts, decided)) = early.finish(path, &limits)?
+        && let Some(parts) =
+            Parts::open(path, parts::memory_bytes(&limits)).map_err(Error::usage)?
     {
-        return parts::judge_parts(parts, &decided, &criteria, &limits, &Cancel::new());
+        return parts::judge_parts(parts, &criteria, &limits, &Cancel::new());
     }
     let format = Encoding::from(plan.history_format).format();
     let history = histories::read_file(path, Some(format)).map_err(Error::usage)?;

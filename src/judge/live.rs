@@ -5,14 +5,10 @@
 //! At the first violation it creates the stop file, as Ctrl-C does, unless the plan says to keep going. The
 //! verdict comes from the final check of the whole history. A live violation that it does not confirm is
 //! reported as a defect ([`confirm`]).
-//!
-//! Once the history is too long for memory, a second thread judges its finished parts as the final
-//! check would. The final check does not load those again.
 
 mod follower;
 mod inside;
 mod outages;
-mod parts;
 mod transactions;
 
 use std::sync::Arc;
@@ -34,7 +30,6 @@ use crate::notice::{Notice, OnlineProgress};
 use crate::plan::format::Plan;
 use crate::store::RunFolder;
 use follower::Follower;
-pub(crate) use parts::PartsCheck;
 
 /// The check that tells of an unconfirmed violation. Its name is part of the JSON.
 const UNCONFIRMED: &str = "online";

@@ -2,7 +2,6 @@
 //!
 //! Linearizability is local: a history is linearizable exactly if each key's history is.
 
-mod early;
 #[cfg(test)]
 mod tests;
 
@@ -17,11 +16,9 @@ use histories::{History, Parts};
 use super::accepted;
 use super::checks::{assumptions, availability, membership, positions, replicas};
 use super::judgement::{Judged, judge};
-use crate::judge::coverage::KindCoverage;
 use crate::plan::accepted::Accepted;
 use crate::plan::criteria::Criteria;
-use crate::units::{amount, ms};
-pub use early::{Decided, Early};
+use crate::units::ms;
 
 /// The check that tells how a history was split.
 pub(crate) const NAME: &str = "parts";
@@ -34,28 +31,20 @@ pub fn memory_bytes(limits: &Limits) -> u64 {
     limits.memory_bytes.min(MEMORY_BYTES)
 }
 
-/// Judges the parts in order, up to the first with a violation in its operations, and skips those
-/// that are `decided`. The limits apply to each part. Returns the last part that was judged, for
+/// Judges the parts in order, up to the first with a violation in its operations.
+/// The limits apply to each part. Returns the last part that was judged, for
 /// reports, and the verdict on all.
 pub fn judge_parts(
     mut parts: Parts,
-    decided: &Decided,
     criteria: &Criteria,
     limits: &Limits,
     cancel: &Cancel,
 ) -> Result<(History, Judged)> {
     let start = Instant::now();
     let mut total = Total::default();
-    let standing = decided.standing(parts.outline());
     let mut number = 0;
     let (part, last) = loop {
         let is_last = number + 1 == parts.count();
-        // The last part is always judged, which checks the run as a whole.
-        if let Some(counts) = standing.get(parts.id(number)).filter(|_| !is_last) {
-            total.add_decided(counts);
-            number += 1;
-            continue;
-        }
         let mut part = parts.read(number).map_err(Error::usage)?;
         number += 1;
         // A fault kind need only be exercised in one part, so require it only in the last.
@@ -134,14 +123,6 @@ fn describe_split(judged: usize, parts: &Parts, total: &Total, operations: u64) 
     {
         details.push("positions were compared within each part".to_owned());
     }
-    if total.decided_parts > 0 {
-        details.push(format!(
-            "the live check had decided {} with {}; `whitewater check RUN-DIR` checks the whole \
-             history again",
-            amount(total.decided_parts, "part"),
-            amount(total.decided_operations, "operation"),
-        ));
-    }
     match judged == count {
         true => Check::valid(NAME),
         false => Check::unknown(
@@ -150,14 +131,6 @@ fn describe_split(judged: usize, parts: &Parts, total: &Total, operations: u64) 
         ),
     }
     .with_details(details)
-}
-
-/// What a part adds to the counts of the verdict.
-#[derive(Debug)]
-struct Counts {
-    operations: u64,
-    keys: u64,
-    coverage: Vec<KindCoverage>,
 }
 
 /// The result of the parts so far.
@@ -169,23 +142,23 @@ struct Total {
     keys: u64,
     /// The number of operations that overlapped an effective fault, by its kind.
     overlapped: HashMap<String, u64>,
-    /// What the live check had decided.
-    decided_parts: u64,
-    decided_operations: u64,
 }
 
 impl Total {
     fn add(&mut self, judged: &Judged, is_last: bool) {
-        self.count(judged.report.keys, &judged.coverage);
+        self.keys += judged.report.keys;
+        for kind in &judged.coverage {
+            *self.overlapped.entry(kind.kind.clone()).or_default() += kind.overlapped;
+        }
         self.accepted.extend(judged.accepted.clone());
-        // The latest part gives the order, so that it does not depend on which parts were skipped.
+        // The latest part gives the order.
         let mut earlier = std::mem::take(&mut self.checks);
         for mut check in judged.report.checks.iter().cloned() {
             match check.name {
                 // Availability applies to the whole history. A single part may fall short.
                 availability::NAME => continue,
                 accepted::NAME => continue,
-                // The final reads are those of the newest keys.
+                // Only the newest and the doubtful keys are read through every node.
                 replicas::NAME if !is_last && lacks_final_reads(&check) => continue,
                 membership::NAME if !is_last => continue,
                 // A gap in one part's operations does not mean that the system stalled.
@@ -198,19 +171,6 @@ impl Total {
             self.checks.push(worse.unwrap_or(check));
         }
         self.checks.extend(earlier);
-    }
-
-    fn add_decided(&mut self, counts: &Counts) {
-        self.count(counts.keys, &counts.coverage);
-        self.decided_parts += 1;
-        self.decided_operations += counts.operations;
-    }
-
-    fn count(&mut self, keys: u64, coverage: &[KindCoverage]) {
-        self.keys += keys;
-        for kind in coverage {
-            *self.overlapped.entry(kind.kind.clone()).or_default() += kind.overlapped;
-        }
     }
 
     fn has_exercised(&self, kind: &str) -> bool {

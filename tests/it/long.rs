@@ -41,27 +41,3 @@ fn parts_and_the_whole_agree() {
         }
     }
 }
-
-/// The last 2,000 keys are read once more at the end, so the run needs many more than that.
-#[test]
-#[ignore = "slow"]
-fn the_final_check_skips_the_parts_that_the_live_check_decided() {
-    let _lock = exclusive_lock();
-    let note = "the live check had decided";
-    // A slower machine needs longer to record that much.
-    let mut runs = [10, 30, 90].into_iter().map(|seconds| {
-        let store = store();
-        let options = format!(
-            "--nodes 1 --time {seconds}s --seed 3 --keys 2 --ops-per-key 3 --check-memory 1 \
-             --faults pause --fault-interval 1s --fault-duration 100ms --json"
-        );
-        let options: Vec<_> = options.split(' ').collect();
-        (run_in(store.path(), &options).expect(0), store)
-    });
-    let (run, store) = runs.find(|(it, _)| it.stdout.contains(note)).unwrap();
-    let again = whitewater(&["check", text(&only_run(store.path())), "--json"]);
-    let (run, again) = (run.json(), again.expect(0).json());
-    for name in ["verdict", "operations", "keys", "faults"] {
-        assert_eq!(run[name], again[name], "{name}");
-    }
-}

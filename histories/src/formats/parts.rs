@@ -19,7 +19,7 @@ use crate::events::{Events, NEMESIS, Packed};
 use crate::history::History;
 use sections::Sections;
 pub(crate) use sections::Start;
-pub use splitter::Splitter;
+use splitter::Splitter;
 
 /// The memory of an event, besides its texts and lists.
 const EVENT_BYTES: u64 = 64;
@@ -35,17 +35,10 @@ pub struct Parts {
     outline: History,
     index: Vec<Entry>,
     keys: Keys,
-    parts: Vec<PartId>,
+    /// The key numbers of each.
+    parts: Vec<Range<usize>>,
     operations: u64,
     acknowledged: u64,
-}
-
-/// Identifies the operations of a part. It changes when one of the part's keys gets another event.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct PartId {
-    keys: Range<usize>,
-    /// The estimated memory. Every event adds to it.
-    bytes: u64,
 }
 
 /// The contents of one section.
@@ -90,15 +83,6 @@ impl Parts {
         self.acknowledged
     }
 
-    /// Identifies a part, for comparison with those of [`Splitter::next_part`].
-    ///
-    /// # Panics
-    ///
-    /// Panics if `number` is not below [`Parts::count`].
-    pub fn id(&self, number: usize) -> &PartId {
-        &self.parts[number]
-    }
-
     /// Reads a part. Its events keep their indexes and line numbers.
     ///
     /// # Errors
@@ -109,7 +93,7 @@ impl Parts {
     ///
     /// Panics if `number` is not below [`Parts::count`].
     pub fn read(&mut self, number: usize) -> Result<History, ReadError> {
-        self.select(self.parts[number].keys.clone())
+        self.select(self.parts[number].clone())
             .map_err(|error| in_file(&self.name, error))
     }
 
@@ -192,12 +176,6 @@ struct Keys {
 }
 
 impl Keys {
-    /// Identifies the part of these keys, with the events that they have so far.
-    fn part(&self, keys: Range<usize>) -> PartId {
-        let bytes = self.bytes[keys.clone()].iter().sum();
-        PartId { keys, bytes }
-    }
-
     /// Returns each event's key number, none for the nemesis. `None` if an operation has no key.
     fn number(&mut self, events: &Events) -> Option<Vec<Option<usize>>> {
         // A section has few keys. This cache saves hashing one for each event.

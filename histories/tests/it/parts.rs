@@ -1,9 +1,8 @@
 //! Checks that reading a history in parts matches reading it whole.
 
-use std::collections::{BTreeSet, HashMap};
-use std::io::Write;
+use std::collections::BTreeSet;
 
-use histories::{Event, EventType, History, Parts, Position, Process, Splitter, Value};
+use histories::{Event, EventType, History, Parts, Position, Process, Value};
 use tempfile::NamedTempFile;
 
 /// Three clients with overlapping operations. One key lives throughout; the others are retired.
@@ -93,11 +92,12 @@ fn every_key_is_whole_in_exactly_one_part() {
     let (text, mut binary) = (jsonl(&history(100)), Vec::new());
     // Two chunks.
     histories::write_binary(&history(11_000), &mut binary).unwrap();
-    let torn = &text[..text.len() - 9];
+    let (torn, small) = (&text[..text.len() - 9], small_chunks(&history(300)));
     for (bytes, memory) in [
         (&text[..], 1),
         (&text, 9_000),
         (torn, 50_000),
+        (&small, 50_000),
         (&binary, 7 * binary.len()),
     ] {
         let file = file(bytes);
@@ -119,42 +119,6 @@ fn every_key_is_whole_in_exactly_one_part() {
             operations += part.operations().len() as u64;
         }
         assert_eq!(operations, parts.operations());
-    }
-}
-
-/// The file grows in pieces that end anywhere. The key that is never retired changes one part.
-#[test]
-fn following_a_file_gives_the_same_parts_as_reading_it_afterwards() {
-    let history = history(300);
-    for bytes in [jsonl(&history), small_chunks(&history)] {
-        let memory = 50_000;
-        let mut file = file(&[]);
-        let (mut splitter, mut early) = (None, HashMap::new());
-        for piece in bytes.chunks(777) {
-            file.write_all(piece).unwrap();
-            splitter = splitter.or_else(|| Splitter::open(file.path(), memory).unwrap());
-            let Some(splitter) = &mut splitter else {
-                continue;
-            };
-            while splitter.advance().unwrap() {
-                early.extend(splitter.next_part().unwrap());
-            }
-        }
-        let followed = splitter.unwrap().finish().unwrap().unwrap();
-        let mut parts = Parts::open(file.path(), memory).unwrap().unwrap();
-        let counts = |parts: &Parts| (parts.count(), parts.operations(), parts.acknowledged());
-        assert_eq!(counts(&followed), counts(&parts));
-        assert_eq!(followed.outline(), parts.outline());
-        let cut = early.len();
-        for number in 0..parts.count() {
-            assert_eq!(followed.id(number), parts.id(number));
-            if let Some(early) = early.remove(parts.id(number)) {
-                let has_key = |row: &(Event, _, _)| row.0.key.is_some();
-                let part = parts.read(number).unwrap();
-                assert!(rows(&early).filter(has_key).eq(rows(&part).filter(has_key)));
-            }
-        }
-        assert_eq!((cut > 1, early.len()), (true, 1), "{cut} parts were cut");
     }
 }
 

@@ -12,7 +12,6 @@ use workloads::Workload;
 
 use crate::judge::diagnosis::{Diagnosis, Scene};
 use crate::judge::judgement::judge_file;
-use crate::judge::parts::Early;
 use crate::notes::Note;
 use crate::notes::schedule::Departure;
 use crate::plan::format::Plan;
@@ -63,7 +62,7 @@ impl Original {
 
     /// The same for a run whose plan has been read.
     pub fn of_plan(run: &Path, plan: Plan) -> Result<Self> {
-        let (history, judged) = judge_file(&store::history_in(run), &plan, Early::default())?;
+        let (history, judged) = judge_file(&store::history_in(run), &plan)?;
         match judged.report.verdict {
             Verdict::Invalid => Ok(Original::new(plan, &history, &judged.report)),
             verdict => Err(Error::usage(format!(

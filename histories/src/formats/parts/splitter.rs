@@ -1,8 +1,4 @@
-//! The first pass over a long history, which may still be growing. It decides what the parts are.
-//!
-//! A part is cut off as soon as the keys after it fill another, when a run has usually retired its
-//! keys. The cuts depend only on the file's contents, so following a file gives the same parts as
-//! reading it afterwards.
+//! The first pass over a long history. It decides what the parts are.
 
 use std::fs::File;
 use std::io::{BufRead, BufReader};
@@ -10,7 +6,7 @@ use std::ops::Range;
 use std::path::Path;
 
 use super::sections::{Sections, Start, unreadable};
-use super::{Keys, PartId, Parts, in_file, own_encoding};
+use super::{Keys, Parts, in_file, own_encoding};
 use crate::event::EventType;
 use crate::events::{Events, NEMESIS};
 use crate::formats::Encoding;
@@ -26,8 +22,8 @@ const PARTS_PER_MEMORY: u64 = 4;
 
 /// Indexes and validates a long history section by section, to split it into [`Parts`].
 #[derive(Debug)]
-pub struct Splitter {
-    /// The index so far. Its parts are those that were cut off, as they were then.
+pub(super) struct Splitter {
+    /// The index so far.
     indexed: Parts,
     part_bytes: u64,
     next: Start,
@@ -35,8 +31,6 @@ pub struct Splitter {
     carried: Events,
     /// False after an operation without a key.
     has_keys: bool,
-    /// The number of parts that [`Splitter::next_part`] has returned.
-    returned: usize,
 }
 
 impl Splitter {
@@ -86,42 +80,10 @@ impl Splitter {
             next: Start::default(),
             carried: Events::new(),
             has_keys: true,
-            returned: 0,
         }))
     }
 
-    /// Indexes the next section of a growing file. Returns false if there is no complete one yet.
-    ///
-    /// # Errors
-    ///
-    /// Fails in the same cases as [`read_file`](crate::formats::read_file).
-    pub fn advance(&mut self) -> Result<bool, ReadError> {
-        let sections = &self.indexed.sections;
-        let advanced = match sections.file.get_ref().metadata() {
-            Ok(file) if file.len() <= self.next.offset + sections.section_bytes => Ok(false),
-            // A section that reaches the end of the file may still grow.
-            Ok(file) => self.index_section(file.len()),
-            Err(error) => Err(unreadable(error)),
-        };
-        advanced.map_err(|error| in_file(&self.indexed.name, error))
-    }
-
-    /// Reads the next part that was cut off, if any, with the events that are indexed so far.
-    ///
-    /// # Errors
-    ///
-    /// Fails in the same cases as [`Parts::read`].
-    pub fn next_part(&mut self) -> Result<Option<(PartId, History)>, ReadError> {
-        let Some(cut) = self.indexed.parts.get(self.returned) else {
-            return Ok(None);
-        };
-        let id = self.indexed.keys.part(cut.keys.clone());
-        let part = self.indexed.read(self.returned)?;
-        self.returned += 1;
-        Ok(Some((id, part)))
-    }
-
-    /// Indexes the rest of a file that no longer grows. Returns `None` if the history should be
+    /// Indexes the file. Returns `None` if the history should be
     /// read whole: it has a single part, or an operation without a key.
     ///
     /// # Errors
@@ -129,32 +91,22 @@ impl Splitter {
     /// Fails in the same cases as [`read_file`](crate::formats::read_file).
     pub fn finish(mut self) -> Result<Option<Parts>, ReadError> {
         while self
-            .index_section(u64::MAX)
+            .index_section()
             .map_err(|error| in_file(&self.indexed.name, error))?
         {}
-        let keys = &self.indexed.keys;
-        let mut parts = Vec::new();
-        for cut in &self.indexed.parts {
-            match keys.part(cut.keys.clone()) == *cut {
-                true => parts.push(cut.clone()),
-                // Its keys were not retired, so it may have outgrown the memory.
-                false => parts.extend(self.divide(cut.keys.clone())),
-            }
-        }
-        parts.extend(self.divide(self.first_uncut_key()..keys.bytes.len()));
-        self.indexed.parts = parts;
+        self.indexed.parts = self.divide();
         Ok((self.has_keys && self.indexed.count() > 1).then_some(self.indexed))
     }
 
-    /// Indexes the next section, if there is one that ends before the offset `end`.
-    fn index_section(&mut self, end: u64) -> Result<bool, ReadError> {
+    /// Indexes the next section, if there is one.
+    fn index_section(&mut self) -> Result<bool, ReadError> {
         let indexed = &mut self.indexed;
         if indexed.outline.torn || !self.has_keys {
             return Ok(false);
         }
         let (start, mut next) = (self.next, self.next);
         let section = indexed.sections.read(&mut next)?;
-        if next.offset == start.offset || next.offset >= end {
+        if next.offset == start.offset {
             return Ok(false);
         }
         self.next = next;
@@ -172,47 +124,21 @@ impl Splitter {
         self.carried.append(section.events, 0);
         validate::validate(&self.carried)?;
         self.carried = last_operations(&self.carried);
-        let cut = self.next_cut();
-        self.indexed.parts.extend(cut);
         Ok(true)
     }
 
-    /// Returns the next part if the keys after it fill another. One with an oversized key waits for
-    /// the end, because it may not fit into memory beside the run.
-    fn next_cut(&self) -> Option<PartId> {
-        let part = self.fill(self.first_uncut_key())?;
-        self.fill(part.keys.end)?;
-        (part.bytes <= 2 * self.part_bytes).then_some(part)
-    }
-
-    fn first_uncut_key(&self) -> usize {
-        self.indexed.parts.last().map_or(0, |part| part.keys.end)
-    }
-
-    /// Returns the fewest keys from `start` on that fill a part.
-    fn fill(&self, start: usize) -> Option<PartId> {
-        let mut bytes = 0;
-        let last = self.indexed.keys.bytes[start..].iter().position(|size| {
-            bytes += size;
-            bytes >= self.part_bytes
-        })?;
-        let keys = start..start + last + 1;
-        Some(PartId { keys, bytes })
-    }
-
-    /// Divides these keys into parts of about equal size.
-    fn divide(&self, keys: Range<usize>) -> Vec<PartId> {
-        let sizes = &self.indexed.keys.bytes[keys.clone()];
+    /// Divides the keys into parts of about equal size.
+    fn divide(&self) -> Vec<Range<usize>> {
+        let sizes = &self.indexed.keys.bytes;
         let mut left: u64 = sizes.iter().sum();
         let share = left / left.div_ceil(self.part_bytes).max(1);
-        let (mut parts, mut start, mut bytes) = (Vec::new(), keys.start, 0);
-        for (key, size) in keys.zip(sizes) {
+        let (mut parts, mut start, mut bytes) = (Vec::new(), 0, 0);
+        for (key, size) in sizes.iter().enumerate() {
             (bytes, left) = (bytes + size, left - size);
             // Merge a small remainder into the last part. Alone, it might show too little to be
             // valid.
             if left == 0 || (bytes >= share && left >= share / 4) {
-                let keys = start..key + 1;
-                parts.push(PartId { keys, bytes });
+                parts.push(start..key + 1);
                 (start, bytes) = (key + 1, 0);
             }
         }
