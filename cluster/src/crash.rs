@@ -1,15 +1,19 @@
 //! Recognises the reports that runtimes and sanitizers print: panics, failed assertions, uncaught
 //! exceptions, memory errors and data races.
 
+mod errors;
 mod formats;
 mod reader;
 #[cfg(test)]
 mod tests;
 pub mod threads;
 
+use std::collections::BTreeSet;
 use std::fmt;
 
-pub use formats::without_variables;
+pub use errors::errors_in;
+use faults::kinds::FaultError;
+pub use formats::{pattern_for, without_variables};
 use histories::envelope;
 use serde::{Deserialize, Serialize};
 
@@ -35,6 +39,22 @@ pub struct Crash {
     pub frame: Option<String>,
     /// What went wrong.
     pub class: Class,
+    /// The errors of faults that its report names.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub errors: BTreeSet<FaultError>,
+}
+
+/// What a report says of the thread that printed it, if the node did not exit with it.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Fate {
+    /// The program caught the panic.
+    Recovered,
+    /// The report looks the same whether or not the program caught it, as that of a Rust panic does.
+    #[default]
+    Unseen,
+    /// A thread or a process ended.
+    Died,
 }
 
 /// What kind of thing went wrong.
@@ -107,7 +127,18 @@ impl Crash {
             message: words.join(" ").chars().take(MESSAGE_CHARS_MAX).collect(),
             frame,
             class,
+            errors: errors_in(&message),
         }
+    }
+
+    /// Returns the errors of faults that it names. Earlier releases stored only the message.
+    pub fn named(&self) -> BTreeSet<FaultError> {
+        &self.errors | &errors_in(&self.message)
+    }
+
+    /// Returns whether it only follows from the panic of another thread.
+    pub fn is_sequel(&self) -> bool {
+        formats::is_sequel(&self.message)
     }
 
     /// Returns the message and the frame, without what differs between two occurrences of one

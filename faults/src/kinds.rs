@@ -51,7 +51,7 @@ use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray};
 
 #[doc(hidden)]
-pub use common::{Family, Processes, Profile, Undo};
+pub use common::{Family, FaultError, Processes, Profile, Undo};
 #[doc(hidden)]
 pub use crash_point::{CrashKind, Moment, Point};
 #[doc(hidden)]

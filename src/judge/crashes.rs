@@ -1,28 +1,26 @@
 //! Decides what each exit of a node, and each crash report in its logs, means for the verdict.
 
+pub(crate) mod cause;
 #[cfg(test)]
 mod tests;
 
 use std::collections::BTreeMap;
 
-use cluster::crash::{Class, Crash};
-use faults::evidence::{DiskHits, Parameters, became_ready, empties_nodes};
-use faults::kinds::Kind;
+use cluster::crash::{Class, Crash, Fate, pattern_for};
+use faults::kinds::{FaultError, Kind};
 use histories::{Event, FaultSpan, History};
 use serde::{Deserialize, Serialize};
 
 use super::accepted;
-use super::checks::node_exits::{NOTICED_LIMIT_NS, has_crashed, may_end};
 use crate::notes::incidents::{LoggedCrash, NodeExit};
-use crate::notes::roles::RoleChange;
-use crate::notes::watch::Checkpoint;
 use crate::notes::{Note, Noted};
 use crate::plan::accepted::Accepted;
 use crate::symptom::SymptomKind;
 use crate::units::amount;
+use cause::{Cause, NOTICED_LIMIT_NS, hindrance_of_newcomer, is_in_force};
 
-/// After a fault, a joining node may find no peer for this long, since they may have to start.
-const PEERS_RETURN_NS: u64 = 10_000_000_000;
+/// The status of a process that the kernel has killed for lack of memory.
+const KILLED: i32 = 128 + 9;
 
 /// What a crash or another exit means for the verdict, the gravest first.
 #[derive(
@@ -32,9 +30,10 @@ const PEERS_RETURN_NS: u64 = 10_000_000_000;
 pub(crate) enum Standing {
     #[strum(to_string = "crash")]
     Violation,
-    /// It may not be the system's doing.
-    #[strum(to_string = "unexplained exit")]
+    /// It may not be the system's doing, or the program may have caught it.
+    #[strum(to_string = "unexplained")]
     Unexplained,
+    /// The program caught it.
     #[strum(to_string = "reported without an unexpected exit")]
     Logged,
     #[strum(to_string = "accepted crash")]
@@ -55,10 +54,10 @@ pub(crate) struct Incident<'a> {
     pub count: u64,
     pub note: NodeExit,
     pub standing: Standing,
-    /// The fault under which a correct node could have stopped.
+    /// What became of the thread, if the node did not exit.
+    pub fate: Fate,
+    /// The fault that caused it, or may have.
     pub fault: Option<&'a FaultSpan>,
-    /// An earlier fault after which a crash proves nothing.
-    pub doubt: Option<&'a FaultSpan>,
 }
 
 impl<'a> Incident<'a> {
@@ -81,13 +80,15 @@ impl<'a> Incident<'a> {
             }
         }
         logged.retain(|report| !exits.iter_mut().any(|exit| absorbs(exit, report)));
-        let exits = exits
-            .into_iter()
-            .map(|exit| Incident::of_exit(exit, nemesis, faults));
-        let logged = logged
-            .into_iter()
-            .map(|report| Incident::of_report(report, faults));
-        let mut all = Vec::from_iter(exits.chain(logged));
+        let exits = exits.into_iter();
+        let mut all = Vec::from_iter(exits.map(|exit| Incident::of_exit(exit, nemesis, faults)));
+        logged.sort_by_key(|report| (report.crash.is_sequel(), report.at_ms));
+        for report in logged {
+            let report = Incident::of_report(report, faults);
+            if !all.iter().any(|first| report.follows_from(first)) {
+                all.push(report);
+            }
+        }
         all.sort_by_key(|incident| incident.at_ns);
         let entries = accepted::listed(nemesis);
         for incident in all
@@ -114,62 +115,106 @@ impl<'a> Incident<'a> {
     }
 
     fn of_exit(noted: Noted<NodeExit>, nemesis: &[Event], faults: &'a [FaultSpan]) -> Self {
-        let fault = faults.iter().find(|fault| justifies(fault, &noted));
-        let fault = fault.or_else(|| hindrance_of_newcomer(nemesis, faults, &noted));
+        let when = Noted {
+            index: noted.index,
+            time_ns: noted.time_ns,
+            note: Ok(()),
+        };
         let note = noted.note.unwrap_or_else(|value| NodeExit {
             text: value.to_string(),
             ..NodeExit::default()
         });
-        let doubt = faults
-            .iter()
-            .find(|fault| voids_promises(fault, &note.node, noted.index));
-        let standing = match note.crash.as_ref().map(|crash| crash.class) {
-            _ if fault.is_some_and(|fault| has_crashed(fault, &note.node)) => Standing::Failpoint,
-            _ if note.restarted.is_some() => Standing::RestartPolicy,
-            _ if note.is_tolerated => Standing::Pattern,
-            Some(Class::MemoryError) => Standing::Violation,
-            _ if fault.is_some() => Standing::Fault,
-            None | Some(Class::Exhaustion) => Standing::Unexplained,
-            Some(_) if doubt.is_some() => Standing::Unexplained,
-            Some(_) => Standing::Violation,
-        };
-        Incident {
-            at_ns: noted.time_ns,
-            count: 1,
-            note,
-            standing,
-            fault,
-            doubt,
+        let is_active = |fault: &FaultSpan| is_in_force(fault, &note.node, &when);
+        let mut named = note.last_errors.clone();
+        named.extend(note.crash.iter().flat_map(Crash::named));
+        named.extend((note.code == Some(KILLED)).then_some(FaultError::NoMemory));
+        // A node may take long to shut down after its last error.
+        if faults.iter().any(is_active) {
+            named.extend(note.error.iter().flat_map(Crash::named));
         }
+        let hits = (faults.iter()).filter(|it| is_active(it) || note.died_of == Some(it.id));
+        let mut cause = Cause::among(hits, &note.node, &named);
+        if note.crash.is_none() && named.contains(&FaultError::Unreachable) {
+            let hindrance = hindrance_of_newcomer(nemesis, faults, &note.node, &when);
+            cause = hindrance.map(|fault| (Cause::Named, fault)).or(cause);
+        }
+        Incident::judged(note, when.time_ns, Fate::Died, cause, faults)
     }
 
     fn of_report(report: LoggedCrash, faults: &'a [FaultSpan]) -> Self {
+        let hits = faults.iter().filter(|it| report.faults.contains(&it.id));
+        let cause = Cause::among(hits, &report.node, &report.crash.named());
         let at_ns = time_ns(&report);
-        let is_ordered = |fault: &FaultSpan| {
-            has_crashed(fault, &report.node)
-                && fault.begin.zip(fault.heal).is_some_and(|(begin, heal)| {
-                    (begin.time_ns..heal.time_ns.saturating_add(NOTICED_LIMIT_NS)).contains(&at_ns)
-                })
-        };
-        let standing = match report.crash.class {
-            _ if report.is_tolerated => Standing::Pattern,
-            Class::MemoryError => Standing::Violation,
-            Class::Stop if faults.iter().any(is_ordered) => Standing::Failpoint,
-            _ => Standing::Logged,
-        };
         let note = NodeExit {
             text: format!("{} has this report:{}", report.log, report.quote),
             node: report.node,
             crash: Some(report.crash),
+            is_tolerated: report.is_tolerated,
             ..NodeExit::default()
         };
         Incident {
-            at_ns,
             count: report.count,
+            ..Incident::judged(note, at_ns, report.fate, cause, faults)
+        }
+    }
+
+    fn judged(
+        note: NodeExit,
+        at_ns: u64,
+        fate: Fate,
+        cause: Option<(Cause, &'a FaultSpan)>,
+        faults: &'a [FaultSpan],
+    ) -> Self {
+        let cause = cause.or_else(|| {
+            let doubt = faults
+                .iter()
+                .find(|it| voids_promises(it, &note.node, at_ns))?;
+            Some((Cause::Possible, doubt))
+        });
+        let class = note.crash.as_ref().map(|crash| crash.class);
+        let standing = match (class, cause.map(|(cause, _)| cause)) {
+            _ if note.is_tolerated => Standing::Pattern,
+            (Some(Class::MemoryError | Class::Warning), _) => Standing::Violation,
+            (_, Some(Cause::Ordered)) => Standing::Failpoint,
+            (_, Some(Cause::Named)) => Standing::Fault,
+            (None, _) if note.restarted.is_some() => Standing::RestartPolicy,
+            _ if fate == Fate::Recovered => Standing::Logged,
+            (Some(Class::Stop), None) if fate == Fate::Died => Standing::Violation,
+            _ => Standing::Unexplained,
+        };
+        Incident {
+            at_ns,
+            count: 1,
             note,
             standing,
-            fault: None,
-            doubt: None,
+            fate,
+            fault: cause.map(|(_, fault)| fault),
+        }
+    }
+
+    /// Returns whether one crash has brought this report with it, as when a panic poisons a lock.
+    fn follows_from(&self, first: &Self) -> bool {
+        let is_near = first.note.node == self.note.node
+            && first.at_ns.abs_diff(self.at_ns) <= NOTICED_LIMIT_NS;
+        let is_fatal = first.note.code.is_some() && first.standing == Standing::Violation;
+        let stop = self
+            .note
+            .crash
+            .as_ref()
+            .filter(|it| it.class == Class::Stop);
+        is_near && stop.is_some_and(|crash| is_fatal || crash.is_sequel())
+    }
+
+    /// Returns whether a restart followed it, and nothing else needs to be said of it.
+    pub fn is_counted_as_restart(&self) -> bool {
+        self.note.restarted.is_some() && self.standing > Standing::Unexplained
+    }
+
+    /// Returns the pattern for `crashes.tolerate` that matches it.
+    pub fn pattern(&self) -> Option<String> {
+        match self.note.crash.as_ref().or(self.note.error.as_ref()) {
+            Some(crash) => Some(pattern_for(&crash.to_string())),
+            None => Some(format!(r"^exit status {}\b", self.note.code?)),
         }
     }
 
@@ -222,78 +267,22 @@ fn absorbs(noted: &mut Noted<NodeExit>, report: &LoggedCrash) -> bool {
         exit.crash = Some(report.crash.clone());
         exit.is_tolerated |= report.is_tolerated;
         exit.text = format!("{}; {} has:{}", exit.summary(), report.log, report.quote);
-        return true;
     }
-    // One crash brings others with it, as when a panic poisons a lock.
-    exit.crash.is_some() && report.crash.class != Class::MemoryError
+    says_more
 }
 
-/// Returns whether a correct node may stop on purpose under this fault, at the time of the exit.
-fn justifies(fault: &FaultSpan, exit: &Noted<NodeExit>) -> bool {
-    let Ok(NodeExit { node, died_of, .. }) = &exit.note else {
-        return false;
-    };
-    // A node can see a full disk without a failed call, but not a broken one.
-    let has_missed = *fault.kind == *Kind::IoError.name()
-        && DiskHits::on(node, &fault.heal_evidence).is_some_and(|disk| disk.hits == 0);
-    may_end(fault, node, exit) && !has_missed || *died_of == Some(fault.id)
-}
-
-/// Returns a fault under which a node that was not yet a member exited without a crash. It may have to
-/// ask its peers before it can start at all, and give up if they do not answer.
-fn hindrance_of_newcomer<'a>(
-    nemesis: &[Event],
-    faults: &'a [FaultSpan],
-    exit: &Noted<NodeExit>,
-) -> Option<&'a FaultSpan> {
-    let NodeExit { node, .. } = exit
-        .note
-        .as_ref()
-        .ok()
-        .filter(|note| note.crash.is_none())?;
-    let mut earlier = faults
-        .iter()
-        .filter(|fault| fault.begin.is_some_and(|begin| begin.index < exit.index));
-    let is_recent = |fault: &FaultSpan, limit_ns: u64| {
-        (fault.heal).is_none_or(|heal| exit.time_ns <= heal.time_ns.saturating_add(limit_ns))
-    };
-    let renews_it = |fault: &FaultSpan| {
-        empties_nodes(fault) && fault.targets.iter().any(|target| **target == **node)
-    };
-    let renewal = earlier.clone().rfind(|fault| renews_it(fault));
-    match renewal.is_some_and(|renewal| !has_joined(nemesis, renewal, node, exit.index)) {
-        true => earlier.rfind(|fault| !renews_it(fault) && is_recent(fault, PEERS_RETURN_NS)),
-        false => earlier.find(|fault| {
-            Parameters::of(&fault.parameters).first_start && is_recent(fault, NOTICED_LIMIT_NS)
-        }),
-    }
-}
-
-/// Returns whether a node that this fault emptied was seen to serve before the event with this index.
-fn has_joined(nemesis: &[Event], renewal: &FaultSpan, node: &str, index: u64) -> bool {
-    let Some(heal) = renewal.heal.filter(|heal| heal.index < index) else {
-        return false;
-    };
-    let is_between = |other: u64| (heal.index..index).contains(&other);
-    let is_answer = |poll: RoleChange| poll.node.as_deref() == Some(node) && poll.leads.is_some();
-    became_ready(renewal, node)
-        || Checkpoint::all(nemesis).any(|checkpoint| is_between(checkpoint.index))
-        || RoleChange::all(nemesis)
-            .any(|poll| is_between(poll.index) && poll.ok().is_some_and(is_answer))
-}
-
-/// Returns whether the fault broke what even a correct node relies on, before this event. A leader
+/// Returns whether the fault broke what even a correct node relies on, before this time. A leader
 /// may assert that its followers keep what they have synced, and an old version may refuse new data.
-fn voids_promises(fault: &FaultSpan, node: &str, index: u64) -> bool {
+fn voids_promises(fault: &FaultSpan, node: &str, at_ns: u64) -> bool {
     let has_begun = fault
         .begin
         .or(fault.inject)
-        .is_some_and(|begin| begin.index < index);
+        .is_some_and(|begin| begin.time_ns <= at_ns);
     has_begun
         && match fault.kind.parse() {
             Ok(Kind::Rollback) => {
                 fault.targets.contains(&node.into())
-                    && fault.heal.is_none_or(|heal| heal.index > index)
+                    && fault.heal.is_none_or(|heal| heal.time_ns > at_ns)
             }
             kind => kind.is_ok_and(Kind::loses_synced_data) && fault.effective != Some(false),
         }

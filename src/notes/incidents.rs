@@ -2,10 +2,11 @@
 
 mod severity;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use cluster::crash::Crash;
+use cluster::crash::{Crash, Fate};
 use exact::record::Place;
+use faults::kinds::FaultError;
 use serde::{Deserialize, Serialize};
 
 use super::Note;
@@ -21,7 +22,7 @@ pub(crate) struct NodeExit {
     /// The same without those lines.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub summary: Option<String>,
-    /// The fault that ended the node after it was healed.
+    /// The latest fault that hit its process, and was healed before the exit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub died_of: Option<u64>,
     /// Set if its restart policy starts it again.
@@ -36,6 +37,9 @@ pub(crate) struct NodeExit {
     /// Set if it did not crash, but logged an error and exited with an error status.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<Crash>,
+    /// The errors of faults that its logs named just before, unless it left a crash report.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub last_errors: BTreeSet<FaultError>,
     /// Whether a pattern of the definition tolerates it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_tolerated: bool,
@@ -86,6 +90,12 @@ pub(crate) struct LoggedCrash {
     /// When the first was read. The other fields are of that one too.
     pub at_ms: u64,
     pub crash: Crash,
+    /// What became of its thread: `recovered`, `died` or `unseen`.
+    #[serde(default)]
+    pub fate: Fate,
+    /// The faults that had hit its process, and may make a correct node give up.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub faults: Vec<u64>,
     /// Its lines, quoted.
     pub quote: String,
     /// Whether a pattern of the definition tolerates it.
@@ -128,7 +138,7 @@ impl Note for CutShort {
 /// The failures in the nodes' logs. Recorded only if the system's definition has failure patterns.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct LogFailures {
-    /// How many failures no fault explains.
+    /// How many failures there were, apart from those of `lines` that have `after` or `under`.
     pub count: Option<u64>,
     #[serde(default)]
     pub lines: Vec<LoggedFailure>,
@@ -170,9 +180,23 @@ pub(crate) struct LoggedError {
 pub(crate) struct LoggedFailure {
     pub text: String,
     pub count: u64,
-    /// The fault that explains it.
+    /// Set if faults had hit its process that may make a correct node give up.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub after: Option<AfterFaults>,
+    /// The fault by which an earlier release excused it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub under: Option<String>,
+}
+
+/// What decides whether a fault caused a failure in a log.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct AfterFaults {
+    pub node: String,
+    pub faults: Vec<u64>,
+    /// The first such line.
+    pub line: String,
+    /// The errors of faults that it names.
+    pub errors: BTreeSet<FaultError>,
 }
 
 /// Older histories have the text alone.
@@ -183,17 +207,28 @@ enum StoredFailure {
     Group {
         text: String,
         count: Option<u64>,
+        after: Option<AfterFaults>,
         under: Option<String>,
     },
 }
 
 impl From<StoredFailure> for LoggedFailure {
     fn from(stored: StoredFailure) -> Self {
-        let (text, count, under) = match stored {
-            StoredFailure::Text(text) => (text, None, None),
-            StoredFailure::Group { text, count, under } => (text, count, under),
+        let (text, count, after, under) = match stored {
+            StoredFailure::Text(text) => (text, None, None, None),
+            StoredFailure::Group {
+                text,
+                count,
+                after,
+                under,
+            } => (text, count, after, under),
         };
         let count = count.unwrap_or(1);
-        LoggedFailure { text, count, under }
+        LoggedFailure {
+            text,
+            count,
+            after,
+            under,
+        }
     }
 }

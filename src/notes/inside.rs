@@ -16,6 +16,9 @@ pub(crate) struct FailedAssertion {
     pub place: String,
     /// The beginning of its details, as JSON. Empty if it has none.
     pub details: String,
+    /// Whether `crashes.tolerate` lets a node stop with it under a fault.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_tolerated: bool,
 }
 
 impl Note for FailedAssertion {

@@ -90,6 +90,7 @@ pub(crate) fn render(
         passages.extend([
             row.text(check_row(check, stated)),
             details.entries(check_details(check)),
+            row.entries(line_to_copy(check)),
         ]);
     }
     let off = OffChecks::besides(&report.checks, history);
@@ -310,13 +311,23 @@ pub(crate) fn check_row(check: &Check, stated: Option<&str>) -> String {
 }
 
 pub(crate) fn check_details(check: &Check) -> impl Iterator<Item = String> {
-    let hint = check.hint.iter();
+    let hint = check.hint.iter().filter(|hint| !hint.contains('\n'));
     let hint = hint.map(|hint| Cow::Owned(format!("hint: {hint}")));
     let details = check.details.iter().flat_map(|detail| detail.lines());
     details
         .map(Cow::Borrowed)
         .chain(hint)
         .map(|line| hanging(&" ".repeat(28), &line))
+}
+
+/// Returns a hint that ends with a line for the user to copy, which must not be wrapped.
+fn line_to_copy(check: &Check) -> Option<String> {
+    let (hint, line) = check.hint.as_ref()?.split_once('\n')?;
+    Some(format!(
+        "{}    {}\n",
+        hanging("  hint: ", hint),
+        one_line(line)
+    ))
 }
 
 /// Renders a row per injected or unavailable fault kind. Empty if there are none.

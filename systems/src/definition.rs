@@ -496,7 +496,7 @@ pub struct Documented {
 pub struct Crashes {
     /// Patterns for crashes that are counted but do not fail the run. They are matched against a
     /// crash's message and top stack frame, as the verdict prints them. For any other exit, they
-    /// are matched against the last log line.
+    /// are matched against the last log line, the last error and the status, such as `exit status 1`.
     pub tolerate: Vec<Pattern>,
 }
 

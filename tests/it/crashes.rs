@@ -1,4 +1,4 @@
-//! A crash is a failure with a name, unless a fault, a pattern or a restart policy covers it.
+//! A crash is a failure with a name, unless it names a fault's error or the definition tolerates it.
 
 use crate::disks::has_disks;
 use crate::support::flawed_store::{DEFINITION, FlawedStore, KILL, KILL_AND_END};
@@ -53,7 +53,7 @@ fn a_node_that_cannot_start_ends_the_run() {
 
 #[test]
 #[ignore = "slow, in CI"]
-fn what_is_tolerated_or_outlived_is_counted() {
+fn what_is_tolerated_or_caught_is_counted() {
     if !there_is("python3", "--version") {
         return;
     }
@@ -65,15 +65,9 @@ fn what_is_tolerated_or_outlived_is_counted() {
             "tolerated by the definition",
         ),
         (
-            "node.restart.when = 'on-failure'",
-            "crashes-once",
-            CRASH,
-            "tolerated by the restart policy",
-        ),
-        (
             "",
-            "races",
-            "DATA RACE, at main",
+            "recovers",
+            "panic: no leader, at main",
             "reported without an unexpected exit",
         ),
     ] {
@@ -85,16 +79,44 @@ fn what_is_tolerated_or_outlived_is_counted() {
     }
 }
 
+/// Runs the store, and again with the line that the verdict has printed in its definition.
+fn fails_until_declared(field: &str, fault: &str, flaw: &str, code: i32, headline: &str) {
+    let definition = format!("{DEFINITION}{field}\n");
+    let run = |definition: &str| FlawedStore::new(definition, fault).test("run --time 60s", flaw);
+    let output = run(&definition).expect(code);
+    let output = output.says(&[headline]);
+    let mut lines = output.stdout.lines().map(str::trim);
+    let line = lines.find(|line| line.starts_with("crashes.tolerate = "));
+    run(&(definition + line.unwrap()))
+        .expect(0)
+        .says(&["tolerated by the definition"]);
+}
+
 #[test]
 #[ignore = "slow, in CI"]
-fn a_disk_fault_justifies_a_panic_but_no_memory_error() {
+fn a_crash_counts_although_the_node_goes_on() {
+    if !there_is("python3", "--version") {
+        return;
+    }
+    let policy = "node.restart.when = 'on-failure'";
+    for (field, flaw, headline) in [
+        (policy, "crashes-once", "INVALID: n1 crashed: IndexError"),
+        ("", "loses-a-thread", "INVALID: n1 reported IndexError"),
+        ("", "races", "INVALID: n1 reported DATA RACE"),
+    ] {
+        fails_until_declared(field, KILL_AND_END, flaw, 1, headline);
+    }
+}
+
+#[test]
+#[ignore = "slow, in CI"]
+fn a_disk_fault_excuses_only_a_panic_that_names_its_error() {
     if !there_is("python3", "--version") || !has_disks() {
         return;
     }
-    let store = FlawedStore::new(
-        DEFINITION,
-        "fault = 'io-error'\noperation = 'write'\nafter = ['100 ok operations']\nfor = '1s'\nends_run = true",
-    );
+    let fault = "fault = 'io-error'\noperation = 'write'\nafter = ['100 ok operations']\nfor = '1s'\nends_run = true";
+    fails_until_declared("", fault, "panics", 3, "UNKNOWN: n1 crashed: panic");
+    let store = FlawedStore::new(DEFINITION, fault);
     let panic = "panic: cannot write the journal";
     store
         .campaign_says("", "none", panic)

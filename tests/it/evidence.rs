@@ -98,13 +98,13 @@ fn a_node_may_still_be_dying_when_its_fault_is_healed() {
                  \x20       try:\n\
                  \x20           real(file)\n\
                  \x20           break\n\
-                 \x20       except OSError:\n\
-                 \x20           has_failed = True\n\
-                 \x20           print('FATAL: no fsync', flush=True)\n\
+                 \x20       except OSError as error:\n\
+                 \x20           has_failed = error\n\
+                 \x20           print('FATAL: no fsync', error, flush=True)\n\
                  \x20           time.sleep(0.1)\n\
                  \x20   if has_failed:\n\
                  \x20       time.sleep(1.5)\n\
-                 \x20       print('FATAL: the last words', flush=True)\n\
+                 \x20       print('FATAL: the last words', has_failed, flush=True)\n\
                  \x20       os._exit(1)\n\
                  os.fsync = fsync\n";
     fs::write(

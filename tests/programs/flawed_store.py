@@ -40,6 +40,12 @@ def load():
         raise IndexError(f"no entry {time.time_ns()}")
     if flaw == "crashes-elsewhere" and life == 1:
         raise IndexError(f"no entry {time.time_ns()}")
+    if flaw == "loses-a-thread":
+        thread = threading.Thread(target=lambda: [].pop())
+        thread.start()
+        thread.join()
+    if flaw == "recovers":
+        complain("http: panic serving n2: no leader\ngoroutine 6:\nmain.load()\n\t/src/store.go:8")
     if flaw == "races":
         print("WARNING: DATA RACE\n  main.load()\n      /src/store.go:8 +0x30", file=sys.stderr)
 
@@ -61,10 +67,11 @@ def commit():
 def journal():
     try:
         Path("journal").write_text("entry")
-    except OSError:
+    except OSError as error:
         if flaw == "segfaults":
             ctypes.string_at(0)
-        print("panic: cannot write the journal", file=sys.stderr)
+        reason = "its index went back" if flaw == "panics" else error
+        print(f"panic: cannot write the journal: {reason}", file=sys.stderr)
         os._exit(2)
 
 

@@ -7,11 +7,12 @@ from pathlib import Path
 from antithesis.assertions import always
 
 while True:
+    details = {}
     try:
         is_written = Path("probe").write_text("x") == 1
-    except OSError:
-        is_written = False
-    always(is_written, "writes succeed", {})
+    except OSError as error:
+        is_written, details = False, {"error": str(error)}
+    always(is_written, "writes succeed", details)
     if not is_written and sys.argv[1] == "exit":
-        break
+        sys.exit(details["error"])
     time.sleep(0.02)

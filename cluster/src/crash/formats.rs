@@ -4,7 +4,9 @@ use std::sync::{LazyLock, OnceLock};
 
 use regex::bytes::{Captures, Regex, RegexBuilder, RegexSet, RegexSetBuilder};
 
-use super::{Class, Crash};
+use faults::kinds::FaultError::{Io, NoMemory, NoSpace};
+
+use super::{Class, Crash, errors_in};
 
 /// How much of a program ends with a report, from least to most.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -15,8 +17,12 @@ pub(crate) enum Reach {
     Caught,
     /// A sanitizer goes on, unless it was told to halt.
     Warning,
+    /// A Go panic that a handler recovered from and logged. The handler may then exit.
+    Recovered,
     /// It is printed alike whether or not the program caught it. Only an exit can tell.
     Unclear,
+    /// A Rust panic, which ends its thread unless it is caught. It is printed before that is decided.
+    Unwinding,
     Thread,
     Process,
 }
@@ -178,12 +184,14 @@ static GO_SIGNS: [(Pattern, Reach); 3] = [
     // Only the runtime names a signal, or an earlier panic.
     (pattern(r"^\[signal SIG|^\tpanic: |\A.* \[recovered"), Reach::Process),
     // A handler's stack still has the panic in it.
-    (pattern(r"^runtime/debug\.Stack\(|^\t.*\npanic\(|\A.*nil pointer dereference"), Reach::Unclear),
+    (pattern(r"^runtime/debug\.Stack\(|^\t.*\npanic\(|\A.*nil pointer dereference"), Reach::Recovered),
     (pattern(r"^goroutine \d"), Reach::Process),
 ];
 /// A traceback begins at the frame that caught the exception, or else at the outermost one.
 #[rustfmt::skip]
-static PYTHON_SIGNS: [(Pattern, Reach); 2] = [
+static PYTHON_SIGNS: [(Pattern, Reach); 3] = [
+    // This is how Python obeys SIGINT.
+    (pattern(r"^KeyboardInterrupt$"), Reach::Caught),
     (pattern(r"\A.*\n.* in (?:_run_module_as_main|_bootstrap(?:_inner)?)$"), Reach::Thread),
     (pattern(r"\A.*\n.* in <module>$"), Reach::Unclear),
 ];
@@ -195,12 +203,12 @@ const FIRST_LINE: &str = r"\A(.+)";
 pub(super) static FORMATS: [Format; 27] = [
     format(r"^panic: ", r"\A(.+?)(?: \[recovered.*\])?$", &GO, Reach::Unclear).unless(&GO_SIGNS),
     // A handler gives the panic and its stack to a logger, which puts its own prefix first.
-    format(r"\S.*\bpanic: ", r"\A.*?\b(panic: .+)\n+goroutine \d", &GO, Reach::Unclear),
+    format(r"\S.*\bpanic: ", r"\A.*?\b(panic: .+)\n+goroutine \d", &GO, Reach::Recovered),
     format(r"^(?:fatal error|SIG[A-Z]+): ", r"\A(.+)(?:\n\[signal (SIG\w+))?(?s:.*?)^goroutine ", &GO, Reach::Process),
-    format(r"http2?: panic serving ", r"serving \S+ (.+)", &GO, Reach::Unclear).labelled("panic:"),
+    format(r"http2?: panic serving ", r"serving \S+ (.+)", &GO, Reach::Recovered).labelled("panic:"),
     format(r"^WARNING: DATA RACE", r"(DATA RACE)", &GO, Reach::Warning),
 
-    format(r"thread '.*' (?:\(\d+\) )?panicked at |panicked at \S+\.rs:\d+:\d+:$", r"panicked at (?:'(.*?)(?:', \S+)?$|.*(?:\n(.*))?)", &RUST, Reach::Thread).labelled("panic:"),
+    format(r"thread '.*' (?:\(\d+\) )?panicked at |panicked at \S+\.rs:\d+:\d+:$", r"panicked at (?:'(.*?)(?:', \S+)?$|.*(?:\n(.*))?)", &RUST, Reach::Unwinding).labelled("panic:"),
     format(r"^fatal runtime error: |^memory allocation of \d+ bytes failed", FIRST_LINE, &RUST, Reach::Process),
 
     format(r":\d+: .*Assertion [`'].*' failed", r"(Assertion [`'].*' failed)", &NATIVE, Reach::Process),
@@ -281,10 +289,16 @@ impl Format {
         let class = match (class_of(message.trim()), reach) {
             (Class::Stop, Reach::Warning | Reach::AtExit) => Class::Warning,
             // The runtime has caught a nil pointer, and only a request has failed.
-            (Class::MemoryError, Reach::Thread | Reach::Unclear | Reach::Caught) => Class::Stop,
+            (Class::MemoryError, reach) if reach != Reach::Process && reach != Reach::Warning => {
+                Class::Stop
+            }
             (class, _) => class,
         };
-        let crash = Crash::new(&message, top.map(describe), class);
+        let mut crash = Crash::new(&message, top.map(describe), class);
+        // A message may go on for several lines. Frames and source code are indented.
+        let lines = text.get(..end)?.lines();
+        let unindented = lines.filter(|line| !line.starts_with([' ', '\t']));
+        crash.errors.extend(unindented.flat_map(errors_in));
         Some((crash, reach, text.get(end..)?))
     }
 }
@@ -332,14 +346,13 @@ fn describe(frame: &Captures<'_>) -> String {
 }
 
 pub(super) fn class_of(message: &str) -> Class {
-    static EXHAUSTION: Pattern = pattern(
-        r"(?i)out.?of.?memory|insufficient memory|cannot allocate memory|memory allocation of|bad_alloc|^MemoryError|no space left on device",
-    );
     static MEMORY: Pattern = pattern(
         r"SEGV|Segmentation fault|invalid memory address|^fatal.* stack overflow|use-after-|(?:Address|Memory)Sanitizer: [a-z]",
     );
     static HEAP: Pattern = pattern(HEAP_ERROR);
-    if EXHAUSTION.is_in(message) {
+    let errors = errors_in(message);
+    // SIGBUS may mean any error of the disk.
+    if errors.contains(&NoMemory) || errors.contains(&NoSpace) && !errors.contains(&Io) {
         Class::Exhaustion
     } else if MEMORY.is_in(message) || HEAP.is_in(message) {
         Class::MemoryError
@@ -380,9 +393,17 @@ pub(super) fn is_sequel(message: &str) -> bool {
     SEQUELS.is_in(message)
 }
 
+static VARIABLES: Pattern = pattern(r#"\B/[^\s:'",)]+|-?\b\w*\d\w*"#);
+
+/// Returns a regular expression that matches a message, whatever its numbers, ids and absolute paths.
+pub fn pattern_for(message: &str) -> String {
+    let constants = VARIABLES.regex().split(message.as_bytes());
+    let escaped = constants.map(|text| regex::escape(&String::from_utf8_lossy(text)));
+    Vec::from_iter(escaped).join(".*")
+}
+
 /// Replaces each number, address, id and absolute path of a message by `N`.
 pub fn without_variables(message: &str) -> String {
-    static VARIABLES: Pattern = pattern(r#"\B/[^\s:'",)]+|-?\b\w*\d\w*"#);
     // The length of a list varies too.
     static LISTS: Pattern = pattern(r"\bN(?:[ ,.:-]*N)+\b");
     LISTS.replaced(&VARIABLES.replaced(message, "N"), "N")

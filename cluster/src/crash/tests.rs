@@ -185,3 +185,86 @@ fn a_report_is_the_same_in_an_envelope() {
         assert_eq!(found("1", &logged), found("1", report));
     }
 }
+
+#[test]
+fn a_report_without_an_exit_tells_what_became_of_its_thread() {
+    let python = |frame, error| {
+        format!("Traceback (most recent call last):\n  File \"kv.py\", line 3, in {frame}\n{error}")
+    };
+    let java = "java.lang.IllegalStateException: gap\n\tat kv.Log.load(Log.java:3)";
+    let go = "no leader\ngoroutine 6 [running]:\nmain.put()\n\t/src/main.go:8 +0x25";
+    for (log, expected) in [
+        (python("_bootstrap_inner", "KeyError: 7"), Some(Fate::Died)),
+        (python("<module>", "KeyError: 7"), Some(Fate::Unseen)),
+        (python("<module>", "KeyboardInterrupt"), None),
+        (python("reply", "KeyError: 7"), None),
+        (
+            format!("Exception in thread \"raft\" {java}"),
+            Some(Fate::Died),
+        ),
+        (java.to_owned(), None),
+        (format!("panic: {go}"), Some(Fate::Died)),
+        (
+            format!("http: panic serving a:1: {go}"),
+            Some(Fate::Recovered),
+        ),
+        (format!("ERROR panic: {go}"), Some(Fate::Recovered)),
+        (
+            "thread 'a' panicked at a.rs:1:1:\ngap".to_owned(),
+            Some(Fate::Unseen),
+        ),
+    ] {
+        let mut reader = Reader::default();
+        let mut reports = Vec::from_iter(log.lines().flat_map(|line| reader.push(line, 0)));
+        reports.extend(reader.finish());
+        assert_eq!(reports.first().map(Report::fate), expected, "{log}");
+    }
+}
+
+#[test]
+fn only_the_report_itself_names_an_error() {
+    let stack = "\n\ngoroutine 6 [running]:\nmain.put()\n\t/src/main.go:8 +0x25";
+    let python = |link| {
+        format!(
+            "OSError: [Errno 5] Input/output error\n\n{link}\n\nTraceback (most recent call last):\n  \
+             File \"kv.py\", line 3, in <module>\n    assert error != EIO\nRuntimeError: no log"
+        )
+    };
+    let zap = r#"{"level":"panic","msg":"no log","error":"input/output error"}"#;
+    for (log, is_named) in [
+        (
+            format!(
+                "panic: write {}: input/output error{stack}",
+                "a/".repeat(200)
+            ),
+            true,
+        ),
+        (format!("{zap}\npanic: no log{stack}"), true),
+        (format!("{zap}\npanic: a gap{stack}"), false),
+        (
+            format!("panic: a gap{stack}\nsync: input/output error"),
+            false,
+        ),
+        (
+            python("The above exception was the direct cause of the following exception:"),
+            true,
+        ),
+        (
+            python("During handling of the above exception, another exception occurred:"),
+            false,
+        ),
+    ] {
+        let crash = Crash::of_exit(2, &last_report(log.lines()).unwrap().lines).unwrap();
+        assert_eq!(crash.named().contains(&FaultError::Io), is_named, "{log}");
+    }
+}
+
+#[test]
+fn the_pattern_for_a_crash_matches_it_and_no_other() {
+    let crashes = samples().filter_map(|(_, expected, _)| expected.split_once(": "));
+    for (_, crash) in crashes {
+        let pattern = regex::Regex::new(&pattern_for(crash)).unwrap();
+        assert!(pattern.is_match(&crash.replace('7', "123")), "{pattern}");
+        assert!(!pattern.is_match("panic: another bug, at main (a.go:1)"));
+    }
+}

@@ -6,7 +6,8 @@ use super::common::damage::{MILLION, POSITIONS_MAX, places, victims};
 use super::common::disks::{pattern_problem, range_problem};
 use super::common::processes::KEPT_DOWN;
 use super::common::{
-    About, Data, Draws, Effect, Family, FaultKind, Holds, InWalks, Needs, Processes, Site, Undo,
+    About, Data, Draws, Effect, Family, FaultError, FaultKind, Holds, InWalks, Needs, Processes,
+    Site, Undo,
 };
 use crate::aim::{Aim, Prepared, Role};
 use crate::target::{Damage, Name, Spot};
@@ -14,7 +15,7 @@ use crate::target::{Damage, Name, Spot};
 pub(super) const ABOUT: About = About {
     family: Family::Disk,
     needs: Needs::Disks,
-    processes: Processes::MayExit,
+    processes: Processes::MayExit(FaultError::Damage),
     data: Data::Corrupted,
     in_walks: InWalks::LeftOut("consensus assumes that synced data survives"),
     weights: &[],

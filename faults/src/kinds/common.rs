@@ -20,7 +20,7 @@ pub(crate) mod replacement;
 pub mod versions;
 
 pub(crate) use about::{About, Data, InWalks, Needs};
-pub use about::{Family, Processes};
+pub use about::{Family, FaultError, Processes};
 pub(crate) use draws::{Draws, cards};
 pub(crate) use effect::{Effect, leaf_values};
 pub(crate) use fault::{FaultKind, Site};

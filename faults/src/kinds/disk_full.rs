@@ -4,7 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::common::disks::TARGETS;
 use super::common::{
-    About, Data, Draws, Effect, Family, FaultKind, InWalks, Needs, Processes, Profile, Site, Undo,
+    About, Data, Draws, Effect, Family, FaultError, FaultKind, InWalks, Needs, Processes, Profile,
+    Site, Undo,
 };
 use crate::aim::{Aim, Prepared, Role};
 use crate::target::DiskRule;
@@ -12,7 +13,7 @@ use crate::target::DiskRule;
 pub(super) const ABOUT: About = About {
     family: Family::Disk,
     needs: Needs::Disks,
-    processes: Processes::MayExit,
+    processes: Processes::MayExit(FaultError::NoSpace),
     data: Data::Kept,
     in_walks: InWalks::Step(3),
     weights: &[(Profile::Disk, 1)],

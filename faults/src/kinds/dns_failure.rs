@@ -4,7 +4,8 @@ use histories::{Value, to_value};
 use serde::{Deserialize, Serialize};
 
 use super::common::{
-    About, Data, Draws, Effect, Family, FaultKind, InWalks, Needs, Processes, Site, Undo,
+    About, Data, Draws, Effect, Family, FaultError, FaultKind, InWalks, Needs, Processes, Site,
+    Undo,
 };
 use crate::aim::{Aim, Prepared, Role};
 use crate::target::NetworkAbility;
@@ -13,7 +14,7 @@ pub(super) const ABOUT: About = About {
     family: Family::Network,
     needs: Needs::Names,
     // A node may refuse to start while it cannot find its peers.
-    processes: Processes::MayExit,
+    processes: Processes::MayExit(FaultError::NoName),
     data: Data::Kept,
     in_walks: InWalks::Step(1),
     weights: &[],

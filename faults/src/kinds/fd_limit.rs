@@ -4,7 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::Kind;
 use super::common::{
-    About, Data, Draws, Effect, Family, FaultKind, InWalks, Needs, Processes, Profile, Site, Undo,
+    About, Data, Draws, Effect, Family, FaultError, FaultKind, InWalks, Needs, Processes, Profile,
+    Site, Undo,
 };
 use crate::aim::{Aim, Prepared, Role};
 use crate::target::Resource;
@@ -12,7 +13,7 @@ use crate::target::Resource;
 pub(super) const ABOUT: About = About {
     family: Family::Resource,
     needs: Needs::Limits,
-    processes: Processes::MayExit,
+    processes: Processes::MayExit(FaultError::NoDescriptors),
     data: Data::Kept,
     in_walks: InWalks::Step(1),
     weights: &[(Profile::Hostile, 1)],

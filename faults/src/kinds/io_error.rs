@@ -4,7 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::common::disks::{TARGETS, pattern_problem};
 use super::common::{
-    About, Data, Draws, Effect, Family, FaultKind, InWalks, Needs, Processes, Profile, Site, Undo,
+    About, Data, Draws, Effect, Family, FaultError, FaultKind, InWalks, Needs, Processes, Profile,
+    Site, Undo,
 };
 use crate::aim::{Aim, Prepared, Role};
 use crate::target::DiskOperation::{Fsync, Read, Rename, Write};
@@ -13,7 +14,7 @@ use crate::target::{DiskOperation, DiskRule};
 pub(super) const ABOUT: About = About {
     family: Family::Disk,
     needs: Needs::Disks,
-    processes: Processes::MayExit,
+    processes: Processes::MayExit(FaultError::Io),
     data: Data::Kept,
     in_walks: InWalks::Step(4),
     weights: &[(Profile::Disk, 1), (Profile::Explore, 1)],

@@ -1,7 +1,7 @@
 //! Checks the assertions that nodes and tests made through the Antithesis SDK.
 //!
 //! An SDK reports a failure once for each process, so its silence afterwards shows nothing. A failure
-//! is therefore tolerated only as the way in which a node stops, under a fault that excuses its exit.
+//! is therefore tolerated only as the way in which a node stops, because of a fault's error.
 
 mod sequel;
 
@@ -9,10 +9,13 @@ use std::collections::BTreeSet;
 
 use checkers::Verdict;
 use checkers::results::{Check, Concern};
+use cluster::crash::{errors_in, pattern_for};
+use faults::kinds::Kind;
 use histories::{Event, FaultSpan};
 
-use super::node_exits::may_end;
+use super::node_exits::tolerating;
 use super::{Checker, Method, Obligation, Scope};
+use crate::judge::crashes::cause::{Cause, is_in_force};
 use crate::judge::record::Record;
 use crate::notes::incidents::NodeExit;
 use crate::notes::inside::{Assertions, FailedAssertion};
@@ -62,11 +65,22 @@ impl<'a> Failure<'a> {
             ..FailedAssertion::default()
         });
         let (node, at_ns) = (&assertion.who, noted.time_ns);
-        let faults = lives
-            .faults
-            .iter()
-            .filter(|fault| may_end(fault, node, noted));
-        let sequels = faults.map(|fault| (fault, lives.sequel(node, at_ns, fault)));
+        let named = &errors_in(&assertion.message) | &errors_in(&assertion.details);
+        let faults = (lives.faults.iter()).filter(|fault| is_in_force(fault, node, noted));
+        let sequels = faults.filter_map(|fault| {
+            let sequel = lives.sequel(node, at_ns, fault);
+            // Only its healing tells whether a failpoint has crashed the node.
+            let is_armed =
+                fault.heal.is_none() && fault.kind.parse().is_ok_and(Kind::needs_failpoints);
+            match Cause::of(fault, node, &named) {
+                None => is_armed.then_some((fault, Sequel::Unclear)),
+                Some(Cause::Ordered) => Some((fault, Sequel::Exited)),
+                Some(Cause::Possible) if !assertion.is_tolerated => {
+                    Some((fault, sequel.min(Sequel::ExitedUnexplained)))
+                }
+                Some(_) => Some((fault, sequel)),
+            }
+        });
         Failure {
             at_ns,
             under: sequels.max_by_key(|(_, sequel)| *sequel),
@@ -110,7 +124,7 @@ impl<'a> Failure<'a> {
         let sequel = match sequel {
             Sequel::RanOn | Sequel::RunsOn => "the process ran on",
             Sequel::Unclear => "it is open whether the process would have run on",
-            Sequel::Exited => "the process exited",
+            Sequel::ExitedUnexplained | Sequel::Exited => "the process exited",
         };
         format!(
             "{} under fault {id} ({kind}), and {sequel}",
@@ -131,6 +145,15 @@ fn assertions(record: &Record<'_>) -> Option<Check> {
         .with_hint(
             "it was ended or restarted within a second; try that fault alone, earlier in the run",
         ),
+        (Some(first), _) if first.sequel() == Some(Sequel::ExitedUnexplained) => {
+            let why = "neither its message nor its details name the fault's error";
+            let pattern = pattern_for(&first.assertion.message);
+            Check::unknown(NAME, first.reason()).with_hint(tolerating(
+                why,
+                "crashes.tolerate",
+                &pattern,
+            ))
+        }
         (Some(first), _) => Check::invalid(NAME, first.reason())
             .with_hint("each program's lines are in the run directory, in its sdk.log"),
         (None, None) => Check::unknown(NAME, "the run ended before all assertions were read"),
@@ -199,11 +222,12 @@ mod tests {
 
     #[test]
     fn a_failure_is_excused_as_an_exit_is() {
-        let failed = "failed-assertion {:who :n1 :message :m :place :p :details :d}\n";
+        let failed = "failed-assertion {:who :n1 :message :m :place :p :details :EIO}\n";
         for (kind, node, crashed, is_late, expected) in [
             ("io-error", "n1", false, false, Valid),
             ("io-error", "n2", false, false, Invalid),
             ("io-error", "n1", false, true, Valid),
+            ("disk-full", "n1", false, false, Unknown),
             ("kill", "n1", false, false, Invalid),
             ("failpoint", "n1", true, false, Valid),
             ("failpoint", "n1", false, false, Invalid),

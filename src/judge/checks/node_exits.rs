@@ -1,24 +1,20 @@
-//! Checks that every node ran until it was killed or a fault justified its exit.
+//! Checks that every node ran until it was killed, or stopped for a declared reason or a fault's error.
 //!
-//! A crash is a violation. Any other exit gives `unknown`: the user must find out whether it was a
-//! bug or a lack of memory or disk space. Exits that a restart policy covers are only counted, unless
-//! they form a loop.
+//! `crashes.rs` classifies each exit and crash report. Plain exits that a restart policy covers are only
+//! counted, unless they form a loop.
 
 mod restarts;
 
 use checkers::Verdict;
 use checkers::results::Check;
 use checkers::results::Concern;
-use cluster::crash::Class;
-use faults::evidence::FailpointHit;
-use faults::kinds::Kind;
-use histories::{Event, FaultSpan, Point};
+use cluster::crash::{Class, Fate};
+use histories::{Event, FaultSpan};
 use indexmap::IndexMap;
 
 use super::{Checker, Method, Obligation, Scope};
 use crate::judge::crashes::{Incident, Standing};
 use crate::judge::record::Record;
-use crate::notes::Noted;
 use crate::units::amount;
 use restarts::Restarts;
 
@@ -32,9 +28,6 @@ pub(super) const CHECK: Checker = Checker {
     scope: Scope::WholeRun,
     method: Method::Read(node_exits),
 };
-
-/// The maximum delay between a node's exit and its detection.
-pub(crate) const NOTICED_LIMIT_NS: u64 = 1_000_000_000;
 
 /// How many different exits and reports are quoted with their lines.
 const QUOTED_MAX: usize = 5;
@@ -60,8 +53,8 @@ fn node_exits(record: &Record<'_>) -> Option<Check> {
     ) {
         (Some(crash), ..) => Check::invalid(NAME, crash.headline())
             .with_concern(Concern::Crash)
-            .with_hint(hint(crash)),
-        (_, Some(exit), _) => Check::unknown(NAME, exit.headline()).with_hint(hint(exit)),
+            .with_hint(hint(record, crash)),
+        (_, Some(exit), _) => Check::unknown(NAME, exit.headline()).with_hint(hint(record, exit)),
         (.., Some(reason)) => Check::unknown(NAME, reason),
         _ => Check::valid(NAME),
     };
@@ -84,23 +77,40 @@ pub(crate) fn blamed<'a>(nemesis: &[Event], faults: &'a [FaultSpan]) -> Option<I
     blamed.min_by_key(|incident| incident.standing)
 }
 
-fn hint(incident: &Incident<'_>) -> String {
-    let Some(crash) = &incident.note.crash else {
-        return "the node's logs are in the run directory".to_owned();
-    };
-    match (crash.class, incident.doubt) {
-        (Class::MemoryError, _) if crash.frame.is_none() => {
+fn hint(record: &Record<'_>, incident: &Incident<'_>) -> String {
+    let crash = incident.note.crash.as_ref();
+    let why = match (crash.map(|crash| crash.class), incident.fault) {
+        (Some(Class::MemoryError), _) if crash.is_some_and(|crash| crash.frame.is_none()) => {
             "no fault justifies a memory error; a build with -fsanitize=address names its line"
-                .to_owned()
+                .into()
         }
-        (Class::MemoryError, _) => "no fault justifies a memory error".to_owned(),
-        (Class::Exhaustion, _) => "see whether the machine lacked memory or disk space".to_owned(),
-        (_, Some(FaultSpan { id, kind, .. })) => {
-            format!("a correct node may stop too after fault {id} ({kind}); run without it to tell")
+        (Some(Class::MemoryError), _) => "no fault justifies a memory error".into(),
+        (Some(Class::Warning), _) => "no fault justifies a sanitizer's report".into(),
+        (_, Some(FaultSpan { id, kind, .. })) => format!(
+            "a correct node may stop after fault {id} ({kind}), but this one did not name that \
+             fault's error as its reason"
+        ),
+        (Some(Class::Exhaustion), _) => {
+            "see whether the machine lacked memory or disk space".into()
         }
-        _ => "a definition can tolerate an intentional crash: see `whitewater docs health`"
-            .to_owned(),
+        _ if incident.fate == Fate::Unseen => {
+            "the report does not show whether the program caught it".into()
+        }
+        _ => "the node's logs are in the run directory".to_owned(),
+    };
+    match incident
+        .pattern()
+        .filter(|_| record.conventions.has_client_settings)
+    {
+        Some(pattern) => tolerating(&why, "crashes.tolerate", &pattern),
+        None => why,
     }
+}
+
+/// Ends a hint with the line of a definition that lists this pattern.
+pub(super) fn tolerating(why: &str, field: &str, pattern: &str) -> String {
+    let patterns = toml::Value::from(vec![pattern]);
+    format!("{why}. If it is intended, declare it in the definition:\n{field} = {patterns}")
 }
 
 /// Describes each node's different incidents, the gravest first. Restarts have their own lines.
@@ -108,7 +118,7 @@ fn quotes(incidents: &[Incident<'_>]) -> Vec<String> {
     let mut different: IndexMap<_, (&Incident<'_>, u64)> = IndexMap::new();
     for incident in incidents
         .iter()
-        .filter(|incident| incident.note.restarted.is_none())
+        .filter(|incident| !incident.is_counted_as_restart())
     {
         let identity = (incident.standing != Standing::Failpoint).then(|| incident.identity());
         let key = (incident.standing, &incident.note.node, identity);
@@ -125,7 +135,10 @@ fn quotes(incidents: &[Incident<'_>]) -> Vec<String> {
                 // The stack of a panic that was asked for says nothing.
                 (Standing::Failpoint, _) => return format!("{node} exited {times} at a failpoint"),
                 (Standing::Pattern, _) => format!("{standing}: "),
-                (_, Some(FaultSpan { id, kind, .. })) => format!("under fault {id} ({kind}): "),
+                (Standing::Fault, Some(FaultSpan { id, kind, .. })) => {
+                    format!("under fault {id} ({kind}): ")
+                }
+                (_, Some(FaultSpan { id, kind, .. })) => format!("after fault {id} ({kind}): "),
                 _ => String::new(),
             };
             let is_new = incident.note.crash.is_none() || !quoted.contains(&identity);
@@ -141,83 +154,4 @@ fn quotes(incidents: &[Incident<'_>]) -> Vec<String> {
             }
         });
     lines.collect()
-}
-
-/// Returns whether a correct node may give up under this fault, at the time of a note.
-pub(crate) fn may_end<N>(fault: &FaultSpan, node: &str, noted: &Noted<N>) -> bool {
-    let Ok(kind) = fault.kind.parse::<Kind>() else {
-        return false;
-    };
-    let began = fault.begin.is_some_and(|begin| begin.index < noted.index);
-    let hit = fault.targets.iter().any(|target| **target == *node);
-    let is_in_force = |heal: Point| match kind.needs_failpoints() {
-        // Only its own crash is excused. What follows the restart is what it is after.
-        true => noted.index < heal.index && has_crashed(fault, node),
-        // Corruption outlasts its fault. For other faults, allow for the detection delay.
-        false => {
-            kind.damage_lasts() || noted.time_ns <= heal.time_ns.saturating_add(NOTICED_LIMIT_NS)
-        }
-    };
-    kind.may_excuse_exits() && hit && began && fault.heal.is_none_or(is_in_force)
-}
-
-/// Returns whether the evidence of a healed fault shows that it crashed the node at a failpoint.
-pub(crate) fn has_crashed(fault: &FaultSpan, node: &str) -> bool {
-    FailpointHit::on(node, &fault.heal_evidence).is_some_and(|it| it.crashed)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::judge::tests::verdict;
-
-    #[test]
-    fn an_exit_explained_by_a_fault_is_excused() {
-        for (kind, node, later_ms, expected) in [
-            ("io-error", "n1", 0, Verdict::Valid),
-            ("io-error", "n2", 0, Verdict::Unknown),
-            ("slow-fsync", "n1", 0, Verdict::Unknown),
-            ("io-error", "n1", 3_000, Verdict::Unknown),
-            ("bit-flip", "n1", 3_000, Verdict::Valid),
-            ("fd-limit", "n1", 0, Verdict::Valid),
-            ("memory-limit", "n1", 0, Verdict::Valid),
-            ("cpu-quota", "n1", 0, Verdict::Unknown),
-        ] {
-            let phase = |phase| format!("{kind} {{:id 1 :phase :{phase} :targets [:{node}]}}\n");
-            let fault = ["begin", "inject", "heal"].map(phase).concat();
-            let steps = format!("{fault}wait {later_ms}\nnode-exit {{:node :n1 :text :gone}}");
-            assert_eq!(verdict(NAME, &steps), Some(expected), "{steps}");
-        }
-    }
-
-    #[test]
-    fn a_node_that_is_no_member_yet_may_give_up_under_a_fault_but_not_crash() {
-        let begin =
-            |kind, id, more| format!("{kind} {{:id {id} :phase :begin :targets [:n1] {more}}}\n");
-        let (cut, replace) = (begin("partition", 1, ""), begin("replace", 2, ""));
-        let early_cut = begin("partition", 1, ":parameters {:first_start true}");
-        let crash = ":crash {:message :boom :class :stop}";
-        let healed = |ready| {
-            format!(
-                "{replace}replace {{:id 2 :phase :heal :targets [:n1] :evidence {{:n1 {{:ready {ready}}}}}}}\n{cut}"
-            )
-        };
-        for (faults, more, expected) in [
-            (healed(false), "", Verdict::Valid),
-            (
-                healed(false) + "role {:node :n1 :leads false}\n",
-                "",
-                Verdict::Unknown,
-            ),
-            (healed(true), "", Verdict::Unknown),
-            (early_cut.clone(), "", Verdict::Valid),
-            (early_cut, crash, Verdict::Invalid),
-            (replace.clone() + &cut, "", Verdict::Valid),
-            (replace, "", Verdict::Unknown),
-            (cut, "", Verdict::Unknown),
-        ] {
-            let steps = format!("{faults}node-exit {{:node :n1 :text :gone :code 1 {more}}}");
-            assert_eq!(verdict(NAME, &steps), Some(expected), "{steps}");
-        }
-    }
 }

@@ -9,7 +9,7 @@ use super::finding::Finding;
 use super::line::{Citation, Line};
 use super::scene::{ROLE_LAG_NS, Scene, begin_ns, hits, is};
 use crate::judge::checks::assertions::{self, Sequel};
-use crate::judge::checks::{drivers, node_exits, replicas};
+use crate::judge::checks::{drivers, logs, node_exits, replicas};
 use crate::notes::Note;
 use crate::notes::drivers::TestEnded;
 use crate::notes::ending::{Nodes, Recovery, Replicas};
@@ -86,7 +86,7 @@ pub(super) fn logged_failures(scene: &Scene<'_>) -> Vec<Finding> {
     let lines = noted
         .into_iter()
         .flat_map(|failures| failures.lines)
-        .filter(|line| line.under.is_none());
+        .filter(|line| logs::is_blamed(line, &scene.faults));
     Vec::from_iter(lines.map(|line| {
         let first = line.text.split(" | ").next().unwrap_or_default();
         let symptom = SymptomKind::LoggedFailure.with_site(constant_words(first));

@@ -78,7 +78,7 @@ impl Inside {
                 self.violation
                     .get_or_insert((assertions::NAME, failure.reason()));
             }
-            failure.sequel() != Some(Sequel::Exited)
+            failure.sequel() < Some(Sequel::ExitedUnexplained)
         });
     }
 }
@@ -113,7 +113,9 @@ mod tests {
                 |kind, id, phase| format!("{kind} {{:id {id} :phase :{phase} :targets [:n1]}}\n");
             let inject = |kind, id| phase(kind, id, "begin") + &phase(kind, id, "inject");
             let steps = words.split(' ').map(|word| match word {
-                "fail" => "failed-assertion {:who :n1 :message :m :place :p :details :d}\n".into(),
+                "fail" => {
+                    "failed-assertion {:who :n1 :message :m :place :p :details :EIO}\n".into()
+                }
                 "exit" => "node-exit {:node :n1 :text :gone}\n".into(),
                 "other-exit" => "node-exit {:node :n2 :text :gone}\n".into(),
                 "heal" => phase("io-error", 1, "heal"),

@@ -73,7 +73,11 @@ pub(super) fn check_row(check: &Check) -> Markup {
             td { (badge(check.verdict.as_str())) }
             td {
                 @if let Some(reason) = &check.reason { (reason) }
-                @if let Some(hint) = &check.hint { div.muted { "hint: " (hint) } }
+                @if let Some(hint) = &check.hint {
+                    @let (hint, line) = hint.split_once('\n').unwrap_or((hint, ""));
+                    div.muted { "hint: " (hint) }
+                    @if !line.is_empty() { div { code { (line) } } }
+                }
                 @if !check.details.is_empty() {
                     ul { @for line in check.details.iter().take(ROWS_MAX) { li.lines { (line) } } }
                 }

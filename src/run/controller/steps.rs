@@ -205,7 +205,7 @@ fn start_run_and_stop(
     run.note_beginning()?;
     run.note_events(recorder.clone());
     logs.record_failures(recorder.clone(), &clock);
-    exits.precede_by(logs.assertion_flusher());
+    exits.precede_by(logs.flusher());
     let mut injector = run.injector()?;
     let (stopped, unformed) = match run.disturb_first_start(&mut injector) {
         Ok(None) if let Some(boot) = &boot => (run.go_on_from_images(boot, injector), None),
@@ -235,7 +235,6 @@ fn start_run_and_stop(
         return Err(why.into());
     }
     let zero = clock.beginning();
-    exits.excuses.note_end(Instant::now());
     // The live check stops a run whose outage has no excuse.
     let is_stuck = run.has_stuck_node.load(Ordering::Relaxed)
         || run.had_long_outage.load(Ordering::Relaxed) && matches!(stopped, Ok(true));

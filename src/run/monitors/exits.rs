@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
+use cluster::crash::errors_in;
 use cluster::{NodeExit, RestartPolicy};
 use histories::Recorder;
 use parking_lot::Mutex;
@@ -107,11 +108,21 @@ impl Exits {
         let restart = definition
             .as_ref()
             .and_then(|definition| definition.node.restart);
-        let crash = exit.crash();
-        let last_words = crash
-            .as_ref()
-            .map(ToString::to_string)
-            .or_else(|| exit.last_lines.last().cloned());
+        let (crash, error) = (exit.crash(), exit.error());
+        let last_line = exit.last_lines.last().cloned().unwrap_or_default();
+        let mut last_errors = self.excuses.take_last_errors(&exit.node, Instant::now());
+        let descriptions = match &crash {
+            Some(crash) => {
+                // All that an abort without a report says is its last line.
+                let named = errors_in(&last_line);
+                last_errors.retain(|error| crash.frame.is_none() && named.contains(error));
+                vec![crash.to_string()]
+            }
+            None => {
+                let error = error.iter().map(ToString::to_string);
+                error.chain([last_line, exit.how()]).collect()
+            }
+        };
         let restart = restart.filter(|it| policy(*it).covers(exit.status));
         let mut early = self.early.lock();
         let version = self.versions.describe(&exit.node);
@@ -123,11 +134,12 @@ impl Exits {
             died_of: None,
             failed_starts: None,
             code: exit.status.code(),
-            is_tolerated: definition
-                .zip(last_words)
-                .is_some_and(|(definition, words)| is_tolerated(&definition, &words)),
+            is_tolerated: definition.is_some_and(|definition| {
+                (descriptions.iter()).any(|words| is_tolerated(&definition, words))
+            }),
             crash,
-            error: exit.error(),
+            error,
+            last_errors,
             restarted: restart.map(|it| Restarted {
                 loop_exits: it.loop_exits,
                 loop_gap_ms: it.delay_ms + it.stable_ms,
@@ -148,7 +160,7 @@ impl Exits {
             return;
         };
         let ordered = self.excuses.ordered_crash(&exit.node);
-        note.died_of = self.excuses.note_exit(&exit.node, Instant::now());
+        note.died_of = self.excuses.note_exit(&exit.node);
         if restart.is_none() && note.died_of.is_none() && !self.excuses.may_end(&exit.node) {
             note.failed_starts = self.starts.note_exit(&exit.node, Instant::now());
         }

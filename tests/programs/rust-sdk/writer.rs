@@ -13,10 +13,11 @@ fn main() {
         return;
     };
     loop {
-        let is_written = fs::write("probe", "x").is_ok();
-        assert_always!(is_written, "writes succeed", &json!({}));
-        if !is_written && reaction == "exit" {
-            return;
+        let error = fs::write("probe", "x").err().map(|error| error.to_string());
+        let details = json!({ "error": error });
+        assert_always!(error.is_none(), "writes succeed", &details);
+        if error.is_some() && reaction == "exit" {
+            return eprintln!("{details}");
         }
         thread::sleep(Duration::from_millis(20));
     }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
+
 use super::Profile;
 use crate::kinds::Kind;
 use crate::target::{NetworkAbility, Target, Treatment, Unavailable};
@@ -79,8 +81,8 @@ pub(crate) enum Needs {
 pub enum Processes {
     /// They keep running, and an exit is the system's failure.
     Untouched,
-    /// They keep running, but a correct node may give up and exit.
-    MayExit,
+    /// They keep running, but a correct node may give up because of this error.
+    MayExit(FaultError),
     /// They are stopped until healing.
     Paused,
     /// They are ended without warning, and stay down until healing.
@@ -89,6 +91,26 @@ pub enum Processes {
     ShutDown,
     /// They are ended at some moment, but run for a part of the fault.
     Interrupted,
+}
+
+/// An error that a fault makes a node meet.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum FaultError {
+    /// EIO.
+    Io,
+    /// ENOSPC.
+    NoSpace,
+    /// A failed allocation, or the kernel's kill for lack of memory.
+    NoMemory,
+    /// EMFILE.
+    NoDescriptors,
+    /// A failed lookup of a name.
+    NoName,
+    /// A peer that does not answer.
+    Unreachable,
+    /// A file that is corrupt, short or missing.
+    Damage,
 }
 
 /// What a fault does to the files of its targets, beyond what a kill does.
@@ -197,7 +219,15 @@ impl Kind {
     /// Returns whether a correct node may exit under this fault. A node should exit if it cannot
     /// write or its data is corrupt. It may have to if it runs out of memory or descriptors.
     pub fn may_end_nodes(self) -> bool {
-        self.processes() == Processes::MayExit || self.damage_lasts()
+        self.error().is_some()
+    }
+
+    /// Returns the error because of which a correct node may exit under this fault.
+    pub fn error(self) -> Option<FaultError> {
+        match self.processes() {
+            Processes::MayExit(error) => Some(error),
+            _ => self.damage_lasts().then_some(FaultError::Damage),
+        }
     }
 
     /// Returns whether a correct node may instead keep running, and refuse to serve until it is restarted.

@@ -20,6 +20,8 @@ pub(crate) enum Sequel {
     RunsOn,
     /// It was ended before it could exit, or an exit may have been that of another process.
     Unclear,
+    /// It exited by itself, but the assertion does not name the fault's error.
+    ExitedUnexplained,
     /// It exited by itself.
     Exited,
 }
@@ -34,10 +36,6 @@ pub(crate) struct Lives<'a> {
 impl Lives<'_> {
     /// Returns the sequel of a failure under `fault`.
     pub(super) fn sequel(&self, node: &str, failed_ns: u64, fault: &FaultSpan) -> Sequel {
-        if fault.kind.parse().is_ok_and(Kind::needs_failpoints) {
-            // It excuses only if it has crashed the process, which its healing tells.
-            return fault.heal.map_or(Sequel::Unclear, |_| Sequel::Exited);
-        }
         let hits = |other: &&FaultSpan| {
             other.inject.is_some() && other.targets.iter().any(|target| **target == *node)
         };

@@ -6,8 +6,7 @@ use checkers::results::{Check, Concern};
 use histories::FaultSpan;
 
 use super::NAME;
-use crate::judge::crashes::Incident;
-use crate::notes::incidents::NodeExit;
+use crate::judge::crashes::{Incident, Standing};
 use crate::units::{amount, span};
 
 const NS_PER_MS: u64 = 1_000_000;
@@ -36,17 +35,16 @@ struct Exits {
 impl Restarts {
     pub fn among(incidents: &[Incident<'_>], faults: &[FaultSpan]) -> Self {
         let mut restarts = Restarts::default();
-        for Incident {
-            note, at_ns, fault, ..
-        } in incidents
-        {
-            restarts.add(note, *at_ns, fault.is_some(), faults);
+        for incident in incidents {
+            restarts.add(incident, faults);
         }
         restarts
     }
 
     /// Takes in the next exit of the run, if a restart followed it.
-    fn add(&mut self, exit: &NodeExit, at_ns: u64, is_excused: bool, faults: &[FaultSpan]) {
+    fn add(&mut self, incident: &Incident<'_>, faults: &[FaultSpan]) {
+        let (exit, at_ns) = (&incident.note, incident.at_ns);
+        let is_excused = incident.standing >= Standing::Fault;
         let Some(restarted) = exit.restarted else {
             return;
         };
@@ -54,7 +52,10 @@ impl Restarts {
         exits.count += 1;
         exits.early += u64::from(restarted.is_early);
         exits.excused += u64::from(is_excused);
-        if exits.quoted.len() < QUOTED_MAX && !exits.quoted.contains(&exit.text) {
+        if incident.is_counted_as_restart()
+            && exits.quoted.len() < QUOTED_MAX
+            && !exits.quoted.contains(&exit.text)
+        {
             exits.quoted.push(exit.text.clone());
         }
         if restarted.is_early || is_excused {
@@ -131,7 +132,9 @@ mod tests {
         let step = |word| {
             let exit = |node, is_early| {
                 let policy = format!("{{:loop_exits 3 :loop_gap_ms 5000 :is_early {is_early}}}");
-                format!("node-exit {{:node :{node} :text :gone :restarted {policy}}}")
+                format!(
+                    "node-exit {{:node :{node} :text :gone :last_errors [:no-space] :restarted {policy}}}"
+                )
             };
             let fault = |kind, phase| format!("{kind} {{:id 1 :phase :{phase} :targets [:n1]}}");
             match word {

@@ -233,7 +233,7 @@ impl Run<'_> {
                     .iter()
                     .for_each(|node| self.starts.note_stop(node));
             }
-            self.excuses.note(fault, Instant::now(), |node| {
+            self.excuses.note(fault, |node| {
                 let places = self
                     .places()
                     .filter(|(system, at)| system.place(*at).name == node);

@@ -12,7 +12,9 @@ use regex::Regex;
 use serde::Deserialize;
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
+use systems::definition::Definition;
 
+use super::is_tolerated;
 use crate::notes::Note;
 use crate::notes::inside::{Assertion, Assertions, FailedAssertion};
 
@@ -58,6 +60,8 @@ enum AssertType {
 /// What the lines of all programs have told so far.
 #[derive(Default)]
 pub(super) struct Book {
+    /// The definition of each node.
+    pub definitions: BTreeMap<String, Arc<Definition>>,
     has_lines: bool,
     /// For each program that uses the SDK, whether it has declared an assertion.
     has_catalog: BTreeMap<String, bool>,
@@ -168,6 +172,8 @@ impl Book {
             let details = line.details.as_ref().map(|it| it.get());
             let failure = FailedAssertion {
                 who: who.to_owned(),
+                is_tolerated: (self.definitions.get(who))
+                    .is_some_and(|it| is_tolerated(it, &message)),
                 message: message.clone(),
                 place: cut(&place(&line.location), TEXT_CHARS_MAX),
                 details: cut(

@@ -1,18 +1,22 @@
 //! Collects the reports of crashes, data races and sanitizers in one log.
 
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Instant;
 
-use cluster::crash::{self, Class, Reader, Report};
+use cluster::crash::{self, Class, Fate, Reader, Report};
 use indexmap::IndexMap;
 use systems::definition::Definition;
 
+use super::Excuses;
 use crate::notes::incidents::LoggedCrash;
 use crate::units::ms;
 
-/// How many different reports of a log are kept, and how many more for memory errors, which decide
-/// the verdict.
+/// How many different reports of a log are kept. Graver ones have as much room again, and again.
 const KEPT_MAX: usize = 50;
+
+/// The milliseconds after which a line was read, and its offset.
+type Place = (u64, u64);
 
 /// Returns whether the definition tolerates the crash that `text` describes.
 pub fn is_tolerated(definition: &Definition, text: &str) -> bool {
@@ -21,12 +25,12 @@ pub fn is_tolerated(definition: &Definition, text: &str) -> bool {
 }
 
 pub(super) struct CrashReports {
-    node: String,
+    pub node: String,
     definition: Option<Arc<Definition>>,
-    reader: Reader,
+    reader: Reader<Place>,
     begun: Instant,
-    /// The first report of each identity, and how many there were.
-    found: IndexMap<String, (Report, u64)>,
+    /// The first report of each identity and fate after the same faults, and how many there were.
+    found: IndexMap<(String, Fate, Vec<u64>), (Report<Place>, u64)>,
 }
 
 impl CrashReports {
@@ -40,35 +44,49 @@ impl CrashReports {
         }
     }
 
-    pub fn read(&mut self, line: &str, now: Instant) {
-        let reports = self.reader.push(line, ms(now - self.begun));
-        self.keep(reports);
+    pub fn read(&mut self, line: &str, log: &Path, offset: u64, now: Instant, excuses: &Excuses) {
+        excuses.note_errors(&self.node, crash::errors_in(line), now);
+        let reports = self.reader.push(line, (ms(now - self.begun), offset));
+        self.keep(reports, log, excuses);
     }
 
-    fn keep(&mut self, reports: Vec<Report>) {
+    fn keep(&mut self, reports: Vec<Report<Place>>, log: &Path, excuses: &Excuses) {
         for report in reports {
-            let identity = report.crash.identity();
-            let room = KEPT_MAX * (1 + usize::from(report.crash.class == Class::MemoryError));
-            if self.found.len() < room || self.found.contains_key(&identity) {
-                self.found.entry(identity).or_insert((report, 0)).1 += 1;
+            let faults = excuses.faults_at(log, report.time.1);
+            let is_sure = matches!(report.crash.class, Class::MemoryError | Class::Warning);
+            let room = match report.fate() {
+                Fate::Recovered => KEPT_MAX,
+                _ if is_sure || faults.is_empty() => 3 * KEPT_MAX,
+                _ => 2 * KEPT_MAX,
+            };
+            let key = (report.crash.identity(), report.fate(), faults);
+            if self.found.len() < room || self.found.contains_key(&key) {
+                self.found.entry(key).or_insert((report, 0)).1 += 1;
             }
         }
     }
 
-    /// Returns the notes for the log of this name, with times from `zero`.
-    pub fn finish(mut self, log: &str, is_in_stream: bool, zero: Instant) -> Vec<LoggedCrash> {
+    /// Takes the end of the log.
+    pub fn end(&mut self, log: &Path, excuses: &Excuses) {
         let rest = self.reader.finish();
-        self.keep(rest);
-        let notes = self.found.into_values().map(|(report, count)| LoggedCrash {
+        self.keep(rest, log, excuses);
+    }
+
+    /// Returns the notes for the log of this name, with times from `zero`.
+    pub fn into_notes(self, log: &str, is_in_stream: bool, zero: Instant) -> Vec<LoggedCrash> {
+        let found = self.found.into_iter();
+        let notes = found.map(|((_, fate, faults), (report, count))| LoggedCrash {
             node: self.node.clone(),
             log: log.to_owned(),
             is_in_stream,
             count,
-            at_ms: report.time.saturating_sub(ms(zero - self.begun)),
+            at_ms: report.time.0.saturating_sub(ms(zero - self.begun)),
             quote: crash::quoted(&report.lines),
             is_tolerated: (self.definition.iter())
                 .any(|definition| is_tolerated(definition, &report.crash.to_string())),
             crash: report.crash,
+            fate,
+            faults,
         });
         notes.collect()
     }

@@ -99,6 +99,12 @@ impl Keeper {
                 events: definition.events.clone(),
             });
         let follower = Arc::new(Follower::new(followed.collect(), &plan.schedule));
+        for (definition, nodes, _) in &groups {
+            let defined = nodes
+                .iter()
+                .map(|node| (node.to_string(), definition.clone()));
+            follower.book.lock().definitions.extend(defined);
+        }
         let (begun, is_here) = (Instant::now(), plan.system.is_here());
         follower
             .traces
@@ -237,22 +243,13 @@ impl Keeper {
 
     /// Reads the assertions that were written until now, so that they precede the next event.
     pub fn flush_assertions(&self) {
-        self.assertion_flusher()();
+        flush(&self.logs, &self.excuses, &[Content::Sdk]);
     }
 
-    /// Returns a function that does so, for threads that cannot borrow the keeper.
-    pub fn assertion_flusher(&self) -> impl Fn() + use<> {
+    /// Returns a function that also reads the lines of the nodes, for threads that cannot borrow the keeper.
+    pub fn flusher(&self) -> impl Fn() + use<> {
         let (logs, excuses) = (Arc::clone(&self.logs), Arc::clone(&self.excuses));
-        move || {
-            for log in logs
-                .lock()
-                .iter_mut()
-                .filter(|log| log.search.content == Content::Sdk)
-            {
-                log.hurry();
-                log.poll(&excuses);
-            }
-        }
+        move || flush(&logs, &excuses, &[Content::Sdk, Content::Text])
     }
 
     /// Also watches the log files that the definition names.
@@ -327,8 +324,9 @@ impl Keeper {
             if log.end_bytes.is_some() && log.search.content == Content::Text || log.path.exists() {
                 log.search.read(&log.path, u64::MAX, &self.excuses);
             }
-            if let Some(reports) = log.search.crashes.take() {
-                crashes.extend(reports.finish(&log.search.name, log.end_bytes.is_some(), zero));
+            if let Some(mut reports) = log.search.crashes.take() {
+                reports.end(&log.path, &self.excuses);
+                crashes.extend(reports.into_notes(&log.search.name, log.end_bytes.is_some(), zero));
                 let unread = log.search.unread();
                 cuts.extend(unread.map(|why| format!("not all was searched for crashes in {why}")));
             }
@@ -372,7 +370,7 @@ impl Keeper {
             errors: (!errors.is_empty()).then_some(LogErrors(errors)),
             events: self.follower.to_notes(unread(Content::Text)),
             assertions: self.follower.book.lock().to_note(unread(Content::Sdk)),
-            failures: Search::to_note(logs.iter().map(|log| &log.search), &self.excuses),
+            failures: Search::to_note(logs.iter().map(|log| &log.search)),
             traces: self
                 .follower
                 .traces
@@ -383,6 +381,13 @@ impl Keeper {
             crashes,
             cuts,
         }
+    }
+}
+
+fn flush(logs: &Mutex<Vec<Log>>, excuses: &Excuses, contents: &[Content]) {
+    for log in (logs.lock().iter_mut()).filter(|log| contents.contains(&log.search.content)) {
+        log.hurry();
+        log.poll(excuses);
     }
 }
 

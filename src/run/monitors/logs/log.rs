@@ -246,7 +246,7 @@ mod tests {
             fs::write(&file, text).unwrap();
             log.poll(&Excuses::default());
         }
-        let found = Search::to_note([&log.search].into_iter(), &Excuses::default()).unwrap();
+        let found = Search::to_note([&log.search].into_iter()).unwrap();
         assert_eq!(found.count, Some(1));
         assert!(
             found.lines[0].text.starts_with("log:2: panic: a gap"),

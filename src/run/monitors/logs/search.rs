@@ -1,23 +1,22 @@
 //! Searches one log for the failures that the system's definition names, and passes its lines on.
 
-use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Instant;
 
+use cluster::crash::errors_in;
 use faults::Name;
 use systems::definition::Definition;
 
 use super::crashes::CrashReports;
 use super::errors::Errors;
 use super::events::Follower;
-use super::excuses::Cover;
 use super::{Excuses, LINE_CHARS_MAX};
-use crate::notes::incidents::{LogFailures, LoggedFailure};
+use crate::notes::incidents::{AfterFaults, LogFailures, LoggedFailure};
 
-/// How many different failures of one log are listed.
+/// How many different failures of one log are listed, after the same faults.
 const LISTED_MAX: usize = 20;
 /// A longer line is searched in pieces.
 const LINE_BYTES_MAX: u64 = 64 * 1024;
@@ -48,8 +47,6 @@ pub(super) struct Search {
     /// The number of complete lines before the offset.
     lines: u64,
     failures: Failures,
-    /// The number of failures, by the excuse that they may have.
-    counts: BTreeMap<Option<Cover>, u64>,
     /// Why a part of the log was not searched.
     unread: Option<String>,
 }
@@ -202,16 +199,22 @@ impl Search {
                 }
             }
             if let Some(crashes) = &mut self.crashes {
-                crashes.read(&line, now);
+                crashes.read(&line, path, self.offset, now, excuses);
             }
             if let Some(errors) = &mut self.errors {
                 errors.read(&line, self.lines + 1, now);
             }
             if (self.definition.as_ref()).is_some_and(|it| it.logs.is_failure(&line)) {
-                let under = excuses.note_failure(path, self.offset);
-                *self.counts.entry(under).or_default() += 1;
+                let faults = excuses.faults_at(path, self.offset);
+                let node = self.crashes.as_ref().filter(|_| !faults.is_empty());
+                let after = node.map(|reports| AfterFaults {
+                    node: reports.node.clone(),
+                    faults,
+                    line: text(),
+                    errors: errors_in(&line),
+                });
                 self.failures
-                    .add(&format!("{}:{}", self.name, self.lines + 1), &text(), under);
+                    .add(&format!("{}:{}", self.name, self.lines + 1), &text(), after);
             } else if self.failures.awaits_context {
                 self.failures.add_context(&text());
             }
@@ -223,22 +226,18 @@ impl Search {
     }
 
     /// Returns the note for these searches, or `None` if they had no patterns.
-    pub fn to_note<'a>(
-        all: impl Iterator<Item = &'a Search>,
-        excuses: &Excuses,
-    ) -> Option<LogFailures> {
+    pub fn to_note<'a>(all: impl Iterator<Item = &'a Search>) -> Option<LogFailures> {
         let all: Vec<&Search> = all.filter(|it| it.definition.is_some()).collect();
         all.first()?;
-        let counts = all.iter().flat_map(|it| &it.counts);
-        let blamed = counts.filter(|(cover, _)| cover.and_then(|it| excuses.name(it)).is_none());
-        let count: u64 = blamed.map(|(_, count)| count).sum();
+        let count = all.iter().map(|it| it.failures.blamed).sum();
         let lines = all
             .iter()
             .flat_map(|it| &it.failures.all)
             .map(|it| LoggedFailure {
                 text: it.text.clone(),
                 count: it.count,
-                under: it.key.1.and_then(|cover| excuses.name(cover)),
+                after: it.after.clone(),
+                under: None,
             });
         let unread = all.iter().filter_map(|it| it.unread());
         Some(LogFailures {
@@ -254,8 +253,9 @@ impl Search {
 struct Failure {
     /// The first one's location, its line, and the next line, which often has a panic's message.
     text: String,
-    /// The grouping key: the line without digits, and the excuse that it may have.
-    key: (String, Option<Cover>),
+    /// The grouping key: the line without digits, and the faults that had hit its process.
+    key: (String, Vec<u64>),
+    after: Option<AfterFaults>,
     count: u64,
 }
 
@@ -263,22 +263,28 @@ struct Failure {
 #[derive(Debug, Default)]
 struct Failures {
     all: Vec<Failure>,
+    /// How many came after no fault, or found no room in the list.
+    blamed: u64,
     /// Whether the previous line started a new group.
     awaits_context: bool,
 }
 
 impl Failures {
     /// Adds a line that matches a failure pattern.
-    fn add(&mut self, place: &str, line: &str, under: Option<Cover>) {
-        let key = (line.replace(|c: char| c.is_ascii_digit(), ""), under);
+    fn add(&mut self, place: &str, line: &str, after: Option<AfterFaults>) {
+        let faults = Vec::from_iter(after.iter().flat_map(|it| it.faults.clone()));
+        let key = (line.replace(|c: char| c.is_ascii_digit(), ""), faults);
         let group = self.all.iter().position(|failure| failure.key == key);
-        self.awaits_context = group.is_none() && self.all.len() < LISTED_MAX;
+        let alike = (self.all.iter()).filter(|failure| failure.key.1 == key.1);
+        self.awaits_context = group.is_none() && alike.count() < LISTED_MAX;
+        self.blamed += u64::from(after.is_none() || group.is_none() && !self.awaits_context);
         if let Some(at) = group {
             self.all[at].count += 1;
         } else if self.awaits_context {
             self.all.push(Failure {
                 text: format!("{place}: {line}"),
                 key,
+                after,
                 count: 1,
             });
         }
@@ -287,6 +293,10 @@ impl Failures {
     /// Appends a non-matching line to the group that the previous line started, if any.
     fn add_context(&mut self, line: &str) {
         if let (true, Some(last)) = (self.awaits_context && !line.is_empty(), self.all.last_mut()) {
+            // A Rust panic has its message on the next line.
+            if let Some(after) = last.after.as_mut().filter(|it| it.line.ends_with(':')) {
+                after.errors.extend(errors_in(line));
+            }
             last.text.push_str(" | ");
             last.text.push_str(line);
         }
@@ -306,7 +316,19 @@ mod tests {
         failures.add_context("stack backtrace:");
         failures.add("log:9", "thread 8 panicked", None);
         failures.add_context("the log has a gap");
-        failures.add("log:12", "thread 9 panicked", Some(Cover::default()));
+        let after = AfterFaults {
+            node: "n1".into(),
+            faults: vec![1],
+            line: "thread 9 panicked:".into(),
+            errors: [].into(),
+        };
+        failures.add("log:12", "thread 9 panicked", Some(after));
+        failures.add_context("EIO");
+        assert_eq!(failures.blamed, 2);
+        assert_eq!(
+            failures.all[1].after.as_ref().unwrap().errors,
+            errors_in("EIO")
+        );
         let groups: Vec<(&str, u64)> = failures
             .all
             .iter()
@@ -316,7 +338,7 @@ mod tests {
             groups,
             [
                 ("log:1: thread 7 panicked | the log has a gap", 2),
-                ("log:12: thread 9 panicked", 1)
+                ("log:12: thread 9 panicked | EIO", 1)
             ]
         );
     }
@@ -331,7 +353,7 @@ mod tests {
         let mut search = Search::new("log".to_owned(), Some(toml::from_str(&definition).unwrap()));
         search.read(file.path(), 5, &Excuses::default());
         assert_eq!(
-            (search.offset, search.counts.len()),
+            (search.offset, search.failures.blamed),
             (4 + LINE_BYTES_MAX, 0)
         );
         search.read(file.path(), u64::MAX, &Excuses::default());
