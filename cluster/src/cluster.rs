@@ -140,6 +140,8 @@ pub struct Cluster {
     network: Option<Network>,
     /// The network of plain mode, or why there is none.
     relay: Result<Relay, Unavailable>,
+    /// Without that, a relay that only confines the nodes' ports.
+    confinement: Option<Relay>,
     /// The same nodes, in a deterministic run.
     simulated: Option<Simulated>,
     /// Whether nodes have FUSE disks, or why not.
@@ -205,6 +207,8 @@ impl Cluster {
                 None
             }
         };
+        let confines = network.is_none() && matches!(options.relaying, Relaying::Confining(_));
+        let confinement = confines.then(|| Relay::confine(&addresses)).transpose()?;
         let relay = match (&network, options.relaying) {
             (None, Relaying::On) => Ok(Relay::start(
                 &addresses,
@@ -213,10 +217,11 @@ impl Cluster {
                 &options.common_ports,
                 options.spares_clients,
             )?),
-            (_, Relaying::Impossible(why)) => Err(why),
+            (_, Relaying::Impossible(why) | Relaying::Confining(Some(why))) => Err(why),
             _ => Err(target::no_relay()),
         };
-        let entrance = |name: &str| entrance(network.as_ref(), relay.as_ref().ok(), name);
+        let holder = relay.as_ref().ok().or(confinement.as_ref());
+        let entrance = |name: &str| entrance(network.as_ref(), holder, name);
         let (janitor, token) = match addresses.mode() {
             Mode::Sandbox => (None, std::env::var(TOKEN).ok()),
             Mode::Plain => {
@@ -247,6 +252,7 @@ impl Cluster {
             addresses,
             network,
             relay,
+            confinement,
             clock_keeper: Keeper::default(),
             clocks_tried: OnceLock::new(),
             boots_tried: OnceLock::new(),
@@ -343,7 +349,8 @@ impl Cluster {
 
     /// Returns the entrance to the clients' host.
     pub fn clients_entrance(&self) -> Entrance {
-        entrance(self.network.as_ref(), self.relay.as_ref().ok(), CLIENTS)
+        let holder = self.relay.as_ref().ok().or(self.confinement.as_ref());
+        entrance(self.network.as_ref(), holder, CLIENTS)
     }
 
     /// Returns the entrance to the control host, which reaches every node despite partitions.

@@ -274,16 +274,29 @@ fn heartbeats_on_ipv6_are_cut() {
 
 #[test]
 #[ignore = "slow, in CI"]
-fn plain_starts_no_relay_unless_a_network_fault_is_named() {
+fn plain_relays_nothing_unless_a_network_fault_is_named() {
     let Some(machine) = Machine::with_peers() else {
         return;
     };
-    let output = machine.run_peers("sudo", "--plain").expect(0);
-    assert!(!output.stderr.contains("under the relay"), "{output}");
-    output.says(&["this run has no relay"]);
+    (machine.run_peers("tcp", "--plain").expect(0)).says(&["this run has no relay"]);
+    (machine.run_peers("sudo", "--plain").expect(0)).says(&["starting it again without"]);
     let scenario = "--scenarios deposed-leader --bug stale-read --nodes 3 --rate 300";
     let campaign = "campaign --plain --runs 5 --run-time 5s --fail-fast --replays 0 --explain 0%";
     (machine.whitewater(&format!("{campaign} {scenario}"))).expect(1);
+}
+
+#[test]
+fn a_wildcard_bind_that_cannot_be_confined_ends_the_run() {
+    let Some(machine) = Machine::with_peers() else {
+        return;
+    };
+    let binds = "import socket\nkept = socket.socket(type=socket.SOCK_DGRAM)\n\
+                 kept.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, b'lo')\n\
+                 kept.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)\nkept.bind(('', 7103))\n";
+    let program = include_str!("../programs/flawed_store.py");
+    machine.write("store.py", &(binds.to_owned() + program));
+    let line = "run --system ./peers.toml --nodes 1 --faults none --time 1s";
+    (machine.confined(&["--strict"], line).expect(4)).says(&["n1 serves on 0.0.0.0:7103"]);
 }
 
 #[test]

@@ -12,6 +12,7 @@
 
 mod caller;
 mod calls;
+mod confine;
 mod connection;
 mod leak;
 mod links;
@@ -59,6 +60,9 @@ pub enum Relaying {
     Unasked,
     /// It gets one.
     On,
+    /// It gets one that carries nothing, and only keeps the nodes' ports on the loopback interface.
+    /// Its faults are unavailable, for this reason or because none was asked for.
+    Confining(Option<Unavailable>),
     /// It would need one, and must do without.
     Impossible(Unavailable),
 }
@@ -86,7 +90,7 @@ impl Relaying {
 
     /// Returns the choice for a cluster whose traffic passes the relay by, for this reason.
     pub fn after_leak(cause: &str) -> Self {
-        Relaying::Impossible(only_in_sandbox(cause.into()))
+        Relaying::Confining(Some(only_in_sandbox(cause.into())))
     }
 }
 
@@ -109,6 +113,8 @@ struct Shared {
     links: Links,
     services: Mutex<Services>,
     sockets: Mutex<sockets::Sockets>,
+    /// The UDP sockets that are neither bound nor connected yet.
+    datagrams: Mutex<sockets::Sockets>,
 }
 
 impl Shared {
@@ -135,12 +141,27 @@ impl Relay {
         common_ports: &BTreeSet<u16>,
         spares_clients: bool,
     ) -> Result<Self, ClusterError> {
+        let links = Links::new(addresses.ports(), seed, spares_clients);
+        let services = Services::new(addresses, localhost, common_ports);
+        Self::serve(links, services, !localhost.is_empty())
+    }
+
+    /// Starts a relay without links. It moves wildcard binds, and all connections stay direct.
+    pub fn confine(addresses: &Addresses) -> Result<Self, ClusterError> {
+        let mut links = Links::new(addresses.ports(), 0, true);
+        links.are_absent = true;
+        let services = Services::new(addresses, &BTreeMap::new(), &BTreeSet::new());
+        Self::serve(links, services, false)
+    }
+
+    fn serve(links: Links, services: Services, holds_control: bool) -> Result<Self, ClusterError> {
         let runtime = super::links::runtime()?;
         let shared = Arc::new(Shared {
             runtime: runtime.handle().clone(),
-            links: Links::new(addresses.ports(), seed, spares_clients),
-            services: Mutex::new(Services::new(addresses, localhost, common_ports)),
+            links,
+            services: Mutex::new(services),
             sockets: Mutex::default(),
+            datagrams: Mutex::default(),
         });
         let ((stop, stopped), served) = (oneshot::channel(), Arc::clone(&shared));
         let serve = move || {
@@ -155,7 +176,7 @@ impl Relay {
         let thread = thread::Builder::new().name("relay".into()).spawn(serve);
         Ok(Relay {
             shared,
-            holds_control: !localhost.is_empty(),
+            holds_control,
             thread: Some((stop, thread.call("start the relay's thread")?)),
         })
     }
@@ -283,11 +304,13 @@ impl fmt::Debug for Gate {
 impl Gate {
     /// Holds the socket calls of this thread, and of all threads and programs that it starts.
     pub fn enter(&self) -> Result<(), SystemCall> {
-        let listener = Listener::install(calls::HELD).or_else(|error| match error {
+        let held = match self.shared.links.are_absent {
+            true => calls::HELD,
+            false => &[calls::HELD, calls::WATCHED].concat(),
+        };
+        let listener = Listener::install(held).or_else(|error| match error {
             // Without privileges, a filter must be out of reach of setuid programs.
-            Errno::EACCES => {
-                prctl::set_no_new_privs().and_then(|()| Listener::install(calls::HELD))
-            }
+            Errno::EACCES => prctl::set_no_new_privs().and_then(|()| Listener::install(held)),
             error => Err(error),
         });
         let listener = match listener {

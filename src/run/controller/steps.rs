@@ -126,6 +126,7 @@ fn start_run_and_stop(
     let nodes = served.map(System::client_nodes).unwrap_or_default();
     let groups: Vec<Group<'_>> = groups.iter().map(Group::new).collect::<Result<_>>()?;
     relaying::require_no_leak(plan, folder, &*backend)?;
+    relaying::require_confined(plan, mode, relaying, &*backend)?;
     let (available, unavailable) = setup::split_by_availability(plan, backend.target())?;
     for Group { system, .. } in &groups {
         setup::require_tools(plan, system)?;

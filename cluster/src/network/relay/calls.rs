@@ -20,6 +20,7 @@ use tokio::net::TcpListener;
 
 use super::Shared;
 use super::caller::{Address, Call};
+use super::confine;
 use super::connection::{self, Route};
 use super::leak::{Leak, check_destination, is_tcp};
 use super::links::Way;
@@ -33,13 +34,20 @@ use crate::process::owned;
 const RING_PARAMETERS_BYTES: usize = 120;
 
 pub(super) const HELD: &[Selector] = &[
-    // SOCK_STREAM is 1.
-    (libc::SYS_socket, Some((1, libc::SOCK_STREAM))),
+    // Each of these types is one bit.
+    (
+        libc::SYS_socket,
+        Some((1, libc::SOCK_STREAM | libc::SOCK_DGRAM)),
+    ),
     (libc::SYS_bind, None),
     (libc::SYS_listen, None),
     (libc::SYS_connect, None),
     (libc::SYS_getpeername, None),
-    // The rest are only watched for leaks. send(2) is sendto(2) without an address.
+];
+
+/// The calls that are held only to find leaks.
+pub(super) const WATCHED: &[Selector] = &[
+    // send(2) is sendto(2) without an address.
     (libc::SYS_sendto, Some((5, !0))),
     (libc::SYS_sendmsg, Some((2, libc::MSG_FASTOPEN))),
     (libc::SYS_io_uring_setup, None),
@@ -119,12 +127,15 @@ fn answer(shared: &Arc<Shared>, call: &Call) {
 
 fn socket(shared: &Shared, call: &Call) -> Result<Reply, Leak> {
     let [family, kind, protocol] = [0, 1, 2].map(|at| call.int(at));
-    let is_tcp = [libc::AF_INET, libc::AF_INET6].contains(&family)
-        && kind & !(libc::SOCK_NONBLOCK | libc::SOCK_CLOEXEC) == libc::SOCK_STREAM
-        && [0, libc::IPPROTO_TCP, libc::IPPROTO_MPTCP].contains(&protocol);
-    if !is_tcp {
-        return Ok(Reply::Proceed);
-    }
+    let is_ip = [libc::AF_INET, libc::AF_INET6].contains(&family);
+    let sockets = match (kind & !(libc::SOCK_NONBLOCK | libc::SOCK_CLOEXEC), protocol) {
+        _ if !is_ip => return Ok(Reply::Proceed),
+        (libc::SOCK_STREAM, 0 | libc::IPPROTO_TCP | libc::IPPROTO_MPTCP) => &shared.sockets,
+        (libc::SOCK_DGRAM, 0 | libc::IPPROTO_UDP) if shared.links.is_node(call.host) => {
+            &shared.datagrams
+        }
+        _ => return Ok(Reply::Proceed),
+    };
     let descriptors = call.descriptors()?;
     let protocol = Some(Protocol::from(protocol));
     let copy = match Socket::new(Domain::from(family), Type::from(kind), protocol) {
@@ -144,7 +155,7 @@ fn socket(shared: &Shared, call: &Call) -> Result<Reply, Leak> {
                 stage,
                 bound_by: None,
             };
-            shared.sockets.lock().0.insert(inode, made);
+            sockets.lock().0.insert(inode, made);
             Ok(Reply::Given)
         }
         // The caller is at its own limit of descriptors.
@@ -162,6 +173,9 @@ fn bind(shared: &Shared, call: &Call) -> Result<Reply, Leak> {
         }
         Address::Other => return Ok(Reply::Proceed),
     };
+    if let Some(bound) = confine::bind_datagrams(shared, call, asked)? {
+        return Ok(Reply::Return(bound));
+    }
     // A program may have tried this port with a socket that only our copy keeps open.
     shared.sockets.lock().release_closed();
     let (inode, this) = (call.inode()?, Some((call.site(), asked)));
@@ -198,7 +212,8 @@ fn listen(shared: &Shared, call: &Call) -> Result<Reply, Leak> {
     let Some(copy) = sockets.copy(inode) else {
         return Ok(Reply::Proceed);
     };
-    let listens = copy.listen(call.int(1));
+    let confined = confine::before_listening(shared, call, &copy);
+    let listens = confined.and_then(|()| copy.listen(call.int(1)));
     if listens.is_ok() {
         sockets.0.remove(&inode);
         let (real, mut services) = (local_address(&copy)?, shared.services.lock());
@@ -281,6 +296,7 @@ fn connect_without_copy(
     inode: u64,
     address: Address,
 ) -> Result<Reply, Leak> {
+    shared.datagrams.lock().0.remove(&inode);
     // Programs connect a second time to learn how the first has ended.
     let mut sockets = shared.sockets.lock();
     match sockets.0.get(&inode).map(|made| &made.stage) {

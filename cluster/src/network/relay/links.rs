@@ -43,6 +43,8 @@ impl Way {
 pub(super) struct Links {
     hosts: Vec<Port>,
     spares_clients: bool,
+    /// Whether no host has any.
+    pub are_absent: bool,
     seed: u64,
     zero: Instant,
     state: Mutex<State>,
@@ -94,6 +96,7 @@ impl Links {
         Links {
             hosts,
             spares_clients,
+            are_absent: false,
             seed,
             zero: Instant::now(),
             state: Mutex::default(),
@@ -110,7 +113,8 @@ impl Links {
     }
 
     fn has_links(&self, host: usize) -> bool {
-        self.is_node(host) || *self.hosts[host].name == *CLIENTS && !self.spares_clients
+        let is_reached_client = *self.hosts[host].name == *CLIENTS && !self.spares_clients;
+        !self.are_absent && (self.is_node(host) || is_reached_client)
     }
 
     /// Returns whether faults can come between two hosts.

@@ -90,6 +90,7 @@ pub(super) async fn release_closed_sockets(shared: &Shared) {
     loop {
         tokio::time::sleep(RELEASE_PERIOD).await;
         shared.sockets.lock().release_closed();
+        shared.datagrams.lock().release_closed();
     }
 }
 

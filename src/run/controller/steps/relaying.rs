@@ -1,5 +1,5 @@
-//! Whether a run in plain mode gets the relay for its network faults, and what happens if that does
-//! not suit the cluster.
+//! Whether a run in plain mode gets the relay, for its network faults or to confine its ports, and what
+//! happens if that does not suit the cluster.
 
 use std::fs;
 
@@ -7,6 +7,8 @@ use basics::Context;
 use cluster::Mode;
 use cluster::network::Relaying;
 use faults::kinds::{Family, Kind};
+use procfs::net::{TcpState, tcp, tcp6, udp, udp6};
+use procfs::process::{FDTarget, Process};
 
 use super::{first_start, setup};
 use crate::interrupt::STOP_FILE;
@@ -29,7 +31,13 @@ pub(super) fn attempt(
     run: impl Fn(&Relaying) -> Result<Notice, Failure>,
 ) -> Result<Notice, Failure> {
     let relaying = choose(plan, mode)?;
-    if relaying != Relaying::On || has_localhost(plan) {
+    let may_hinder = match relaying {
+        Relaying::On => !has_localhost(plan),
+        // It takes `sudo` from an ordinary user's nodes.
+        Relaying::Confining(_) => !nix::unistd::geteuid().is_root(),
+        _ => false,
+    };
+    if !may_hinder {
         return run(&relaying);
     }
     // A start that fails under faults cannot be repeated, since the history has begun by then.
@@ -46,8 +54,10 @@ pub(super) fn attempt(
     }
     // The live check is reading the history by now, so the run cannot begin anew.
     if folder.history_path(plan.history_format.into()).exists() {
-        failure.text += "\nthe nodes and clients ran under the relay of plain mode; --plain runs \
-                         without it, unless you name a network fault";
+        if relaying == Relaying::On {
+            failure.text += "\nthe nodes and clients ran under the relay of plain mode; with --plain \
+                             it carries no traffic, unless you name a network fault";
+        }
         return Err(failure);
     }
     let (nodes, kept) = (
@@ -81,6 +91,9 @@ fn choose(plan: &Plan, mode: Mode) -> Result<Relaying, Failure> {
     let is_wanted = backends::of(plan).wants_sandbox && (has_localhost(plan) || needs_relay(plan));
     let relaying = match is_wanted {
         true => Relaying::if_possible(),
+        false if may_bind_anything(plan) && Relaying::if_possible() == Relaying::On => {
+            Relaying::Confining(None)
+        }
         false => Relaying::Unasked,
     };
     // Otherwise, the nodes of runs side by side would answer each other's clients.
@@ -95,7 +108,7 @@ fn choose(plan: &Plan, mode: Mode) -> Result<Relaying, Failure> {
 }
 
 /// Returns whether the plan has a fault that the relay can inject. With `--plain`, the user must have
-/// asked for that fault: the relay costs speed, and takes `sudo` from the nodes.
+/// asked for that fault: carrying the traffic costs speed.
 fn needs_relay(plan: &Plan) -> bool {
     let kinds = || plan.faults.kinds.keys().copied();
     let others = Vec::from_iter(kinds().filter(|kind| kind.family() != Family::Network));
@@ -106,6 +119,50 @@ fn needs_relay(plan: &Plan) -> bool {
     };
     let mut relayed = kinds().filter(|kind| kind.needs_only_connections());
     relayed.any(|kind| plan.sandbox == SandboxMode::Auto || is_named(kind))
+}
+
+/// Returns whether other programs than Whitewater's own serve on this machine.
+fn may_bind_anything(plan: &Plan) -> bool {
+    let is_foreign = plan.system.definition.is_some()
+        || plan.system.binary.is_some()
+        || (plan.system.definition()).is_ok_and(|it| it.program.embedded.is_none());
+    is_foreign && backends::of(plan).wants_sandbox
+}
+
+/// Ends a run in plain mode if a node serves on all addresses, since the relay could not prevent it.
+pub(super) fn require_confined(
+    plan: &Plan,
+    mode: Mode,
+    relaying: &Relaying,
+    backend: &dyn Backend,
+) -> Result<(), Failure> {
+    /// From here on, the kernel chooses ports. The relay ties such a listener to the loopback interface.
+    const EPHEMERAL: u16 = 32_768;
+    if mode == Mode::Sandbox || !may_bind_anything(plan) {
+        return Ok(());
+    }
+    let is_held = matches!(relaying, Relaying::On | Relaying::Confining(_));
+    let tcp = [tcp(), tcp6()].into_iter().flatten().flatten();
+    let tcp = tcp.filter(|it| it.state == TcpState::Listen);
+    let tcp = tcp.map(|it| (it.inode, it.local_address, is_held));
+    let udp = [udp(), udp6()].into_iter().flatten().flatten();
+    let open = tcp.chain(udp.map(|it| (it.inode, it.local_address, true)));
+    let open = Vec::from_iter(open.filter(|(_, address, may_be_ephemeral)| {
+        address.ip().is_unspecified() && !(*may_be_ephemeral && address.port() >= EPHEMERAL)
+    }));
+    for node in &plan.system.nodes {
+        let processes = backend.pids(node).into_iter().flat_map(Process::new);
+        for file in processes.flat_map(|it| it.fd()).flatten().flatten() {
+            let is_this = |inode| matches!(file.target, FDTarget::Socket(it) if it == inode);
+            if let Some((_, address, _)) = open.iter().find(|it| is_this(it.0)) {
+                return Err(Failure::unavailable(format!(
+                    "{node} serves on {address}, where other machines can reach it, and plain mode \
+                     cannot confine it here (hint: make it bind {{node.ip}}, or run in the sandbox)"
+                )));
+            }
+        }
+    }
+    Ok(())
 }
 
 fn has_localhost(plan: &Plan) -> bool {
