@@ -34,10 +34,23 @@ pub(crate) fn jobs<'a>(
         )),
         (_, false) => Ok(1),
         (Some(jobs), true) => Ok(jobs),
+        (None, true) if plans.iter().any(|plan| shares_files(plan)) => Ok(1),
         // Each takes one processor, and no load changes it.
         (None, true) if are_deterministic => Ok(processors()),
         (None, true) => Ok((processors() / PROCESSORS_PER_RUN).max(1)),
     }
+}
+
+/// Returns whether the definition gives its nodes a fixed path, such as `/tmp/db-{node.id}.log`, at which
+/// runs side by side would meet. A file that exists already is taken for an input.
+fn shares_files(plan: &Plan) -> bool {
+    let system = (&plan.system.definition, &plan.system.options);
+    let text = serde_json::to_string(&system).unwrap_or_default();
+    let words = text.split(|it: char| it.is_whitespace() || "\"'\\=,:;>".contains(it));
+    let shared = ["/tmp/", "/var/tmp/", "/dev/shm/"];
+    let mut paths = words.filter(|word| shared.iter().any(|it| word.starts_with(it)));
+    // A deterministic run has a `/tmp` of its own.
+    plan.deterministic.is_none() && paths.any(|path| !Path::new(path).exists())
 }
 
 /// Counts only the processors that this process may use, by its affinity and its cgroup's quota.
@@ -53,6 +66,7 @@ pub(crate) fn can_pace<'a>(plans: impl IntoIterator<Item = &'a Plan>) -> bool {
             && plan.sandbox == SandboxMode::Auto
             && plan.maelstrom.is_none()
             && plan.deterministic.is_none()
+            && !shares_files(plan)
     };
     plans.into_iter().all(is_sandboxed) && gauge::is_possible()
 }
@@ -116,5 +130,24 @@ impl Ticks {
         let idle = (100 * now.idle.saturating_sub(self.idle))
             .checked_div(now.all.saturating_sub(self.all))?;
         Some(100_u64.saturating_sub(idle))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn runs_that_would_share_a_file_take_turns() {
+        for (option, expected) in [
+            ("--log=/tmp/db-{node.id}.log", true),
+            ("{data}/tmp/db.log", false),
+            ("/tmp/", false),
+        ] {
+            let mut plan = Plan::default();
+            plan.system.options.insert("a".into(), option.into());
+            assert_eq!(shares_files(&plan), expected, "{option}");
+            assert!(!expected || !can_pace([&plan]) && jobs(None, [&plan]).unwrap() == 1);
+        }
     }
 }
