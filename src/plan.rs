@@ -31,7 +31,7 @@ pub(crate) mod raft_groups;
 pub(crate) mod relocate;
 pub(crate) mod scenario_files;
 pub(crate) mod scenarios;
-mod secrets;
+pub(crate) mod secrets;
 mod short;
 #[cfg(test)]
 mod tests;

@@ -76,6 +76,7 @@ pub fn run(
     let mut plan = plan.clone();
     // The controller reports a secret that is missing.
     let _ = plan.system.find_secrets(&|_| None);
+    plan.hide_credentials();
     let folder = RunFolder::for_plan(store, &plan)?;
     let _claim = catalog::claim(folder.path());
     let _trace = cluster::trace::into_file(&folder.path().join(TRACE_FILE));

@@ -21,6 +21,7 @@ pub(crate) mod output;
 pub(crate) mod records;
 pub(crate) mod rewind;
 pub(crate) mod stack;
+pub(crate) mod withheld;
 use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -261,9 +262,9 @@ pub(crate) fn began(folder: &Path) -> Option<SystemTime> {
     humantime::parse_rfc3339(&format!("{year}-{month}-{day}T{hour}:{minute}:{second}Z")).ok()
 }
 
-/// Creates a folder in `store`, appending a number if the name is taken.
+/// Creates a private folder in `store`, appending a number if the name is taken.
 pub(crate) fn create_unique(store: &Path, name: &str) -> Result<PathBuf, StoreError> {
-    create_dir_all(store)?;
+    create_store(store)?;
     (1..=1_000)
         .map(|n| {
             store.join(if n == 1 {
@@ -272,7 +273,7 @@ pub(crate) fn create_unique(store: &Path, name: &str) -> Result<PathBuf, StoreEr
                 format!("{name}-{n}")
             })
         })
-        .find_map(|path| match fs::create_dir(&path) {
+        .find_map(|path| match private().create(&path) {
             Ok(()) => Some(Ok(path)),
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => None,
             Err(source) => Some(Err(StoreError::Io {
@@ -326,6 +327,26 @@ pub(crate) fn replace(folder: &Path, name: &str, contents: &[u8]) -> Result<(), 
     })
 }
 
+/// Creates a folder that only its user can enter, unless it exists. Its parents are ordinary.
+pub(crate) fn create_store(path: &Path) -> Result<(), StoreError> {
+    path.parent().map_or(Ok(()), create_dir_all)?;
+    let created = private().recursive(true).create(path);
+    created.map_err(|source| StoreError::Io {
+        action: "create",
+        path: path.to_owned(),
+        source,
+    })
+}
+
+/// Returns what creates folders that only their user can enter.
+pub(crate) fn private() -> fs::DirBuilder {
+    #[cfg_attr(not(unix), expect(unused_mut))]
+    let mut builder = fs::DirBuilder::new();
+    #[cfg(unix)]
+    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
+    builder
+}
+
 /// Creates a folder and its parents.
 pub fn create_dir_all(path: &Path) -> Result<(), StoreError> {
     fs::create_dir_all(path).map_err(|source| StoreError::Io {
@@ -364,6 +385,18 @@ mod tests {
         assert_ne!(first, second);
         assert_eq!(RunFolder::list(store.path()).expect("readable").len(), 2);
         assert_eq!(first.read_plan().expect("just written"), plan);
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn a_new_store_and_each_run_are_private() {
+        use std::os::unix::fs::MetadataExt;
+        let parent = tempfile::tempdir().unwrap();
+        let store = parent.path().join("a/runs");
+        let run = RunFolder::for_plan(&store, &Plan::default()).unwrap();
+        for path in [&store, run.path()] {
+            assert_eq!(path.metadata().unwrap().mode() & 0o777, 0o700);
+        }
     }
 
     #[test]

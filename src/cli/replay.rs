@@ -109,8 +109,12 @@ impl ProgramArgs {
         };
         let moved = relocate::find(plan, &places).map_err(Error::usage)?;
         moved.iter().for_each(tell_moved);
-        let stored = plan.system.options.clone();
         let typed = named_values("--system-option", &self.secrets, "e.g. password=VALUE")?;
+        let (sealed, typed): (BTreeMap<_, _>, _) =
+            (typed.into_iter()).partition(|(name, _)| plan.system.sealed.contains_key(name));
+        plan.unseal(&|name| sealed.get(name).cloned())?;
+        super::secrets::ask_for_sealed(plan)?;
+        let stored = plan.system.options.clone();
         plan.system.options.extend(typed);
         super::secrets::find(plan)?;
         if plan.system.options != stored {

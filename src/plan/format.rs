@@ -465,7 +465,10 @@ impl Plan {
     }
 
     pub(crate) fn parse(text: &str) -> Result<Self, PlanError> {
-        parse::toml(text)
+        let mut plan: Plan = parse::toml(text)?;
+        let unsealed = plan.unseal(&|_| None);
+        unsealed.map_err(|why| PlanError::new(why.to_string()))?;
+        Ok(plan)
     }
 
     /// Returns the header of its history, without the kinds of faults. Those depend on the machine.
@@ -498,10 +501,11 @@ impl Plan {
         }
     }
 
-    /// The plan as TOML.
+    /// The plan as TOML, with its credentials sealed.
     pub fn to_toml(&self) -> String {
         // TOML can always represent plain data with string keys. If that ever fails, the plan file
         // holds the error.
-        toml::to_string(self).unwrap_or_else(|error| format!("# failed to write the plan: {error}"))
+        toml::to_string(&self.sealed().0)
+            .unwrap_or_else(|error| format!("# failed to write the plan: {error}"))
     }
 }

@@ -15,6 +15,7 @@ use crate::plan::PlanError;
 use crate::plan::drivers::TestPlan;
 use crate::plan::format::{Plan, SystemPlan};
 use crate::plan::model_program::ModelProgram;
+use crate::plan::secrets::spotting;
 
 /// The part of a run folder that has the copies, each under its whole original path.
 const COPIES: &str = "programs";
@@ -276,12 +277,17 @@ pub(crate) fn keep(plan: &Plan, run: &Path) {
     allow_to_run(&copies);
 }
 
-/// Returns whether a file has the value of a secret option, or is a private key.
+/// Returns whether a file has a secret, a private key or variables, any of which may be a credential.
 fn has_secret(file: &Path) -> bool {
     let bytes = fs::read(file).unwrap_or_default();
     let has = |text: &str| memchr::memmem::find(&bytes, text.as_bytes()).is_some();
     let is_key = bytes.starts_with(b"-----BEGIN ") && has("PRIVATE KEY-----");
-    is_key || basics::secrets::all().iter().any(|it| has(it))
+    let text = str::from_utf8(&bytes).unwrap_or_default();
+    let mut credentials = spotting::in_file(file, text).into_iter();
+    is_key
+        || spotting::has_variables(file, text)
+        || credentials.any(|it| !spotting::is_common(it))
+        || basics::secrets::all().iter().any(|it| has(it))
 }
 
 /// Returns whether everyone who reaches `here` may read a file. Run folders get published, and a key

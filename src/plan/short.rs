@@ -13,7 +13,7 @@ impl Plan {
     pub(crate) fn to_short_toml(&self) -> String {
         let short = || {
             let (mut own, usual) = (
-                Table::try_from(self).ok()?,
+                Table::try_from(self.sealed().0).ok()?,
                 Table::try_from(Plan::default()).ok()?,
             );
             own.remove("schedule");

@@ -71,7 +71,7 @@ pub(crate) fn create_folder(out: &Path, writes_junit: bool) -> Result<PathBuf, S
     let mut entries = out.read_dir().into_iter().flatten().flatten();
     let is_in_use = entries.any(|it| is_written(&it.file_name().to_string_lossy()));
     match (is_in_use, out.parent().zip(out.file_name())) {
-        (false, _) => store::create_dir_all(out).map(|()| out.to_owned()),
+        (false, _) => store::create_store(out).map(|()| out.to_owned()),
         (true, Some((parent, name))) => store::create_unique(parent, &name.to_string_lossy()),
         (true, None) => store::create_unique(out, "merged"),
     }

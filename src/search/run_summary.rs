@@ -25,6 +25,7 @@ use crate::plan::accepted::Accepted;
 use crate::plan::format::Plan;
 use crate::plan::images::Booted;
 use crate::plan::lacks::checks::OffCheck;
+use crate::plan::secrets::spotting::starred;
 use crate::report::text::not_tried;
 use crate::search::campaign::Detour;
 use crate::search::explain::{Explanation, Need};
@@ -550,10 +551,11 @@ pub(super) fn as_options(plan: &Plan) -> String {
         words.truncate(1);
     }
     let options = plan.system.options.iter();
-    words.extend(
-        options
-            .map(|(name, value)| format!("--system-option {name}={}", basics::shell_word(value))),
-    );
+    words.extend(options.map(|(name, value)| {
+        let option = starred(&format!("{name}={value}"));
+        let (name, value) = option.split_once('=').unwrap_or_default();
+        format!("--system-option {name}={}", basics::shell_word(value))
+    }));
     words.join(" ")
 }
 

@@ -20,6 +20,7 @@ use crate::error::{CallContext, SystemCall};
 use crate::mode::Mode;
 use crate::node::spec::{NodeCommand, User, WORKING_DIR};
 use crate::node::{held_calls, temporary};
+use crate::process::bundled::is_bundled;
 use crate::process::init::{self, Begin, Request};
 use crate::process::lifeline::{ChildEnd, Lifeline, inherit, inherited};
 use crate::process::namespaces::{make_mounts_private, mount_proc};
@@ -61,6 +62,12 @@ pub(crate) fn command(
     programs: &[NodeCommand],
 ) -> io::Result<Command> {
     let mut command = stage_command("node")?;
+    // The variables of a container are its image's, and meant for the node.
+    for (name, _) in std::env::vars_os().filter(|_| !is_bundled()) {
+        if basics::secrets::suggests_credential(&name.to_string_lossy()) {
+            command.env_remove(name);
+        }
+    }
     let mount = disk.map_or(NO_DISK.into(), |mount| mount.as_raw_fd().to_string());
     command
         .arg(lifeline.child_fd().to_string())

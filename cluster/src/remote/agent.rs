@@ -267,9 +267,14 @@ impl Agent {
                 answer(id, reset.map_err(Error::from));
             }
             Ask::Tail { from } => answer(id, self.tail(&from)),
-            Ask::Run { words, limit_ms } => {
+            Ask::Run {
+                words,
+                mut variables,
+                limit_ms,
+            } => {
+                variables.push((TOKEN.to_owned(), self.token.clone()));
                 let limit = Duration::from_millis(limit_ms);
-                answer(id, command::output(&words, limit, (TOKEN, &self.token)));
+                answer(id, command::output(&words, limit, variables));
             }
             Ask::Stop => answer(
                 id,

@@ -85,8 +85,20 @@ impl Shell {
     /// Runs a command and returns its standard output. Fails with a message unless it exits with
     /// status 0 within the limit.
     pub fn run(&self, words: &[String], limit_ms: u64) -> Result<String, String> {
+        self.run_with(words, Vec::new(), limit_ms)
+    }
+
+    /// Like [`Shell::run`], with these further variables.
+    #[doc(hidden)]
+    pub fn run_with(
+        &self,
+        words: &[String],
+        variables: Vec<(String, String)>,
+        limit_ms: u64,
+    ) -> Result<String, String> {
         let ask = Ask::Run {
             words: words.to_vec(),
+            variables,
             limit_ms,
         };
         let limit = Duration::from_millis(limit_ms);

@@ -18,12 +18,12 @@ const OUTPUT_BYTES_MAX: u64 = 1 << 20;
 /// The polling interval while waiting for the command to exit.
 const POLL: Duration = Duration::from_millis(2);
 
-/// Runs a command with one extra environment variable and returns its standard output. Fails with a
+/// Runs a command with extra environment variables and returns its standard output. Fails with a
 /// message unless it exits with status 0 within the limit.
 pub(super) fn output(
     words: &[String],
     limit: Duration,
-    (name, value): (&str, &str),
+    variables: Vec<(String, String)>,
 ) -> Result<String> {
     let (program, args) = words
         .split_first()
@@ -32,7 +32,7 @@ pub(super) fn output(
     let path = path.ok_or_else(|| Error::failed(format!("there is no program {program}")))?;
     let mut child = Command::new(path)
         .args(args)
-        .env(name, value)
+        .envs(variables)
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -96,15 +96,23 @@ mod tests {
             } else {
                 60_000
             };
-            let result =
-                output(&words, Duration::from_millis(limit_ms), ("A", "b")).map_err(String::from);
+            let result = output(
+                &words,
+                Duration::from_millis(limit_ms),
+                vec![("A".into(), "b".into())],
+            )
+            .map_err(String::from);
             match (result, expected) {
                 (Ok(result), Ok(expected)) => assert_eq!(result, expected),
                 (Err(result), Err(expected)) => assert!(result.contains(expected), "{result}"),
                 (result, expected) => panic!("{script}: {result:?}, not {expected:?}"),
             }
         }
-        let result = output(&["no-such-program".to_owned()], Duration::ZERO, ("A", "b"));
+        let result = output(
+            &["no-such-program".to_owned()],
+            Duration::ZERO,
+            vec![("A".into(), "b".into())],
+        );
         assert_eq!(
             result.unwrap_err().to_string(),
             "there is no program no-such-program"

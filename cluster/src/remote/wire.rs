@@ -77,7 +77,11 @@ pub(super) enum Ask {
     /// Reads each log from its offset in `from`. Returns [`Tail`].
     Tail { from: Vec<u64> },
     /// Runs a command, which must exit with status 0. Returns its standard output, as `String`.
-    Run { words: Vec<String>, limit_ms: u64 },
+    Run {
+        words: Vec<String>,
+        variables: Vec<(String, String)>,
+        limit_ms: u64,
+    },
     /// Stops the node permanently.
     Stop,
     /// Removes the leftovers of dead runs. Returns one [`Healed`] per run.

@@ -8,6 +8,7 @@ mod alike;
 mod client;
 mod file;
 mod layer;
+mod secrets;
 mod service;
 #[cfg(test)]
 mod tests;
@@ -86,9 +87,11 @@ pub(super) fn convert(
             text.push_str(&line(&key, &value));
         }
     }
+    text.extend(client.iter().flat_map(|client| ["\n", client]));
+    let options = compose.secrets.declare(&mut text, dir);
     Ok(Converted {
         has_client: client.is_some(),
-        text: text + "\n" + &client.unwrap_or_default(),
+        text: text + &options + if client.is_some() { "" } else { "\n" },
         remarks,
     })
 }

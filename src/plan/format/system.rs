@@ -63,6 +63,9 @@ pub struct SystemPlan {
     /// The values of the secret options.
     #[serde(skip)]
     pub(crate) secrets: Secrets,
+    /// The credentials that the plan has as `<secret:NAME>`, encrypted for the user who made it.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) sealed: BTreeMap<String, String>,
     /// Overrides for `[client.NAME]` in the system definition.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub client_options: BTreeMap<String, String>,
@@ -92,6 +95,7 @@ impl Default for SystemPlan {
             label: None,
             options: BTreeMap::new(),
             secrets: Secrets::default(),
+            sealed: BTreeMap::new(),
             client_options: BTreeMap::new(),
             here: None,
             definition: None,

@@ -52,7 +52,7 @@ fn follow(
 ) -> io::Result<()> {
     let mut command = Command::new(program);
     command.args([SUBCOMMAND, VERSION]).arg(folder.path());
-    command.envs(plan.system.secret_variables());
+    command.envs(plan.secret_variables());
     cluster::end_with_parent(&mut command);
     let mut child = command
         .stdin(Stdio::null())

@@ -32,7 +32,7 @@ pub(super) fn execute(
     watch: &mut dyn FnMut(&Notice),
 ) -> Option<(String, String)> {
     let args = [OsString::from(SUBCOMMAND), folder.path().into()];
-    let sandbox = Sandbox::new(args).env(plan.system.secret_variables());
+    let sandbox = Sandbox::new(args).env(plan.secret_variables());
     follow(sandbox, Some(Watchdog::new(plan)), watch)
 }
 

@@ -73,7 +73,11 @@ pub fn execute(plan: &Plan, folder: &RunFolder, mode: Mode, watch: &mut dyn FnMu
         let work = scope.spawn(move || {
             let name_gaps = |failure| disks::name_gaps(failure, plan, folder);
             let plan = plan.revealed().map_err(Failure::from);
-            let last = plan.and_then(|plan| {
+            let last = plan.and_then(|mut plan| {
+                folder.expect_secrets()?;
+                if mode == Mode::Plain {
+                    plan.system.draw_passwords();
+                }
                 relaying::attempt(&plan, folder, mode, &notifier, |relaying| {
                     start_run_and_stop(&plan, folder, mode, relaying, &notifier)
                 })

@@ -58,7 +58,7 @@ pub(crate) fn execute(
         variables: wanted
             .env
             .into_iter()
-            .chain(plan.system.secret_variables())
+            .chain(plan.secret_variables())
             .collect(),
         processor: claim.as_ref().map(|(processor, _)| *processor),
         limit_ms: ms(watchdog.hand_over()),

@@ -20,7 +20,7 @@ use walkdir::WalkDir;
 
 use crate::plan::format::SystemPlan;
 use crate::plan::programs;
-use crate::store::RunFolder;
+use crate::store::{self, RunFolder};
 
 /// A definition that sets this in `node.env` keeps the machine's temporary directory.
 const OPT_OUT: &str = "WHITEWATER_TEMPORARY";
@@ -124,9 +124,7 @@ impl Directories {
         };
         for parent in directories.all() {
             for path in group.nodes.iter().map(|node| parent.join(&**node)) {
-                // The mode of /tmp, since a node may change its user.
-                fs::create_dir_all(&path)
-                    .and_then(|()| fs::set_permissions(&path, Permissions::from_mode(0o1777)))
+                (store::private().recursive(true).create(&path))
                     .or_failed(format_args!("failed to create {}", path.display()))?;
             }
         }
@@ -204,19 +202,16 @@ fn is_suitable(parent: &Path) -> bool {
     parent.is_absolute() && bytes.len() <= PARENT_BYTES_MAX && !bytes.iter().any(is_separator)
 }
 
-/// Creates a directory that did not exist. Only digits differ between names, so that messages
+/// Creates a private directory that did not exist. Only digits differ between names, so that messages
 /// which quote a path still count as the same failure.
 fn create_numbered(parent: &Path) -> io::Result<PathBuf> {
     static NEXT_NUMBER: AtomicU64 = AtomicU64::new(1);
     for _ in 0..NAMES_MAX {
         let number = NEXT_NUMBER.fetch_add(1, Ordering::Relaxed);
         let path = parent.join(format!("ww-{}-{number}", process::id()));
-        match fs::create_dir(&path) {
+        match store::private().create(&path) {
             Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
-            Err(error) => return Err(error),
-            Ok(()) => {
-                return fs::set_permissions(&path, Permissions::from_mode(0o711)).map(|()| path);
-            }
+            created => return created.map(|()| path),
         }
     }
     Err(ErrorKind::AlreadyExists.into())
@@ -259,6 +254,11 @@ mod tests {
             parent.path().join(name)
         }));
         taken.iter().try_for_each(fs::create_dir).unwrap();
-        assert!(!taken.contains(&create_numbered(parent.path()).unwrap()));
+        let created = create_numbered(parent.path()).unwrap();
+        assert!(!taken.contains(&created));
+        assert_eq!(
+            created.metadata().unwrap().permissions().mode() & 0o777,
+            0o700
+        );
     }
 }

@@ -92,6 +92,7 @@ impl System {
         if let Some(path) = &program.path {
             main.program.clone_from(path);
         }
+        main.env.extend(self.named_credentials(&[]));
         if let Some(port) = self
             .definition
             .failpoints
@@ -115,6 +116,16 @@ impl System {
         let beside = self.steps(&self.definition.beside, at, program, &main.env)?;
         self.temporary.assign(&self.places[at].name, &mut main);
         self.as_user([vec![main], beside].concat())
+    }
+
+    /// Returns the credentials of our environment that the definition names, unless they are `given`.
+    /// Nodes inherit no others.
+    fn named_credentials(&self, given: &[Variable]) -> Vec<Variable> {
+        let is_named = |name: &str| {
+            basics::secrets::suggests_credential(name) && self.is_local && self.plan.names(name)
+        };
+        let variables = std::env::vars_os().filter(|it| it.0.to_str().is_some_and(is_named));
+        Vec::from_iter(variables.filter(|(name, _)| given.iter().all(|it| it.0 != *name)))
     }
 
     /// Returns where each node has the programs that a fault can hit alone.
@@ -206,6 +217,7 @@ impl System {
                 // The agent looks up the program.
                 false => program.into(),
             };
+            command.env.extend(self.named_credentials(inherited));
             for (name, value) in &step.env {
                 command.env.push((name.into(), scope.expand(value)?.into()));
             }

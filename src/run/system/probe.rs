@@ -64,7 +64,7 @@ enum Query {
     /// A command on this machine, with its own variables.
     Command(Vec<String>, Vec<Variable>),
     /// A command that runs in the node's container.
-    Remote(Shell, Vec<String>),
+    Remote(Shell, Vec<String>, Vec<(String, String)>),
     /// Words for the client program, about the node of this name.
     Client(Arc<Probers>, Box<ProgramOptions>, String, Vec<String>),
     /// The trace of the node of this name, and the port that shows that it still runs.
@@ -229,8 +229,9 @@ impl NodeProbe {
                 Query::Sql(connector, address("client"), asker, scope.expand(query)?)
             }
             Probe::Command(words) => {
+                let passwords = system.plan.password_variables();
                 if let Some(shell) = system.shell(at) {
-                    Query::Remote(shell.clone(), scope.expand_all(words)?)
+                    Query::Remote(shell.clone(), scope.expand_all(words)?, passwords)
                 } else {
                     let scope = scope
                         .clone()
@@ -241,6 +242,7 @@ impl NodeProbe {
                     }
                     let mut variables = system.temporary.variables(&system.place(at).name, &[]);
                     variables.extend(system.search_path().map(|path| ("PATH".into(), path)));
+                    variables.extend(passwords.into_iter().map(|it| (it.0.into(), it.1.into())));
                     Query::Command(words, variables)
                 }
             }
@@ -364,9 +366,9 @@ impl NodeProbe {
             Query::Client(probers, program, node, words) => {
                 probers.ask(program, node, words, limit_ms).await
             }
-            Query::Remote(shell, words) => {
-                let (shell, words) = (shell.clone(), words.clone());
-                let run = move || shell.run(&words, limit_ms);
+            Query::Remote(shell, words, variables) => {
+                let (shell, words, variables) = (shell.clone(), words.clone(), variables.clone());
+                let run = move || shell.run_with(&words, variables, limit_ms);
                 let result = tokio::task::spawn_blocking(run).await;
                 (result.or_failed("failed to ask")).and_then(|it| it.map_err(Error::failed))
             }

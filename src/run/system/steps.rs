@@ -16,8 +16,8 @@ use super::System;
 use super::probe::{NodeProbe, runtime};
 use crate::units::ms;
 
-/// A captured value of this length is taken for a secret. Masking a shorter one, such as an address
-/// or a number, would garble the logs.
+/// A captured value of this length is taken for a secret, whatever its name. Masking a shorter one, such
+/// as an address or a number, would garble the logs.
 const SECRET_BYTES_MIN: usize = 16;
 /// The time limit of a step that names none.
 const LIMIT_MS: u64 = 60_000;
@@ -99,8 +99,8 @@ impl System {
         });
         let owner = (step.nodes(moment) != On::First).then_some(&*self.places[at].name);
         for (name, value) in values.collect::<Result<Vec<_>>>()? {
-            if value.len() >= SECRET_BYTES_MIN {
-                basics::secrets::add(&value);
+            if value.len() >= SECRET_BYTES_MIN || basics::secrets::suggests_credential(name) {
+                crate::plan::secrets::hide(&value);
             }
             if let Some(captured) = &self.captured {
                 captured.insert(name, owner, value);

@@ -11,6 +11,7 @@ use super::options::CampaignArgs;
 use super::{Cell, PlanGenerator};
 use crate::plan::PlanError;
 use crate::plan::options::PlanArgs;
+use crate::plan::secrets::spotting::starred;
 
 const CELLS_MAX: usize = 1_000;
 /// The options of a cell besides those of a plan.
@@ -45,16 +46,17 @@ impl Request {
             _ => error,
         })?;
         // The summary is stored, so it gets no secret.
+        plan.hide_credentials();
         let mut options: Vec<String> = Vec::new();
         for word in &self.options {
             match plan.system.is_secret_word(word) {
                 true => drop(options.pop_if(|it| it == "--system-option")),
-                false => options.push(word.clone()),
+                false => options.push(starred(word)),
             }
         }
         let mut cell = Cell::new(plan, generator);
         let summary = &mut cell.summary;
-        summary.name += &basics::secrets::hide(&self.suffix);
+        summary.name += &starred(&self.suffix);
         summary.version = args.label.clone().unwrap_or(summary.version.clone());
         (summary.weight, summary.options) = (self.weight, options);
         Ok(cell)

@@ -7,6 +7,8 @@ use std::io::{self, BufReader, Read, Seek, Write};
 use std::path::{Component, Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
+use crate::store::withheld::Withheld;
+
 /// What all archives together may unpack, beyond their shares.
 const SPARE_BYTES: u64 = 1 << 30;
 /// An archive's share, as a multiple of its size.
@@ -207,7 +209,7 @@ fn write_sparse(
     file.set_len(length).map(|()| file)
 }
 
-/// Writes a folder as `.tar.gz`.
+/// Writes a folder as `.tar.gz`, without its withheld files.
 #[cfg(feature = "cloud")]
 pub(super) fn pack(folder: &Path, name: &str, out: &mut dyn Write) -> io::Result<()> {
     let mut tar = tar::Builder::new(flate2::write::GzEncoder::new(
@@ -216,14 +218,23 @@ pub(super) fn pack(folder: &Path, name: &str, out: &mut dyn Write) -> io::Result
     ));
     // Packed zeros earn the allowance that unpacking them takes. Holes would not.
     tar.sparse(false);
-    for path in files(folder)? {
+    for path in files(folder, Audience::Others)? {
         tar.append_path_with_name(folder.join(&path), Path::new(name).join(path))?;
     }
     tar.into_inner()?.finish().map(drop)
 }
 
-pub(super) fn copy(from: &Path, to: &Path) -> io::Result<()> {
-    files(from)?.iter().try_for_each(|name| {
+/// Whom a copy is for.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Audience {
+    /// It stays in the store, and is whole.
+    Owner,
+    /// It lacks the files that have a secret.
+    Others,
+}
+
+pub(super) fn copy(from: &Path, to: &Path, audience: Audience) -> io::Result<()> {
+    files(from, audience)?.iter().try_for_each(|name| {
         let mut file = File::open(from.join(name))?;
         write_sparse(&mut file, &to.join(name), |_, _| Ok(())).map(drop)
     })
@@ -244,13 +255,15 @@ pub(super) fn create(path: &Path) -> io::Result<File> {
 }
 
 /// Returns the relative paths of the regular files below a folder.
-fn files(folder: &Path) -> io::Result<Vec<PathBuf>> {
+fn files(folder: &Path, audience: Audience) -> io::Result<Vec<PathBuf>> {
+    let mut withheld = Withheld::default();
     let entries: Vec<_> = walkdir::WalkDir::new(folder)
         .into_iter()
         .collect::<Result<_, _>>()?;
     Ok(entries
         .iter()
         .filter(|it| it.file_type().is_file())
+        .filter(|it| audience == Audience::Owner || !withheld.has(it.path()))
         .filter_map(|it| Some(it.path().strip_prefix(folder).ok()?.to_owned()))
         .collect())
 }

@@ -7,7 +7,8 @@ use std::{fs, io};
 use checkers::Verdict;
 use serde_json::Value as Json;
 
-use super::{Sources, archives};
+use super::Sources;
+use super::archives::{self, Audience};
 use crate::report::replay_command;
 use crate::search::campaign::Summary;
 use crate::search::trials::MINIMAL_RUN;
@@ -40,7 +41,7 @@ pub(crate) fn collect_evidence(summary: &mut Summary, sources: &Sources, out: &P
     for (from, name) in examples.chain(undecided.zip((1..=UNDECIDED_MAX).map(|n| format!("U{n}"))))
     {
         let to = out.join(name);
-        match copy_run(&from, &to) {
+        match copy_for(Audience::Others, &from, &to) {
             Ok(()) => drop(copies.insert(from, to)),
             Err(error) => summary
                 .problems
@@ -63,7 +64,11 @@ pub(crate) fn collect_evidence(summary: &mut Summary, sources: &Sources, out: &P
 
 /// Copies a run's folder, with reports that name the copy.
 pub(crate) fn copy_run(from: &Path, to: &Path) -> io::Result<()> {
-    archives::copy(from, to)?;
+    copy_for(Audience::Owner, from, to)
+}
+
+fn copy_for(audience: Audience, from: &Path, to: &Path) -> io::Result<()> {
+    archives::copy(from, to, audience)?;
     readdress_reports(to).and(readdress_reports(&to.join(MINIMAL_RUN)))
 }
 

@@ -5,6 +5,7 @@ use std::fmt::Display;
 use basics::{Error, Result};
 
 use crate::plan::SandboxMode;
+use crate::plan::secrets::spotting::starred;
 use crate::search::campaign::Cell;
 use crate::search::campaign::options::{CampaignArgs, Engine};
 use crate::search::merge::objects;
@@ -55,11 +56,10 @@ pub(super) fn emit(
         Engine::Gitlab => include_str!("jobs/gitlab.yaml"),
         Engine::Parallel => include_str!("jobs/parallel.sh"),
     };
-    if (typed.iter()).any(|word| cells.iter().any(|it| it.plan.system.is_secret_word(word))) {
-        let error = refusal("the job would contain a secret option");
-        return Err(
-            error.with_hint("leave it out, and give the job the variable WHITEWATER_SECRET_NAME")
-        );
+    let is_declared = |word: &str| cells.iter().any(|it| it.plan.system.is_secret_word(word));
+    if (typed.iter()).any(|word| is_declared(word) || starred(word) != *word) {
+        let hint = "leave it out, and give the job the variable WHITEWATER_SECRET_NAME for an option with `secret = true`";
+        return Err(refusal("the job would contain a secret option").with_hint(hint));
     }
     let spread = &args.spread;
     let shards = spread.shards.or(spread.shard.map(|it| it.count));

@@ -32,9 +32,14 @@ pub struct SystemOption {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub env: Option<String>,
     /// The file to read the value from, such as `{here}/token`. Setting this makes the option
-    /// secret.
+    /// secret. If it has a line `NAME=VALUE` for the variable of `env`, only that value counts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
+    /// Whether the option is a password that gets a random value in each run whose nodes other
+    /// users can reach: in plain mode, on hosts and in containers. Commands of probes find it in
+    /// the variable `WHITEWATER_SECRET_NAME`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub random: bool,
     /// The allowed values. Each maps to a table of fields, which templates use as
     /// `{option.NAME.FIELD}`. A field that the chosen value does not define is empty.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]

@@ -11,6 +11,7 @@ use serde_json::Value as Json;
 use serde_yaml_ng::{Deserializer, Value as Yaml};
 
 use super::layer::Layer;
+use super::secrets::{self, Secrets};
 use super::variables::{Scope, Variables};
 
 /// The files that Compose reads without `-f`: the first of each list that exists.
@@ -35,6 +36,7 @@ pub struct Compose {
     pub top: Json,
     /// The environment, over the file `.env`.
     pub variables: Variables,
+    pub secrets: Secrets,
     pub remarks: BTreeSet<String>,
 }
 
@@ -53,6 +55,7 @@ impl Compose {
             project: String::new(),
             top: Json::Null,
             variables: environment,
+            secrets: Secrets::default(),
             remarks: BTreeSet::new(),
         };
         compose.read_dot_env()?;
@@ -67,16 +70,27 @@ impl Compose {
         }
         let name = (documents.iter().rev()).find_map(|(_, yaml)| yaml["name"].as_str());
         compose.name_project(name.unwrap_or_default())?;
-        for (file, yaml) in &documents {
-            let layer = compose.in_scope(|scope| Layer::new(yaml, scope));
-            let layer = layer.map_err(|why| why.within(failed(file)))?;
-            layer.lay_over(&mut compose.top);
+        // Only the places of its value show that a variable such as `${P}` is a password.
+        let plain = compose.merged(&documents)?;
+        let (used, dot_env) = (secrets::used_in("", &plain), compose.folder.join(".env"));
+        for (name, value) in &mut compose.variables {
+            compose.secrets.take(name, value, &dot_env, &used);
         }
+        compose.top = compose.merged(&documents)?;
         if !compose.top["services"].is_object() {
             return Err(Error::usage("it has no `services`").within(failed(file)));
         }
         compose.remark_on_the_rest();
         Ok(compose)
+    }
+
+    fn merged(&mut self, documents: &[(PathBuf, Yaml)]) -> Result<Json> {
+        let mut top = Json::Null;
+        for (file, yaml) in documents {
+            let layer = self.in_scope(|scope| Layer::new(yaml, scope));
+            (layer.map_err(|why| why.within(failed(file)))?).lay_over(&mut top);
+        }
+        Ok(top)
     }
 
     /// Whether `docker compose up` starts a service with these `profiles`.

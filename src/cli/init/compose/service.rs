@@ -319,13 +319,17 @@ impl Reader<'_> {
                 sources: &[&compose.variables, &own],
                 remarks: self.remarks,
             };
-            let bytes = std::fs::read(compose.folder.join(path));
+            let whole = compose.folder.join(path);
+            let bytes = std::fs::read(&whole);
             match bytes.as_deref().map(String::from_utf8_lossy) {
                 Ok(text) if file["format"] == "raw" => scope.read_raw(&text, &mut env),
                 Ok(text) => scope
                     .read(&text, &mut env)
                     .map_err(|why| why.within(path))?,
                 Err(error) => self.remark(format!("the variables of {path} are missing: {error}")),
+            }
+            for (name, value) in &mut env {
+                compose.secrets.take(name, value, &whole, &[]);
             }
         }
         // A name without a value unsets what a file gave it.

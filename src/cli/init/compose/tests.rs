@@ -354,3 +354,32 @@ fn what_differs_from_compose_gets_a_remark() {
         assert!(remarks.contains(expected), "{fields}: {remarks}");
     }
 }
+
+#[test]
+fn variables_with_credentials_become_secret_options() {
+    let yaml = r#"
+services:
+  db:
+    image: postgres:${TAG}
+    env_file: db.env
+    environment: { POSTGRES_PASSWORD: "${P}", PEER: "db://me:${DB_PASSWORD}@peer" }
+"#;
+    let (definition, _) = project(&[
+        ("compose.yml", yaml),
+        (".env", "P='made-up-1'\nDB_PASSWORD=made-up-2\n"),
+        ("db.env", "API_TOKEN=made-up-3\nLEVEL=debug\n"),
+    ])
+    .unwrap();
+    let text = toml::to_string(&definition).unwrap();
+    assert!(!text.contains("made-up"), "{text}");
+    for expected in [
+        r#"password = "{option.p}""#,
+        r#"PEER = "db://me:{option.db-password}@peer""#,
+        r#"LEVEL = "debug""#,
+    ] {
+        assert!(text.contains(expected), "{expected}: {text}");
+    }
+    let option = &definition.options["api-token"];
+    assert_eq!(option.env.as_deref(), Some("API_TOKEN"));
+    assert_eq!(option.file.as_deref(), Some("{here}/db.env"));
+}

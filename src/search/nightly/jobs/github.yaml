@@ -75,7 +75,10 @@ jobs:
           mkdir -p last-night
           find last-night -name 'run-*' ! -name "run-$GITHUB_RUN_ID" -exec mv {} last-night/campaign.json ';'
           @DOCTOR@@CAMPAIGN@ --store shard
-      - run: tar czf shard.tar.gz shard
+      # Each run lists its files that have a secret.
+      - run: |
+          find shard -name withheld.txt -exec awk '{ print substr(FILENAME, 1, length(FILENAME) - 12) $0 }' {} + >withheld
+          tar czf shard.tar.gz --anchored -X withheld shard
         if: always()
       - uses: actions/upload-artifact@v7
         if: always()

@@ -48,6 +48,11 @@ whitewater-shard:
       mkdir -p last-night
       find last-night -name 'run-*' ! -name "run-$CI_PIPELINE_ID" -exec mv {} last-night/campaign.json ';'
       @DOCTOR@@CAMPAIGN@ --shards @SHARDS@ --store "shards/$CI_NODE_INDEX"
+  after_script:
+    # Each run lists its files that have a secret.
+    - |
+      find shards -name withheld.txt -exec awk '{ print substr(FILENAME, 1, length(FILENAME) - 12) $0 }' {} + >withheld
+      while read -r files; do find shards -type f -path "$files" -delete; done <withheld
   cache:
     key: whitewater
     policy: pull
