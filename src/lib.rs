@@ -22,6 +22,7 @@ mod run;
 
 mod search;
 
+mod peer;
 mod serve;
 
 #[doc(hidden)]

@@ -2,11 +2,12 @@
 
 mod listing;
 mod nights;
+mod visitors;
 
 use std::convert::Infallible;
 use std::fs::File;
 use std::io::{self, Read, Write};
-use std::net::{IpAddr, TcpListener};
+use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::pin::pin;
 use std::sync::Arc;
@@ -15,9 +16,9 @@ use std::time::Duration;
 use http_body_util::StreamBody;
 use hyper::body::{Bytes, Frame};
 use hyper::header::{
-    CONTENT_SECURITY_POLICY, CONTENT_TYPE, HOST, HeaderValue, X_CONTENT_TYPE_OPTIONS,
+    CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderName, HeaderValue, REFERRER_POLICY, SET_COOKIE,
+    X_CONTENT_TYPE_OPTIONS,
 };
-use hyper::http::uri::Authority;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
@@ -25,7 +26,10 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use percent_encoding::percent_decode_str;
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 
+use crate::peer::is_own_user;
 use crate::report::html::POLICY;
+use crate::store::withheld::Withheld;
+use visitors::Visitor;
 
 const CHUNK_BYTES: u64 = 64 << 10;
 /// A connection is closed once it has taken no chunk for this long.
@@ -39,21 +43,22 @@ const TEXT: &str = "text/plain; charset=utf-8";
 
 type Content = Box<dyn Read + Send>;
 
-/// Serves the store until the process ends.
+/// Serves the store until the process ends, to our own user and to those who have the token.
 ///
 /// # Errors
 /// Fails if the store does not exist or the listener cannot be used.
-pub fn serve(store: &Path, listener: TcpListener) -> io::Result<Infallible> {
-    serve_within(store, listener, STALL_LIMIT)
+pub fn serve(store: &Path, listener: TcpListener, token: &str) -> io::Result<Infallible> {
+    serve_within(store, listener, token, STALL_LIMIT)
 }
 
 fn serve_within(
     store: &Path,
     listener: TcpListener,
+    token: &str,
     stall_limit: Duration,
 ) -> io::Result<Infallible> {
     let store = store.canonicalize()?;
-    let is_local = listener.local_addr()?.ip().is_loopback();
+    let port = listener.local_addr()?.port();
     listener.set_nonblocking(true)?;
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
@@ -64,19 +69,27 @@ fn serve_within(
             [CONNECTIONS_MAX, ARCHIVES_MAX].map(|it| Arc::new(Semaphore::new(it)));
         loop {
             let place = connections.clone().acquire_owned().await;
-            let Ok((stream, _)) = listener.accept().await else {
+            let Ok((stream, peer)) = listener.accept().await else {
                 // Out of file descriptors. Wait for a connection to close.
                 tokio::time::sleep(Duration::from_millis(100)).await;
                 continue;
+            };
+            let visitor = Visitor {
+                is_owner: stream.local_addr().is_ok_and(|own| is_own_user(peer, own)),
+                token: token.to_owned(),
+                cookie: format!("whitewater-{port}"),
             };
             let progress = Arc::new(Notify::new());
             let (store, archives, sent) = (store.clone(), archives.clone(), progress.clone());
             let service = service_fn(move |request| {
                 let sent = sent.clone();
-                let response = answer(&store, is_local, &archives, &request).map(|content| {
+                let mut response = answer(&store, &visitor, &archives, &request).map(|content| {
                     let chunks = chunks(content).inspect(move |_| sent.notify_one());
                     StreamBody::new(futures_util::stream::iter(chunks))
                 });
+                if let Some(Ok(cookie)) = visitor.welcome(&request).map(HeaderValue::try_from) {
+                    response.headers_mut().insert(SET_COOKIE, cookie);
+                }
                 std::future::ready(Ok::<_, Infallible>(response))
             });
             let connection = http1::Builder::new()
@@ -99,7 +112,7 @@ fn serve_within(
 
 fn answer<B>(
     store: &Path,
-    is_local: bool,
+    visitor: &Visitor,
     archives: &Arc<Semaphore>,
     request: &Request<B>,
 ) -> Response<Content> {
@@ -107,15 +120,12 @@ fn answer<B>(
     if ![Method::GET, Method::HEAD].contains(request.method()) {
         return refuse(StatusCode::METHOD_NOT_ALLOWED, "the store is read-only\n");
     }
-    if is_local && !names_this_machine(request) {
-        return refuse(
-            StatusCode::FORBIDDEN,
-            "ask for localhost or an IP address\n",
-        );
+    if let Some(why) = visitor.refusal(request) {
+        return refuse(StatusCode::FORBIDDEN, why);
     }
     let query = request.uri().query().unwrap_or("");
     let opened = match locate(store, request.uri().path()) {
-        Some(path) if path.is_dir() && query == "archive" => {
+        Some(path) if path.is_dir() && query.split('&').any(|it| it == "archive") => {
             let place = archives.clone().try_acquire_owned().ok();
             match place.and_then(|place| archive(&path, place).ok()) {
                 Some(content) => Some(("application/x-tar", content)),
@@ -133,17 +143,6 @@ fn answer<B>(
         Some((kind, content)) => response(StatusCode::OK, kind, content),
         None => refuse(StatusCode::NOT_FOUND, "the store has no such file\n"),
     }
-}
-
-/// Checks the `Host` header, so that a web page cannot read the store through DNS rebinding.
-fn names_this_machine<B>(request: &Request<B>) -> bool {
-    let host = request
-        .headers()
-        .get(HOST)
-        .and_then(|host| Authority::try_from(host.as_bytes()).ok());
-    host.is_some_and(|it| {
-        it.host() == "localhost" || it.host().trim_matches(['[', ']']).parse::<IpAddr>().is_ok()
-    })
 }
 
 /// Resolves a URL path, following symlinks. Returns `None` unless every step is inside the store:
@@ -180,14 +179,19 @@ fn open(store: &Path, path: &Path, query: &str) -> io::Result<(&'static str, Con
     Ok((kind, Box::new(File::open(path)?)))
 }
 
-/// Streams a folder as a tar archive. Links stay links, and sockets and pipes are left out.
+/// Streams a folder as a tar archive. Links stay links. Sockets, pipes and withheld files are left out.
 fn archive(folder: &Path, place: OwnedSemaphorePermit) -> io::Result<Content> {
-    fn add(tar: &mut tar::Builder<io::PipeWriter>, path: &Path, name: &Path) -> io::Result<()> {
+    fn add(
+        tar: &mut tar::Builder<io::PipeWriter>,
+        withheld: &mut Withheld,
+        path: &Path,
+        name: &Path,
+    ) -> io::Result<()> {
         match path.symlink_metadata()?.file_type() {
-            kind if kind.is_dir() => path
-                .read_dir()?
-                .flatten()
-                .try_for_each(|entry| add(tar, &entry.path(), &name.join(entry.file_name()))),
+            kind if kind.is_dir() => path.read_dir()?.flatten().try_for_each(|entry| {
+                add(tar, withheld, &entry.path(), &name.join(entry.file_name()))
+            }),
+            _ if withheld.has(path) => Ok(()),
             kind if kind.is_file() || kind.is_symlink() => tar.append_path_with_name(path, name),
             _ => Ok(()),
         }
@@ -202,6 +206,7 @@ fn archive(folder: &Path, place: OwnedSemaphorePermit) -> io::Result<Content> {
             // A broken header makes tar report that the archive is incomplete.
             add(
                 &mut tar,
+                &mut Withheld::default(),
                 &folder,
                 Path::new(folder.file_name().unwrap_or_default()),
             )
@@ -218,6 +223,12 @@ fn response(status: StatusCode, kind: &'static str, content: Content) -> Respons
         // Nodes write into the store, so only the report's own script may run.
         (CONTENT_SECURITY_POLICY, POLICY.as_str()),
         (X_CONTENT_TYPE_OPTIONS, "nosniff"),
+        // Another page in the owner's browser may embed no file, and learn no token.
+        (
+            HeaderName::from_static("cross-origin-resource-policy"),
+            "same-origin",
+        ),
+        (REFERRER_POLICY, "no-referrer"),
     ] {
         response
             .headers_mut()
@@ -248,12 +259,12 @@ mod tests {
         std::fs::write(store.join("large"), vec![1; 32 << 20]).expect("writable");
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
         let (address, store) = (listener.local_addr().expect("bound"), store.to_owned());
-        std::thread::spawn(move || serve_within(&store, listener, stall_limit));
+        std::thread::spawn(move || serve_within(&store, listener, "t", stall_limit));
         move || {
             let (mut stream, mut status) =
                 (TcpStream::connect(address).expect("listening"), [0; 12]);
             stream
-                .write_all(b"GET /?archive HTTP/1.1\r\nhost: localhost\r\n\r\n")
+                .write_all(b"GET /?archive&token=t HTTP/1.1\r\nhost: localhost\r\n\r\n")
                 .expect("open");
             stream.read_exact(&mut status).expect("an answer");
             (stream, String::from_utf8_lossy(&status[9..]).into_owned())

@@ -37,6 +37,7 @@ mod kafka;
 mod kills;
 mod known;
 mod leaders;
+mod leaks;
 mod leftovers;
 mod library;
 mod life;

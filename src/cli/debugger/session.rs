@@ -1,6 +1,7 @@
 //! What the user sees of a replay that is stopped.
 
-use std::net::{Ipv4Addr, TcpListener};
+use std::io;
+use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -13,6 +14,7 @@ use super::DebuggerArgs;
 use crate::cli::{interrupt, print};
 use crate::interrupt::{IGNORES_CTRL_C, Interrupt};
 use crate::judge::moment::Moment;
+use crate::peer::is_own_user;
 use crate::plan::format::Plan;
 use crate::report::progress::inform;
 pub(crate) use crate::run::debugger::gdb::check as check_gdb;
@@ -22,6 +24,8 @@ use crate::terminal::one_line;
 
 /// The interval at which stopped nodes look for Ctrl-C.
 const POLL: Duration = Duration::from_millis(100);
+/// How long a connection may be silent before its first packet.
+const GREETING_LIMIT: Duration = Duration::from_secs(10);
 
 /// Replays up to the first moment that can be found, and does there what the options say.
 pub(super) fn hold(
@@ -116,13 +120,25 @@ fn await_editor(
     print(&format!(
         "waiting for: gdb {quoted} -ex 'set sysroot /' -ex 'target remote {address}'\n"
     ));
-    let accept = || {
-        listener
-            .accept()
-            .and_then(|(socket, _)| socket.set_nodelay(true).map(|()| socket))
-    };
-    let caller = gdb::await_caller(accept, || interrupt.asked());
+    let caller = gdb::await_caller(|| accept_debugger(listener), || interrupt.asked());
     caller.map_or(Ok(Farewell::Kill), |caller| session.serve(program, caller))
+}
+
+/// Accepts a debugger of our own user. A page in that user's browser can connect too, but begins with HTTP.
+fn accept_debugger(listener: &TcpListener) -> io::Result<TcpStream> {
+    let ((socket, peer), mut first) = (listener.accept()?, [0]);
+    if is_own_user(peer, socket.local_addr()?) {
+        socket.set_read_timeout(Some(GREETING_LIMIT))?;
+        socket.peek(&mut first)?;
+    }
+    if !b"+$\x03".contains(&first[0]) {
+        inform(format_args!(
+            "refused a connection that is not from a debugger of yours"
+        ));
+        return Err(io::ErrorKind::PermissionDenied.into());
+    }
+    socket.set_read_timeout(None)?;
+    socket.set_nodelay(true).map(|()| socket)
 }
 
 /// Lists the processes that were left stopped. Writes the cores of a node, or else waits for Ctrl-C.
@@ -159,4 +175,21 @@ fn inspect(
         ));
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write;
+
+    use super::*;
+
+    #[test]
+    fn the_port_takes_a_debugger_and_no_browser() {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        for (greeting, is_taken) in [("POST / HTTP/1.1\r\n", false), ("+$qSupported#37", true)] {
+            let mut caller = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
+            caller.write_all(greeting.as_bytes()).unwrap();
+            assert_eq!(accept_debugger(&listener).is_ok(), is_taken, "{greeting}");
+        }
+    }
 }
