@@ -20,6 +20,7 @@ pub(crate) mod setup;
 pub(crate) mod stall;
 #[cfg(test)]
 mod tests;
+pub(crate) mod unavailable;
 pub(crate) mod versions;
 pub(crate) mod watch;
 

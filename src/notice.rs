@@ -4,6 +4,9 @@
 use std::io::Write;
 use std::sync::mpsc;
 
+use std::collections::BTreeMap;
+
+use faults::kinds::Kind;
 use serde::{Deserialize, Serialize};
 
 /// An event to show to the user. Times are milliseconds since the run's start.
@@ -143,6 +146,10 @@ impl From<basics::Error> for Failure {
     }
 }
 
+/// A pass without these needs the user's consent. Most bugs of replication need a partition, and most
+/// bugs of durability a power loss.
+pub(crate) const ESSENTIAL_KINDS: [Kind; 2] = [Kind::Partition, Kind::PowerLoss];
+
 /// A fault kind that cannot be injected on this machine.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnavailableFault {
@@ -152,6 +159,36 @@ pub struct UnavailableFault {
     pub cause: String,
     /// What to do about it.
     pub remedy: String,
+}
+
+impl UnavailableFault {
+    pub(crate) fn is_essential(&self) -> bool {
+        ESSENTIAL_KINDS.iter().any(|kind| kind.name() == self.kind)
+    }
+
+    /// Says which essential ones are among these, and then how to enable or exclude them.
+    pub(crate) fn objection<'a>(all: impl Iterator<Item = &'a Self>) -> Option<(String, String)> {
+        let essential = all.filter(|fault| fault.is_essential());
+        let by_kind = BTreeMap::from_iter(essential.map(|fault| (&*fault.kind, fault)));
+        let list = |field: fn(&Self) -> &str, separator| {
+            let mut texts = Vec::from_iter(by_kind.values().map(|fault| field(fault)));
+            texts.dedup();
+            texts.join(separator)
+        };
+        (!by_kind.is_empty()).then(|| {
+            let reason = format!(
+                "no {} could be injected: {}",
+                list(|fault| &fault.kind, " or "),
+                list(|fault| &fault.cause, "; ")
+            );
+            let hint = format!(
+                "to do without, pass --exclude {}; otherwise {}",
+                list(|fault| &fault.kind, ","),
+                list(|fault| &fault.remedy, "; ")
+            );
+            (reason, hint)
+        })
+    }
 }
 
 /// A snapshot of a run's progress.

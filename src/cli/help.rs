@@ -53,8 +53,8 @@ const PLAN: &[Group] = &[
     ),
     (
         "Faults",
-        "faults profile scenarios schedule require election-timeout fault-interval fault-duration \
-         fault-overlap disk-faults disk",
+        "faults profile scenarios schedule require exclude election-timeout fault-interval \
+         fault-duration fault-overlap disk-faults disk",
     ),
     (
         "Checks",

@@ -15,6 +15,8 @@ use super::coverage::{self, KindCoverage};
 use super::record::Record;
 use super::{accepted, failed_writes, losses, obligations, parts, program, rules};
 use crate::notes::messages::Messages;
+use crate::notes::unavailable::Unavailable;
+use crate::notes::{Note, Noted};
 use crate::plan::accepted::Accepted;
 use crate::plan::criteria::Criteria;
 use crate::plan::format::Plan;
@@ -210,5 +212,14 @@ fn lacking_with(history: &History, judged: &Judged, contention: Contention) -> O
     }
     let exercised = judged.coverage.iter().filter(|it| it.is_exercised());
     let is_lacking = |kind: &&String| exercised.clone().all(|it| it.kind != **kind);
-    Some(run.faults.iter().filter(is_lacking).cloned().collect())
+    let noted = Unavailable::last(history.events.nemesis()).and_then(Noted::ok);
+    let Unavailable(unavailable) = noted.unwrap_or_default();
+    let essential = unavailable.iter().filter(|fault| fault.is_essential());
+    let mut lacking = Vec::from_iter(run.faults.iter().filter(is_lacking).cloned());
+    for fault in essential {
+        if !lacking.contains(&fault.kind) {
+            lacking.push(fault.kind.clone());
+        }
+    }
+    Some(lacking)
 }

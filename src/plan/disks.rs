@@ -74,12 +74,8 @@ impl Plan {
     /// Returns the exclusion that rules out reordered writes, and its reason. They need a power loss,
     /// and can leave a write in part.
     pub(crate) fn why_no_reordering(&self) -> Option<(Kind, String)> {
-        let definition = self.system.definition().ok()?;
-        let of_groups = definition.groups.values().map(|group| &group.faults);
-        of_groups.chain([&definition.faults]).find_map(|faults| {
-            let excluded = |kind| Some((kind, faults.exclude.get(&kind)?.clone()));
-            excluded(Kind::PowerLoss).or_else(|| excluded(Kind::TornWrite))
-        })
+        let excluded = |kind| Some((kind, self.why_excluded_anywhere(kind)?));
+        excluded(Kind::PowerLoss).or_else(|| excluded(Kind::TornWrite))
     }
 
     /// Refuses a schedule that reorders the writes of a system that excludes that.

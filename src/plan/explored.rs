@@ -3,7 +3,6 @@
 use faults::Profile;
 use faults::kinds::{Family, Kind};
 
-use super::SandboxMode;
 use super::format::Plan;
 
 impl Plan {
@@ -12,9 +11,8 @@ impl Plan {
         let Ok(definition) = self.system.definition() else {
             return;
         };
-        let tables =
-            (definition.groups.values().map(|group| &group.faults)).chain([&definition.faults]);
-        let excluded = Vec::from_iter(tables.flat_map(|faults| faults.exclude.keys()));
+        let is_excluded = |kind: &&Kind| self.why_excluded_anywhere(**kind).is_some();
+        let excluded = Vec::from_iter(Kind::ALL.iter().filter(is_excluded));
         let uses_names = !definition.fields_with(".host}").is_empty();
         let explored = Kind::of_profile(Profile::Explore);
         for kind in Kind::ALL.iter().filter(|kind| !explored.contains_key(kind)) {
@@ -40,18 +38,16 @@ impl Plan {
     }
 }
 
-/// Removes fault kinds that the system does not support from the `explore` profile. Also removes
-/// disk faults if there is no sandbox.
+/// Removes fault kinds that the system does not support from the `explore` profile.
 pub(super) fn narrow(plan: &mut Plan) {
     let is_explored = plan.faults.profile == Profile::Explore && !plan.faults.required;
     let (true, Ok(definition)) = (is_explored, plan.system.definition()) else {
         return;
     };
-    let has_disks = plan.disk_faults || plan.system.is_here() && plan.sandbox != SandboxMode::Plain;
     // A binary that replaces the embedded system may lack its arguments for joining.
     let is_foreign = definition.program.embedded.is_some() && plan.system.binary.is_some();
     let can_replace = definition.join_args().is_some() && plan.system.is_here() && !is_foreign;
-    let takes_kills = !definition.faults.exclude.contains_key(&Kind::Kill);
+    let takes_kills = plan.why_excluded(Kind::Kill).is_none();
     let has_commands = !plan.drawn_commands().is_empty();
     let is_deterministic = plan.deterministic.is_some();
     plan.faults.kinds.retain(|kind, _| {
@@ -60,7 +56,6 @@ pub(super) fn narrow(plan: &mut Plan) {
             && (takes_kills && definition.failpoints.is_some() || !kind.needs_failpoints())
             && (can_replace || !kind.empties_nodes())
             && (has_commands || !kind.needs_commands())
-            && (has_disks || !kind.needs_disk())
             && if is_deterministic {
                 kind.family() != Family::Resource
             } else {

@@ -243,11 +243,14 @@ pub struct FaultPlan {
     /// The profile that supplied the defaults for the other fields.
     pub profile: Profile,
     /// Whether the kinds were requested by name. If so, an unavailable kind fails the run before it
-    /// starts. Otherwise it is only reported.
+    /// starts. Otherwise it is reported, and the run is `unknown` if it is `partition` or `power-loss`.
     pub required: bool,
     /// Fault kinds that must be available for the run to start.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub must_have: BTreeSet<Kind>,
+    /// Fault kinds that `--exclude` rules out.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) excluded: BTreeSet<Kind>,
     /// The kinds whose nodes have rejoined in earlier runs of a campaign. If one does not, the
     /// definition's requests are not to blame.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
@@ -291,6 +294,7 @@ impl FaultPlan {
             profile,
             required: false,
             must_have: BTreeSet::new(),
+            excluded: BTreeSet::new(),
             rejoined: BTreeSet::new(),
             explicit: true,
             interval_ms: rhythm.mean_interval_ms,

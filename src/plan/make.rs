@@ -117,9 +117,12 @@ impl Plan {
         Ok(plan)
     }
 
-    /// Returns why the definition rules a kind of fault out, if it does. Scenarios and the first failover
-    /// hit the main group with any kind of the run.
+    /// Returns why the user rules a kind of fault out, if so. Scenarios and the first failover hit the
+    /// main group with any kind of the run.
     pub(super) fn why_excluded(&self, kind: Kind) -> Option<String> {
+        if self.faults.excluded.contains(&kind) {
+            return Some("--exclude names it".to_owned());
+        }
         let definition = self.system.definition().ok()?;
         let of_group = || definition.as_group()?.faults.exclude.get(&kind);
         definition
@@ -128,6 +131,15 @@ impl Plan {
             .get(&kind)
             .or_else(of_group)
             .cloned()
+    }
+
+    /// Like [`Plan::why_excluded`], but any group's exclusion counts.
+    pub(crate) fn why_excluded_anywhere(&self, kind: Kind) -> Option<String> {
+        self.why_excluded(kind).or_else(|| {
+            let definition = self.system.definition().ok()?;
+            let mut groups = definition.groups.values();
+            groups.find_map(|group| group.faults.exclude.get(&kind).cloned())
+        })
     }
 
     /// Disables fault-injecting disks unless the schedule or a required fault needs them.

@@ -99,6 +99,10 @@ pub struct PlanArgs {
     /// machine
     #[arg(long, value_name = "KINDS")]
     pub require: Option<String>,
+    /// Leave out these fault types, as `[faults.exclude]` in a definition does. A run is unknown if
+    /// this machine cannot inject its partitions or power losses, unless they are excluded
+    #[arg(long, value_name = "KINDS")]
+    pub exclude: Option<String>,
     /// Which scenarios are drawn.
     #[command(flatten)]
     pub scenarios: ScenarioArgs,
@@ -212,8 +216,7 @@ pub struct PlanArgs {
     /// Take the stacks of all threads when the run ends or is stopped, even if no node is stuck
     #[arg(long, conflicts_with = "deterministic")]
     pub stacks: bool,
-    /// Run on loopback addresses without namespaces, and so without packet and disk faults.
-    /// Partitions, delays, resets and refusals are injected only if you name them
+    /// Run on loopback addresses without namespaces, and so without packet and disk faults
     #[arg(long)]
     pub plain: bool,
     /// Run one thread at a time in virtual time, so that the same seed gives the same history
@@ -427,6 +430,7 @@ fn overlay_faults(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
             election_ms: faults.election_ms,
             explicit: faults.explicit,
             must_have: std::mem::take(&mut faults.must_have),
+            excluded: std::mem::take(&mut faults.excluded),
             ..FaultPlan::of(profile)
         };
     }
@@ -439,6 +443,9 @@ fn overlay_faults(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
     }
     if let Some(kinds) = &args.require {
         faults.must_have = kinds_of(kinds)?.into_keys().collect();
+    }
+    if let Some(kinds) = &args.exclude {
+        faults.excluded.extend(kinds_of(kinds)?.into_keys());
     }
     if args.disk_faults && faults.profile == Profile::Explore && !faults.required {
         // Otherwise this profile would skip disk faults if they are unavailable.

@@ -11,7 +11,7 @@ use faults::schedule::{Draw, DrawError, Event, Schedule};
 use faults::target::Purpose;
 use faults::{Profile, Timing};
 use serde::{Deserialize, Serialize};
-use systems::definition::{Definition, Faults};
+use systems::definition::Definition;
 use workloads::Workload;
 use workloads::kinds::{Data, Draws, KV};
 
@@ -339,11 +339,7 @@ impl Plan {
 
     /// Returns how drawn crash points may crash a node.
     pub(crate) fn crashes(&self) -> &'static [CrashKind] {
-        let excludes = |it: &Faults| it.exclude.contains_key(&Kind::PowerLoss);
-        let is_excluded = |it: Arc<Definition>| {
-            excludes(&it.faults) || it.groups.values().any(|it| excludes(&it.faults))
-        };
-        match self.system.definition().is_ok_and(is_excluded) {
+        match self.why_excluded_anywhere(Kind::PowerLoss).is_some() {
             true => &[CrashKind::Kill],
             false => CrashKind::ALL,
         }
@@ -360,17 +356,6 @@ impl Plan {
         scenario.fits(&self.faults.kinds, nodes)
             && scenario.finds_command(&self.drawn_commands())
             && !self.lacks_learners_for(scenario)
-    }
-
-    /// Requires those faults of the relay that these scenarios use, if they cannot do without.
-    pub(crate) fn require_relay_for(&mut self, scenarios: impl Iterator<Item = Scenario>) {
-        let (faults, nodes) = (&mut self.faults, self.system.main_count());
-        let mut others = faults.kinds.clone();
-        others.retain(|kind, _| kind.family() != Family::Network);
-        for scenario in scenarios.filter(|scenario| !scenario.fits(&others, nodes)) {
-            let used = faults.kinds.keys().filter(|kind| scenario.uses(**kind));
-            (faults.must_have).extend(used.filter(|kind| kind.needs_only_connections()));
-        }
     }
 
     /// Returns whether a removed node of the system can return only without its data.

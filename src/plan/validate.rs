@@ -188,7 +188,8 @@ impl Plan {
             ),
             (
                 "--disk-faults, or a kind of fault that needs it",
-                self.disk_faults && hosts == 0,
+                // That profile reports them as unavailable.
+                self.disk_faults && hosts == 0 && self.faults.profile != faults::Profile::Explore,
             ),
             ("--plain", self.sandbox == SandboxMode::Plain),
             (

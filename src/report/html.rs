@@ -181,7 +181,6 @@ impl Page<'_> {
             @else if verdict == Verdict::Valid {
                 p.reason {
                     "A correct system could have produced this history."
-                    @if super::text::lacks_partitions(&coverage(self.history), self.unavailable) { " But no partition was tested." }
                 }
             }
             @for check in OffChecks::besides(&self.report.checks, self.history) {

@@ -6,7 +6,6 @@ use std::fmt::Write;
 
 use checkers::Verdict;
 use checkers::results::{Check, Report};
-use faults::kinds::Kind;
 use histories::History;
 
 use super::screen::{Extent, Passage, Rank};
@@ -143,9 +142,6 @@ fn opening(judged: &Judged, history: &History, context: &Context<'_>) -> String 
     let report = &judged.report;
     let mut text = headline(report, context.failure);
     if report.verdict == Verdict::Valid && context.failure.is_none() && context.run.is_some() {
-        if lacks_partitions(&judged.coverage, context.unavailable) {
-            text.insert_str(text.len() - 1, ", but no partition was tested");
-        }
         text.push_str(&exercised(judged, history, context.stopped));
         // Scripts read the line that begins with `report:`, and expect one.
         text.extend(
@@ -227,16 +223,6 @@ fn exercised(judged: &Judged, history: &History, is_cut_short: bool) -> String {
     });
     parts.extend(is_cut_short.then(|| "ended early".to_owned()));
     format!("exercised: {}\n", parts.join(", "))
-}
-
-/// Returns whether partitions were planned, were unavailable, and never took effect.
-pub(super) fn lacks_partitions(
-    coverage: &[KindCoverage],
-    unavailable: &[UnavailableFault],
-) -> bool {
-    let partition = Kind::Partition.name();
-    unavailable.iter().any(|fault| fault.kind == partition)
-        && !(coverage.iter()).any(|kind| kind.kind == partition && kind.is_exercised())
 }
 
 /// Lists the unavailable fault kinds with the first cause. Returns `None` if there are none.

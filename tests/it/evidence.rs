@@ -232,8 +232,8 @@ fn a_stall_that_ends_does_not_excuse_a_hung_node() {
 fn unavailable_faults_are_listed_below_the_verdict() {
     let (_lock, store) = (cluster_lock(), store());
     let args = ["--plain", "--nodes", "3", "--time", "3s", "--seed", "3"];
-    let run = run_in(store.path(), &args);
-    let said = run.expect(0).stdout;
+    let args = [&args[..], &["--system-option", "transport=udp"]].concat();
+    let said = run_in(store.path(), &args).expect(3).stdout;
     let mut head = said.lines().take_while(|it| !it.is_empty());
     assert!(
         head.any(
@@ -241,12 +241,7 @@ fn unavailable_faults_are_listed_below_the_verdict() {
         ),
         "{said}"
     );
-    let required = [
-        "--require",
-        "kill,partition",
-        "--system-option",
-        "transport=udp",
-    ];
+    let required = ["--require", "kill,partition"];
     run_in(store.path(), &[&args[..], &required].concat())
         .expect(4)
         .says(&["the fault partition is unavailable"]);

@@ -11,8 +11,7 @@ use crate::support::{
     ONE_OF_EACH, Output, Running, User, cluster_lock, read_json, runs, text, there_is, whitewater,
 };
 
-const NO_PARTITION: &str =
-    "VALID: nothing contradicts a correct system, but no partition was tested\n";
+const NO_PARTITION: &str = "no partition could be injected";
 
 struct Machine(User);
 
@@ -209,8 +208,10 @@ fn a_cluster_on_udp_is_never_reported_as_partitioned() {
         "run --system-option transport=udp --store runs {}",
         ONE_OF_EACH.join(" ")
     );
-    (machine.whitewater(&line).expect(0)).says(&[NO_PARTITION, "uses UDP on port"]);
+    let said = [NO_PARTITION, "uses UDP on port", "--exclude partition"];
+    machine.whitewater(&line).expect(3).says(&said);
     assert_eq!(machine.effective_faults().len(), 2);
+    (machine.whitewater(&format!("{line} --exclude partition"))).expect(0);
     (machine.whitewater(&format!("{line} --faults partition")))
         .expect(4)
         .says(&["partition is unavailable", "uses UDP on port"]);
@@ -254,7 +255,7 @@ fn traffic_that_passes_the_relay_by_makes_partitions_unavailable() {
     for transport in ["late-unix", "sudo"] {
         fs::remove_dir_all(machine.0.folder().join("runs")).unwrap();
         let output = machine.run_peers(transport, "--profile default");
-        output.expect(0).says(&[NO_PARTITION]);
+        output.expect(3).says(&[NO_PARTITION]);
         assert!(!machine.effective_faults().contains(&"partition".into()));
     }
 }
@@ -274,12 +275,14 @@ fn heartbeats_on_ipv6_are_cut() {
 
 #[test]
 #[ignore = "slow, in CI"]
-fn plain_relays_nothing_unless_a_network_fault_is_named() {
+fn plain_has_partitions_unless_they_are_excluded() {
     let Some(machine) = Machine::with_peers() else {
         return;
     };
-    (machine.run_peers("tcp", "--plain").expect(0)).says(&["this run has no relay"]);
-    (machine.run_peers("sudo", "--plain").expect(0)).says(&["starting it again without"]);
+    machine.run_peers("tcp", "--plain").expect(0);
+    assert!(machine.effective_faults().contains(&"partition".into()));
+    let output = machine.run_peers("sudo", "--plain --exclude partition");
+    output.expect(0).says(&["starting it again without"]);
     let scenario = "--scenarios deposed-leader --bug stale-read --nodes 3 --rate 300";
     let campaign = "campaign --plain --runs 5 --run-time 5s --fail-fast --replays 0 --explain 0%";
     (machine.whitewater(&format!("{campaign} {scenario}"))).expect(1);
@@ -306,9 +309,9 @@ fn where_the_relay_is_refused_too_the_verdict_says_so() {
         return;
     };
     let line = format!("run {}", ONE_OF_EACH.join(" "));
-    (machine.confined(&["--strict"], &line).expect(0)).says(&[NO_PARTITION, "seccomp listener"]);
+    (machine.confined(&["--strict"], &line).expect(3)).says(&[NO_PARTITION, "seccomp listener"]);
     let line = "campaign --nodes 3 --runs 1 --run-time 2s --fixed --seed 34";
-    (machine.confined(&["--strict"], line)).says(&["operations; no partition was tested\n"]);
+    (machine.confined(&["--strict"], line).expect(3)).says(&[NO_PARTITION]);
     (machine.confined(&["--strict"], "doctor").expect(0))
         .says(&["no   seccomp listener", "no network or disk faults"]);
 }

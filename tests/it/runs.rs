@@ -163,10 +163,14 @@ fn one_node_alone_recovers_from_kills_and_pauses() {
 
 #[test]
 #[ignore = "slow, in CI"]
-fn plain_mode_kills_and_pauses_and_says_that_it_cannot_partition() {
+fn plain_mode_kills_and_pauses_and_is_unknown_if_it_cannot_partition() {
     let (_lock, store) = (cluster_lock(), store());
-    let args = [&ONE_OF_EACH[..], &["--plain", "--json"]].concat();
-    let output = run_in(store.path(), &args).expect(0);
+    let args = [
+        &ONE_OF_EACH[..],
+        &["--plain", "--json", "--system-option", "transport=udp"],
+    ]
+    .concat();
+    let output = run_in(store.path(), &args).expect(3);
     let document = output.json();
     let unavailable = document["run"]["unavailable"].as_array().unwrap();
     assert_eq!(unavailable.len(), 1, "{document}");
@@ -182,6 +186,7 @@ fn plain_mode_kills_and_pauses_and_says_that_it_cannot_partition() {
     let run = only_run(store.path());
     let page = fs::read_to_string(run.join("report.html")).unwrap();
     assert!(page.contains("unavailable: "), "{page}");
+    whitewater(&["check", text(&run)]).expect(3);
     assert_whole(&run, 3);
     let kinds: BTreeSet<String> = faults(&run, "inject")
         .into_iter()

@@ -8,6 +8,8 @@ use super::{Checker, Method, Obligation, Scope, drivers, protocol};
 use crate::judge::coverage;
 use crate::judge::record::Record;
 use crate::notes::drivers::TestsOver;
+use crate::notes::unavailable::Unavailable;
+use crate::notice::UnavailableFault;
 use crate::units::amount;
 
 pub(crate) const NAME: &str = "assumptions";
@@ -44,9 +46,16 @@ fn assumptions(record: &Record<'_>) -> Option<Check> {
     let has_begun = |kind: &str| record.faults.iter().any(|it| *it.kind == *kind);
     let is_cut =
         record.note::<TestsOver>().is_some_and(|it| it.cut_faults) && !record.faults.is_empty();
-    Some(demanding(record, |kind| {
+    let mut check = demanding(record, |kind| {
         !moot.contains(&kind) && (!is_cut || has_begun(kind))
-    }))
+    });
+    let Unavailable(unavailable) = record.note().unwrap_or_default();
+    let Some((reason, hint)) = UnavailableFault::objection(unavailable.iter()) else {
+        return Some(check);
+    };
+    let reasons = Vec::from_iter([reason].into_iter().chain(check.reason.take()));
+    (check.verdict, check.reason) = (Verdict::Unknown, Some(reasons.join("; ")));
+    Some(check.with_hint(hint))
 }
 
 /// The check, if only these of the scheduled kinds of faults must show an effect.

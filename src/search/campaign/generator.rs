@@ -22,7 +22,6 @@ use super::bags::ShuffleBags;
 use super::scheduler::{Strategy, StrideScheduler};
 use super::untried::THIN_PERCENT;
 use super::{Detour, Untried, measure, settings};
-use crate::plan::SandboxMode;
 use crate::plan::disks::DiskModel;
 use crate::plan::format::Plan;
 use crate::plan::options::PlanArgs;
@@ -142,10 +141,6 @@ impl PlanGenerator {
             sizes.retain(|nodes| *nodes > 1);
         }
         let named = asked.as_deref().map_or(Ok(None), scenarios::named)?;
-        if base.sandbox == SandboxMode::Plain {
-            // A run that plays only some of them must get the relay too.
-            base.require_relay_for(named.iter().flatten().copied());
-        }
         let mut wanted = named.clone().unwrap_or_else(|| {
             scenarios::built_in()
                 .filter(|scenario| !scenario.is_part_of_walk())

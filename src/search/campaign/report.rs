@@ -7,7 +7,6 @@ use std::path::Path;
 
 use basics::Error;
 use checkers::Verdict;
-use faults::kinds::Kind;
 
 use super::crash_points::CrashPoints;
 use super::mistakes::Mistakes;
@@ -80,16 +79,9 @@ fn headlines(summary: &Summary) -> [String; 2] {
         .as_ref()
         .map(|it| format!(" (before: {it})"))
         .unwrap_or_default();
-    let partition = Kind::Partition.name();
-    let mut unavailable = summary.runs.iter().flat_map(|run| &run.unavailable);
-    let mut exercised = summary.runs.iter().flat_map(|run| &run.exercised);
-    let untested = match unavailable.any(|fault| fault.kind == partition) {
-        true if !exercised.any(|kind| kind == partition) => "; no partition was tested",
-        _ => "",
-    };
     [
         format!(
-            "{made} runs made in {seconds:.0} s: {valid} valid, {unknown} unknown, {invalid} invalid; {} operations{}{untested}",
+            "{made} runs made in {seconds:.0} s: {valid} valid, {unknown} unknown, {invalid} invalid; {} operations{}",
             summary.operations,
             accepted_runs(summary)
         ),

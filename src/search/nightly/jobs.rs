@@ -3,7 +3,9 @@
 use std::fmt::Display;
 
 use basics::{Error, Result};
+use faults::kinds::Kind;
 
+use crate::notice::ESSENTIAL_KINDS;
 use crate::plan::SandboxMode;
 use crate::plan::secrets::spotting::starred;
 use crate::search::campaign::Cell;
@@ -102,12 +104,18 @@ pub(super) fn emit(
     if !is_shared && args.results.against.is_none() {
         campaign += " --against last-night";
     }
-    // Without a sandbox, the shards would pass every night without a network fault.
-    let needs_sandbox =
-        |cell: &Cell| cell.plan.system.is_here() && cell.plan.sandbox != SandboxMode::Plain;
-    let doctor = match cells.iter().any(needs_sandbox) {
-        true => "whitewater doctor --require partition && ",
-        false => "",
+    // The campaign would be undecided without these, but only after hours.
+    let is_needed = |kind: &Kind| {
+        let mut plans = cells.iter().map(|cell| &cell.plan);
+        plans.any(|plan| {
+            let has_sandbox = plan.system.is_here() && plan.sandbox != SandboxMode::Plain;
+            has_sandbox && plan.faults.kinds.contains_key(kind)
+        })
+    };
+    let needed = ESSENTIAL_KINDS.into_iter().filter(is_needed);
+    let doctor = match Vec::from_iter(needed.map(Kind::name)).join(",") {
+        kinds if kinds.is_empty() => kinds,
+        kinds => format!("whitewater doctor --require {kinds} && "),
     };
     let credentials = if needs_cloud { CREDENTIALS } else { "" };
     let runner = match spread.self_hosted {
@@ -127,7 +135,7 @@ pub(super) fn emit(
         ("STORE", quoted(&args.store.store.to_string_lossy())?),
         ("REPORTS", reports),
         ("CAMPAIGN", campaign),
-        ("DOCTOR", doctor.to_owned()),
+        ("DOCTOR", doctor),
     ];
     Ok(filled(template, &fields))
 }

@@ -158,11 +158,6 @@ pub(crate) fn allows(plan: &Plan, kind: Kind) -> bool {
         Kind::PowerLoss => has(Kind::cuts_power),
         _ => false,
     };
-    let is_excluded = plan.system.definition().is_ok_and(|definition| {
-        let of_groups = definition.groups.values().map(|group| &group.faults);
-        of_groups
-            .chain([&definition.faults])
-            .any(|faults| faults.exclude.contains_key(&kind))
-    });
+    let is_excluded = plan.why_excluded_anywhere(kind).is_some();
     plan.faults.kinds.contains_key(&kind) || is_milder && !is_excluded
 }

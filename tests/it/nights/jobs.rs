@@ -56,13 +56,15 @@ fn a_job_keeps_within_its_engine() {
 #[test]
 fn a_job_requires_the_sandbox_unless_it_does_without() {
     for engine in ["github", "gitlab", "kubernetes", "slurm", "parallel"] {
-        for (option, is_required) in [("", true), (" --plain", false)] {
+        for (option, required) in [
+            ("", Some("partition,power-loss")),
+            (" --exclude power-loss", Some("partition")),
+            (" --plain", None),
+        ] {
             let job = emit(&format!("{engine}{option}")).expect(0).stdout;
-            assert_eq!(
-                job.contains("whitewater doctor --require partition && "),
-                is_required,
-                "{job}"
-            );
+            let rest = job.split_once("whitewater doctor --require ");
+            let kinds = rest.and_then(|(_, rest)| rest.split(" && ").next());
+            assert_eq!(kinds, required, "{job}");
         }
     }
 }

@@ -188,3 +188,23 @@ fn power_losses_on_disks_that_forgive_a_missing_directory_sync_are_pointed_out()
         assert_eq!(remarks.contains("--disk strict"), has_remark, "{options}");
     }
 }
+
+#[test]
+fn power_losses_are_drawn_wherever_the_nodes_run_unless_they_are_excluded() {
+    let cuts_power = |fault: &faults::schedule::Planned| match &fault.action {
+        faults::kinds::Action::CrashPoint(point) => point.crash != faults::kinds::CrashKind::Kill,
+        action => action.kind() == Kind::PowerLoss,
+    };
+    for (options, expected) in [
+        ("--plain", true),
+        ("--docker image", true),
+        ("--hosts a,b,c", true),
+        ("--exclude power-loss", false),
+    ] {
+        let made = plans(options, 20);
+        let mut faults = made.iter().flat_map(|plan| &plan.schedule.faults);
+        assert_eq!(faults.any(cuts_power), expected, "{options}");
+    }
+    let refusal = generator("--faults kill --exclude kill").unwrap_err();
+    assert!(refusal.to_string().contains("--exclude names it"));
+}
