@@ -155,6 +155,9 @@ pub(crate) struct Booted {
     /// Why no image can be judged.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub obstacle: Option<String>,
+    /// Whether that is because boots have failed, and not because there was nothing to boot.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_blocked: bool,
 }
 
 /// An image that failed when no time was left for its control or its second try.
@@ -200,15 +203,24 @@ impl Booted {
         self.unconfirmed.extend(other.unconfirmed.clone());
         self.remarks.extend(other.remarks.clone());
         self.obstacle = self.obstacle.take().or(other.obstacle.clone());
+        self.is_blocked |= other.is_blocked;
     }
 
-    /// Names the first failure that was not confirmed, if any.
-    pub fn warning(&self) -> Option<String> {
+    /// Says what went wrong without a verdict, if anything did, and then what to do.
+    pub fn objection(&self) -> Option<(String, String)> {
+        if let Some(why) = self.obstacle.as_ref().filter(|_| self.is_blocked) {
+            let hint = "to do without crash images, pass --exclude crash-point";
+            return Some((
+                format!("no crash image could be judged: {why}"),
+                hint.to_owned(),
+            ));
+        }
         let Unconfirmed { window, why } = self.unconfirmed.first()?;
         let count = self.unconfirmed.len();
-        Some(format!(
-            "crash images: {count} failed too late to be confirmed, the first on {window}: {why} (hint: a longer --time)"
-        ))
+        let why = format!(
+            "crash images: {count} failed too late to be confirmed, the first on {window}: {why}"
+        );
+        Some((why, "a longer --time".to_owned()))
     }
 
     /// Says how much was booted, of how much. Says nothing if nothing was recorded.

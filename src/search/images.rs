@@ -42,6 +42,8 @@ pub(crate) struct Imaged {
     pub booted: Option<Booted>,
     /// A run for each way in which an image was not valid, the violations first.
     pub failures: Vec<Outcome>,
+    /// The invalid runs of images whose control or second try a stop has prevented.
+    pub unconfirmed: Vec<Outcome>,
     pub booting_ms: u64,
 }
 
@@ -63,6 +65,7 @@ pub(crate) fn run(
         run: crate::run::run(plan, store, interrupt, watch)?,
         booted: None,
         failures: Vec::new(),
+        unconfirmed: Vec::new(),
         booting_ms: 0,
     };
     let Some(images) = &plan.images else {
@@ -108,11 +111,13 @@ fn harmless_violation(run: &Outcome) -> Option<Accepted> {
 fn report(imaged: &mut Imaged, is_required: bool, watch: &mut dyn FnMut(&Notice)) {
     let mut booted = imaged.booted.clone().unwrap_or_default();
     let is_empty = booted.served.images == 0 && imaged.failures.is_empty();
-    let obstacle = booted.obstacle.take_if(|_| is_required);
+    let objection = booted.objection();
+    let obstacle = (booted.obstacle).take_if(|_| is_required || objection.is_some());
     let why = obstacle
         .or_else(|| (is_empty && is_required).then(|| "none got as far as its clients".to_owned()));
     let mut lines = booted.lines();
-    lines.extend(booted.warning());
+    let unconfirmed = imaged.unconfirmed.iter();
+    lines.extend(unconfirmed.map(|run| format!("crash images: unconfirmed: {}", run.shown_path())));
     lines.extend(imaged.failures.iter().map(|failure| {
         format!(
             "crash images: {}: {}",
@@ -123,10 +128,13 @@ fn report(imaged: &mut Imaged, is_required: bool, watch: &mut dyn FnMut(&Notice)
     for text in lines.iter().cloned() {
         watch(&Notice::Phase { text });
     }
-    let check = match why {
-        Some(why) => Check::unknown(CHECK, format!("no crash image could be judged: {why}"))
+    let check = match (objection, why) {
+        (Some((why, hint)), _) if !is_required || !booted.is_blocked => {
+            Check::unknown(CHECK, why).with_hint(hint)
+        }
+        (_, Some(why)) => Check::unknown(CHECK, format!("no crash image could be judged: {why}"))
             .with_hint("see `whitewater docs crash-images`"),
-        None => Check::valid(CHECK),
+        _ => Check::valid(CHECK),
     };
     let run = &mut imaged.run;
     let check = check.with_details(lines);

@@ -27,7 +27,7 @@ use crate::plan::images::Booted;
 use crate::plan::lacks::checks::OffCheck;
 use crate::plan::secrets::spotting::starred;
 use crate::report::text::not_tried;
-use crate::search::campaign::Detour;
+use crate::search::campaign::{Detour, Doubt, is_suspect};
 use crate::search::explain::{Explanation, Need};
 use crate::search::inside::Inside;
 use crate::search::rate::Rate;
@@ -171,6 +171,13 @@ pub struct RunSummary {
     /// If it failed on strict disks that the user had not asked for, how often its plan has passed on ext4.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) passes_on_ext4: Option<u64>,
+    /// What the campaign chose that may have caused its failure: `nodes`, `workload` or `text`. It is
+    /// `unconfirmed` for a crash image without a control.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) doubt: Option<Doubt>,
+    /// Whether it is undecided for a worse reason than that it showed too little.
+    #[serde(skip)]
+    pub(crate) is_suspect: bool,
     /// The campaign's experiments on its failure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) study: Option<Study>,
@@ -266,6 +273,8 @@ impl Default for RunSummary {
             detours: BTreeSet::new(),
             showed_set_aside: false,
             passes_on_ext4: None,
+            doubt: None,
+            is_suspect: false,
             study: None,
             reserved_ms: None,
             plan: None,
@@ -290,13 +299,21 @@ impl RunSummary {
         parts.join(": ")
     }
 
-    /// Returns whether its failure needs a disk weaker than ext4, and so does not fail its campaign.
-    pub(crate) fn needs_weak_disk(&self) -> bool {
-        self.passes_on_ext4 >= Some(DISK_CONTROLS)
+    /// Returns why its failure may not be the system's fault.
+    pub(crate) fn doubt(&self) -> Option<Doubt> {
+        let needs_strict_disks = self.passes_on_ext4 >= Some(DISK_CONTROLS);
+        (self.doubt).or(needs_strict_disks.then_some(Doubt::StrictDisks))
     }
 
     pub(crate) fn fails_campaign(&self) -> bool {
-        self.verdict == Verdict::Invalid && !self.needs_weak_disk()
+        self.verdict == Verdict::Invalid && self.doubt().is_none()
+    }
+
+    /// Returns whether something went wrong in it. Such a run counts, whatever it was made for.
+    pub(crate) fn is_alarming(&self) -> bool {
+        self.verdict == Verdict::Invalid
+            || self.is_suspect
+            || self.images.iter().any(|it| it.objection().is_some())
     }
 
     pub(crate) fn exercised_kinds(&self) -> impl Iterator<Item = Kind> {
@@ -454,6 +471,7 @@ impl RunSummary {
                 optional_operations(&outcome.plan, history)
             }),
             showed_set_aside: !set_aside.is_empty(),
+            is_suspect: is_suspect(outcome),
             obligations,
             checks_off: judged.map_or_else(Vec::new, |(history, judged)| {
                 OffChecks::besides(&judged.report.checks, history)

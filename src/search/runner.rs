@@ -19,6 +19,7 @@ use crate::interrupt::{Interrupt, STOP_FILE};
 use crate::judge::outcome::Outcome;
 use crate::notice::Notice;
 use crate::plan::format::Plan;
+use crate::search::campaign::Doubt;
 use crate::store::StoreError;
 use crate::units::ms;
 
@@ -414,6 +415,11 @@ fn make(
     let elapsed_ms = summary.elapsed_ms;
     let mut all = Vec::from_iter(imaged.failures.into_iter().map(|outcome| {
         let summary = RunSummary::new(&outcome, elapsed_ms);
+        finished(outcome, summary)
+    }));
+    all.extend(imaged.unconfirmed.into_iter().map(|outcome| {
+        let mut summary = RunSummary::new(&outcome, elapsed_ms);
+        summary.doubt = Some(Doubt::Unconfirmed);
         finished(outcome, summary)
     }));
     all.push(finished(imaged.run, summary));

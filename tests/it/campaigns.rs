@@ -127,7 +127,7 @@ fn the_evidence_of_a_violation_is_kept() {
     let xml = fs::read_to_string(&junit).unwrap();
     assert_eq!(
         xml.matches("<failure").count(),
-        summary["failures"].as_array().unwrap().len(),
+        summary["groups"].as_array().unwrap().len(),
         "{xml}"
     );
     assert!(!folder(store.path()).join("junit.xml").exists());

@@ -183,6 +183,7 @@ fn a_failure_just_before_a_stop_is_named() {
         "failed too late to be confirmed, the first on a kill after `truncate k#.value`",
         "ValueError",
     ]);
+    engine.failed_run("in-place-and-stops");
 }
 
 #[test]

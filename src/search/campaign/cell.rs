@@ -37,6 +37,7 @@ impl Cell {
             version,
             checksum,
             accepted: plan.accepted(),
+            settled: Default::default(),
             weight: 1,
             options: Vec::new(),
         };

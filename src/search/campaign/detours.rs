@@ -46,7 +46,7 @@ impl Detour {
         let problems = summary
             .groups
             .iter()
-            .filter(move |problem| problem.is_open() && problem.cells.contains(cell));
+            .filter(move |problem| problem.fails_campaign() && problem.cells.contains(cell));
         problems.flat_map(move |problem| {
             let detours = Detour::promising(problem, summary).into_iter();
             detours.filter_map(move |detour| {

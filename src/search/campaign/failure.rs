@@ -11,7 +11,7 @@ use crate::search::rate::Rate;
 use crate::search::run_summary::RunSummary;
 use crate::search::signature::Signature;
 
-/// A rare failure skips some nights, so it stays known for this long after it was last seen.
+/// How long after it was last seen a fixed problem is watched for a regression.
 const MEMORY: Duration = Duration::from_secs(30 * 24 * 3_600);
 
 /// The invalid runs with one signature.
@@ -68,7 +68,7 @@ impl Failure {
 
     /// Returns what a later campaign keeps of it.
     pub(super) fn remembered(&self) -> Option<Self> {
-        (self.is_seen() || is_recent(&self.last_seen)).then(|| Failure {
+        is_remembered(self.of_problem?, &self.last_seen).then(|| Failure {
             known: true,
             replays: Rate::default(),
             folder: None,
@@ -145,50 +145,15 @@ impl Failure {
     pub fn is_seen(&self) -> bool {
         self.rate.failed > 0
     }
-
-    /// Returns `NEW`, `KNOWN`, or `QUIET` for a known failure that did not show. That is `NOTRUN`
-    /// instead if its faults were not tried.
-    pub fn status(&self) -> &'static str {
-        let is_known = self
-            .of_problem
-            .map_or(self.known, |status| status != Status::New);
-        let was_tried = self
-            .of_problem
-            .map_or(self.untried.is_empty(), |status| status != Status::NotRun);
-        match (self.is_seen(), is_known) {
-            (true, false) => "NEW",
-            (true, true) => "KNOWN",
-            (false, _) if was_tried => "QUIET",
-            (false, _) => "NOTRUN",
-        }
-    }
-
-    /// Says how often, where and since when it shows.
-    pub fn describe(&self) -> String {
-        if !self.is_seen() {
-            let untried = match Vec::from_iter(self.untried.iter().cloned()).join(", ") {
-                kinds if kinds.is_empty() => kinds,
-                kinds => format!("; its faults were not tried: {kinds}"),
-            };
-            return format!(
-                "last seen {} in {}/{}{untried}",
-                self.last_seen, self.signature.system, self.signature.workload
-            );
-        }
-        let mut parts = vec![format!(
-            "{} in {}",
-            self.rate,
-            Vec::from_iter(self.cells.iter().cloned()).join(", ")
-        )];
-        parts.extend(self.known.then(|| format!("since {}", self.since)));
-        parts.extend((self.replays.runs > 0).then(|| format!("{} replays", self.replays)));
-        parts.join("; ")
-    }
 }
 
-/// Returns whether something that was last seen on this day is still remembered.
-pub(super) fn is_recent(last_seen: &str) -> bool {
-    *last_seen >= *day(SystemTime::now() - MEMORY)
+/// Returns whether a later campaign keeps a problem that was last seen on this day.
+pub(super) fn is_remembered(status: Status, last_seen: &str) -> bool {
+    match status {
+        Status::Accepted => false,
+        Status::Fixed => *last_seen >= *day(SystemTime::now() - MEMORY),
+        _ => true,
+    }
 }
 
 fn day(time: SystemTime) -> String {

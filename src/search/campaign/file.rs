@@ -57,6 +57,7 @@ impl Request {
         let mut cell = Cell::new(plan, generator);
         let summary = &mut cell.summary;
         summary.name += &starred(&self.suffix);
+        summary.settled = super::Doubt::settled(&cell.plan, &args.plan);
         summary.version = args.label.clone().unwrap_or(summary.version.clone());
         (summary.weight, summary.options) = (self.weight, options);
         Ok(cell)

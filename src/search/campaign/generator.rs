@@ -21,7 +21,7 @@ use faults::{Profile, Timing};
 use super::bags::ShuffleBags;
 use super::scheduler::{Strategy, StrideScheduler};
 use super::untried::THIN_PERCENT;
-use super::{Detour, Untried, measure, settings};
+use super::{Detour, Doubt, Untried, measure, settings};
 use crate::plan::disks::DiskModel;
 use crate::plan::format::Plan;
 use crate::plan::options::PlanArgs;
@@ -195,7 +195,7 @@ impl PlanGenerator {
                 false => walks::Walks::default(),
             },
             bags: ShuffleBags::new(base.seed),
-            stores_text: base.has_kv(),
+            stores_text: base.has_kv() && !Doubt::settled(&base, typed).contains(&Doubt::Text),
             has_read_large: None,
             has_ordered_disks: false,
             base,
@@ -236,7 +236,8 @@ impl PlanGenerator {
         let has_lost_power =
             self.coverage.exercised.contains(&Kind::PowerLoss) || self.images.has_lost_power;
         let is_unseen = self.has_ordered_disks && !self.walks.has_lost_strict_power;
-        (has_lost_power && is_unseen && self.typed.disk.is_none()).then(|| {
+        let is_chosen = self.typed.disk.or(self.base.declared_disk()).is_some();
+        (has_lost_power && is_unseen && !is_chosen).then(|| {
             "a missing fsync of a directory may go unseen: as on ext4, the fsync of a file could make names durable (hint: --disk strict)"
                 .to_owned()
         })

@@ -10,11 +10,11 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::problem::{Inherited, Problem, Status};
-use super::{Detour, Failure, Summary};
+use super::{Detour, Doubt, Failure, Summary};
 use crate::search::explain::{Explanation, Need};
 use crate::search::rate::Rate;
 use crate::search::retest::Retest;
-use crate::search::run_summary::{DISK_CONTROLS, RunSummary};
+use crate::search::run_summary::RunSummary;
 use crate::symptom::{Fingerprint, Likeness, SymptomKind};
 
 /// Returns the problems, the most urgent first.
@@ -79,12 +79,18 @@ pub(super) fn problems(summary: &Summary) -> Vec<Problem> {
             .flat_map(|run| run.accepted.iter().map(|entry| (&run.system, entry))),
     );
     problems.retain(|problem| {
-        let is_named = |found: &Fingerprint| {
-            accepted
-                .iter()
-                .any(|(system, entry)| **system == problem.system && entry.may_name(&found.symptom))
-        };
-        !problem.runs.is_empty() || !problem.fingerprints.first().is_some_and(is_named)
+        let cells = (summary.cells.iter()).filter(|cell| cell.system == problem.system);
+        let shown = accepted
+            .iter()
+            .filter(|(system, _)| **system == problem.system);
+        let mut entries =
+            (shown.map(|(_, entry)| *entry)).chain(cells.clone().flat_map(|cell| &cell.accepted));
+        let is_accepted = (problem.fingerprints.first())
+            .is_some_and(|found| entries.any(|entry| entry.may_name(&found.symptom)));
+        let is_settled = problem.doubt.is_some_and(|doubt| {
+            cells.clone().next().is_some() && cells.clone().all(|it| it.settled.contains(&doubt))
+        });
+        !problem.runs.is_empty() || !is_accepted && !is_settled
     });
     problems.extend(accepted.into_iter().map(|(system, entry)| {
         Problem {
@@ -214,10 +220,10 @@ fn admits(problem: &Problem, run: &RunSummary, found: &Fingerprint, summary: &Su
         |known| lacks_check(run, known),
         founder.is_some_and(|founder| lacks_check(founder, found)),
     );
-    // Runs on ext4 may pass by chance, but only a shared place in the code shows that.
-    let needs_same_disk = |own: &RunSummary| own.needs_weak_disk() == run.needs_weak_disk();
+    // A doubt may be unfounded, but only a shared place in the code shows that.
+    let has_same_doubt = |own: &RunSummary| own.doubt() == run.doubt();
     let least_likeness =
-        match problem.runs.is_empty() || problem.runs_in(summary).any(needs_same_disk) {
+        match problem.runs.is_empty() || problem.runs_in(summary).any(has_same_doubt) {
             true => Likeness::Related,
             false => Likeness::SameSite,
         };
@@ -377,7 +383,7 @@ fn conclude(problem: &mut Problem, summary: &Summary) {
         .chain(runs.clone());
     let Some(example) = examples.min_by_key(|run| {
         (
-            run.needs_weak_disk(),
+            run.doubt().is_some(),
             run.folder.is_none(),
             problem.explanation.is_none().then(|| {
                 (
@@ -401,8 +407,24 @@ fn conclude(problem: &mut Problem, summary: &Summary) {
             problem.status = Status::NotRun;
             problem.reason = Some(format!(
                 "its faults were not tried: {}",
-                Vec::from_iter(untried).join(", ")
+                Vec::from_iter(untried.iter().cloned()).join(", ")
             ));
+            // Faults that the user has left out are not among the unavailable ones.
+            let runs = summary
+                .runs
+                .iter()
+                .filter(|run| run.system == problem.system);
+            let mut unavailable = runs.flat_map(|run| &run.unavailable);
+            problem.is_undecided = unavailable.any(|fault| untried.contains(&fault.kind));
+        }
+        // No later run can say whether the system must survive such disks.
+        let is_tested = summary
+            .cells
+            .iter()
+            .any(|cell| cell.system == problem.system);
+        if problem.doubt == Some(Doubt::StrictDisks) && is_tested {
+            problem.is_undecided = true;
+            problem.reason = Some(Doubt::StrictDisks.advice().to_owned());
         }
         return;
     };
@@ -431,12 +453,10 @@ fn conclude(problem: &mut Problem, summary: &Summary) {
     if problem.status == Status::Quiet {
         problem.status = Status::Known;
     }
-    if problem.status == Status::New && runs.iter().all(|run| run.needs_weak_disk()) {
-        problem.status = Status::Accepted;
-        problem.reason = Some(format!(
-            "it needs a disk weaker than ext4: it showed with --disk strict, and its plan passed {DISK_CONTROLS} \
-             runs on ext4 (hint: if your users may have such disks, pass --disk strict, and it fails the campaign)"
-        ));
+    let is_certain = runs.iter().any(|run| run.fails_campaign());
+    problem.doubt = example.doubt().filter(|_| !is_certain);
+    if let Some(doubt) = problem.doubt {
+        (problem.is_undecided, problem.reason) = (true, Some(doubt.advice().to_owned()));
     } else if problem.explanation.is_none() {
         let why = match runs.iter().find_map(|run| run.study.as_ref()) {
             Some(study) => study.error.clone().unwrap_or_else(|| {

@@ -6,14 +6,10 @@ use checkers::Verdict;
 use quick_junit::{NonSuccessKind, SerializeError, TestCase, TestCaseStatus, TestSuite};
 
 use super::reservations::Reservation;
-use super::{Status, Summary};
+use super::{Problem, Status, Summary};
 use crate::search::junit::document;
-use crate::search::run_summary::RunSummary;
 
-/// Renders one test case per cell, one per failure, and one more if the campaign is incomplete.
-///
-/// A failure is named by its signature, so one bug can appear under several names. Each has the
-/// status of its problem, and none passes while that problem is open.
+/// Renders one test case per cell, one per problem, and one more if the campaign is incomplete.
 pub(crate) fn render(summary: &Summary) -> Result<String, SerializeError> {
     let mut suite = TestSuite::new("whitewater");
     let error = |message: String| {
@@ -48,47 +44,8 @@ pub(crate) fn render(summary: &Summary) -> Result<String, SerializeError> {
         );
         suite.add_test_case(case);
     }
-    for failure in &summary.failures {
-        let problem = summary.problem_of(failure);
-        let is_unsettled = problem.map_or(!failure.untried.is_empty(), |problem| {
-            problem.is_open() || problem.status == Status::NotRun
-        });
-        let mut own =
-            (summary.runs.iter()).filter(|run| run.signature.as_ref() == Some(&failure.signature));
-        let mut status = if failure.is_seen() && own.all(RunSummary::needs_weak_disk) {
-            TestCaseStatus::skipped()
-        } else if failure.is_seen() {
-            TestCaseStatus::non_success(NonSuccessKind::Failure)
-        } else if is_unsettled {
-            TestCaseStatus::skipped()
-        } else {
-            TestCaseStatus::success()
-        };
-        let renamed = problem.filter(|problem| problem.is_open() && !failure.is_seen());
-        let other_name = String::from_iter(
-            renamed.map(|problem| format!("; its problem {} fails under another name", problem.id)),
-        );
-        let folder = failure
-            .folder
-            .as_ref()
-            .map(|it| format!("; {}", it.display()))
-            .unwrap_or_default();
-        status
-            .set_message(format!(
-                "{}: {}{other_name}{folder}",
-                problem.map_or(failure.status(), |problem| problem.status.into()),
-                failure.describe()
-            ))
-            .set_type("invalid");
-        status.set_description(failure.text.as_deref().unwrap_or_default());
-        let mut case = TestCase::new(failure.signature.to_string(), status);
-        case.set_classname(format!(
-            "{}.{}",
-            failure.signature.system, failure.signature.workload
-        ))
-        .set_time(Duration::ZERO);
-        suite.add_test_case(case);
-    }
+    let problems = (summary.groups.iter()).filter(|problem| problem.status != Status::Accepted);
+    suite.add_test_cases(problems.map(|problem| case_of(problem, summary)));
     if !summary.problems.is_empty() {
         let mut case = TestCase::new(
             "the campaign is complete",
@@ -99,4 +56,44 @@ pub(crate) fn render(summary: &Summary) -> Result<String, SerializeError> {
         suite.add_test_case(case);
     }
     document("whitewater campaign", suite)
+}
+
+fn case_of(problem: &Problem, summary: &Summary) -> TestCase {
+    let (mut status, kind) = match problem.status {
+        _ if problem.is_undecided => (
+            TestCaseStatus::non_success(NonSuccessKind::Error),
+            "unknown",
+        ),
+        _ if problem.is_open() => (
+            TestCaseStatus::non_success(NonSuccessKind::Failure),
+            "invalid",
+        ),
+        Status::NotRun => (TestCaseStatus::skipped(), "unknown"),
+        _ => (TestCaseStatus::success(), "valid"),
+    };
+    let mut message = vec![format!("{}: {}", problem.status, problem.describe())];
+    message.extend(problem.reason.clone().filter(|_| kind == "unknown"));
+    message.extend(
+        problem
+            .folder
+            .iter()
+            .map(|folder| folder.display().to_string()),
+    );
+    let failures = (summary.failures.iter())
+        .filter(|failure| failure.is_seen() && problem.signatures.contains(&failure.signature));
+    let example = failures.min_by_key(|failure| failure.folder != problem.folder);
+    let text = example.and_then(|failure| failure.text.as_deref());
+    status.set_message(message.join("; ")).set_type(kind);
+    status.set_description(text.unwrap_or_default());
+    // CI servers take cases of one name for one test.
+    let mut namesakes = (summary.groups.iter())
+        .filter(|other| (&other.system, &other.title) == (&problem.system, &problem.title));
+    let name = match namesakes.nth(1) {
+        Some(_) => format!("{} ({})", problem.title, problem.id),
+        None => problem.title.clone(),
+    };
+    let mut case = TestCase::new(name, status);
+    case.set_classname(format!("{}.problems", problem.system))
+        .set_time(Duration::ZERO);
+    case
 }

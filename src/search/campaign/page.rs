@@ -87,7 +87,7 @@ pub(crate) fn outcome(summary: &Summary) -> String {
         (Verdict::Invalid, _) => None,
         (Verdict::Valid, Some(caveat)) => Some(format!("No run found a violation, {caveat}.")),
         // The reason would repeat the other two answers.
-        (_, Some(reason)) if !summary.unfinished && summary.caveats().contains(reason) => {
+        (_, Some(reason)) if !summary.unfinished && summary.low_coverage().contains(reason) => {
             Some("Too many types of fault never took effect.".to_owned())
         }
         (_, Some(reason)) => Some(format!(

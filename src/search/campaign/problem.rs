@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 
 use super::cell::Build;
-use super::failure::is_recent;
-use super::{CellSummary, Summary};
+use super::failure::is_remembered;
+use super::{CellSummary, Doubt, Summary};
 use crate::judge::diagnosis::Diagnosis;
 use crate::plan::accepted::Accepted;
 use crate::search::explain::Explanation;
@@ -91,6 +91,13 @@ pub(crate) struct Problem {
     pub builds: BTreeSet<Build>,
     /// The id of an earlier program's problem with the same symptom. Nothing shows whether they are one bug.
     pub resembles: Option<String>,
+    /// What a campaign chose that may have caused it: `nodes`, `workload`, `strict-disks` or `text`. It is
+    /// `unconfirmed` for a crash image without a control.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub doubt: Option<Doubt>,
+    /// Whether it keeps this campaign from being valid, without making it invalid.
+    #[serde(skip)]
+    pub is_undecided: bool,
     /// The place of the run whose study gave the explanation, unless that is inherited.
     #[serde(skip)]
     pub explained_run: Option<usize>,
@@ -121,9 +128,13 @@ impl Problem {
         self.rate.failed > 0
     }
 
-    /// Returns whether it fails this campaign.
+    /// Returns whether this campaign has shown it, and it is not accepted.
     pub fn is_open(&self) -> bool {
         self.status < Status::Accepted
+    }
+
+    pub fn fails_campaign(&self) -> bool {
+        self.is_open() && !self.is_undecided
     }
 
     pub fn runs_in<'a>(
@@ -190,15 +201,15 @@ impl Problem {
             folder: None,
             reason: None,
             resembles: None,
+            is_undecided: false,
             explained_run: None,
             runs: Vec::new(),
             ..self.clone()
         };
-        (self.status != Status::Accepted && (self.is_seen() || is_recent(&self.last_seen)))
-            .then_some(Inherited {
-                problem,
-                ..Inherited::default()
-            })
+        is_remembered(self.status, &self.last_seen).then_some(Inherited {
+            problem,
+            ..Inherited::default()
+        })
     }
 
     /// Returns the name of its plan's file. The id may come from a file that anyone wrote.

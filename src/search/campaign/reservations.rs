@@ -1,12 +1,11 @@
 //! What a campaign's counts of verdicts leave out: obligations that were not discharged, checks that
-//! were off, crashes, and crash images whose failure was not confirmed.
+//! were off, and crashes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Summary;
 use crate::judge::crashes::{CrashCount, Standing};
 use crate::judge::obligations::Status;
-use crate::plan::images::Booted;
 use crate::search::run_summary::RunSummary;
 use crate::units::amount;
 
@@ -98,16 +97,7 @@ impl Reservation {
             },
             is_warning: false,
         });
-        let images = Booted::of_all(runs.iter().flat_map(|run| &run.images));
-        let unconfirmed = images.warning().map(|text| Reservation {
-            text,
-            is_warning: true,
-        });
-        obligations
-            .chain(off)
-            .chain(crashes)
-            .chain(unconfirmed)
-            .collect()
+        obligations.chain(off).chain(crashes).collect()
     }
 }
 

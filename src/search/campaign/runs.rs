@@ -1,6 +1,7 @@
 //! A campaign under way: which run comes next, and what its result adds to the summary.
 
 mod background;
+mod counting;
 mod retests;
 mod studies;
 mod turns;
@@ -12,23 +13,15 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use checkers::Verdict;
-use faults::scenario::Scenario;
 
 use super::budget::{Overheads, one_run_needs, still_fits};
 use super::generator::Purpose;
 use super::sequence::Sequence;
-use super::{CampaignError, Cell, Detour, Summary, Untried};
-use crate::exit::Exit;
+use super::{CampaignError, Cell, Detour, Doubt, Summary, Untried};
 use crate::interrupt::Interrupt;
-use crate::judge::checks::{assumptions, drivers, failover};
-use crate::judge::obligations;
-use crate::judge::outcome::Outcome;
-use crate::notes::drivers::{Obstacle, TestsOver};
-use crate::notes::{Note, Noted};
 use crate::notice::Notice;
 use crate::plan::format::Plan;
 use crate::plan::images::Booted;
-use crate::search::images;
 use crate::search::rate::Rate;
 use crate::search::run_summary::RunSummary;
 use crate::search::runner::{Finished, Runner};
@@ -36,6 +29,8 @@ use crate::search::shrink::plan_file;
 use crate::store::{LEAK, StoreError};
 use crate::units::{amount, ms};
 use background::Background;
+use counting::Uncounted;
+pub(crate) use counting::is_suspect;
 
 /// Replays may take one part in this many of the time.
 const REPLAY_SHARE: u64 = 4;
@@ -303,7 +298,7 @@ impl Campaign {
     fn has_failed_fast(&self) -> bool {
         // A failure on strict disks waits for its controls.
         let is_last = |run: &RunSummary| {
-            run.verdict == Verdict::Invalid && run.passes_on_ext4.is_none() || run.is_refused
+            run.fails_campaign() && run.passes_on_ext4.is_none() || run.is_refused
         };
         self.rules.fail_fast && self.summary.runs.iter().any(is_last)
     }
@@ -382,14 +377,6 @@ impl Campaign {
         on_progress: &mut dyn FnMut(Progress<'_>),
     ) -> Result<(), StoreError> {
         self.summary.elapsed_ms = self.elapsed_ms();
-        if job.purpose == Purpose::TextTrial {
-            if let Some(generator) = &mut self.cells[job.cell].generator
-                && !finished.summary.interrupted
-            {
-                generator.learn_text(finished.outcome.judged.as_ref().map(|(history, _)| history));
-            }
-            return finished.close(false).map(drop);
-        }
         if finished.outcome.failure.is_none() && finished.summary.verdict != Verdict::Invalid {
             self.overheads.learn(finished.start_ms, finished.end_ms);
         }
@@ -404,9 +391,7 @@ impl Campaign {
                 failure.replays.add(run.verdict == Verdict::Invalid);
             }
             on_progress(Progress::Replayed(&self.summary));
-            return finished.close(false).map(drop);
-        }
-        if let Some(recorded) = finished.others.pop() {
+        } else if let Some(recorded) = finished.others.pop() {
             self.record(job, recorded, on_progress)?;
             let others = std::mem::take(&mut finished.others);
             return [finished]
@@ -431,7 +416,6 @@ impl Campaign {
         if job.purpose == Purpose::Measuring {
             cell.measure(&finished);
         }
-        let showed_too_little = only_showed_too_little(&finished.outcome);
         let run = &mut finished.summary;
         (run.number, run.cell) = (job.number, cell.summary.name.clone());
         (run.load_percent, run.detours) = (finished.load_percent, job.detours.clone());
@@ -442,56 +426,17 @@ impl Campaign {
         if cell.generator.is_some() {
             run.excuse_optional(&finished.outcome.plan);
         }
-        if !self.counts(job, run, &finished.outcome) {
-            return finished
-                .close(self.rules.keep_all || !job.is_control())
-                .map(drop);
+        self.learn_unasked(job, run, &finished.outcome);
+        let has_leaked = finished.outcome.folder.path().join(LEAK).exists();
+        let has_avoidable_leak = (self.cells[job.cell].generator.as_mut())
+            .is_some_and(|generator| generator.learn_leak(run, &job.plan, has_leaked));
+        let uncounted = self.why_uncounted(job, run, has_avoidable_leak);
+        // A resumed campaign repeats only the runs that the user stopped.
+        run.interrupted &= !self.is_ending;
+        if let Some(why) = uncounted {
+            return self.leave_out(job, finished, why);
         }
         let cell = &mut self.cells[job.cell];
-        // It is mild, has few kinds of faults or leaves the cluster no time to serve, by our choice. If the
-        // system shows too little anyway, other runs say so.
-        let is_walk = job.plan.has_scene(Scenario::Walk) || job.plan.has_scene(Scenario::Rounds);
-        let is_spare_walk =
-            is_walk && !job.plan.faults.required && self.summary.has_valid_run(&run.cell);
-        if (job.purpose == Purpose::Simple || is_spare_walk)
-            && run.exit() == Exit::Undecided
-            && showed_too_little
-            && !run.interrupted
-        {
-            let what = if is_walk { "walk" } else { "simple run" };
-            let remark = format!("not counted: a {what}, since {}", run.why());
-            self.summary
-                .remarks
-                .push(self.summary.about(&run.cell, &remark));
-            return finished.close(self.rules.keep_all).map(drop);
-        }
-        if run.interrupted && self.is_ending {
-            run.interrupted = false;
-            // That it was stopped before it showed enough says nothing about the system.
-            if !run.is_valid() && showed_too_little {
-                let needed_ms = self.overheads.whole_ms(job.plan.duration_ms);
-                run.reason = Some(format!(
-                    "the campaign's time ended before any run had a verdict; {}",
-                    one_run_needs(needed_ms)
-                ));
-                self.is_late |= !self.has_failed_fast();
-                // It may turn out to be the only one.
-                let is_evidence = self.rules.keep_all || self.summary.runs.is_empty();
-                self.abandoned.push(finished.close(is_evidence)?);
-                return Ok(());
-            }
-        }
-        let has_leaked = finished.outcome.folder.path().join(LEAK).exists();
-        let is_avoidable = (cell.generator.as_mut())
-            .is_some_and(|generator| generator.learn_leak(run, &job.plan, has_leaked));
-        if is_avoidable && run.is_refused && run.verdict != Verdict::Invalid {
-            let remark = format!("not counted: a run with drawn options, since {}", run.why());
-            let remark = self.summary.about(&run.cell, &remark);
-            if !self.summary.remarks.contains(&remark) {
-                self.summary.remarks.push(remark);
-            }
-            return finished.close(self.rules.keep_all).map(drop);
-        }
         let earlier = self
             .summary
             .runs
@@ -517,9 +462,12 @@ impl Campaign {
         if let Some(signature) = &run.signature
             && self.summary.failure_mut(signature).is_none()
             && run.passes_on_ext4.is_none()
+            // Only here would a later run of its plan say more.
+            && run.doubt.is_none_or(|doubt| doubt == Doubt::Unconfirmed)
         {
             let replay = Job {
                 purpose: Purpose::Replay(signature.clone()),
+                number: 0,
                 ..job.clone()
             };
             self.replays
@@ -540,6 +488,40 @@ impl Campaign {
         self.summary.add(run);
         on_progress(Progress::Ran(&mut self.summary));
         Ok(())
+    }
+
+    /// Closes a run that does not count.
+    fn leave_out(
+        &mut self,
+        job: &Job,
+        mut finished: Finished,
+        why: Uncounted,
+    ) -> Result<(), StoreError> {
+        let run = &mut finished.summary;
+        match why {
+            Uncounted::Answered => finished.close(false).map(drop),
+            Uncounted::Abandoned => {
+                let needed_ms = self.overheads.whole_ms(job.plan.duration_ms);
+                run.reason = Some(format!(
+                    "the campaign's time ended before any run had a verdict; {}",
+                    one_run_needs(needed_ms)
+                ));
+                self.is_late |= !self.has_failed_fast();
+                // It may turn out to be the only one.
+                let is_evidence = self.rules.keep_all || self.summary.runs.is_empty();
+                self.abandoned.push(finished.close(is_evidence)?);
+                Ok(())
+            }
+            Uncounted::Spare(what) => {
+                let remark = format!("not counted: {what}, since {}", run.why());
+                let remark = self.summary.about(&run.cell, &remark);
+                if !self.summary.remarks.contains(&remark) {
+                    self.summary.remarks.push(remark);
+                }
+                let is_evidence = self.rules.keep_all || run.doubt.is_some();
+                finished.close(is_evidence).map(drop)
+            }
+        }
     }
 
     fn abort(&mut self, cell: usize, seed: u64, error: CampaignError) {
@@ -601,21 +583,6 @@ impl Campaign {
         summary.conclude();
         (self.summary, self.error)
     }
-}
-
-/// Returns whether an early stop explains all that is undecided. A node that exited, say, is no
-/// less suspicious in a run that was stopped.
-fn only_showed_too_little(outcome: &Outcome) -> bool {
-    outcome.judged.iter().all(|(history, judged)| {
-        let tests = TestsOver::last(history.events.nemesis()).and_then(Noted::ok);
-        let has_cut_tests =
-            tests.is_some_and(|tests| tests.obstacle == Some(Obstacle::AskedToStop));
-        judged.report.checks.iter().all(|check| match check.name {
-            assumptions::NAME | failover::NAME | images::CHECK => true,
-            drivers::NAME if has_cut_tests => true,
-            _ => check.verdict == Verdict::Valid || obligations::is_unreached(check),
-        })
-    })
 }
 
 #[cfg(test)]

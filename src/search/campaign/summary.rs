@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::cell::Build;
 use super::cluster_states::ClusterStates;
 use super::problem::{Inherited, Problem};
-use super::{Failure, Reach, Shard, Untried, grouping};
+use super::{Doubt, Failure, Reach, Shard, Untried, grouping};
 use crate::exit::Exit;
 use crate::plan::accepted::Accepted;
 use crate::search::inside::Inside;
@@ -22,7 +22,6 @@ use crate::search::signature::Signature;
 
 pub(crate) const SUMMARY_FILE: &str = "campaign.json";
 const VERSION: u32 = 1;
-const UNFINISHED: &str = "the campaign has not ended: the same command resumes it";
 
 /// The result of a campaign, of one shard, or of a merge.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -130,6 +129,9 @@ pub struct CellSummary {
     /// The problems that its runs accept.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) accepted: Vec<Accepted>,
+    /// The settings that the user has decided, and that the campaign therefore does not try by itself.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) settled: BTreeSet<Doubt>,
 }
 
 impl CellSummary {
@@ -245,7 +247,7 @@ impl Summary {
 
     /// Derives the problems again. A summary of an earlier release has only failures.
     pub(crate) fn regrouped(mut self) -> Self {
-        if self.groups.is_empty() {
+        if self.groups.is_empty() && self.inherited.is_empty() {
             self.inherited = grouping::migrated(&self.failures);
         }
         self.group();
@@ -379,12 +381,7 @@ impl Summary {
     /// Returns the verdict for people. One that rests on accepted problems is not plainly valid.
     pub(crate) fn status(&self) -> &'static str {
         match self.verdict {
-            Verdict::Valid
-                if (self.runs.iter())
-                    .any(|run| !run.accepted.is_empty() || run.needs_weak_disk()) =>
-            {
-                "accepted"
-            }
+            Verdict::Valid if self.runs.iter().any(|run| !run.accepted.is_empty()) => "accepted",
             verdict => verdict.as_str(),
         }
     }
@@ -441,67 +438,6 @@ impl Summary {
         cells
     }
 
-    /// Says that the campaign has not ended, or else which cells exercised few of their faults.
-    pub(crate) fn caveats(&self) -> Vec<String> {
-        if self.unfinished {
-            return vec![UNFINISHED.to_owned()];
-        }
-        let cells = self.by_cell();
-        let thin = cells.iter().filter_map(|(it, runs)| self.thin(it, runs));
-        thin.map(|(_, text)| text).collect()
-    }
-
-    /// Describes a cell that passed with few of its faults, and returns whether that is too few.
-    fn thin(&self, cell: &str, runs: &[&RunSummary]) -> Option<(bool, String)> {
-        // One shard need not reach every fault.
-        let has_failed = (runs.iter()).any(|run| run.fails_campaign());
-        if self.shard.is_some()
-            || !runs.iter().any(|run| run.verdict == Verdict::Valid)
-            || has_failed
-        {
-            return None;
-        }
-        let untried = self.untried.get(cell)?;
-        let exercised = self.exercised(cell).len();
-        let (is_too_thin, text) = untried.judge(runs.len(), exercised, self.elapsed_ms)?;
-        Some((is_too_thin, self.about(cell, &text)))
-    }
-
-    /// Returns why a cell with these runs has shown too little, and the exit code for that.
-    pub(crate) fn shortfall(&self, cell: &str, runs: &[&RunSummary]) -> Option<(Exit, String)> {
-        if self.unfinished {
-            return Some((Exit::NotRun, UNFINISHED.to_owned()));
-        }
-        self.undecided(cell, runs).or_else(|| {
-            let (is_too_thin, why) = self.thin(cell, runs)?;
-            is_too_thin.then_some((Exit::Undecided, why))
-        })
-    }
-
-    fn undecided(&self, cell: &str, runs: &[&RunSummary]) -> Option<(Exit, String)> {
-        let is_undecided = |run: &RunSummary| run.verdict == Verdict::Unknown;
-        let undecided = self.runs.iter().filter(|run| is_undecided(run)).count();
-        let are_too_many = 100.0 * undecided as f64
-            > self.undecided_percent * self.runs.len() as f64
-            || undecided == self.runs.len();
-        // One shard need not reach every cell.
-        let is_untested = self.shard.is_none() && runs.iter().all(|run| is_undecided(run));
-        match runs
-            .iter()
-            .rev()
-            .filter(|run| is_undecided(run))
-            .max_by_key(|run| run.failure.is_some())
-        {
-            Some(run) => (are_too_many || is_untested).then(|| (run.exit(), run.why().to_owned())),
-            None => is_untested.then(|| {
-                (
-                    Exit::Undecided,
-                    format!("{cell} had no run (hint: --time, --runs)"),
-                )
-            }),
-        }
-    }
-
     /// Derives counts, verdict and exit code from the runs.
     pub(crate) fn conclude(&mut self) {
         let lacking = self
@@ -536,6 +472,11 @@ impl Summary {
         let mut reasons =
             Vec::from_iter(invalid.map(|run| (Exit::Violation, run.why().to_owned())));
         reasons.extend(self.problems.iter().map(|it| (Exit::NotRun, it.clone())));
+        let undecided = self.groups.iter().filter(|problem| problem.is_undecided);
+        reasons.extend(undecided.map(|problem| {
+            let why = problem.reason.as_deref().unwrap_or_default();
+            (Exit::Undecided, format!("{}: {why}", problem.title))
+        }));
         reasons.extend(
             self.by_cell()
                 .iter()
@@ -561,10 +502,6 @@ impl Summary {
                         .flat_map(|run| run.accepted.clone())
                         .collect(),
                 )
-            })
-            .or_else(|| {
-                let is_excused = self.runs.iter().any(RunSummary::needs_weak_disk);
-                is_excused.then(|| "except on disks weaker than ext4".to_owned())
             });
         self.verdict = match self.exit {
             Exit::Valid => Verdict::Valid,

@@ -11,7 +11,7 @@ use basics::Result;
 use super::Imaged;
 use super::pool::Pool;
 use super::source::Image;
-use super::trial::{Company, Shown, Trials, discard, fingerprint, is_invalid, preserve};
+use super::trial::{Company, Shown, Trials, discard, fingerprint, is_invalid, preserve, reason};
 use crate::interrupt::{Interrupt, STOP_FILE};
 use crate::judge::outcome::Outcome;
 use crate::notice::Notice;
@@ -39,6 +39,7 @@ struct Batch<'a> {
     /// The boots that were recorded. Their folders stay while their images may be booted.
     recorded: Vec<Outcome>,
     failures: Vec<Outcome>,
+    unconfirmed: Vec<Outcome>,
     /// The errors that nodes have logged alone, and the images on which each was first logged. Such a
     /// node may have stayed up without its data, so these go ahead of all others that wait for clients.
     complaints: BTreeSet<String>,
@@ -68,6 +69,7 @@ pub(super) fn boot(
         exits_under_way: BTreeSet::new(),
         recorded: Vec::new(),
         failures: Vec::new(),
+        unconfirmed: Vec::new(),
     };
     // A request to stop this run now means its images.
     interrupt.set_run(Some(imaged.run.folder.path()));
@@ -97,10 +99,7 @@ pub(super) fn boot(
                     && trials.allows(Company::Alone)
                     && !batch.has_failed_like(&image)
                 {
-                    batch.count(
-                        &image,
-                        Shown::Unconfirmed("the node exited without its peers".to_owned()),
-                    );
+                    batch.note_unconfirmed(&image, "the node exited without its peers".to_owned());
                 }
             }
             imaged.run.stopped |= trials.is_stopped();
@@ -111,6 +110,7 @@ pub(super) fn boot(
     batch.recorded.into_iter().for_each(discard);
     batch.failures.sort_by_key(|run| Reverse(run.verdict()));
     (imaged.booted, imaged.failures) = (Some(batch.booted), batch.failures);
+    imaged.unconfirmed = batch.unconfirmed;
 }
 
 /// A trial under way, with its number. Those alone are too brief to be measured, so they book no room.
@@ -195,7 +195,10 @@ impl Batch<'_> {
                         .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
                     {
                         Ok(shown) => self.count(&image, shown),
-                        Err(error) => self.booted.obstacle = Some(error.to_string()),
+                        Err(error) => {
+                            self.booted.obstacle = Some(error.to_string());
+                            self.booted.is_blocked = true;
+                        }
                     }
                 }
             }
@@ -294,10 +297,11 @@ impl Batch<'_> {
                 self.booted.remarks.insert(remark.to_owned());
                 self.count(image, Shown::Served(None));
             }
-            Shown::Unconfirmed(why) => self.booted.unconfirmed.push(Unconfirmed {
-                window: image.window.clone(),
-                why,
-            }),
+            Shown::Unconfirmed(mut run) => {
+                self.note_unconfirmed(image, reason(&run));
+                preserve(image, &mut run);
+                self.unconfirmed.push(*run);
+            }
             Shown::Control => {}
             Shown::Failed(failed) => {
                 image.count_in(&mut self.booted.served);
@@ -314,6 +318,11 @@ impl Batch<'_> {
             }
             Shown::Nothing(why) => drop(self.booted.remarks.insert(why.to_owned())),
         }
+    }
+
+    fn note_unconfirmed(&mut self, image: &Image, why: String) {
+        let window = image.window.clone();
+        self.booted.unconfirmed.push(Unconfirmed { window, why });
     }
 
     /// Keeps the first run of each failure.

@@ -51,8 +51,8 @@ pub(super) enum Shown {
     Failed(Box<(Image, Outcome)>),
     /// It fails like a reordering that is being shrunk, or has been.
     FailedAgain,
-    /// It is invalid for this reason, but a stop came before its control or its second try.
-    Unconfirmed(String),
+    /// It is invalid, but a stop came before its control or its second try.
+    Unconfirmed(Box<Outcome>),
     /// Says why this image tells nothing.
     Nothing(&'static str),
     /// It was a control, whose result the other trials ask for.
@@ -68,12 +68,9 @@ impl Attempt {
     }
 
     /// Returns what it has shown if nothing more can be booted.
-    fn unconfirmed(&self) -> Shown {
-        let invalid = self
-            .0
-            .as_ref()
-            .filter(|run| is_invalid(run) && !may_be_haste(run));
-        invalid.map_or(STOPPED, |run| Shown::Unconfirmed(reason(run)))
+    fn unconfirmed(mut self) -> Shown {
+        let invalid = self.0.take_if(|run| is_invalid(run) && !may_be_haste(run));
+        invalid.map_or(STOPPED, |run| Shown::Unconfirmed(Box::new(run)))
     }
 
     fn keep(mut self) -> Result<Outcome> {
@@ -179,9 +176,8 @@ impl Trials<'_> {
             let recorded = is_recorded.then(|| attempt.keep()).transpose()?;
             return Ok(Shown::Served(recorded.map(Box::new)));
         }
-        let if_stopped = attempt.unconfirmed();
         if self.is_stopped() && !attempt.is(is_invalid) {
-            return Ok(if_stopped);
+            return Ok(STOPPED);
         }
         if is_forming && attempt.is(|run| run.failure.is_some() && !is_invalid(run)) {
             return Ok(Shown::Nothing(
@@ -189,7 +185,7 @@ impl Trials<'_> {
             ));
         }
         match (self.objection(company), company) {
-            (Some(_), _) if self.is_stopped() => return Ok(if_stopped),
+            (Some(_), _) if self.is_stopped() => return Ok(attempt.unconfirmed()),
             (Some(_), Company::Majority) => return self.with_clients(image, false),
             (Some(why), _) => return Err(Error::failed(why)),
             (None, _) => {}
@@ -197,12 +193,13 @@ impl Trials<'_> {
         // Many clusters start at once here, and the first boot is hasty, so a slow one gets a second try.
         if attempt.is(may_be_slowness) || attempt.is(may_be_haste) {
             if self.is_stopped() {
-                return Ok(if_stopped);
+                return Ok(attempt.unconfirmed());
             }
-            attempt = self.boot(&image, company)?;
-            if self.is_stopped() && (!attempt.is(is_invalid) || attempt.is(may_be_slowness)) {
-                return Ok(if_stopped);
+            let second = self.boot(&image, company)?;
+            if self.is_stopped() && (!second.is(is_invalid) || second.is(may_be_slowness)) {
+                return Ok(attempt.unconfirmed());
             }
+            attempt = second;
             if attempt.is(holds_but_for_exercise) {
                 return Ok(Shown::ServedAtSecondTry);
             }
@@ -418,7 +415,7 @@ fn last_words(run: &Outcome) -> BTreeSet<String> {
         .collect()
 }
 
-fn reason(run: &Outcome) -> String {
+pub(super) fn reason(run: &Outcome) -> String {
     let of_checks = || run.judged.as_ref()?.1.report.reason.as_deref();
     run.why_not_made()
         .or_else(of_checks)

@@ -19,6 +19,7 @@ fn shard(name: &str, runs: &str) -> Summary {
         weight: 1,
         checksum: None,
         accepted: Vec::new(),
+        settled: Default::default(),
         options: Vec::new(),
     };
     let mut summary = Summary::new(1, 10, vec![cell("a"), cell("b")]);
@@ -102,12 +103,9 @@ fn a_failure_stays_known_over_a_night_without_it() {
     for runs in ["ay a. bz", "ax a. b."] {
         let mut night = join(vec![shard("1/2", runs), shard("2/2", runs)]);
         night.compare(&earlier);
-        nights.push(Vec::from_iter(
-            night
-                .failures
-                .iter()
-                .map(|it| format!("{} {} {}", it.status(), it.signature, it.rate)),
-        ));
+        nights.push(Vec::from_iter(night.failures.iter().map(|it| {
+            format!("{} {} {}", it.of_problem.unwrap(), it.signature, it.rate)
+        })));
         earlier = night;
     }
     assert_eq!(
@@ -144,7 +142,7 @@ fn the_first_releases_summary_is_read() {
     std::fs::create_dir(folder.path().join("run-4")).unwrap();
     let read = baseline(folder.path().to_str().unwrap()).unwrap().unwrap();
     assert_eq!(
-        (read.exit, read.failures[0].describe()),
+        (read.exit, read.groups[0].describe()),
         (Exit::Violation, "1 of 1 in db/kv".to_owned())
     );
     assert_eq!(read.failures[0].folder, Some(folder.path().join("run-4")));
@@ -329,4 +327,54 @@ fn a_merge_goes_beside_a_folder_that_has_plans() {
     std::fs::create_dir_all(out.join("plans")).unwrap();
     let chosen = super::create_folder(&out, true).unwrap();
     assert_eq!(chosen, folder.path().join("out-2"));
+}
+
+#[test]
+fn no_tolerance_covers_what_no_shard_could_test() {
+    let refused = |kind| serde_json::json!({"unavailable": [{"kind": kind, "cause": "why", "remedy": "how"}]});
+    let window = serde_json::json!({"crash": "kill", "after": "write log", "activity": "serving"});
+    let images = |booted| serde_json::json!({ "images": booted });
+    for (fields, elsewhere, said) in [
+        (
+            refused("power-loss"),
+            "kill",
+            Some("--exclude power-loss; otherwise how"),
+        ),
+        (refused("partition"), "kill", Some("--exclude partition")),
+        (refused("partition"), "partition", None),
+        (refused("loss"), "kill", None),
+        (
+            images(serde_json::json!({"obstacle": "no file"})),
+            "kill",
+            None,
+        ),
+        (
+            images(serde_json::json!({"obstacle": "why", "is_blocked": true})),
+            "kill",
+            Some("--exclude crash-point"),
+        ),
+        (
+            images(serde_json::json!({"unconfirmed": [{"window": window, "why": "why"}]})),
+            "kill",
+            Some("too late"),
+        ),
+    ] {
+        let (mut first, mut second) = (shard("1/2", "a. b."), shard("2/2", "a. b."));
+        first.runs[0].images = serde_json::from_value(fields["images"].clone()).unwrap();
+        first.runs[0].unavailable =
+            serde_json::from_value(fields["unavailable"].clone()).unwrap_or_default();
+        second.runs[0].exercised = vec![elsewhere.to_owned()];
+        (first.undecided_percent, second.undecided_percent) = (100.0, 100.0);
+        let all = join(vec![first, second]);
+        let (text, xml) = (report::render(&all), junit::render(&all).unwrap());
+        assert_eq!(
+            all.exit,
+            said.map_or(Exit::Valid, |_| Exit::Undecided),
+            "{text}"
+        );
+        assert!(
+            said.is_none_or(|said| text.contains(said) && xml.contains(said)),
+            "{text}"
+        );
+    }
 }

@@ -86,7 +86,8 @@ pub struct Vary {
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct Walk {
-    /// What walks leave as it is in other runs: `nodes`, the `workload`, or the `disk`.
+    /// What a campaign does not try by itself: other `nodes`, another `workload`, a weaker `disk`, or
+    /// `text` as values.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub exclude: Vec<Dimension>,
 }
@@ -103,6 +104,8 @@ pub enum Dimension {
     Workload,
     /// Disks that are weaker than ext4.
     Disk,
+    /// Large values, which are texts. Any run may have them.
+    Text,
 }
 
 impl Definition {

@@ -1,7 +1,7 @@
 //! Finds out whether a system can be given large values, and whether they have had an effect.
 //!
 //! Those are texts, and a definition without the workload `kv` promises only to store numbers. So one short
-//! run tries short texts. Its verdict does not count, since a server need not survive them.
+//! run tries short texts. If none comes back, they may be the cause of whatever else went wrong.
 
 use histories::History;
 
@@ -10,6 +10,7 @@ use super::simple::RUNS_MIN;
 use crate::notes::Note;
 use crate::notes::ending::LargeValues;
 use crate::plan::format::Plan;
+use crate::search::campaign::Doubt;
 
 /// The longest padding in that run. No limit on sizes refuses it.
 const PADDING_BYTES: u64 = 64;
@@ -18,7 +19,7 @@ impl PlanGenerator {
     /// Returns the plan of that run, if the campaign needs one and has room for it.
     pub fn text_trial(&mut self, runs_max: u64, left_ms: u64) -> Option<Plan> {
         let is_open = !self.stores_text
-            && self.typed.large_values.is_none()
+            && !Doubt::settled(&self.base, &self.typed).contains(&Doubt::Text)
             && self.base.takes_large_values()
             && self.base.tests.is_none();
         if !is_open || runs_max < RUNS_MIN {
@@ -31,8 +32,9 @@ impl PlanGenerator {
         Some(plan)
     }
 
-    /// Learns from that run. One text that has come back intact is proof enough.
-    pub fn learn_text(&mut self, history: Option<&History>) {
+    /// Learns from that run whether the system stores text, and returns that. One text that has come back
+    /// intact is proof enough.
+    pub fn learn_text(&mut self, history: Option<&History>) -> bool {
         self.stores_text = has_read_back(history) == Some(true);
         self.remarks.extend((!self.stores_text).then(|| {
             format!(
@@ -40,6 +42,7 @@ impl PlanGenerator {
                  (hint: whitewater run --faults none --large-values {PADDING_BYTES})"
             )
         }));
+        self.stores_text
     }
 
     /// Learns from any other run.

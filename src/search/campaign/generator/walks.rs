@@ -1,19 +1,18 @@
 //! The settings that only walks draw: further cluster sizes, other workloads, and strict disks.
 //!
-//! The user has not asked for these, so they must not turn a correct system red. A size or a workload that
-//! does not work is dropped. A failure on strict disks counts only if it does not need them.
+//! The user has not asked for these, so a failure that they may explain is only a [`Doubt`].
 
 use std::collections::BTreeSet;
 
 use checkers::Verdict;
 use faults::kinds::Kind;
-use systems::definition::Dimension;
 
 use super::{Detour, PlanGenerator};
 use crate::plan::PlanError;
 use crate::plan::disks::DiskModel;
 use crate::plan::format::Plan;
 use crate::plan::options::PlanArgs;
+use crate::search::campaign::Doubt;
 use crate::search::run_summary::RunSummary;
 
 /// These ask no more of a system than that each key is linearizable.
@@ -60,7 +59,8 @@ impl Walks {
             && base.accepted().is_empty()
             && base.tests.is_none()
             && base.system.is_here();
-        let may_draw = |dimension| is_free && !definition.walk.exclude.contains(&dimension);
+        let settled = Doubt::settled(base, args);
+        let may_draw = |doubt| is_free && !settled.contains(&doubt);
         let mut walks = Walks {
             settings: vec![None; 6],
             ..Walks::default()
@@ -75,11 +75,7 @@ impl Walks {
             );
         }
         let is_elected = base.why_no_scenarios(sizes).is_none();
-        if may_draw(Dimension::Nodes)
-            && args.nodes.is_none()
-            && !base.system.has_groups()
-            && is_elected
-        {
+        if may_draw(Doubt::Nodes) && !base.system.has_groups() && is_elected {
             // Without a list of the nodes, the program cannot know of further ones.
             let may_grow =
                 definition.vary.nodes.is_empty() && !definition.fields_with("{list.").is_empty();
@@ -97,7 +93,7 @@ impl Walks {
         }
         let has_usual_check =
             base.check.program.is_none() && WORKLOADS.contains(&&*base.workload.name);
-        if may_draw(Dimension::Workload) && args.workload.is_none() && has_usual_check {
+        if may_draw(Doubt::Workload) && has_usual_check {
             for name in WORKLOADS
                 .into_iter()
                 .filter(|name| *name != base.workload.name)
@@ -120,7 +116,7 @@ impl Walks {
                 }
             }
         }
-        if may_draw(Dimension::Disk) && args.disk.is_none() && definition.disk.is_none() {
+        if may_draw(Doubt::StrictDisks) {
             walks.settings.push(Some(Unasked::StrictDisks));
         }
         Ok(walks)
@@ -179,33 +175,37 @@ impl PlanGenerator {
         plan.disk_faults && plan.disk_model() != self.base.disk_model()
     }
 
-    /// Takes in a run with such a setting, and whether its cluster has shown that it works. Returns
-    /// whether the run counts.
+    /// Takes in a run with such a setting, and whether its cluster has shown that it works. If none has,
+    /// drops the setting and returns the doubt about it.
     pub(in crate::search::campaign) fn learn_setting(
         &mut self,
         unasked: &Unasked,
         run: &RunSummary,
         has_worked: bool,
-    ) -> bool {
+    ) -> Option<Doubt> {
         let walks = &mut self.walks;
-        if *unasked == Unasked::StrictDisks {
-            walks.strict_failures += u64::from(run.verdict == Verdict::Invalid);
-            walks.has_lost_strict_power |= run.exercised_kinds().any(Kind::cuts_power);
-            return true;
-        }
+        let doubt = match unasked {
+            Unasked::Nodes(_) => Doubt::Nodes,
+            Unasked::Workload(_) => Doubt::Workload,
+            // Its controls decide.
+            Unasked::StrictDisks => {
+                walks.strict_failures += u64::from(run.verdict == Verdict::Invalid);
+                walks.has_lost_strict_power |= run.exercised_kinds().any(Kind::cuts_power);
+                return None;
+            }
+        };
         if has_worked {
             walks.proven.insert(unasked.clone());
         }
-        let counts = walks.proven.contains(unasked);
-        if !counts && walks.settings.contains(&Some(unasked.clone())) {
-            walks
-                .settings
-                .retain(|setting| setting.as_ref() != Some(unasked));
+        if walks.proven.contains(unasked) {
+            return None;
+        }
+        if walks.settings.contains(&Some(unasked.clone())) {
+            (walks.settings).retain(|setting| setting.as_ref() != Some(unasked));
             self.remarks.push(format!(
-                "not counted, and left out of later walks: {unasked}, which was not asked for; {}",
-                run.why()
+                "left out of later walks: {unasked}, with which the system has not served"
             ));
         }
-        counts
+        Some(doubt)
     }
 }

@@ -4,7 +4,7 @@ use checkers::Verdict;
 
 use super::*;
 use crate::judge::diagnosis::Diagnosis;
-use crate::search::run_summary::Study;
+use crate::search::run_summary::{DISK_CONTROLS, Study};
 use crate::search::signature::Signature;
 use crate::search::stage::Stage;
 use crate::symptom::tests::fingerprint;
@@ -107,26 +107,18 @@ fn listed(summary: &Summary) -> String {
 
 #[test]
 fn a_failure_that_needs_a_weak_disk_joins_only_one_with_its_site() {
-    for (symptom, weak_symptom, statuses) in [
-        (
-            "lost-write",
-            "lost-write",
-            &[Status::New, Status::Accepted][..],
-        ),
-        (
-            "node-down site=snap",
-            "node-down",
-            &[Status::New, Status::Accepted],
-        ),
-        ("crash site=snap", "crash site=snap", &[Status::New]),
+    for (symptom, weak_symptom, are_undecided) in [
+        ("lost-write", "lost-write", &[false, true][..]),
+        ("node-down site=snap", "node-down", &[false, true]),
+        ("crash site=snap", "crash site=snap", &[false]),
     ] {
         let weak = RunSummary {
             passes_on_ext4: Some(DISK_CONTROLS),
             ..run(weak_symptom)
         };
         let problems = first(vec![run(symptom), weak]).groups;
-        let found = Vec::from_iter(problems.iter().map(|problem| problem.status));
-        assert_eq!(found, statuses, "{symptom}");
+        let found = Vec::from_iter(problems.iter().map(|problem| problem.is_undecided));
+        assert_eq!(found, are_undecided, "{symptom}");
     }
 }
 

@@ -66,6 +66,7 @@ fn short_answer(summary: &Summary) -> &'static str {
         Verdict::Invalid => "Yes.",
         Verdict::Valid if summary.status() == "accepted" => "Only expected failures.",
         Verdict::Valid => "No.",
+        Verdict::Unknown if summary.groups.iter().any(|problem| problem.is_open()) => "Perhaps.",
         Verdict::Unknown => "No, but it has shown too little to pass.",
     }
 }
@@ -108,7 +109,8 @@ fn next_step(summary: &Summary) -> String {
     let mut refused = summary.runs.iter().flat_map(|run| &run.unavailable);
     let wanted = |(name, purpose)| Some((off_checks(summary).find(|it| it.name == name)?, purpose));
     if summary.unfinished {
-        "Let it finish. If it was stopped, the same command resumes it.".to_owned()
+        "Let it finish. If it was stopped, the same command with `--resume` continues it."
+            .to_owned()
     } else if summary.groups.iter().any(|problem| problem.is_open()) {
         "Fix the first failure, or list it as expected with `--accepted`. A run ends at its first \
          failure, which may hide others."

@@ -228,6 +228,7 @@ mod tests {
             weight: 1,
             checksum: None,
             accepted: Vec::new(),
+            settled: Default::default(),
             options: Vec::new(),
         };
         let mut summary = Summary::new(1, RUNS_UNLIMITED, vec![cell]);

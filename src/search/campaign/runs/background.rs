@@ -76,7 +76,7 @@ impl Background {
                 due.turn = turn;
                 self.queue.push(due);
             }
-            for run in retested.invalid_runs {
+            for run in retested.counted_runs {
                 campaign.summary.add(run);
                 on_progress(Progress::Ran(&mut campaign.summary));
             }

@@ -1,7 +1,6 @@
 //! Runs the plans of a campaign's inherited problems on today's system.
 
 use basics::{Error, Result};
-use checkers::Verdict;
 
 use super::turns::Turn;
 use super::{Campaign, Job, Progress};
@@ -26,7 +25,7 @@ pub(super) struct DueRetest {
 
 pub(super) struct Retested {
     pub inherited: Inherited,
-    pub invalid_runs: Vec<RunSummary>,
+    pub counted_runs: Vec<RunSummary>,
     pub elapsed_ms: u64,
 }
 
@@ -79,7 +78,7 @@ impl Campaign {
             .summary
             .groups
             .iter()
-            .filter(|problem| problem.is_open());
+            .filter(|problem| problem.fails_campaign());
         let detours =
             Vec::from_iter(found.flat_map(|problem| Detour::around(problem, &self.summary)));
         plan.check
@@ -89,7 +88,7 @@ impl Campaign {
         let cell = &self.cells[due.cell];
         let (cell, base) = (cell.summary.clone(), cell.plan.clone());
         move || Retested {
-            invalid_runs: retest(&mut inherited, &plan, extent, &cell, &base, &mut bench),
+            counted_runs: retest(&mut inherited, &plan, extent, &cell, &base, &mut bench),
             elapsed_ms: bench.elapsed_ms(),
             inherited,
         }
@@ -100,7 +99,7 @@ fn goal(plan: &Plan) -> Goal {
     Goal(plan.reproduces.clone().map(|known| known.failure))
 }
 
-/// Notes what a problem's plan shows today, and returns its invalid runs. `base` is the cell's plan.
+/// Notes what a problem's plan shows today, and returns the runs that count. `base` is the cell's plan.
 fn retest(
     inherited: &mut Inherited,
     plan: &Plan,
@@ -136,7 +135,7 @@ fn retest(
         (*retest, *obstacle) = (retest.of_another_bug(), Some(difference));
     }
     let mut runs = bench.evidence.take().unwrap_or_default();
-    runs.retain(|run| run.verdict == Verdict::Invalid);
+    runs.retain(RunSummary::is_alarming);
     // In a changed program, a run that was not compared with the earlier ones shows nothing.
     let is_alike = !retest.changed && (retest.failed > 0 || !past.has_changed);
     for run in &mut runs {
@@ -235,6 +234,9 @@ fn for_cell(old: Plan, base: &Plan) -> Result<Plan> {
     (plan.faults.kinds, plan.faults.required) = (kinds.map(|kind| (kind, 1)).collect(), true);
     (plan.seed, plan.duration_ms) = (old.seed, old.duration_ms);
     (plan.disk_faults, plan.disk, plan.exact_disk) = (old.disk_faults, old.disk, old.exact_disk);
+    if base.declared_disk().is_some() {
+        plan.set_disk_model(base.disk_model());
+    }
     (
         plan.system.nodes,
         plan.workload,

@@ -166,8 +166,8 @@ fn example(problem: &Problem, runs: &[RunSummary], is_last_chance: bool) -> Opti
     let untried = untried
         .into_iter()
         .filter(|place| runs[*place].folder.is_some() && tried.len() < ATTEMPTS_MAX)
-        // The failures of its experiments would count, although the disks may be to blame.
-        .filter(|place| runs[*place].passes_on_ext4.is_none());
+        // The failures of its experiments would count, although the campaign may be to blame.
+        .filter(|place| runs[*place].passes_on_ext4.is_none() && runs[*place].doubt.is_none());
     // A run that failed early, and under simple conditions, has few faults to rule out.
     let best = untried.min_by_key(|place| {
         let run = &runs[*place];

@@ -1,6 +1,9 @@
 use super::*;
+use crate::exit::Exit;
+use crate::judge::outcome::Outcome;
 use crate::plan::parse_options;
-use crate::search::campaign::report::{render, write};
+use crate::search::campaign::generator::Unasked;
+use crate::search::campaign::report::{render, save};
 use crate::search::campaign::{PlanGenerator, RUNS_UNLIMITED, junit};
 use crate::search::signature::Signature;
 use crate::store::RunFolder;
@@ -18,6 +21,16 @@ fn campaign(options: &str, runs_max: u64) -> Campaign {
 
 /// Records a run that took as long as planned, and has no history.
 fn end(campaign: &mut Campaign, job: &Job, verdict: Verdict, is_stopped: bool) {
+    end_with(campaign, job, verdict, is_stopped, |_| {});
+}
+
+fn end_with(
+    campaign: &mut Campaign,
+    job: &Job,
+    verdict: Verdict,
+    is_stopped: bool,
+    amend: fn(&mut RunSummary),
+) {
     let store = tempfile::tempdir().unwrap();
     let outcome = Outcome {
         folder: RunFolder::for_plan(store.path(), &job.plan).unwrap(),
@@ -30,11 +43,12 @@ fn end(campaign: &mut Campaign, job: &Job, verdict: Verdict, is_stopped: bool) {
         complaints: Vec::new(),
         violations: Default::default(),
     };
-    let summary = RunSummary {
+    let mut summary = RunSummary {
         verdict,
         signature: (verdict == Verdict::Invalid).then(|| Signature::unexplained("a", "b")),
         ..RunSummary::new(&outcome, job.plan.duration_ms)
     };
+    amend(&mut summary);
     let run = Finished {
         outcome,
         summary,
@@ -73,14 +87,82 @@ fn a_few_runs_measure_side_by_side_and_the_others_wait_for_them() {
 }
 
 #[test]
-fn the_trial_of_text_comes_first_and_never_counts() {
-    let mut campaign = campaign("--system examples/python-kv/single.toml", RUNS_UNLIMITED);
-    let [trial, first] = [(); 2].map(|()| campaign.next_job().unwrap());
-    assert_eq!(trial.purpose, Purpose::TextTrial);
-    assert!(first.purpose != Purpose::TextTrial && first.number == 1);
-    end(&mut campaign, &trial, Verdict::Invalid, false);
+fn the_trial_of_text_comes_first_and_counts_only_if_it_is_invalid() {
+    for verdict in [Verdict::Valid, Verdict::Unknown, Verdict::Invalid] {
+        let mut campaign = campaign("--system examples/python-kv/single.toml", RUNS_UNLIMITED);
+        let [trial, first] = [(); 2].map(|()| campaign.next_job().unwrap());
+        assert_eq!(trial.purpose, Purpose::TextTrial);
+        assert!(first.purpose != Purpose::TextTrial && first.number == 1);
+        end(&mut campaign, &trial, verdict, false);
+        end(&mut campaign, &first, Verdict::Valid, false);
+        let (summary, _) = campaign.finish(false);
+        assert!(summary.remarks.concat().contains("no large values"));
+        let counts = verdict == Verdict::Invalid;
+        assert_eq!(summary.runs[0].folder.is_some(), counts);
+        assert_eq!(summary.exit == Exit::Undecided, counts);
+        assert_eq!(
+            summary.reason.unwrap_or_default().contains("walk.exclude"),
+            counts
+        );
+    }
+}
+
+#[test]
+fn a_run_in_which_something_went_wrong_counts_whatever_it_was_made_for() {
+    let purposes = [
+        Purpose::Search,
+        Purpose::Simple,
+        Purpose::Trying(Unasked::Nodes(1)),
+        Purpose::Trying(Unasked::Workload("kv".to_owned())),
+        Purpose::DiskControl {
+            seed: 0,
+            is_retry: false,
+        },
+    ];
+    for purpose in purposes {
+        for (verdict, is_stopped) in [
+            (Verdict::Invalid, false),
+            (Verdict::Unknown, false),
+            (Verdict::Unknown, true),
+        ] {
+            let mut campaign = campaign("--scenarios walk", 2);
+            let [first, mut second] = [(); 2].map(|()| campaign.next_job().unwrap());
+            end(&mut campaign, &first, Verdict::Valid, false);
+            (second.purpose, campaign.is_ending) = (purpose.clone(), is_stopped);
+            end_with(&mut campaign, &second, verdict, is_stopped, |run| {
+                run.is_suspect = true
+            });
+            let (summary, _) = campaign.finish(false);
+            assert!(summary.runs[1].folder.is_some(), "{purpose:?} {verdict}");
+            assert_eq!(summary.verdict, verdict, "{purpose:?}");
+        }
+    }
+}
+
+#[test]
+fn a_replay_counts_only_if_it_fails_in_another_way() {
+    let mut campaign = campaign("", 1);
+    let first = campaign.next_job().unwrap();
+    end(&mut campaign, &first, Verdict::Invalid, false);
+    let replay = campaign.next_job().unwrap();
+    end(&mut campaign, &replay, Verdict::Invalid, false);
+    assert_eq!(campaign.summary.runs.len(), 1);
+    end_with(&mut campaign, &replay, Verdict::Invalid, false, |run| {
+        run.signature.as_mut().unwrap().cause = "crash".to_owned();
+    });
+    assert_eq!(campaign.summary.groups.len(), 2);
+}
+
+#[test]
+fn an_unconfirmed_image_is_kept_as_an_undecided_problem() {
+    let mut campaign = campaign("", 1);
+    let job = campaign.next_job().unwrap();
+    end_with(&mut campaign, &job, Verdict::Invalid, false, |run| {
+        run.doubt = Some(Doubt::Unconfirmed)
+    });
     let (summary, _) = campaign.finish(false);
-    assert!(summary.runs.is_empty() && summary.remarks.concat().contains("no large values"));
+    assert!(summary.groups[0].folder.is_some());
+    assert_eq!(summary.exit, Exit::Undecided);
 }
 
 #[test]
@@ -201,7 +283,7 @@ fn only_a_problem_that_resembles_an_earlier_one_waits_for_the_retests() {
 
 #[test]
 fn an_unwritable_store_still_gives_a_summary_and_junit() {
-    let [file, junit] = [(); 2].map(|()| tempfile::NamedTempFile::new().unwrap());
+    let file = tempfile::NamedTempFile::new().unwrap();
     let rules = Rules {
         time_ms: 600_000,
         ..Rules::default()
@@ -209,18 +291,15 @@ fn an_unwritable_store_still_gives_a_summary_and_junit() {
     let campaign = Campaign::of_cell(Cell::new(Plan::default(), None), 5, rules);
     let (summary, error) = campaign.run(file.path(), &Interrupt::default(), &mut |_| {});
     assert!(error.is_some() && render(&summary).contains("1 of 5 runs"));
-    assert_eq!(write(&summary, file.path(), junit.path()).len(), 3);
-    assert!(
-        std::fs::read_to_string(junit)
-            .unwrap()
-            .contains("failed to create")
-    );
+    assert_eq!(save(&summary, file.path()).len(), 3);
+    let xml = crate::search::campaign::junit::render(&summary).unwrap();
+    assert!(xml.contains("failed to create"));
 }
 
 #[test]
-fn a_failure_on_strict_disks_fails_the_campaign_unless_both_controls_pass() {
+fn a_failure_on_strict_disks_is_undecided_if_both_controls_pass() {
     for (second, is_stopped, expected) in [
-        (Verdict::Valid, false, Exit::Valid),
+        (Verdict::Valid, false, Exit::Undecided),
         (Verdict::Invalid, false, Exit::Violation),
         (Verdict::Valid, true, Exit::Violation),
     ] {
@@ -237,11 +316,15 @@ fn a_failure_on_strict_disks_fails_the_campaign_unless_both_controls_pass() {
         assert_eq!(summary.exit, expected);
         let (text, xml) = (render(&summary), junit::render(&summary).unwrap());
         assert_eq!(
-            text.contains("weaker than ext4"),
-            expected == Exit::Valid,
+            text.contains("`disk = \"strict\"`") && xml.contains("<error"),
+            expected == Exit::Undecided,
             "{text}"
         );
-        assert_eq!(xml.contains("<failure"), expected != Exit::Valid, "{xml}");
+        assert_eq!(
+            xml.contains("<failure"),
+            expected == Exit::Violation,
+            "{xml}"
+        );
         assert_eq!(text.contains("not ruled out on ext4"), is_stopped, "{text}");
     }
 }

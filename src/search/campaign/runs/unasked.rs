@@ -5,49 +5,54 @@ use std::sync::Arc;
 use checkers::Verdict;
 use faults::evidence::Losses;
 
-use super::{Campaign, Job, only_showed_too_little};
-use crate::exit::Exit;
+use super::counting::has_served;
+use super::{Campaign, Job};
 use crate::judge::outcome::Outcome;
 use crate::plan::disks::DiskModel;
 use crate::plan::format::Plan;
+use crate::search::campaign::Doubt;
 use crate::search::campaign::generator::{Purpose, Unasked};
 use crate::search::run_summary::{DISK_CONTROLS, RunSummary};
 use crate::store::RunFolder;
 use crate::symptom::{Fingerprint, SymptomKind};
 
 impl Campaign {
-    /// Returns whether a run counts, which those of other purposes always do.
-    pub(super) fn counts(&mut self, job: &Job, run: &mut RunSummary, outcome: &Outcome) -> bool {
+    /// Learns what a run was made to find out, and notes on it what the campaign's choice may have caused.
+    pub(super) fn learn_unasked(&mut self, job: &Job, run: &mut RunSummary, outcome: &Outcome) {
         let is_invalid = run.verdict == Verdict::Invalid;
-        let showed_too_little = run.exit() == Exit::Undecided && only_showed_too_little(outcome);
-        match (&job.purpose, &mut self.cells[job.cell].generator) {
-            (Purpose::Trying(unasked), Some(generator)) if !run.interrupted => {
+        let generator = self.cells[job.cell].generator.as_mut();
+        let Some(generator) = generator.filter(|_| !run.interrupted) else {
+            return;
+        };
+        match &job.purpose {
+            Purpose::TextTrial => {
+                let history = outcome.judged.as_ref().map(|(history, _)| history);
+                if !generator.learn_text(history) {
+                    run.doubt = Some(Doubt::Text);
+                    // A system that refuses texts, or cannot return them, has only answered the question.
+                    run.is_suspect &= !run.crashes.is_empty();
+                }
+            }
+            Purpose::Trying(unasked) => {
                 let is_stuck = |found: Fingerprint| found.symptom.kind == SymptomKind::NoProgress;
-                let has_worked = match is_invalid {
-                    true => has_served(outcome) || !run.fingerprint().is_some_and(is_stuck),
-                    false => run.failure.is_none() && !showed_too_little && has_served(outcome),
-                };
-                let counts = generator.learn_setting(unasked, run, has_worked);
+                // A crash or a wrong answer is no less wrong with another size or workload.
+                let has_worked =
+                    has_served(outcome) || is_invalid && !run.fingerprint().is_some_and(is_stuck);
+                run.doubt = generator.learn_setting(unasked, run, has_worked);
                 if *unasked == Unasked::StrictDisks && is_invalid && has_lost_names(outcome) {
                     run.passes_on_ext4 = Some(0);
                     self.urgent
                         .extend(vec![control_of(job); DISK_CONTROLS as usize]);
                 }
-                counts
             }
-            // One that fails is a violation like any other.
-            (Purpose::DiskControl { seed, is_retry }, _) if !is_invalid => {
-                let has_passed = !run.interrupted && (run.is_valid() || showed_too_little);
-                let strict = self
-                    .summary
-                    .runs
-                    .iter_mut()
-                    .filter(|strict| strict.seed == *seed);
+            Purpose::DiskControl { seed, is_retry } if !is_invalid => {
+                let has_passed = run.failure.is_none() && !run.is_alarming();
+                let strict = (self.summary.runs.iter_mut()).filter(|strict| strict.seed == *seed);
                 for passes in strict.flat_map(|strict| &mut strict.passes_on_ext4) {
                     *passes += u64::from(has_passed);
                 }
                 self.summary.conclude();
-                if !has_passed && !run.interrupted && !is_retry {
+                if !has_passed && !is_retry {
                     let purpose = Purpose::DiskControl {
                         seed: *seed,
                         is_retry: true,
@@ -57,9 +62,14 @@ impl Campaign {
                         ..job.clone()
                     });
                 }
-                false
             }
-            _ => true,
+            _ => {}
+        }
+        // An invalid run's problem has the advice.
+        if let Some(doubt) = run.doubt.filter(|_| !is_invalid && run.is_suspect)
+            && let Some(why) = run.failure.as_mut().or(run.reason.as_mut())
+        {
+            *why = format!("{why}; {}", doubt.advice());
         }
     }
 }
@@ -94,12 +104,6 @@ pub(super) fn missing_controls(run: &RunSummary, cell: usize) -> Vec<Job> {
         Some(vec![control_of(&strict); count as usize])
     };
     missing().unwrap_or_default()
-}
-
-/// Returns whether an update was acknowledged.
-fn has_served(outcome: &Outcome) -> bool {
-    (outcome.judged.iter())
-        .any(|(history, _)| checkers::analyses::has_update(&history.operations()))
 }
 
 /// Returns whether a power loss has undone a change that ext4 might have kept.

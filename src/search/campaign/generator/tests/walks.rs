@@ -202,7 +202,7 @@ fn what_the_user_has_set_or_excluded_is_not_drawn() {
     for (options, expected) in [
         ("--workload kv", &["--nodes 1"][..]),
         (
-            &format!("{open} --nodes 3"),
+            &format!("{open} --reads 20 --nodes 3"),
             &["--disk strict", "--workload kv"],
         ),
         (&format!("{open} --workload kv --nodes 3 --disk ext4"), &[]),
@@ -248,7 +248,9 @@ fn a_size_is_dropped_only_if_it_has_never_worked() {
         };
         for has_worked in results {
             assert_eq!(
-                generator.learn_setting(&Unasked::Nodes(1), &run, *has_worked),
+                generator
+                    .learn_setting(&Unasked::Nodes(1), &run, *has_worked)
+                    .is_none(),
                 is_kept
             );
         }

@@ -15,6 +15,7 @@ fn campaign(checksum: u32, earlier: Option<&Summary>, runs: Vec<RunSummary>) -> 
         options: Vec::new(),
         checksum: Some(checksum),
         accepted: Vec::new(),
+        settled: Default::default(),
     };
     let mut summary = Summary::new(1, 99, vec![cell]);
     summary.unfinished = false;
@@ -75,20 +76,86 @@ fn a_symptom_alone_is_known_only_in_the_same_program() {
             report::render(&later).contains("may be another bug"),
             expected.starts_with("NEW")
         );
-        assert!(later.failures[0].known && expected.starts_with(later.failures[0].status()));
+        assert!(later.failures[0].known);
     }
 }
 
 #[test]
-fn junit_has_the_status_of_the_problem_under_each_of_its_names() {
+fn junit_names_a_problem_as_the_summary_does() {
     let earlier = campaign(1, None, vec![run("lost-write")]);
     let later = campaign(1, Some(&earlier), vec![run("replicas-differ")]);
     let xml = junit::render(&later).unwrap();
     assert!(
-        xml.contains("<failure message=\"KNOWN") && xml.contains("<skipped message=\"KNOWN"),
+        xml.contains("<testcase name=\"lost write\"")
+            && xml.matches("message=\"KNOWN").count() == 1,
         "{xml}"
     );
     assert!(later.failures[0].is_seen() && !later.failures[0].known);
+}
+
+#[test]
+fn only_a_fixed_or_accepted_problem_is_forgotten() {
+    for (status, is_kept) in [
+        (Status::Quiet, true),
+        (Status::NotRun, true),
+        (Status::Fixed, false),
+    ] {
+        let mut earlier = campaign(1, None, vec![run("lost-write")]);
+        (earlier.groups[0].status, earlier.groups[0].rate) = (status, Rate::default());
+        earlier.groups[0].last_seen = "2020-01-01".to_owned();
+        earlier.failures[0].last_seen = "2020-01-01".to_owned();
+        earlier.failures[0].of_problem = Some(status);
+        let mut later = campaign(1, Some(&earlier), Vec::new());
+        assert_eq!(later.groups.len(), usize::from(is_kept), "{status}");
+        let entry = "symptom = 'lost-write'\nreason = 'by design'";
+        later.cells[0].accepted.push(toml::from_str(entry).unwrap());
+        later.conclude();
+        assert!(later.groups.is_empty() && later.regrouped().groups.is_empty());
+    }
+}
+
+fn valid_run() -> RunSummary {
+    RunSummary {
+        verdict: Verdict::Valid,
+        system: "db".to_owned(),
+        ..RunSummary::default()
+    }
+}
+
+#[test]
+fn a_problem_that_needs_strict_disks_is_undecided_each_night_until_they_are_declared() {
+    let strict = RunSummary {
+        passes_on_ext4: Some(DISK_CONTROLS),
+        ..run("lost-write")
+    };
+    let first = campaign(1, None, vec![valid_run(), strict]);
+    let mut second = campaign(1, Some(&first), vec![valid_run()]);
+    assert_eq!([first.verdict, second.verdict], [Verdict::Unknown; 2]);
+    second.cells[0].settled.insert(Doubt::StrictDisks);
+    second.conclude();
+    assert_eq!((second.verdict, second.groups.len()), (Verdict::Valid, 0));
+}
+
+#[test]
+fn a_problem_whose_faults_the_machine_refuses_is_undecided() {
+    let mut failed = run("lost-write");
+    failed.exercised = vec!["loss".to_owned()];
+    let earlier = campaign(1, None, vec![failed]);
+    let refused = serde_json::json!([{"kind": "loss", "cause": "", "remedy": ""}]);
+    for (unavailable, expected) in [
+        (serde_json::from_value(refused).unwrap(), Verdict::Unknown),
+        (Vec::new(), Verdict::Valid),
+    ] {
+        let run = RunSummary {
+            unavailable,
+            ..valid_run()
+        };
+        let later = campaign(1, Some(&earlier), vec![run]);
+        assert_eq!(
+            (later.groups[0].status, later.verdict),
+            (Status::NotRun, expected)
+        );
+    }
 }
 
 #[test]
