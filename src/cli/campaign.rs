@@ -54,6 +54,10 @@ fn tell(event: Event<'_>, args: &CampaignArgs, display: &mut Option<Display>) {
             folder.display(),
             amount(earlier.runs.len() as u64, "run")
         )),
+        Event::NotResumed(folder) => say(format_args!(
+            "starting anew, since the system may have changed after {} was stopped (hint: if it has not, pass --resume)",
+            folder.display()
+        )),
         Event::Began(summary, jobs) => announce(summary, jobs, args),
         Event::Studying(what) => inform(what),
         Event::Pruned(line) => say(line),

@@ -15,6 +15,7 @@ pub(crate) mod folders;
 mod generator;
 mod grouping;
 pub(crate) mod junit;
+pub(crate) mod killed;
 mod measure;
 mod mistakes;
 pub(crate) mod night;

@@ -13,7 +13,7 @@ use super::campaign::file::{self, Request};
 use super::campaign::folders::{Folder, Retention};
 use super::campaign::options::CampaignArgs;
 use super::campaign::report::save;
-use super::campaign::{Campaign, Cell, Progress, Rules, Shard, Summary};
+use super::campaign::{Campaign, Cell, Progress, Rules, Shard, Summary, killed};
 use super::{load, merge};
 use crate::interrupt::Interrupt;
 use crate::notice::Notice;
@@ -27,6 +27,8 @@ pub(crate) enum Event<'a> {
     Undivided(Shard),
     /// The campaign in this folder goes on, after the runs of its summary.
     Resumed(&'a Path, &'a Summary),
+    /// The campaign in this folder is unfinished, but may have tested another build.
+    NotResumed(&'a Path),
     /// The campaign begins, with a number of runs side by side or with as many as have room.
     Began(&'a Summary, Option<u64>),
     /// The limits of the store made something go.
@@ -45,6 +47,7 @@ pub(crate) struct Nightly {
     cells: Vec<Cell>,
     typed: Vec<String>,
     is_fresh: bool,
+    is_asked_to_resume: bool,
 }
 
 /// A campaign that has ended. Its folder is still locked.
@@ -57,8 +60,9 @@ pub(crate) struct Ended {
 impl Nightly {
     /// Plans the cells. `typed` holds the options as words. `fresh_seed` applies unless they give one.
     pub fn plan(args: &CampaignArgs, typed: &[String], fresh_seed: u64) -> Result<Self> {
-        // The campaign that --fresh began is resumed without it.
-        let typed = Vec::from_iter(typed.iter().filter(|it| *it != "--fresh").cloned());
+        // These say which campaign to make, and are no part of it.
+        let mut typed = typed.to_vec();
+        typed.retain(|word| word != "--fresh" && word != "--resume");
         withdraw_reports(args);
         let requests = file::requests(args, &typed).map_err(Error::usage)?;
         // The file may name others.
@@ -68,6 +72,7 @@ impl Nightly {
         Ok(Nightly {
             cells,
             is_fresh: args.fresh || requests[0].args.fresh,
+            is_asked_to_resume: args.resume || requests[0].args.resume,
             requests,
             typed,
         })
@@ -92,6 +97,7 @@ impl Nightly {
             args.runs,
             cells.iter().map(|it| it.summary.clone()).collect(),
         );
+        summary.executable = executable();
         summary.shard = shard(args, tell)?.filter(|it| it.count > 1);
         summary.jobs = load::jobs(args.jobs.jobs, cells.iter().map(|it| &it.plan))?;
         jobs::validate_runs(args.runs, summary.shard.map_or(1, |it| it.count))?;
@@ -99,7 +105,7 @@ impl Nightly {
         Ok(summary)
     }
 
-    /// Runs the `wanted` campaign, or resumes it if the store has it unfinished.
+    /// Runs the `wanted` campaign, or resumes it if the store has it unfinished for the same system.
     pub fn run(
         &mut self,
         wanted: Summary,
@@ -183,11 +189,30 @@ impl Nightly {
         else {
             return Ok((Folder::create(store, wanted.seed)?, wanted));
         };
+        let is_unchanged = self.cells.iter().all(Cell::is_embedded)
+            && wanted.executable.is_some()
+            && wanted.executable == earlier.executable;
+        if !is_unchanged && !self.is_asked_to_resume {
+            tell(Event::NotResumed(&folder.path));
+            return Ok((Folder::create(store, wanted.seed)?, wanted));
+        }
         tell(Event::Resumed(&folder.path, &earlier));
         self.cells = plan_cells(&self.requests, earlier.seed)?;
+        killed::count_violations(&mut earlier, &folder.path, &self.cells);
         earlier.conclude();
         Ok((folder, earlier))
     }
+}
+
+/// Returns the size and the modification time of this executable.
+fn executable() -> Option<String> {
+    let file = std::env::current_exe().ok()?.metadata().ok()?;
+    let modified = file.modified().ok()?.max(std::time::UNIX_EPOCH);
+    Some(format!(
+        "{} {}",
+        file.len(),
+        humantime::format_rfc3339_nanos(modified)
+    ))
 }
 
 fn withdraw_reports(args: &CampaignArgs) {

@@ -49,6 +49,21 @@ impl Cell {
         }
     }
 
+    /// Returns whether all that it runs is part of Whitewater's executable. Any other program may load
+    /// modules, libraries or settings of which its checksum knows nothing.
+    pub fn is_embedded(&self) -> bool {
+        let (plan, system) = (&self.plan, &self.plan.system);
+        let is_embedded = system
+            .definition()
+            .is_ok_and(|it| it.program.embedded.is_some());
+        is_embedded
+            && system.here.is_none()
+            && system.binary.is_none()
+            && system.versions.is_empty()
+            && plan.tests.is_none()
+            && plan.check.program.is_none()
+    }
+
     /// Returns the time that even the shortest run needs.
     pub fn least_ms(&self) -> u64 {
         match &self.generator {

@@ -58,8 +58,11 @@ pub struct CampaignArgs {
     /// The system's version in summaries, e.g. its commit [default: its version and a checksum]
     #[arg(long, value_name = "TEXT")]
     pub label: Option<String>,
-    /// Start from scratch. Otherwise, a campaign resumes if the same command was stopped or killed
-    /// within the last 12 hours
+    /// Continue the campaign that the same command began, if it was stopped or killed within the last
+    /// 12 hours. This asserts that the system has not changed since
+    #[arg(long)]
+    pub resume: bool,
+    /// Start from scratch, even where a campaign would resume by itself, as one of raft-kv does
     #[arg(long)]
     pub fresh: bool,
     /// How many runs go side by side.

@@ -33,6 +33,9 @@ pub struct Summary {
     /// The version of Whitewater.
     #[serde(default)]
     pub whitewater: String,
+    /// The size and the modification time of its executable, which tell builds of one version apart.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) executable: Option<String>,
     /// When the campaign began.
     #[serde(default)]
     pub began: String,
@@ -187,6 +190,7 @@ impl Summary {
         Summary {
             version: VERSION,
             whitewater: env!("CARGO_PKG_VERSION").to_owned(),
+            executable: None,
             began: humantime::format_rfc3339_nanos(SystemTime::now()).to_string(),
             verdict: Verdict::Unknown,
             reason: None,

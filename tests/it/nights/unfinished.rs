@@ -63,3 +63,30 @@ fn a_stopped_or_killed_shard_is_not_green() {
     }
     eventually("the end of the run", || processes_with(here).is_empty());
 }
+
+/// The program is a script, so its checksum says nothing of the file `flaw` that it reads.
+#[test]
+#[ignore = "slow, in CI"]
+fn a_campaign_of_another_program_resumes_only_on_request_and_counts_its_killed_runs() {
+    let (_lock, store) = (cluster_lock(), store());
+    let here = store.path();
+    let node = r#"printf '#!/bin/sh\nexec %s raft-kv "$@" $(cat %s/flaw)\n' "$(command -v whitewater)" "$PWD" > node
+        chmod +x node; echo --bug follower-read > flaw"#;
+    sh(here, node).expect(0);
+    let line = "whitewater campaign --binary ./node --seed 1 --runs 1 --fixed --nodes 3 --faults none \
+                --keys 1 --rate 400 --run-time 3s --explain 0%";
+    sh(here, line).expect(1);
+    // This leaves what a kill just before the run's end would.
+    let file = here.join("runs/campaign-1/campaign.json");
+    let mut killed = read_json(&file);
+    for list in ["runs", "groups", "failures"] {
+        killed[list] = serde_json::json!([]);
+    }
+    killed["unfinished"] = true.into();
+    fs::write(&file, killed.to_string()).unwrap();
+    sh(here, "rm runs/campaign-1/*/report.html; : > flaw").expect(0);
+    sh(here, line)
+        .expect(0)
+        .says(&["starting anew", "--resume"]);
+    (sh(here, &format!("{line} --resume")).expect(1)).says(&["resuming", "1 valid", "1 invalid"]);
+}

@@ -10,7 +10,8 @@ spec:
   completions: @SHARDS@
   parallelism: @SHARDS@
   activeDeadlineSeconds: @SECONDS@
-  # An evicted shard resumes. A shard with a verdict is not retried, and does not stop the others.
+  # An evicted shard resumes, so the image must not change meanwhile.
+  # A shard with a verdict is not retried, and does not stop the others.
   backoffLimitPerIndex: 0
   podFailurePolicy:
     rules:
@@ -31,7 +32,7 @@ spec:
             - |
               @PIN@
               seed=$(echo "$JOB" | cksum | cut -d ' ' -f 1)
-              @DOCTOR@exec @CAMPAIGN@ --shards @SHARDS@ --store "/results/$JOB"
+              @DOCTOR@exec @CAMPAIGN@ --shards @SHARDS@ --store "/results/$JOB" --resume
           env:
             - name: JOB
               valueFrom:
