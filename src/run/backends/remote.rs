@@ -39,7 +39,7 @@ pub fn start(setup: &Setup<'_>, mut remote: Remote, places: &[NodePlace]) -> Res
     options.teardown = groups::collect(&groups, System::teardown)?;
     options.programs = groups.iter().flat_map(System::program_names).collect();
     options.supervision = groups::supervision(&groups, setup.exits);
-    options.disk_faults = plan.disk_faults;
+    options.disk_faults = plan.disk_faults && plan.system.docker.is_none();
     options.ordered_disks = plan.disk_model() == DiskModel::Ordered;
     options.ext4_disks = plan.disk_model() == DiskModel::Ext4;
     options.seed = plan.seed;

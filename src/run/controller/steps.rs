@@ -37,6 +37,7 @@ use crate::interrupt::STOP_FILE;
 use crate::notes::Note;
 use crate::notes::ending::Stacks;
 use crate::notes::incidents::Disturbance;
+use crate::notes::unavailable::Unavailable;
 use crate::notes::watch::Outage;
 use crate::notice::{Failure, Notice, Notifier};
 use crate::plan::format::Plan;
@@ -150,7 +151,7 @@ fn start_run_and_stop(
         });
     };
     if !groups.is_empty() {
-        announce(unavailable);
+        announce(unavailable.clone());
     }
     if examination::is_asked_for(folder) {
         let findings = doctor::examine(plan, folder, &*backend, &groups, &load, &logs)?;
@@ -291,6 +292,10 @@ fn start_run_and_stop(
     }
     if let Some(gaps) = disks::gaps(plan, folder) {
         gaps.record(&recorder);
+    }
+    let unavailable = leaked.iter().flatten().next().unwrap_or(&unavailable);
+    if !unavailable.is_empty() {
+        Unavailable(unavailable.clone()).record(&recorder);
     }
     let recorded = recorder.finish();
     let stopped = stopped?;

@@ -6,14 +6,12 @@ use std::fs;
 use basics::Context;
 use cluster::Mode;
 use cluster::network::Relaying;
-use faults::kinds::{Family, Kind};
 use procfs::net::{TcpState, tcp, tcp6, udp, udp6};
 use procfs::process::{FDTarget, Process};
 
 use super::{first_start, setup};
 use crate::interrupt::STOP_FILE;
 use crate::notice::{Failure, Notice, Notifier, UnavailableFault};
-use crate::plan::SandboxMode;
 use crate::plan::format::Plan;
 use crate::run::backends::{self, Backend};
 use crate::store::{LEAK, RunFolder};
@@ -55,8 +53,7 @@ pub(super) fn attempt(
     // The live check is reading the history by now, so the run cannot begin anew.
     if folder.history_path(plan.history_format.into()).exists() {
         if relaying == Relaying::On {
-            failure.text += "\nthe nodes and clients ran under the relay of plain mode; with --plain \
-                             it carries no traffic, unless you name a network fault";
+            failure.text += "\nthe nodes and clients ran under the relay of plain mode; without network faults it carries no traffic";
         }
         return Err(failure);
     }
@@ -107,18 +104,9 @@ fn choose(plan: &Plan, mode: Mode) -> Result<Relaying, Failure> {
     }
 }
 
-/// Returns whether the plan has a fault that the relay can inject. With `--plain`, the user must have
-/// asked for that fault: carrying the traffic costs speed.
+/// Returns whether the plan has a fault that the relay can inject.
 fn needs_relay(plan: &Plan) -> bool {
-    let kinds = || plan.faults.kinds.keys().copied();
-    let others = Vec::from_iter(kinds().filter(|kind| kind.family() != Family::Network));
-    let is_named = |kind: Kind| {
-        plan.faults.are_asked_for()
-            || plan.faults.must_have.contains(&kind)
-            || plan.scenario_that_needs(kind, &others).is_some()
-    };
-    let mut relayed = kinds().filter(|kind| kind.needs_only_connections());
-    relayed.any(|kind| plan.sandbox == SandboxMode::Auto || is_named(kind))
+    (plan.faults.kinds.keys()).any(|kind| kind.needs_only_connections())
 }
 
 /// Returns whether other programs than Whitewater's own serve on this machine.
