@@ -42,7 +42,7 @@ pub(crate) struct Imaged {
     pub booted: Option<Booted>,
     /// A run for each way in which an image was not valid, the violations first.
     pub failures: Vec<Outcome>,
-    /// The invalid runs of images whose control or second try a stop has prevented.
+    /// A run for each further violation, whose control or second try a stop has prevented.
     pub unconfirmed: Vec<Outcome>,
     pub booting_ms: u64,
 }

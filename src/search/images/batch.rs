@@ -299,6 +299,11 @@ impl Batch<'_> {
             }
             Shown::Unconfirmed(mut run) => {
                 self.note_unconfirmed(image, reason(&run));
+                let found = fingerprint(&run);
+                let mut kept = self.failures.iter().chain(&self.unconfirmed);
+                if kept.any(|other| fingerprint(other) == found) {
+                    return discard(*run);
+                }
                 preserve(image, &mut run);
                 self.unconfirmed.push(*run);
             }
