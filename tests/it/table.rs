@@ -51,7 +51,7 @@ const PAIRS: &[(&str, [&str; 3])] = &[
     ("jepsen/set", ["add 1; 1 :invoke add 2; 1 :info add 2; read nil -> X", "[1 2]", "[2]"]),
     ("jepsen/counter", ["add 1; 1 :invoke add 2; read nil -> X; 1 :ok add 2", "2", "4"]),
     ("jepsen/total-queue", ["enqueue 1; enqueue 2; dequeue nil -> 2; drain nil -> X", "[2 1]", "[2]"]),
-    ("jepsen/queue", ["enqueue 1; enqueue 2; dequeue nil -> X; dequeue nil -> :empty", "2", "3"]),
+    ("jepsen/queue", ["dequeue nil -> :empty; enqueue 1; enqueue 2; dequeue nil -> X", "2", "3"]),
     ("jepsen/unique-ids", IDS),
     ("jepsen/bank", ["transfer {:from 0, :to 1, :amount 2}; read nil -> {0 60, 1 40}; \
         read nil -> {0 X, 1 47}", "53", "54"]),
