@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, Read};
+use std::io::{self, BufRead, BufReader, Cursor, Read};
 use std::path::{Path, PathBuf};
 
 use std::time::Instant;
@@ -11,6 +11,7 @@ use basics::{Context, Error, Result};
 use checkers::Cancel;
 use checkers::raft::{Checker, LINE_BYTES_MAX, Settings, Source};
 use flate2::bufread::MultiGzDecoder;
+use histories::records::{PREAMBLE_BYTES_MAX, is_binary};
 use walkdir::WalkDir;
 
 use crate::notes::raft::{BrokenRule, RaftTrace};
@@ -76,12 +77,30 @@ fn open(file: &Path) -> io::Result<Box<dyn BufRead>> {
     };
     let mut reader = BufReader::with_capacity(1 << 16, plain);
     match reader.fill_buf()? {
-        [0x1f, 0x8b, ..] => Ok(Box::new(BufReader::new(MultiGzDecoder::new(reader)))),
+        [0x1f, 0x8b, ..] => screened(BufReader::new(MultiGzDecoder::new(reader))),
         [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => {
             Err(io::Error::other("it is UTF-16, and a trace must be UTF-8"))
         }
-        _ => Ok(Box::new(reader)),
+        _ => screened(reader),
     }
+}
+
+/// Fails if a file goes on for long without anything like an event, which has fields.
+fn screened(mut reader: impl BufRead + 'static) -> io::Result<Box<dyn BufRead>> {
+    let mut start = Vec::new();
+    while start.len() < PREAMBLE_BYTES_MAX {
+        let block = reader.fill_buf()?;
+        let (length, has_fields) = (block.len(), memchr::memchr2(b'{', b'=', block).is_some());
+        start.extend_from_slice(block);
+        reader.consume(length);
+        if length == 0 || has_fields && !is_binary(&start) {
+            return Ok(Box::new(Cursor::new(start).chain(reader)));
+        }
+    }
+    let mib = PREAMBLE_BYTES_MAX >> 20;
+    Err(io::Error::other(format!(
+        "it is not a Raft trace: its first {mib} MiB have no event"
+    )))
 }
 
 fn feed(checker: &mut Checker, source: usize, reader: &mut dyn BufRead) -> io::Result<()> {

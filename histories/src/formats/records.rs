@@ -22,6 +22,7 @@ mod names;
 mod outcomes;
 mod pairs;
 mod roles;
+mod screening;
 mod shape;
 pub(super) mod standard;
 mod successes;
@@ -46,6 +47,8 @@ use crate::value::Value;
 pub use guesses::Guess;
 pub use mapping::Mapping;
 pub(crate) use outcomes::hints_at_failure;
+#[doc(hidden)]
+pub use screening::{PREAMBLE_BYTES_MAX, is_binary};
 use table::{Row, Table};
 
 /// A format whose fields are mapped, or that lists the steps of transactions.
@@ -208,9 +211,10 @@ pub fn open(
         if ["xlsx", "xls", "ods"].iter().any(|it| ending == *it) {
             return Err(blame(malformed("is a workbook (hint: save it as CSV)")));
         }
-        let file = Opened::new(path).and_then(Opened::unwrapped);
-        let mut file = file.map_err(blame)?;
         let is_table = ending == "csv" || ending == "tsv";
+        let file =
+            Opened::new(path).and_then(|it| it.screened(layout.is_some() || is_table, mapping));
+        let mut file = file.and_then(Opened::unwrapped).map_err(blame)?;
         let (mut is_merged, mut is_coarse) = (false, false);
         // A row that has a time and then JSON looks like a logger's line.
         let has_header = || detect(file.beginning(), mapping, false) == Some(Layout::Csv);
@@ -272,7 +276,8 @@ pub fn open_as(
     format: Option<Format>,
     mapping: &Mapping,
 ) -> Result<(History, Format), ReadError> {
-    let read = Opened::new(path).and_then(|file| file.read(format, mapping));
+    let file = Opened::new(path).and_then(|file| file.screened(format.is_some(), mapping));
+    let read = file.and_then(|file| file.read(format, mapping));
     read.map_err(|error| ReadError {
         file: path.display().to_string(),
         ..error

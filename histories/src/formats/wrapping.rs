@@ -1,5 +1,8 @@
 //! Decompresses input and converts text to UTF-8 with newlines, before any format parser runs.
 
+use std::borrow::Cow;
+use std::io::Read;
+
 use flate2::read::MultiGzDecoder;
 
 use super::error::{ReadError, ReadErrorKind};
@@ -104,6 +107,44 @@ pub(super) fn unwrap(bytes: &[u8]) -> Result<Vec<u8>, ReadError> {
     }
     let what = format!("is compressed more than {LAYERS_MAX} times");
     Err(ReadErrorKind::Malformed(what).nowhere())
+}
+
+/// Unwraps the start of a file, up to `bytes_max`. It stops at damage, which [`unwrap`] reports.
+///
+/// # Errors
+///
+/// Fails if a layer needs an external program.
+pub(super) fn peek(start: &[u8], bytes_max: usize) -> Result<Cow<'_, [u8]>, ReadError> {
+    let mut inside = Cow::Borrowed(start);
+    for _ in 0..LAYERS_MAX {
+        inside = match wrapping(&inside) {
+            None => break,
+            Some(Wrapping::Gzip) => {
+                let mut bytes = Vec::new();
+                let mut decoder = MultiGzDecoder::new(&*inside).take(bytes_max as u64);
+                let _ = decoder.read_to_end(&mut bytes);
+                bytes.into()
+            }
+            Some(Wrapping::Other(program)) => {
+                return Err(ReadErrorKind::Compressed { program }.nowhere());
+            }
+            // If the cut falls within a character, nothing is known of the text.
+            Some(_) => {
+                let mut text = unwrap(&inside[..inside.len() / 4 * 4]).unwrap_or_default();
+                // Its length must still tell whether the file goes on.
+                text.resize(
+                    if text.is_empty() {
+                        0
+                    } else {
+                        inside.len().max(text.len())
+                    },
+                    b' ',
+                );
+                text.into()
+            }
+        };
+    }
+    Ok(inside)
 }
 
 /// Reports an I/O error from the decompressor as corrupt input.
