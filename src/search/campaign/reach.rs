@@ -96,6 +96,6 @@ states that the definition cannot show: voter-restarted (needs events.vote)";
         let json = serde_json::json!(summary);
         assert_eq!(json["states"][""]["leader-changed"]["aimed"], 2);
         let stored: Summary = serde_json::from_value(json).unwrap();
-        assert_eq!(stored.runs[0].scenarios.len(), 2);
+        assert_eq!(stored.runs[0].scenarios.len(), 3);
     }
 }
