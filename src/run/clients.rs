@@ -12,7 +12,7 @@ pub mod tally;
 mod tests;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{OnceLock, mpsc};
+use std::sync::{Arc, OnceLock, mpsc};
 use std::time::Duration;
 
 use basics::{Context as _, Error, Result};
@@ -78,6 +78,8 @@ pub struct Clients<'a> {
     first_key: OnceLock<histories::Value>,
     /// The reads of the last phase.
     pub final_reads: FinalReads,
+    /// The error of the first client that gave up on a final read of its own.
+    pub own_read_error: OnceLock<Arc<str>>,
     /// How many clients have completed their last generated operation.
     resting: AtomicU64,
     /// How many clients have made their own final reads.
@@ -121,6 +123,7 @@ impl<'a> Clients<'a> {
             doubts: Doubts::default(),
             first_key: OnceLock::new(),
             final_reads: FinalReads::default(),
+            own_read_error: OnceLock::new(),
             resting: AtomicU64::default(),
             done_reading: AtomicU64::default(),
         }
@@ -372,11 +375,16 @@ impl ClientLoop {
     /// Makes this client's next own final read. If every attempt fails, skips the rest.
     async fn read_own(&mut self, all: &Clients<'_>) -> Result<(), RecordError> {
         if let Some(read) = self.generator.next_final(&self.context) {
+            let mut error = None;
             for _ in (0..ATTEMPTS_MAX).take_while(|_| all.signal.phase() < Phase::Over) {
-                if let workloads::Outcome::Ok(_) = self.operate(all, &read).await?.outcome {
+                let completion = self.operate(all, &read).await?;
+                if let workloads::Outcome::Ok(_) = completion.outcome {
                     return Ok(());
                 }
+                error = completion.error;
             }
+            all.own_read_error
+                .get_or_init(|| error.unwrap_or_else(|| "no answer".into()));
         }
         self.is_done_reading = true;
         all.done_reading.fetch_add(1, Ordering::Relaxed);

@@ -60,8 +60,12 @@ impl Run<'_> {
         let progress = queue.progress.lock();
         if !has_ended {
             self.note_skip("the final reads ran out of time, so some keys were not read");
+        } else if let Some(error) = self.clients.own_read_error.get().filter(|_| has_recovered) {
+            self.note_skip(&format!(
+                "a node failed its final read, so its data may be lost: {error}"
+            ));
         }
-        // The checks of Maelstrom's workloads without keys say which reads they need.
+        // In most of Maelstrom's workloads, each client makes its own final reads instead.
         if (self.must_serve() || keys > 0) && !self.is_broken() {
             let absent_key_error =
                 absent
