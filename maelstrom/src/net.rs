@@ -263,12 +263,14 @@ impl Net {
         state.send(now_ns, Message::new(src, node.clone(), init));
     }
 
-    /// Marks the node as down and drops its held messages.
-    pub(crate) fn close_inbox(&self, node: &Name) {
+    /// Marks the node as down and drops its held messages. Returns what keeps its standard input open.
+    pub(crate) fn close_inbox(&self, node: &Name) -> Option<SyncSender<String>> {
         let mut state = self.state();
-        for message in state.inboxes.remove(node).unwrap_or_default().held {
+        let inbox = state.inboxes.remove(node).unwrap_or_default();
+        for message in inbox.held {
             state.drop_message(self.now_ns(), Dropped::NodeDown, &message);
         }
+        inbox.pipe
     }
 
     /// Sends a message on the link from its `sender` to its `dest`.

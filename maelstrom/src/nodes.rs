@@ -267,11 +267,13 @@ impl Nodes {
         let (name, incarnation) = self.incarnations.get_key_value(name)?;
         let incarnation = incarnation.lock();
         let incarnation = incarnation.as_ref()?;
-        if ends {
+        // At the end of its input, a program would exit cleanly before the signal reaches it.
+        let _input = ends.then(|| {
             incarnation.is_exit_expected.store(true, Ordering::SeqCst);
-            self.net.close_inbox(name);
+            let input = self.net.close_inbox(name);
             self.inits.state.lock().open.remove(name);
-        }
+            input
+        });
         Some(act(&incarnation.program))
     }
 
