@@ -70,6 +70,8 @@ def serve(message):
     kind = request["type"]
     if quirk == "gives-up" and served > 20:
         reply(message, type="error", code=11)
+    elif quirk == "n1-refuses-reads" and me == "n1" and kind == "read":
+        reply(message, type="error", code=11)
     elif kind == "echo":
         reply(message, echo=request["echo"])
     elif kind == "generate":
@@ -95,3 +97,5 @@ for line in sys.stdin:
         known.update(received["body"]["known"])
     else:
         serve(received)
+if quirk == "says-goodbye":
+    print("goodbye", file=sys.stderr)

@@ -99,8 +99,35 @@ fn a_node_that_never_serves_again_is_no_pass_without_a_limit() {
         "quirks.py",
         "-w echo --node-count 1 --time-limit 4 --rate 10 --seed 1 gives-up",
         3,
-        &["no limit is declared", "--recovery-limit"],
+        &["did not serve again within 6"],
     )]);
+}
+
+#[test]
+#[ignore = "slow, in CI"]
+fn a_node_that_fails_its_final_read_is_no_pass() {
+    check(&[(
+        "quirks.py",
+        "-w broadcast --node-count 2 --time-limit 1 --rate 100 --settle 1 n1-refuses-reads",
+        3,
+        &["a node failed its final read"],
+    )]);
+}
+
+#[test]
+#[ignore = "slow, in CI"]
+fn a_killed_node_does_not_see_its_input_end() {
+    if !has_python() {
+        return;
+    }
+    let (_lock, store, program) = (cluster_lock(), store(), example("quirks.py"));
+    let mut args = vec!["maelstrom", "--store", text(store.path())];
+    args.extend(["--bin", text(&program)]);
+    let options = "-w echo --node-count 1 --time-limit 3 --rate 100 --nemesis kill --nemesis-interval 1 --seed 1";
+    args.extend(options.split(' ').chain(["says-goodbye"]));
+    whitewater(&args).says(&["inject kill"]);
+    let log = only_run(store.path()).join("nodes/n0/stderr.log");
+    assert_eq!(fs::read_to_string(log).unwrap(), "");
 }
 
 #[test]
