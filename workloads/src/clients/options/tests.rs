@@ -64,3 +64,19 @@ fn each_client_runs_the_workloads_that_the_manual_lists() {
         assert_eq!(offered(table.clone()), expected, "{table}");
     }
 }
+
+#[test]
+fn a_client_of_the_definition_may_state_its_promise() {
+    for (name, mut table) in [
+        ("program", json!({ "command": ["client"] })),
+        ("http", json!({ "operations": {} })),
+    ] {
+        let promise = |table: &Json| {
+            let client: ClientOptions = serde_json::from_value(json!({ name: table })).unwrap();
+            client.promise().map(|it| it.as_str())
+        };
+        assert_eq!(promise(&table), None);
+        table["promises"] = "snapshot-isolation".into();
+        assert_eq!(promise(&table), Some("snapshot-isolation"));
+    }
+}
