@@ -187,7 +187,7 @@ mod tests {
     /// Each step is an event of a process on the key `k`, a fault, or the rest before the final read.
     fn verdict_on(steps: &str) -> crate::Verdict {
         let fields = |step: &str| match Vec::from_iter(step.split(' '))[..] {
-            ["kill"] => note("kill", r#"{"id":1,"phase":"inject"}"#),
+            ["kill"] => note("kill", r#"{"id":1,"phase":"inject","targets":["n1"]}"#),
             ["rest", nodes] => note("replicas", &format!(r#"{{"nodes":[{nodes}]}}"#)),
             [process, kind, ref steps @ ..] => {
                 let step = |it: &&str| format!(r#"["{}","k",{}]"#, &it[..1], &it[1..]);
