@@ -227,7 +227,12 @@ impl Plan {
             ..to
         };
         let mut table = Table::try_from(copy(self, Plan::default())).map_err(Error::usage)?;
+        let before = table.clone();
         let result = edit(&mut table);
+        if table == before {
+            // Reading a definition anew would compile its patterns.
+            return Ok((self.clone(), result));
+        }
         let mut plan = copy(&table.try_into().map_err(Error::usage)?, self.clone());
         plan.system.secrets = self.system.secrets.clone();
         Ok((plan, result))

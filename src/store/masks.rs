@@ -69,10 +69,12 @@ fn is_data(path: &Path, name: &Path) -> bool {
     let mut start = [0; 4096];
     let read = File::open(path).and_then(|file| file.read_at(&mut start, 0));
     let is_binary = start[..read.unwrap_or(0)].contains(&0);
+    // Some systems keep their state beside `data`, in a directory of their own.
+    let is_below_a_node = name.iter().count() > 3;
     name.starts_with("images")
         || name.ends_with(cluster::raft_trace::FILE)
         || name.iter().skip(2).any(|step| step == "data")
-        || is_binary && !withheld::is_raw(name)
+        || (is_binary || is_below_a_node) && !withheld::is_raw(name)
 }
 
 impl Finder {
@@ -145,6 +147,7 @@ mod tests {
             ("nodes/n1/db.conf", "sesame", "******", false),
             ("nodes/n1/index", "\0sesame", "\0sesame", true),
             ("nodes/n1/data/wal.log", "sesame", "sesame", true),
+            ("nodes/n1/raft/state", "sesame", "sesame", true),
             ("nodes/n1/data/other", "clean", "clean", false),
             ("images/n1/wal", "sesame", "sesame", true),
         ];

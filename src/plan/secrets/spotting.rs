@@ -102,9 +102,9 @@ fn by_syntax(text: &str) -> Vec<Spot> {
             | \w:([^\s/:@]+)@tcp\(
             | \b(?:Bearer|Basic)\ ([\w.~+/=-]{8,})
             | \s(?:-u|--user)[\ =]["']?[\w.@-]+:([^\s"']+)
-            | \bAUTH\ (?:\S+\ )?(\S+)\r?\n
+            | \bAUTH\ (?:\S+\ )?"?([^\s"]+)"?\r?\n
             | (?i:\bidentified\ (?:with\ \w+\ )?by)\ '([^']+)'
-            | \bauth-pass\ \S+\ ([^\s"']+)
+            | \bauth-pass\ \S+\ [\\"']*([^\s"'\\]+)
             | \buser\ \S+\ on\ >(\S+)
             | -----BEGIN\ [A-Z\ ]*PRIVATE\ KEY-----\s*(.+?)\s*-----END"#,
         )
