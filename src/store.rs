@@ -15,6 +15,7 @@ pub(crate) mod catalog;
 #[cfg(target_os = "linux")]
 pub(crate) mod examination;
 pub(crate) mod log_times;
+pub(crate) mod long_logs;
 #[cfg(target_os = "linux")]
 mod masks;
 pub(crate) mod output;
@@ -37,6 +38,9 @@ use crate::terminal::inert;
 
 /// The part of a run folder that has the logs of the user's own tests.
 pub(crate) const TESTS: &str = "tests";
+
+/// The part that has the logs of client programs.
+pub(crate) const CLIENTS: &str = "clients";
 
 /// The file that lists the programs of a run.
 pub(crate) const PROGRAMS: &str = "programs.json";

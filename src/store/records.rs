@@ -20,7 +20,7 @@ const FILES: [&str; 10] = [
 /// The folders of a run.
 const FOLDERS: [&str; 6] = [
     "nodes",
-    "clients",
+    super::CLIENTS,
     super::TESTS,
     "programs",
     "images",

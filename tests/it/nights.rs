@@ -3,6 +3,7 @@
 mod installing;
 mod jobs;
 mod keeping;
+mod outputs;
 mod unfinished;
 
 use std::collections::BTreeSet;

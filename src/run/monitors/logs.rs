@@ -2,6 +2,7 @@
 
 mod assertions;
 mod changes;
+mod clients;
 mod crashes;
 mod errors;
 mod events;

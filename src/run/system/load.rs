@@ -19,7 +19,7 @@ use crate::run::clients::load::{self, Load};
 use crate::store::RunFolder;
 
 pub(super) fn setting(plan: &Plan, folder: &RunFolder, nodes: Arc<[Node]>) -> Setting {
-    let (workload, logs) = (&plan.workload, folder.path().join("clients"));
+    let (workload, logs) = (&plan.workload, folder.path().join(crate::store::CLIENTS));
     Setting::new(plan.seed, nodes, &workload.name, workload.timeout_ms, logs)
 }
 

@@ -12,7 +12,7 @@ use cluster::remote::Shell;
 use parking_lot::Mutex;
 use systems::Scope;
 use systems::definition::{HttpProbe, Probe, Roles, Status};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::process::Command;
 use tokio::runtime::{Builder, Runtime};
 use tokio::time::{Instant, timeout_at};
@@ -37,6 +37,8 @@ const SECURE_ROLE_LIMIT_MS: u64 = 700;
 const REFLECTION_LIMIT: Duration = Duration::from_secs(10);
 /// How much of an answer is read.
 const ANSWER_BYTES_MAX: u64 = 1 << 20;
+/// The limit for the output of a command, which may be all of a node's data.
+const OUTPUT_BYTES_MAX: u64 = 256 << 20;
 
 /// What the Raft trace says of each node, as the answer to a probe.
 pub type TracedRoles = Arc<Mutex<BTreeMap<Member, String>>>;
@@ -409,6 +411,43 @@ async fn exchange(connector: &Connector, address: SocketAddr, text: &str) -> Res
     Ok(String::from_utf8_lossy(&answer).into_owned())
 }
 
+/// Like [`Command::output`], but keeps only the start of each stream.
+async fn bounded_output(command: &mut Command) -> io::Result<std::process::Output> {
+    async fn start_of(
+        stream: Option<impl AsyncRead + Unpin>,
+        bytes_max: u64,
+    ) -> io::Result<Vec<u8>> {
+        let (mut stream, mut start) = (stream.ok_or(io::ErrorKind::BrokenPipe)?, Vec::new());
+        (&mut stream)
+            .take(bytes_max)
+            .read_to_end(&mut start)
+            .await?;
+        tokio::io::copy(&mut stream, &mut tokio::io::sink()).await?;
+        Ok(start)
+    }
+    let mut child = command
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()?;
+    let streams = (
+        start_of(child.stdout.take(), OUTPUT_BYTES_MAX),
+        start_of(child.stderr.take(), ANSWER_BYTES_MAX),
+    );
+    let (stdout, stderr, status) = tokio::try_join!(biased; streams.0, streams.1, child.wait())?;
+    if stdout.len() as u64 == OUTPUT_BYTES_MAX {
+        // A digest of its start would hide a difference in the rest.
+        return Err(io::Error::other(format!(
+            "it prints {} MiB or more",
+            OUTPUT_BYTES_MAX >> 20
+        )));
+    }
+    Ok(std::process::Output {
+        status,
+        stdout,
+        stderr,
+    })
+}
+
 /// Runs a command and returns its standard output. Fails unless it exits with status 0. The error
 /// is one of usage if its program, or that of its script, cannot be started.
 async fn output(words: &[String], variables: &[Variable]) -> Result<String> {
@@ -419,7 +458,7 @@ async fn output(words: &[String], variables: &[Variable]) -> Result<String> {
     command.args(args).stdin(Stdio::null()).kill_on_drop(true);
     command.envs(variables.iter().cloned());
     cluster::end_with_parent(command.as_std_mut());
-    let output = command.output().await;
+    let output = bounded_output(&mut command).await;
     let output = match output {
         Err(ref error)
             if matches!(

@@ -3,11 +3,17 @@
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::time::Duration;
 
 use basics::{Context, Error, Result};
 use tempfile::TempDir;
 
 use crate::plan::format::Plan;
+use crate::store::long_logs;
+
+/// How much is kept of each end of a build's log, and how often its length is looked at.
+const LOG_END_BYTES: u64 = 16 << 20;
+const LOG_PERIOD: Duration = Duration::from_millis(50);
 
 /// The commits from a good one to a bad one, along first parents.
 #[derive(Debug)]
@@ -99,11 +105,17 @@ impl Commits {
         )?;
         let log = logs.join(format!("build-{name}.log"));
         let status = File::create(&log).and_then(|file| {
-            in_folder("sh", self.clone.path())
+            let mut build = in_folder("sh", self.clone.path())
                 .args(["-c", command])
                 .stdout(file.try_clone()?)
                 .stderr(file)
-                .status()
+                .spawn()?;
+            while build.try_wait()?.is_none() {
+                long_logs::limit(&log, LOG_END_BYTES);
+                std::thread::sleep(LOG_PERIOD);
+            }
+            long_logs::finish(&log, LOG_END_BYTES).transpose()?;
+            build.wait()
         });
         match status {
             Ok(status) if status.success() => Ok(()),

@@ -1,5 +1,6 @@
 //! Watches the nodes' logs during a run: notes when they grow, and keeps them within their limit.
 
+use std::io;
 use std::iter::repeat;
 use std::path::Path;
 use std::sync::Arc;
@@ -14,6 +15,7 @@ use histories::Recorder;
 use parking_lot::Mutex;
 
 use super::changes::Changes;
+use super::clients::ClientLogs;
 use super::errors::Errors;
 use super::events::{Followed, Follower};
 use super::log::Log;
@@ -40,6 +42,8 @@ const URGENT_PERIOD: Duration = Duration::from_millis(1);
 /// Watches all logs of a run.
 pub struct Keeper {
     logs: Arc<Mutex<Vec<Log>>>,
+    /// `None` once they are finished.
+    clients: Arc<Mutex<Option<ClientLogs>>>,
     excuses: Arc<Excuses>,
     /// Finds the events in their lines.
     pub follower: Arc<Follower>,
@@ -137,7 +141,9 @@ impl Keeper {
         });
         let logs = Arc::new(Mutex::new(logs.collect()));
         let ((wake, woken), is_urgent) = (channel(), Arc::<AtomicBool>::default());
+        let clients = Arc::new(Mutex::new(Some(ClientLogs::new(folder, end_bytes, begun))));
         let keeper = Keeper {
+            clients: Arc::clone(&clients),
             logs: Arc::clone(&logs),
             excuses: Arc::clone(&excuses),
             follower: Arc::clone(&follower),
@@ -178,6 +184,7 @@ impl Keeper {
                     log.follow(&mut changes, changed.as_deref(), known_until, &excuses);
                 }
                 follower.check_traces();
+                clients.lock().iter_mut().for_each(|it| it.limit(asked));
                 pause = match (is_urgent, is_silent) {
                     (true, true) => Duration::ZERO,
                     (true, false) => URGENT_PERIOD,
@@ -332,14 +339,7 @@ impl Keeper {
             }
             if !log.dropped.is_empty() {
                 let (name, bytes) = (log.search.name.clone(), log.dropped.end - log.dropped.start);
-                cuts.push(match log.close_hole() {
-                    Ok(()) => format!(
-                        "{name} reached --log-limit: {bytes} bytes in its middle were dropped"
-                    ),
-                    Err(error) => {
-                        format!("{name} reached --log-limit and could not be shortened: {error}")
-                    }
-                });
+                cuts.push(describe_cut(&name, log.close_hole().map(|()| bytes)));
             }
             // Write only inside the run folder. The report shows no lines of a log without times.
             if !log.lengths.is_empty()
@@ -355,6 +355,8 @@ impl Keeper {
                 }
             }
         }
+        let of_clients = self.finish_clients().into_iter();
+        cuts.extend(of_clients.map(|(name, dropped)| describe_cut(&name, dropped)));
         self.follower.check_traces();
         let unread = |content| {
             let searches = logs.iter().map(|log| &log.search);
@@ -382,6 +384,20 @@ impl Keeper {
             cuts,
         }
     }
+
+    fn finish_clients(&self) -> Vec<(String, io::Result<u64>)> {
+        let clients = self.clients.lock().take();
+        clients.map_or_else(Vec::new, |it| it.finish())
+    }
+}
+
+fn describe_cut(name: &str, dropped: io::Result<u64>) -> String {
+    match dropped {
+        Ok(bytes) => {
+            format!("{name} reached --log-limit: {bytes} bytes in its middle were dropped")
+        }
+        Err(error) => format!("{name} reached --log-limit and could not be shortened: {error}"),
+    }
 }
 
 fn flush(logs: &Mutex<Vec<Log>>, excuses: &Excuses, contents: &[Content]) {
@@ -394,6 +410,7 @@ fn flush(logs: &Mutex<Vec<Log>>, excuses: &Excuses, contents: &[Content]) {
 impl Drop for Keeper {
     fn drop(&mut self) {
         // A run that failed leaves no holes either.
+        self.finish_clients();
         for mut log in self.logs.lock().drain(..) {
             log.collect(Collector::finish);
             if log.dropped.is_empty() {

@@ -1,21 +1,18 @@
 //! One log: how it grows, and what is dropped of it.
-//!
-//! Nodes write straight to their files, so they never wait for us. The middle of a log that is too
-//! long is freed by punching a hole, which keeps all offsets. The hole is closed at the end.
 
-use std::fs::{self, File, OpenOptions};
-use std::io::{self, Read, Seek, SeekFrom, Write};
+use std::fs;
+use std::io;
 use std::ops::Range;
 use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use cluster::sdk::Collector;
-use nix::fcntl::{FallocateFlags, fallocate};
 
 use super::Excuses;
 use super::changes::Changes;
 use super::search::Search;
+use crate::store::long_logs;
 
 /// The polling interval for the first line of the SDK. Most programs never write one.
 const SDK_PERIOD: Duration = Duration::from_millis(100);
@@ -145,46 +142,25 @@ impl Log {
         };
         // The search stays ahead of the hole, and of an exit that a logged failure excuses.
         self.search.read(&self.path, search_end, excuses);
-        if has_grown && length > 2 * end_bytes {
-            self.dropped = end_bytes..length - end_bytes;
+        if has_grown && let Some(dropped) = long_logs::drop_middle(&self.path, length, end_bytes) {
+            self.dropped = dropped;
             self.search.skip_to(self.dropped.end);
             let at = |offset| self.lengths.partition_point(|(length, _)| *length < offset);
             let (first, end) = (at(self.dropped.start) + 1, at(self.dropped.end));
             self.lengths.drain(first.min(end)..end);
-            // A file system without holes gets the space back at the end.
-            let _ = self.punch_hole();
         }
-    }
-
-    fn punch_hole(&self) -> io::Result<()> {
-        let file = OpenOptions::new().write(true).open(&self.path)?;
-        let flags = FallocateFlags::FALLOC_FL_PUNCH_HOLE | FallocateFlags::FALLOC_FL_KEEP_SIZE;
-        let Range { start, end } = self.dropped;
-        Ok(fallocate(
-            &file,
-            flags,
-            start.cast_signed(),
-            (end - start).cast_signed(),
-        )?)
     }
 
     /// Replaces the hole by a line that says how much is missing.
     pub fn close_hole(&mut self) -> io::Result<()> {
         let Range { start, end } = self.dropped;
-        let mark = format!("\n[whitewater: {} bytes dropped here]\n", end - start);
-        let shortened = self.path.with_extension("shortened");
-        let (mut old, mut new) = (File::open(&self.path)?, File::create(&shortened)?);
-        io::copy(&mut (&old).take(start), &mut new)?;
-        new.write_all(mark.as_bytes())?;
-        old.seek(SeekFrom::Start(end))?;
-        io::copy(&mut old, &mut new)?;
-        fs::rename(shortened, &self.path)?;
+        let mark_bytes = long_logs::close_hole(&self.path, start..end)?;
         for (length, _) in self
             .lengths
             .iter_mut()
             .filter(|(length, _)| *length > start)
         {
-            *length = start + mark.len() as u64 + length.saturating_sub(end);
+            *length = start + mark_bytes + length.saturating_sub(end);
         }
         Ok(())
     }
@@ -192,6 +168,8 @@ impl Log {
 
 #[cfg(test)]
 mod tests {
+    use std::fs::OpenOptions;
+    use std::io::Write;
     use std::sync::Arc;
     use std::sync::mpsc::channel;
 
