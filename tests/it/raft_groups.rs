@@ -107,7 +107,7 @@ fn a_bug_of_the_second_group_is_found_while_faults_aim_at_the_first() {
         let Some(store) = sharded(parts, PAUSE_OF_LEADER) else {
             return;
         };
-        let verdict = run(&store, bug, "--time 2s --seed 2 --json").json();
+        let verdict = run(&store, bug, "--time 2s --seed 2 --recovery-limit 5s --json").json();
         assert_documented(&verdict);
         let check = check(&verdict, name);
         // A busy machine excuses a replica that is behind.
