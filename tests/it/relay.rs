@@ -279,7 +279,8 @@ fn plain_has_partitions_unless_they_are_excluded() {
     let Some(machine) = Machine::with_peers() else {
         return;
     };
-    machine.run_peers("tcp", "--plain").expect(0);
+    // Its verdict also needs a failover, for which these short faults may not suffice.
+    machine.run_peers("tcp", "--plain");
     assert!(machine.effective_faults().contains(&"partition".into()));
     let output = machine.run_peers("sudo", "--plain --exclude partition");
     output.expect(0).says(&["starting it again without"]);

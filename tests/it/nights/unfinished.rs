@@ -71,10 +71,10 @@ fn a_campaign_of_another_program_resumes_only_on_request_and_counts_its_killed_r
     let (_lock, store) = (cluster_lock(), store());
     let here = store.path();
     let node = r#"printf '#!/bin/sh\nexec %s raft-kv "$@" $(cat %s/flaw)\n' "$(command -v whitewater)" "$PWD" > node
-        chmod +x node; echo --bug follower-read > flaw"#;
+        chmod +x node; echo --bug position-of-key > flaw"#;
     sh(here, node).expect(0);
     let line = "whitewater campaign --binary ./node --seed 1 --runs 1 --fixed --nodes 3 --faults none \
-                --keys 1 --rate 400 --run-time 3s --explain 0%";
+                --clients 4 --run-time 3s --explain 0%";
     sh(here, line).expect(1);
     // This leaves what a kill just before the run's end would.
     let file = here.join("runs/campaign-1/campaign.json");
