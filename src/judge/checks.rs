@@ -99,18 +99,7 @@ pub(super) struct Checker {
     pub concern: Option<(Verdict, Concern)>,
     /// What a valid result demonstrates. `None` for a check that can only object.
     pub discharges: Option<Obligation>,
-    pub scope: Scope,
     pub method: Method,
-}
-
-/// What a check judges if a long history is split into parts.
-#[derive(PartialEq, Eq)]
-pub(super) enum Scope {
-    /// The operations of each part.
-    Part,
-    /// The run. Its verdict does not depend on which part is loaded, or is made from the counts of
-    /// all parts.
-    WholeRun,
 }
 
 pub(super) enum Method {
@@ -158,11 +147,6 @@ pub(super) fn named(name: &str) -> Option<&'static Checker> {
         true => Some(&analyses::CHECK),
         false => ALL.iter().find(|check| check.name == name),
     }
-}
-
-/// Returns whether the check of this name judges a run as a whole.
-pub(super) fn is_of_whole_run(name: &str) -> bool {
-    (ALL.iter()).any(|check| check.name == name && check.scope == Scope::WholeRun)
 }
 
 /// The limits that all searches share, and what the search by the model has found.

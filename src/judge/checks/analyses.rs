@@ -4,7 +4,7 @@ use checkers::analyses::Analysis;
 use checkers::results::Check;
 use checkers::{JudgeError, Verdict};
 
-use super::{Checker, Method, Obligation, Scope, Search};
+use super::{Checker, Method, Obligation, Search};
 use crate::judge::promise::Promise;
 use crate::judge::record::Record;
 
@@ -13,7 +13,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| !record.criteria.analyses.is_empty(),
     concern: None,
     discharges: Some(Obligation::Consistency),
-    scope: Scope::Part,
     method: Method::Search(analyses),
 };
 

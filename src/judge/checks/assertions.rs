@@ -14,7 +14,7 @@ use faults::kinds::Kind;
 use histories::{Event, FaultSpan};
 
 use super::node_exits::tolerating;
-use super::{Checker, Method, Obligation, Scope};
+use super::{Checker, Method, Obligation};
 use crate::judge::crashes::cause::{Cause, is_in_force};
 use crate::judge::record::Record;
 use crate::notes::incidents::NodeExit;
@@ -30,7 +30,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| record.has::<Assertions>() || record.has::<FailedAssertion>(),
     concern: Some((Verdict::Invalid, Concern::NodeState)),
     discharges: Some(Obligation::Assertions),
-    scope: Scope::WholeRun,
     method: Method::Read(assertions),
 };
 

@@ -4,7 +4,7 @@ use checkers::results::Check;
 use checkers::{Contention, NilReads, Verdict};
 use histories::{History, Outcome, RunInfo, Value};
 
-use super::{Checker, Method, Obligation, Scope, drivers, protocol};
+use super::{Checker, Method, Obligation, drivers, protocol};
 use crate::judge::coverage;
 use crate::judge::record::Record;
 use crate::notes::drivers::TestsOver;
@@ -36,7 +36,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |_| true,
     concern: None,
     discharges: Some(Obligation::Exercise),
-    scope: Scope::Part,
     method: Method::Read(assumptions),
 };
 

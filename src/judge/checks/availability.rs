@@ -5,7 +5,7 @@ use checkers::results::Check;
 use checkers::results::Concern;
 use histories::{Event, Operations, Outcome};
 
-use super::{Checker, Method, Scope};
+use super::{Checker, Method};
 use crate::notes::Note;
 use crate::notes::incidents::CutShort;
 use crate::notes::setup::Availability;
@@ -17,7 +17,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |_| true,
     concern: Some((Verdict::Invalid, Concern::Liveness)),
     discharges: None,
-    scope: Scope::WholeRun,
     method: Method::Read(|record| availability(&record.nemesis, &record.operations)),
 };
 

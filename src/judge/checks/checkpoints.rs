@@ -6,7 +6,7 @@
 use checkers::Verdict;
 use checkers::results::{Check, Concern};
 
-use super::{Checker, Method, Scope};
+use super::{Checker, Method};
 use crate::judge::record::Record;
 use crate::notes::watch::{Checkpoint, Problem};
 use crate::units::{amount, seconds};
@@ -19,7 +19,6 @@ pub(super) const CHECK: Checker = Checker {
     // It says why the later faults never came.
     concern: Some((Verdict::Unknown, Concern::Liveness)),
     discharges: None,
-    scope: Scope::WholeRun,
     method: Method::Read(checkpoints),
 };
 

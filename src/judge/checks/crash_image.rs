@@ -4,7 +4,7 @@
 use checkers::Verdict;
 use checkers::results::{Check, Concern};
 
-use super::{Checker, Method, Scope};
+use super::{Checker, Method};
 use crate::judge::record::Record;
 use crate::judge::rules::Missed;
 use crate::notes::Noted;
@@ -17,7 +17,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| record.has::<CrashImage>(),
     concern: Some((Verdict::Invalid, Concern::Liveness)),
     discharges: None,
-    scope: Scope::WholeRun,
     method: Method::Read(crash_image),
 };
 

@@ -4,7 +4,7 @@
 use checkers::Verdict;
 use checkers::results::{Check, Concern};
 
-use super::{Checker, Method, Scope, groups};
+use super::{Checker, Method, groups};
 use crate::judge::record::Record;
 use crate::notes::groups::label;
 use crate::notes::watch::{Sample, Sampled};
@@ -17,7 +17,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| record.has::<Sampled>(),
     concern: Some((Verdict::Invalid, Concern::NodeState)),
     discharges: None,
-    scope: Scope::WholeRun,
     method: Method::Read(digests),
 };
 

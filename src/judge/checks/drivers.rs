@@ -6,7 +6,7 @@ use checkers::Verdict;
 use checkers::results::{Check, Concern};
 use histories::Event;
 
-use super::{Checker, Method, Obligation, Scope};
+use super::{Checker, Method, Obligation};
 use crate::judge::record::Record;
 use crate::notes::drivers::{Obstacle, TestEnd, TestEnded, Tests, TestsOver};
 use crate::notes::inside::Assertions;
@@ -21,7 +21,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| record.has::<Tests>(),
     concern: Some((Verdict::Invalid, Concern::Crash)),
     discharges: Some(Obligation::Tests),
-    scope: Scope::WholeRun,
     method: Method::Read(tests),
 };
 

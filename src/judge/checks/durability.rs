@@ -1,6 +1,6 @@
 //! Checks that the final reads find every write of a committed transaction.
 
-use super::{Checker, Method, Scope};
+use super::{Checker, Method};
 use crate::notes::ending::Replicas;
 
 pub(crate) const NAME: &str = "durability";
@@ -13,7 +13,6 @@ pub(super) const CHECK: Checker = Checker {
     },
     concern: None,
     discharges: None,
-    scope: Scope::Part,
     method: Method::Read(|record| {
         Some(checkers::analyses::durability(
             &record.operations,

@@ -5,8 +5,8 @@ use checkers::Verdict;
 use checkers::results::{Check, Concern};
 
 use super::{
-    Checker, Method, Scope, assertions, availability, checkpoints, drivers, failover, liveness,
-    logs, node_exits, nodes, recovery, replicas,
+    Checker, Method, assertions, availability, checkpoints, drivers, failover, liveness, logs,
+    node_exits, nodes, recovery, replicas,
 };
 use crate::judge::record::Record;
 use crate::notes::files::DiskGaps;
@@ -19,7 +19,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| record.has::<Emulation>() || record.has::<DiskGaps>(),
     concern: Some((Verdict::Unknown, Concern::ClientData)),
     discharges: None,
-    scope: Scope::WholeRun,
     method: Method::Read(emulation),
 };
 

@@ -4,7 +4,7 @@
 
 use checkers::results::Check;
 
-use super::{Checker, Method, Scope};
+use super::{Checker, Method};
 use crate::judge::record::Record;
 use crate::notes::incidents::Disturbance;
 
@@ -15,7 +15,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| record.has::<Disturbance>(),
     concern: None,
     discharges: None,
-    scope: Scope::WholeRun,
     method: Method::Read(environment),
 };
 

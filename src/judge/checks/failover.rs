@@ -5,7 +5,7 @@ use faults::evidence::Parameters;
 use faults::kinds::Kind;
 use histories::FaultSpan;
 
-use super::{Checker, Method, Obligation, Scope};
+use super::{Checker, Method, Obligation};
 use crate::judge::obligations::waived;
 use crate::judge::record::Record;
 use crate::notes::groups::{Group, in_raft_group};
@@ -23,7 +23,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| record.has::<Failover>() || record.has::<InferredLeader>(),
     concern: None,
     discharges: Some(Obligation::Failover),
-    scope: Scope::WholeRun,
     method: Method::Read(failover),
 };
 

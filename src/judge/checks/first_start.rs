@@ -2,7 +2,7 @@
 
 use checkers::results::{Check, Concern};
 
-use super::{Checker, Method, Scope};
+use super::{Checker, Method};
 use crate::judge::record::Record;
 use crate::judge::rules::Missed;
 use crate::notes::setup::Unformed;
@@ -15,7 +15,6 @@ pub(super) const CHECK: Checker = Checker {
     // Even if it is undecided, it says why the history has no operations.
     concern: None,
     discharges: None,
-    scope: Scope::WholeRun,
     method: Method::Read(|record| Some(first_start(record)?.with_concern(Concern::Liveness))),
 };
 

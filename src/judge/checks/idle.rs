@@ -3,7 +3,7 @@
 use checkers::Verdict;
 use checkers::results::{Check, Concern};
 
-use super::{Checker, Method, Scope};
+use super::{Checker, Method};
 use crate::judge::record::Record;
 use crate::judge::rules::Missed;
 use crate::notes::groups::label;
@@ -17,7 +17,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| record.has::<Idle>(),
     concern: Some((Verdict::Invalid, Concern::Liveness)),
     discharges: None,
-    scope: Scope::WholeRun,
     method: Method::Read(idle),
 };
 

@@ -10,7 +10,7 @@ use faults::kinds::Kind;
 use faults::target::Part;
 use histories::FaultSpan;
 
-use super::{Checker, Method, Scope};
+use super::{Checker, Method};
 use crate::judge::record::Record;
 use crate::judge::rules::Missed;
 use crate::notes::ending::Unjoined;
@@ -23,7 +23,6 @@ pub(super) const CHECK: Checker = Checker {
     // Even if it is undecided, it says why the node's other checks are.
     concern: None,
     discharges: None,
-    scope: Scope::WholeRun,
     method: Method::Read(|record| Some(joins(record).with_concern(Concern::Liveness))),
 };
 

@@ -3,7 +3,7 @@
 use checkers::JudgeError;
 use checkers::results::Check;
 
-use super::{Checker, Method, Obligation, Scope, Search};
+use super::{Checker, Method, Obligation, Search};
 use crate::judge::record::Record;
 
 pub(crate) const NAME: &str = "linearizability";
@@ -13,7 +13,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| record.criteria.has_any_model(),
     concern: None,
     discharges: Some(Obligation::Consistency),
-    scope: Scope::Part,
     method: Method::Search(linearizability),
 };
 

@@ -12,7 +12,7 @@ use checkers::Verdict;
 use checkers::results::{Check, Concern};
 use histories::FaultSpan;
 
-use super::{Checker, Method, Obligation, Scope, groups};
+use super::{Checker, Method, Obligation, groups};
 use crate::judge::obligations::waived;
 use crate::judge::record::Record;
 use crate::judge::rules::{Missed, stalled};
@@ -31,7 +31,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| record.has::<Liveness>(),
     concern: Some((Verdict::Invalid, Concern::Liveness)),
     discharges: Some(Obligation::Liveness),
-    scope: Scope::WholeRun,
     method: Method::Read(liveness),
 };
 

@@ -10,7 +10,7 @@ use cluster::crash::pattern_for;
 use histories::FaultSpan;
 
 use super::node_exits::tolerating;
-use super::{Checker, Method, Scope};
+use super::{Checker, Method};
 use crate::judge::crashes::cause::Cause;
 use crate::judge::record::Record;
 use crate::notes::incidents::{LogFailures, LoggedFailure};
@@ -22,7 +22,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| record.has::<LogFailures>(),
     concern: Some((Verdict::Invalid, Concern::Crash)),
     discharges: None,
-    scope: Scope::WholeRun,
     method: Method::Read(logs),
 };
 

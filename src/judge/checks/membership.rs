@@ -7,7 +7,7 @@ use checkers::results::Check;
 use histories::Outcome;
 use rustc_hash::FxHashSet;
 
-use super::{Checker, Method, Obligation, Scope, groups};
+use super::{Checker, Method, Obligation, groups};
 use crate::judge::obligations::waived;
 use crate::judge::record::Record;
 use crate::notes::ending::{Nodes, Replicas, States};
@@ -22,7 +22,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| record.has::<Nodes>() && record.conventions.has_client_settings,
     concern: None,
     discharges: Some(Obligation::Membership),
-    scope: Scope::WholeRun,
     method: Method::Read(membership),
 };
 

@@ -12,7 +12,7 @@ use cluster::crash::{Class, Fate};
 use histories::{Event, FaultSpan};
 use indexmap::IndexMap;
 
-use super::{Checker, Method, Obligation, Scope};
+use super::{Checker, Method, Obligation};
 use crate::judge::crashes::{Incident, Standing};
 use crate::judge::record::Record;
 use crate::units::amount;
@@ -25,7 +25,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| record.is_run(),
     concern: Some((Verdict::Unknown, Concern::Crash)),
     discharges: Some(Obligation::Exits),
-    scope: Scope::WholeRun,
     method: Method::Read(node_exits),
 };
 

@@ -8,7 +8,7 @@ use checkers::results::Concern;
 use faults::kinds::Kind;
 use histories::{FaultSpan, Operations, Outcome};
 
-use super::{Checker, Method, Obligation, Scope};
+use super::{Checker, Method, Obligation};
 use crate::judge::record::Record;
 use crate::judge::rules::{Missed, RUN_LESS};
 use crate::notes::ending::{Nodes, Recovery};
@@ -23,7 +23,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| record.has::<Nodes>(),
     concern: Some((Verdict::Invalid, Concern::Liveness)),
     discharges: Some(Obligation::Readiness),
-    scope: Scope::WholeRun,
     method: Method::Read(nodes),
 };
 

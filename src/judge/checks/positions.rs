@@ -4,7 +4,7 @@ use checkers::JudgeError;
 use checkers::analyses::Analysis;
 use checkers::results::Check;
 
-use super::{Checker, Method, Scope, Search};
+use super::{Checker, Method, Search};
 use crate::judge::record::Record;
 
 pub(crate) const NAME: &str = "positions";
@@ -14,7 +14,6 @@ pub(super) const CHECK: Checker = Checker {
     applies,
     concern: None,
     discharges: None,
-    scope: Scope::Part,
     method: Method::Search(positions),
 };
 

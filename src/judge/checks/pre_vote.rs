@@ -11,7 +11,7 @@ use faults::kinds::{Family, Kind};
 use faults::schedule::Event;
 use histories::{FaultSpan, Outcome};
 
-use super::{Checker, Method, Scope};
+use super::{Checker, Method};
 use crate::judge::record::Record;
 use crate::judge::values::{is_read, is_refused};
 use crate::notes::events::{Step, leaderships};
@@ -29,7 +29,6 @@ pub(super) const CHECK: Checker = Checker {
     concern: Some((Verdict::Invalid, Concern::Liveness)),
     discharges: None,
     // A part has fewer updates, so it can only show less.
-    scope: Scope::Part,
     method: Method::Read(pre_vote),
 };
 

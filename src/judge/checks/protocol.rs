@@ -2,7 +2,7 @@
 
 use checkers::results::Check;
 
-use super::{Checker, Method, Scope};
+use super::{Checker, Method};
 use crate::judge::record::Record;
 use crate::notes::messages::{Messages, Remark};
 use crate::plan::for_maelstrom::is_of_links;
@@ -15,7 +15,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| record.has::<Messages>(),
     concern: None,
     discharges: None,
-    scope: Scope::WholeRun,
     method: Method::Read(protocol),
 };
 

@@ -10,7 +10,7 @@ use faults::kinds::Kind;
 use histories::{Event, FaultSpan};
 use indexmap::IndexMap;
 
-use super::{Checker, Method, Scope, terms};
+use super::{Checker, Method, terms};
 use crate::judge::record::Record;
 use crate::notes::Note;
 use crate::notes::raft::{BrokenRule, RaftTrace};
@@ -25,7 +25,6 @@ pub(super) const CHECK: Checker = Checker {
     // It comes before the checks of the clients' data, so a broken rule heads the report.
     concern: Some((Verdict::Invalid, Concern::ClientData)),
     discharges: Some(Obligation::RaftTrace),
-    scope: Scope::WholeRun,
     method: Method::Read(of_run),
 };
 

@@ -5,7 +5,7 @@
 
 use checkers::results::Check;
 
-use super::{Checker, Method, Obligation, Scope};
+use super::{Checker, Method, Obligation};
 use crate::judge::obligations::waived;
 use crate::judge::record::Record;
 use crate::judge::rules::RUN_LESS;
@@ -19,7 +19,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| record.has::<ReadBack>(),
     concern: None,
     discharges: Some(Obligation::ReadBack),
-    scope: Scope::WholeRun,
     method: Method::Read(read_back),
 };
 

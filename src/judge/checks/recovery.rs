@@ -8,7 +8,7 @@ use faults::kinds::Kind;
 use histories::{Event, Outcome};
 
 use super::read_back::ABSENT_KEY_HINT;
-use super::{Checker, Method, Obligation, Scope};
+use super::{Checker, Method, Obligation};
 use crate::judge::record::Record;
 use crate::judge::rules::Missed;
 use crate::notes::ending::{Nodes, ReadBack, Recovery};
@@ -20,7 +20,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| record.has::<Recovery>(),
     concern: None,
     discharges: Some(Obligation::Recovery),
-    scope: Scope::WholeRun,
     method: Method::Read(recovery),
 };
 

@@ -4,7 +4,7 @@ use checkers::Verdict;
 use checkers::results::{Check, Concern};
 use histories::{Event, History};
 
-use super::{Checker, Method, Obligation, Scope, groups};
+use super::{Checker, Method, Obligation, groups};
 use crate::judge::record::Record;
 use crate::judge::rules::Missed;
 use crate::notes::ending::{Replicas, States};
@@ -19,7 +19,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| record.has::<Replicas>(),
     concern: None,
     discharges: Some(Obligation::Replicas),
-    scope: Scope::Part,
     method: Method::Read(replicas),
 };
 

@@ -4,7 +4,7 @@
 
 use checkers::results::Check;
 
-use super::{Checker, Method, Scope};
+use super::{Checker, Method};
 use crate::judge::record::Record;
 use crate::notes::schedule::{Cited, Departure, Late, Paced};
 use crate::units::{self, amount};
@@ -19,7 +19,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| record.has::<Departure>(),
     concern: None,
     discharges: None,
-    scope: Scope::WholeRun,
     method: Method::Read(schedule),
 };
 

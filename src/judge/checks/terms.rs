@@ -13,7 +13,7 @@ use faults::kinds::Kind;
 use faults::schedule::Event;
 use histories::FaultSpan;
 
-use super::{Checker, Method, Scope, groups, raft, recovery};
+use super::{Checker, Method, groups, raft, recovery};
 use crate::judge::record::Record;
 use crate::notes::events::{LogEvents, Logged, Step, leaderships, term_name};
 use crate::notes::groups::{Declared, Group, Groups, Within};
@@ -27,7 +27,6 @@ pub(super) const CHECK: Checker = Checker {
     applies: |record| record.is_run(),
     concern: Some((Verdict::Invalid, Concern::NodeState)),
     discharges: None,
-    scope: Scope::WholeRun,
     method: Method::Read(terms),
 };
 
