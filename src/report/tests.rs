@@ -151,7 +151,7 @@ fn a_valid_run_with_faults() {
         n2 write 4 @ 6
         io-error {:id 2 :phase :heal :targets [:n3] :evidence {:n3 {:hits 1}}}
         wait 2000
-        node-exit {:node :n3 :text "node n3 exited with status 1" :died_of 2}
+        node-exit {:node :n3 :text "node n3 exited with status 1" :died_of 2 :last_errors [:io]}
         recovery {:limit_ms 5000 :took_ms 40 :stalled_ms 0 :waited_ms 40}
         nodes {:limit_ms 5000 :problems {:n1 nil :n2 nil :n3 nil} :logs {} :without_data []}
         replicas {:keys 1 :nodes [:n1 :n2 :n3] :digests {:n1 "a" :n2 "a"} :unasked {:n3 "timeout"}}
