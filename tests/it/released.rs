@@ -27,7 +27,7 @@ use tempfile::TempDir;
 use crate::deterministic;
 use crate::support::{cluster_lock, only_run, read_json, runs, store, text, whitewater};
 
-const RELEASES: [&str; 3] = ["0.1.2", "0.1.3", "0.1.4"];
+const RELEASES: [&str; 4] = ["0.1.2", "0.1.3", "0.1.4", "0.1.5"];
 
 /// These also stored Raft traces, minimal plans and accepted problems.
 const RELEASES_WITH_TRACES: &[&str] = RELEASES.split_at(1).1;
