@@ -333,8 +333,8 @@ pub(crate) fn replace(folder: &Path, name: &str, contents: &[u8]) -> Result<(), 
 
 /// Creates a folder that only its user can enter, unless it exists. Its parents are ordinary.
 pub(crate) fn create_store(path: &Path) -> Result<(), StoreError> {
-    path.parent().map_or(Ok(()), create_dir_all)?;
-    let created = private().recursive(true).create(path);
+    let parents = path.parent().map_or(Ok(()), fs::create_dir_all);
+    let created = parents.and_then(|()| private().recursive(true).create(path));
     created.map_err(|source| StoreError::Io {
         action: "create",
         path: path.to_owned(),

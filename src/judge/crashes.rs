@@ -265,6 +265,7 @@ fn absorbs(noted: &mut Noted<NodeExit>, report: &LoggedCrash) -> bool {
     };
     if says_more {
         exit.crash = Some(report.crash.clone());
+        exit.last_errors.clear();
         exit.is_tolerated |= report.is_tolerated;
         exit.text = format!("{}; {} has:{}", exit.summary(), report.log, report.quote);
     }

@@ -77,7 +77,7 @@ pub(crate) struct Nodes {
     pub late: Vec<String>,
     #[serde(flatten)]
     pub stall: Option<Stall>,
-    /// The nodes that served before, and of which it is not known whether they do again, with the reason.
+    /// The nodes that served before and may not serve again, with the reason.
     #[serde(default, skip_serializing_if = "Ordered::is_empty")]
     pub unclear: Ordered<String>,
     /// The other nodes that answered neither a client nor a probe, and did not have to.

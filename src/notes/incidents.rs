@@ -106,6 +106,14 @@ impl Note for LoggedCrash {
     const NAME: &str = "logged-crash";
 }
 
+/// A log of a node that could not be searched for crash reports in full, with the reason.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct UnsearchedLog(pub String);
+
+impl Note for UnsearchedLog {
+    const NAME: &str = "unsearched-log";
+}
+
 /// A disturbance that no fault caused, as a sentence.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Disturbance(pub String);

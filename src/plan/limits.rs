@@ -101,7 +101,7 @@ impl Plan {
         typed.or_else(usual).filter(|limit| limit.ms > 0)
     }
 
-    /// Returns a limit that nobody declared, and that leaves time for several elections.
+    /// Returns a limit that was not declared, and that leaves time for several elections.
     fn derived_limit(&self, ms: u64) -> Limit {
         let basis = match self.knows_election_timeout() {
             true => Basis::Elections,

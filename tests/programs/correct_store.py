@@ -45,6 +45,13 @@ def say(text):
     os.write(2, f"{text}\n".encode())
 
 
+def join_seed():
+    try:
+        raise ConnectionRefusedError("no seed")
+    except OSError:
+        traceback.print_exc()
+
+
 def transact(steps):
     """Runs steps on the current state, and appends their writes as one entry."""
     with lock:
@@ -174,10 +181,7 @@ if "younger-group" in habits:
     elect("z", 1, leader=1)
 if "logs-caught-errors" in habits:
     say(CAUGHT)
-    try:
-        raise ConnectionRefusedError("no seed")
-    except OSError:
-        traceback.print_exc()
+    join_seed()
     say("trying the next seed")
 if "leaves" in habits and node == 2 and life == 0:
     sys.exit(0)

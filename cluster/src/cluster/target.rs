@@ -201,6 +201,6 @@ pub(super) fn no_relay() -> Unavailable {
         cause: "in plain mode the nodes share the loopback interface, and this run has no relay \
                 between them"
             .into(),
-        remedy: "faults of single packets need the sandbox, which `whitewater doctor` tries".into(),
+        remedy: "faults of single packets need the sandbox: leave out --plain, or see `whitewater doctor`".into(),
     }
 }

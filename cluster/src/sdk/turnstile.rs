@@ -2,7 +2,7 @@
 //!
 //! Up to 0.7.2, Go's SDK empties its file in every process, and writes without `O_APPEND`. It writes
 //! nothing if it cannot truncate, so a pipe will not do. Instead, the init has a lease (fcntl(2)) on an
-//! empty file. That holds back whoever opens it for writing, and the init gets SIGIO. It puts a new file
+//! empty file. That holds back any process that opens it for writing, and the init gets SIGIO. It puts a new file
 //! at the path, and leaves the old one to the opener.
 
 use std::fs::{self, File, Permissions};
@@ -67,7 +67,7 @@ impl Turnstile {
 
 fn lease_next(folder: &Path) -> io::Result<File> {
     let path = folder.join(NEXT);
-    // Nobody may have a file open for writing when it is leased.
+    // No process may have a file open for writing when it is leased.
     drop(File::create_new(&path)?);
     let file = File::open(&path)?;
     if is_bundled() {

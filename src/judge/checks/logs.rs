@@ -116,7 +116,7 @@ mod tests {
             (0, ":io", Invalid),
         ] {
             let steps = format!(
-                "io-error {{:id 1 :phase :heal :targets [:n1] :evidence {{:n1 {{:hits {hits}}}}}}}
+                "io-error {{:id 1 :phase :heal :targets [:n1] :evidence {{:n1 {{:hits {hits}}}}}}}\n\
                  log-failures {{:count 0 :lines [{{:text :fatal \
                  :after {{:node :n1 :faults [1] :line :fatal :errors [{errors}]}}}}]}}"
             );

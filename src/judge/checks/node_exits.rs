@@ -15,6 +15,7 @@ use indexmap::IndexMap;
 use super::{Checker, Method, Obligation};
 use crate::judge::crashes::{Incident, Standing};
 use crate::judge::record::Record;
+use crate::notes::incidents::UnsearchedLog;
 use crate::units::amount;
 use restarts::Restarts;
 
@@ -55,7 +56,13 @@ fn node_exits(record: &Record<'_>) -> Option<Check> {
             .with_hint(hint(record, crash)),
         (_, Some(exit), _) => Check::unknown(NAME, exit.headline()).with_hint(hint(record, exit)),
         (.., Some(reason)) => Check::unknown(NAME, reason),
-        _ => Check::valid(NAME),
+        _ => match record.note() {
+            Some(UnsearchedLog(why)) => Check::unknown(
+                NAME,
+                format!("a crash report may have been missed in {why}"),
+            ),
+            None => Check::valid(NAME),
+        },
     };
     let mut details = quotes(&incidents);
     details.extend(given_up.into_iter().chain(restarts.details()));

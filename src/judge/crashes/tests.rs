@@ -6,9 +6,11 @@ use crate::judge::story::Story;
 use crate::judge::tests::verdict;
 
 fn step(word: &str) -> String {
-    let crash = |text: &str| {
-        let (class, message) = text.split_once('+').unwrap_or((text, text));
-        format!(":crash {{:message :{message} :class :{class}}}")
+    let crash = |text: &str| match text.split_once('+') {
+        Some((class, message)) => {
+            format!(":crash {{:message :{message} :frame :f :class :{class}}}")
+        }
+        None => format!(":crash {{:message :{text} :class :{text}}}"),
     };
     let exit = |more: &str| format!("node-exit {{:node :n1 :text :gone :code 2 {more}}}");
     let logged = |class, is_in_stream, fate| {
@@ -138,4 +140,9 @@ fn a_node_that_is_no_member_yet_may_give_up_if_a_fault_keeps_its_peers_away() {
         let steps = faults + &step(exit);
         assert_eq!(verdict("node-exits", &steps), Some(expected), "{steps}");
     }
+}
+
+#[test]
+fn a_log_that_was_not_searched_may_hide_a_crash() {
+    assert_eq!(verdict("node-exits", "unsearched-log :why"), Some(Unknown));
 }

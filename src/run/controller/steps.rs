@@ -281,6 +281,9 @@ fn start_run_and_stop(
     for crash in logs.crashes {
         crash.record(&recorder);
     }
+    for log in logs.unsearched {
+        log.record(&recorder);
+    }
     for events in logs.events {
         events.record(&recorder);
     }

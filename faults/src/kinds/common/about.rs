@@ -222,7 +222,7 @@ impl Kind {
         self.error().is_some()
     }
 
-    /// Returns the error because of which a correct node may exit under this fault.
+    /// Returns the error that may make a correct node exit under this fault.
     pub fn error(self) -> Option<FaultError> {
         match self.processes() {
             Processes::MayExit(error) => Some(error),

@@ -23,7 +23,7 @@ use super::search::{Content, Search};
 use super::traces::Traces;
 use super::{Excuses, shown};
 use crate::notes::events::LogEvents;
-use crate::notes::incidents::{LogErrors, LogFailures, LoggedCrash};
+use crate::notes::incidents::{LogErrors, LogFailures, LoggedCrash, UnsearchedLog};
 use crate::notes::inside::Assertions;
 use crate::notes::raft::RaftTrace;
 use crate::plan::format::Plan;
@@ -62,6 +62,7 @@ pub struct Kept {
     /// `None` if the definition names no failures.
     pub failures: Option<LogFailures>,
     pub crashes: Vec<LoggedCrash>,
+    pub unsearched: Vec<UnsearchedLog>,
     /// `None` if no node logged a new error.
     pub errors: Option<LogErrors>,
     /// One for each group that names events.
@@ -322,7 +323,7 @@ impl Keeper {
     pub fn finish(&self, zero: Instant) -> Kept {
         let mut logs = std::mem::take(&mut *self.logs.lock());
         logs.sort_by(|one, other| one.path.cmp(&other.path));
-        let (mut cuts, mut crashes) = (Vec::new(), Vec::new());
+        let (mut cuts, mut crashes, mut unsearched) = (Vec::new(), Vec::new(), Vec::new());
         for log in &mut logs {
             log.collect(Collector::finish);
             log.hurry();
@@ -334,8 +335,9 @@ impl Keeper {
             if let Some(mut reports) = log.search.crashes.take() {
                 reports.end(&log.path, &self.excuses);
                 crashes.extend(reports.into_notes(&log.search.name, log.end_bytes.is_some(), zero));
-                let unread = log.search.unread();
-                cuts.extend(unread.map(|why| format!("not all was searched for crashes in {why}")));
+                // A Maelstrom node has no log of its standard output.
+                let unread = log.search.unread().filter(|_| log.path.exists());
+                unsearched.extend(unread.map(UnsearchedLog));
             }
             if !log.dropped.is_empty() {
                 let (name, bytes) = (log.search.name.clone(), log.dropped.end - log.dropped.start);
@@ -381,6 +383,7 @@ impl Keeper {
                 .filter_map(Traces::finish)
                 .collect(),
             crashes,
+            unsearched,
             cuts,
         }
     }

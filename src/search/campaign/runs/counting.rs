@@ -55,7 +55,7 @@ impl Campaign {
             _ if run.is_valid() => None,
             _ if run.interrupted && self.is_ending => Some(Uncounted::Abandoned),
             _ if has_avoidable_leak && run.is_refused => spare("a run with drawn options"),
-            // Nobody has claimed that the system starts with this setting.
+            // The definition does not claim that the system starts with this setting.
             Purpose::Trying(unasked) if run.doubt.is_some() && run.has_failed_to_start() => {
                 spare(&format!("a walk with {unasked}"))
             }
