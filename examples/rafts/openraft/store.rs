@@ -103,7 +103,9 @@ impl LogStore {
         let file = replace(&path, &text.as_bytes()[..whole])?;
         let (writer, lines) = mpsc::channel();
         thread::spawn(move || {
-            if let Err(error) = write_lines(&path, file, &lines, fsync) {
+            // It outlives an error. A dropped callback would end the node before that is logged.
+            let mut waiting = Vec::new();
+            if let Err(error) = write_lines(&path, file, &lines, fsync, &mut waiting) {
                 // The state on disk is unknown now, so the node must stop.
                 eprintln!("cannot write {}: {error}", path.display());
                 process::exit(1);
@@ -158,21 +160,21 @@ fn write_lines(
     mut file: File,
     lines: &Receiver<Lines>,
     fsync: bool,
+    waiting: &mut Vec<Box<dyn FnOnce() + Send>>,
 ) -> io::Result<()> {
     while let Ok(first) = lines.recv() {
-        let mut waiting = Vec::new();
         for lines in iter::once(first).chain(lines.try_iter()) {
+            waiting.extend(lines.then);
             if lines.anew {
                 file = replace(path, &lines.text)?;
             } else {
                 file.write_all(&lines.text)?;
             }
-            waiting.extend(lines.then);
         }
         if fsync && !waiting.is_empty() {
             file.sync_data()?;
         }
-        waiting.into_iter().for_each(|then| then());
+        waiting.drain(..).for_each(|then| then());
     }
     Ok(())
 }
