@@ -172,7 +172,11 @@ fn members_of_etcd_exit_when_they_are_removed_and_rejoin_under_new_ids() {
         return;
     }
     let (_lock, folder) = (cluster_lock(), store());
-    change_members(folder.path(), "etcd");
+    // A known bug of etcd, which would hit some runs.
+    let tolerant = "crashes.tolerate = ['failed to find local ID']\n".to_owned();
+    let system = folder.path().join("etcd.toml");
+    fs::write(&system, tolerant + include_str!("../../systems/etcd.toml")).unwrap();
+    change_members(folder.path(), text(&system));
 }
 
 #[test]
