@@ -69,7 +69,7 @@ impl Reservation {
                     first
                         .remedy
                         .iter()
-                        .map(|remedy| format!(" (hint: {remedy})"))
+                        .map(|remedy| format!(" (hint: {})", remedy.replace('\n', " ")))
                 )
             ),
             is_warning: first.status == Status::Open,

@@ -195,6 +195,14 @@ fn run_lines(run: &RunSummary, summary: &Summary, extent: Extent) -> Vec<String>
             ("with:", run.settings.clone()),
             ("after:", scenarios.join(", ")),
             (
+                "allow:",
+                String::from_iter(
+                    run.obligations
+                        .iter()
+                        .find_map(|it| Some(it.remedy.as_ref()?.split_once('\n')?.1)),
+                ),
+            ),
+            (
                 "again:",
                 (run.folder.as_ref())
                     .map(|it| replay_command(&it.to_string_lossy()))
