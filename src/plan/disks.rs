@@ -59,7 +59,7 @@ impl Plan {
         })
     }
 
-    /// Gives the nodes disks that nobody has asked for. Unless the user has chosen a model, they are
+    /// Gives the nodes disks that no option asks for. Unless the user has chosen a model, they are
     /// no stricter than a common file system.
     pub(super) fn enable_disks(&mut self, typed: Option<DiskModel>) {
         self.disk_faults = true;

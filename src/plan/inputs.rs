@@ -42,7 +42,7 @@ impl Plan {
             .into_iter()
             .flat_map(|it| it.each_group());
         files.extend(groups.filter_map(|it| programs::first_of(&it.program.candidates, here)));
-        // A plan file may name its definition, of which the plan keeps only the folder.
+        // A plan file may name its definition, but the plan keeps only its folder.
         let beside = system.here.iter().flat_map(|it| it.read_dir()).flatten();
         for file in beside.flatten().map(|entry| entry.path()) {
             let is_toml = file.is_file() && file.extension().is_some_and(|it| it == "toml");

@@ -277,7 +277,7 @@ pub(crate) fn keep(plan: &Plan, run: &Path) {
     allow_to_run(&copies);
 }
 
-/// Returns whether a file has a secret, a private key or variables, any of which may be a credential.
+/// Returns whether a file has a secret, a private key, or variables, which may be credentials.
 fn has_secret(file: &Path) -> bool {
     let bytes = fs::read(file).unwrap_or_default();
     let has = |text: &str| memchr::memmem::find(&bytes, text.as_bytes()).is_some();

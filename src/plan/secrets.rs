@@ -22,7 +22,7 @@ use super::format::{Plan, SystemPlan};
 use super::relocate;
 use undeclared::{Credentials, Reach};
 
-/// Any text has shorter values by chance. That rules out the variables that nobody has asked for, and
+/// Any text has shorter values by chance. That rules out the variables that the definition does not name, and
 /// the encoded forms of a secret.
 const UNMISTAKABLE_BYTES_MIN: usize = 8;
 /// A larger file has no settings.
@@ -105,7 +105,7 @@ fn random_bytes<const N: usize>() -> [u8; N] {
     bytes
 }
 
-/// Returns 24 hexadecimal digits that nobody can guess.
+/// Returns 24 random hexadecimal digits.
 pub(crate) fn random_password() -> String {
     String::from_iter(random_bytes::<12>().map(|byte| format!("{byte:02x}")))
 }

@@ -1,4 +1,4 @@
-//! Who may read the store: the user who serves it, and whoever has the token that was printed.
+//! Who may read the store: the user who serves it, and any client with the token that was printed.
 
 use std::net::IpAddr;
 

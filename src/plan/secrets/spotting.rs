@@ -1,4 +1,4 @@
-//! Recognises passwords and tokens that nobody has declared, by the names and the syntax around them.
+//! Recognises passwords and tokens that are not declared, by the names and the syntax around them.
 
 use std::ops::Range;
 use std::path::Path;

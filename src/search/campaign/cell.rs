@@ -50,7 +50,7 @@ impl Cell {
     }
 
     /// Returns whether all that it runs is part of Whitewater's executable. Any other program may load
-    /// modules, libraries or settings of which its checksum knows nothing.
+    /// modules, libraries or settings that its checksum does not cover.
     pub fn is_embedded(&self) -> bool {
         let (plan, system) = (&self.plan, &self.plan.system);
         let is_embedded = system
