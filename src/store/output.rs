@@ -360,5 +360,6 @@ fn file_of_stdout() -> Option<Handle> {
     Handle::stdout().ok().filter(is_file)
 }
 
-#[cfg(all(test, unix))]
+#[cfg(test)]
+#[cfg(unix)]
 mod tests;

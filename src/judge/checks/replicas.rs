@@ -92,7 +92,8 @@ fn may_only_lag(states: &States) -> bool {
     let has_diverged = places
         .iter()
         .any(|[one, other]| one.is_some() && one == other);
-    !has_diverged && !(places.is_empty() && states.behind.is_empty())
+    let differs = !places.is_empty() || !states.behind.is_empty();
+    differs && !has_diverged
 }
 
 /// Objects to a node whose digest could not be read.

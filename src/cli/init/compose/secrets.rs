@@ -46,7 +46,7 @@ impl Secrets {
             all.push(secret);
             all.len() - 1
         });
-        value.extend(STAND_INS.into_iter().nth(at));
+        value.extend(STAND_INS.clone().nth(at));
     }
 
     /// Puts placeholders into a definition for the folder `dir`, and returns the tables of their options.

@@ -17,6 +17,8 @@ const KEPT_MAX: usize = 50;
 
 /// The milliseconds after which a line was read, and its offset.
 type Place = (u64, u64);
+/// A report's identity and fate, and the faults that had hit its process.
+type Key = (String, Fate, Vec<u64>);
 
 /// Returns whether the definition tolerates the crash that `text` describes.
 pub fn is_tolerated(definition: &Definition, text: &str) -> bool {
@@ -29,8 +31,8 @@ pub(super) struct CrashReports {
     definition: Option<Arc<Definition>>,
     reader: Reader<Place>,
     begun: Instant,
-    /// The first report of each identity and fate after the same faults, and how many there were.
-    found: IndexMap<(String, Fate, Vec<u64>), (Report<Place>, u64)>,
+    /// The first report of each key, and how many there were.
+    found: IndexMap<Key, (Report<Place>, u64)>,
 }
 
 impl CrashReports {
