@@ -117,7 +117,7 @@ fn measure_program(folder: &Path) {
 
 fn run_program(folder: &Path, disk_faults: bool) -> Vec<f64> {
     let addresses = Addresses::plan(Mode::Sandbox, &["n1"]).unwrap();
-    let cluster = Cluster::start(ClusterSpec {
+    let spec = ClusterSpec {
         nodes: vec![NodeSpec {
             name: "n1".into(),
             commands: vec![NodeCommand::own(vec!["program".into()])],
@@ -132,8 +132,8 @@ fn run_program(folder: &Path, disk_faults: bool) -> Vec<f64> {
         one_by_one: false,
         ready_limit_ms: 10_000,
         on_exit: Arc::new(|_| {}),
-    })
-    .unwrap();
+    };
+    let cluster = Cluster::start_with(spec, Default::default()).unwrap();
     let (times, begin) = (folder.join("times"), Instant::now());
     while !times.exists() {
         assert!(
