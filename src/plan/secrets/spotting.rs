@@ -49,7 +49,7 @@ pub(crate) fn is_distinctive(value: &str) -> bool {
 fn is_literal(value: &str) -> bool {
     static REFERENCE: LazyLock<Regex> = LazyLock::new(|| {
         regex(
-            r"\{[a-z_]+(\.[\w.-]+)?\}|<secret:|^\$([({]|[A-Z_0-9]+$)|^[.~]{0,2}/[a-z0-9_./-]*$|^[0-9]{0,2}$|^\*+$",
+            r"\{[a-z_]+(\.[\w.-]+(\}|$)|\})|<secret:|^\$([({]|[A-Z_0-9]+$)|^[.~]{0,2}/[a-z0-9_./-]*$|^[0-9]{0,2}$|^\*+$",
         )
     });
     let is_file = value.starts_with('/') && Path::new(value).exists();
@@ -252,6 +252,7 @@ mod tests {
             ("", "redis://me:{option.password}@host http://auth:8080/a"),
             ("", "echo the password is wrong"),
             ("", "password: {option.password}"),
+            ("", "PASSWORD=ww{option.password} exec"),
         ] {
             assert_eq!(spot(name, text), [], "{name}: {text}");
         }
