@@ -49,7 +49,7 @@ pub fn measure(row: &Row, operations: usize) -> Measured {
         threads: 1,
         ..Limits::default()
     };
-    let registers = Registers::read(&history.operations(), &options);
+    let registers = Registers::of(&history.operations(), &options);
     let engine = |engine| {
         let registers = registers.as_ref().filter(|_| !row.is_hard())?;
         let runs = repeat(|| {
