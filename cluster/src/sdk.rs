@@ -1,7 +1,7 @@
 //! The files into which programs write the lines of the Antithesis SDK.
 //!
 //! Some SDKs empty their file when they open it. So an init makes a new folder for each start of
-//! each program, with a file for [each `open`](turnstile). A [`Collector`] joins the lines of all into
+//! each program, with a file for each `open`. A [`Collector`] joins the lines of all into
 //! one log, which only grows.
 
 mod turnstile;
