@@ -125,7 +125,7 @@ fn ten_thousand_plans_have_every_type_pair_target_size_and_end_of_a_range() {
             .iter()
             .all(|(one, other)| drawn.contains(&one) && drawn.contains(&other))
     );
-    let words = "1 nodes,3 nodes,4 nodes,5 nodes,Strict true,register,kv,set,idle,ends at an event,first start,one link,\
+    let words = "1 nodes,3 nodes,4 nodes,5 nodes,Ext4 true,register,kv,set,idle,ends at an event,first start,one link,\
                  failed read,Time,Leaders,Progress,Writes,Logs,Does,Joining,Stopping";
     let loads = Load::ALL
         .iter()
