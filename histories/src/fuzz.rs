@@ -157,7 +157,7 @@ mod tests {
 
     /// Returns the files of a target's corpus.
     fn corpus(name: &str) -> Vec<Vec<u8>> {
-        let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("../fuzz/corpus");
+        let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/fuzz/corpus");
         let folder = fs::read_dir(corpus.join(name.replace('-', "_"))).expect(name);
         Vec::from_iter(folder.map(|file| fs::read(file.unwrap().path()).unwrap()))
     }

@@ -140,7 +140,7 @@ mod tests {
     /// Replays the fuzzer's corpus.
     #[test]
     fn all_engines_decide_the_fuzz_corpus_correctly() {
-        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../fuzz/corpus/engines");
+        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/fuzz/corpus/engines");
         let mut inputs = 0;
         for entry in std::fs::read_dir(folder).unwrap() {
             let bytes = std::fs::read(entry.unwrap().path()).unwrap();

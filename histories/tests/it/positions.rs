@@ -14,7 +14,7 @@ use crate::read;
 
 /// Loads a file from the fuzz corpus.
 fn stored(name: &str) -> (Vec<u8>, History) {
-    let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("../fuzz/corpus");
+    let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/fuzz/corpus");
     let bytes = fs::read(corpus.join(name)).unwrap_or_else(|error| panic!("{name}: {error}"));
     let history = read_file(&corpus.join(name), None).unwrap_or_else(|error| panic!("{error}"));
     (bytes, history)
