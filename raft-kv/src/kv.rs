@@ -6,10 +6,14 @@
 mod transactions;
 
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 
 use serde::{Deserialize, Serialize};
 
 use crate::bugs::{Bug, Bugs};
+
+type EncodeError = postcard::SerializerError<Infallible, Infallible>;
+type DecodeError = postcard::DeserializerError<postcard::UnexpectedEnd, Infallible>;
 pub use transactions::{Step, Touched, Transaction};
 
 /// The maximum number of sessions. Beyond it, the least recently used in log order is evicted.
@@ -196,9 +200,9 @@ impl Kv {
     ///
     /// # Errors
     /// When the state cannot be encoded.
-    pub fn digest(&self) -> Result<u64, postcard::Error> {
+    pub fn digest(&self) -> Result<u64, EncodeError> {
         // Hash only the data that every snapshot version keeps, so that mixed versions agree.
-        let bytes = postcard::to_stdvec(&(&self.values, &self.sessions))?;
+        let bytes = postcard::to_vec(&(&self.values, &self.sessions))?;
         Ok(fnv_1a(&bytes))
     }
 
@@ -324,7 +328,7 @@ impl Kv {
     ///
     /// # Errors
     /// When the state cannot be encoded.
-    pub fn to_bytes(&self, bugs: Bugs) -> Result<Vec<u8>, postcard::Error> {
+    pub fn to_bytes(&self, bugs: Bugs) -> Result<Vec<u8>, EncodeError> {
         let mut sessions = self.sessions.clone();
         // Bug: a node that starts from this snapshot, or is sent it, no longer knows which
         // requests it has already applied.
@@ -341,15 +345,14 @@ impl Kv {
             sessions,
             written_ms: self.written_ms.clone(),
         };
-        let bytes = postcard::to_extend(&indexes, postcard::to_stdvec(&image)?)?;
-        postcard::to_extend(&reads, bytes)
+        postcard::to_vec(&(image, indexes, reads))
     }
 
     /// Deserializes a state.
     ///
     /// # Errors
     /// When the bytes are not the image of a state.
-    pub fn from_bytes(bytes: &[u8]) -> Result<Kv, postcard::Error> {
+    pub fn from_bytes(bytes: &[u8]) -> Result<Kv, DecodeError> {
         let (image, rest) = postcard::take_from_bytes(bytes)?;
         let Image {
             mut values,
@@ -535,7 +538,7 @@ mod tests {
         );
         assert_eq!(first, expected);
 
-        let old = postcard::to_stdvec(&first).unwrap();
+        let old = postcard::to_vec(&first).unwrap();
         let mut opened = Kv::from_bytes(&old).unwrap();
         assert_eq!(
             (opened.get("k"), opened.changed_at("k")),

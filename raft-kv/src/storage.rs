@@ -286,7 +286,7 @@ fn first_record(path: &Path, format: LogFormat, image: LogImage) -> Result<Vec<u
 
 fn encode<T: Serialize>(path: &Path, sequence: u64, what: &T) -> Result<Vec<u8>, StorageError> {
     let mut record = vec![0; HEADER_BYTES];
-    record = postcard::to_extend(what, record).map_err(|error| StorageError::Io {
+    postcard::to_extend(what, &mut record).map_err(|error| StorageError::Io {
         what: "encode a record of",
         path: path.to_owned(),
         cause: io::Error::other(error),
@@ -477,7 +477,7 @@ fn redo(mut log: LogImage, change: Change) -> LogImage {
     log
 }
 
-fn unreadable(error: postcard::Error) -> String {
+fn unreadable(error: impl std::fmt::Display) -> String {
     format!("a record cannot be read ({error})")
 }
 

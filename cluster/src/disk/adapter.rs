@@ -6,17 +6,16 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::SystemTime;
 
 use faults::evidence::DiskGap;
 use faults::target::FileOperation::{
     self, Create, Fsync, Mkdir, Read, Rename, Rmdir, Truncate, Unlink, Write,
 };
 use fuser::{
-    BsdFileFlags, FileAttr, FileHandle, Filesystem, FopenFlags, INodeNo, KernelConfig, LockOwner,
-    OpenFlags, RenameFlags, ReplyAttr, ReplyCreate, ReplyData, ReplyDirectory, ReplyEmpty,
-    ReplyEntry, ReplyOpen, ReplyStatfs, ReplyWrite, ReplyXattr, Request, TimeOrNow, Version,
-    WriteFlags,
+    FallocateFlags, FileAttr, FileHandle, FileType, Filesystem, FopenFlags, INodeNo, InitFlags,
+    KernelConfig, LockOwner, Mode, OpenFlags, RenameFlags, ReplyAttr, ReplyCreate, ReplyData,
+    ReplyDirectory, ReplyEmpty, ReplyEntry, ReplyOpen, ReplyStatfs, ReplyWrite, ReplyXattr,
+    Request, SecurityContext, SetAttr, Version, WriteFlags, XattrFlags,
 };
 use nix::errno::Errno;
 use nix::sys::statvfs::statvfs;
@@ -214,23 +213,18 @@ impl Adapter {
         reply_empty(done, reply);
     }
 
-    fn set_attributes(
-        &self,
-        ino: Ino,
-        (mode, uid, gid): (Option<u32>, Option<u32>, Option<u32>),
-        size: Option<u64>,
-        times: [Option<TimeOrNow>; 2],
-    ) -> Result<FileAttr, Errno> {
-        if let Some(size) = size {
+    fn set_attributes(&self, ino: Ino, changes: &SetAttr) -> Result<FileAttr, Errno> {
+        let times = [changes.atime, changes.mtime];
+        if let Some(size) = changes.size {
             let grows = |files: &Files| Ok(size > files.size(ino)?);
             self.write_to(Truncate, ino, grows, |files| files.truncate(ino, size))?;
         }
         self.without_faults(|files| {
-            if uid.is_some() || gid.is_some() {
-                files.set_owner(ino, uid, gid)?;
+            if changes.uid.is_some() || changes.gid.is_some() {
+                files.set_owner(ino, changes.uid, changes.gid)?;
             }
-            if let Some(mode) = mode {
-                files.set_mode(ino, mode)?;
+            if let Some(mode) = changes.mode {
+                files.set_mode(ino, mode.bits().into())?;
             }
             if times.iter().any(Option::is_some) {
                 files.set_times(ino, times.map(|time| time.map(system_time)))?;
@@ -260,6 +254,8 @@ impl Adapter {
 impl Filesystem for Adapter {
     fn init(&mut self, _: &Request, kernel: &mut KernelConfig) -> std::io::Result<()> {
         self.has_tmpfile = kernel.kernel_abi() >= TMPFILE_VERSION;
+        // The parts of one direct write must arrive in order, and from the thread that makes it.
+        kernel.remove_capabilities(InitFlags::FUSE_ASYNC_DIO);
         Ok(())
     }
 
@@ -289,22 +285,12 @@ impl Filesystem for Adapter {
         &self,
         _: &Request,
         ino: INodeNo,
-        mode: Option<u32>,
-        uid: Option<u32>,
-        gid: Option<u32>,
-        size: Option<u64>,
-        atime: Option<TimeOrNow>,
-        mtime: Option<TimeOrNow>,
-        _: Option<SystemTime>,
+        changes: SetAttr,
         _: Option<FileHandle>,
-        _: Option<SystemTime>,
-        _: Option<SystemTime>,
-        _: Option<SystemTime>,
-        _: Option<BsdFileFlags>,
         _: bool,
         reply: ReplyAttr,
     ) {
-        match self.set_attributes(ino.0, (mode, uid, gid), size, [atime, mtime]) {
+        match self.set_attributes(ino.0, &changes) {
             Ok(attributes) => reply.attr(&TTL, &attributes),
             Err(error) => reply.error(fuse_errno(error)),
         }
@@ -322,13 +308,21 @@ impl Filesystem for Adapter {
         _: &Request,
         dir: INodeNo,
         name: &OsStr,
-        mode: u32,
-        umask: u32,
+        kind: FileType,
+        mode: Mode,
+        umask: Mode,
         _: u32,
         creator: fuser::Owner,
+        _: &[SecurityContext<'_>],
         reply: ReplyEntry,
     ) {
-        let owner = owner(creator, mode, umask);
+        let mut owner = owner(creator, mode, umask);
+        owner.mode |= match kind {
+            FileType::RegularFile => libc::S_IFREG,
+            FileType::NamedPipe => libc::S_IFIFO,
+            FileType::Socket => libc::S_IFSOCK,
+            _ => libc::S_IFCHR,
+        };
         let make = |files: &mut Files| files.make_node(dir.0, name, owner);
         reply_entry(reply, self.change_name(Create, (dir, name), make));
     }
@@ -338,9 +332,10 @@ impl Filesystem for Adapter {
         _: &Request,
         dir: INodeNo,
         name: &OsStr,
-        mode: u32,
-        umask: u32,
+        mode: Mode,
+        umask: Mode,
         creator: fuser::Owner,
+        _: &[SecurityContext<'_>],
         reply: ReplyEntry,
     ) {
         let owner = owner(creator, mode, umask);
@@ -365,9 +360,14 @@ impl Filesystem for Adapter {
         name: &OsStr,
         target: &Path,
         creator: fuser::Owner,
+        _: &[SecurityContext<'_>],
         reply: ReplyEntry,
     ) {
-        let owner = owner(creator, 0o777, 0);
+        let owner = owner(
+            creator,
+            Mode::S_IRWXU | Mode::S_IRWXG | Mode::S_IRWXO,
+            Mode::empty(),
+        );
         let make = |files: &mut Files| files.make_symlink(dir.0, name, target, owner);
         reply_entry(reply, self.change_name(Create, (dir, name), make));
     }
@@ -418,11 +418,12 @@ impl Filesystem for Adapter {
         _: &Request,
         dir: INodeNo,
         name: &OsStr,
-        mode: u32,
-        umask: u32,
-        _: i32,
+        mode: Mode,
+        umask: Mode,
+        _: OpenFlags,
         _: bool,
         creator: fuser::Owner,
+        _: &[SecurityContext<'_>],
         reply: ReplyCreate,
     ) {
         let owner = owner(creator, mode, umask);
@@ -433,11 +434,12 @@ impl Filesystem for Adapter {
         &self,
         _: &Request,
         dir: INodeNo,
-        mode: u32,
-        umask: u32,
-        _: i32,
+        mode: Mode,
+        umask: Mode,
+        _: OpenFlags,
         _: bool,
         creator: fuser::Owner,
+        _: &[SecurityContext<'_>],
         reply: ReplyCreate,
     ) {
         let make = |files: &mut Files| files.create_unnamed(dir.0, owner(creator, mode, umask));
@@ -555,8 +557,9 @@ impl Filesystem for Adapter {
         _: INodeNo,
         name: &OsStr,
         _: &[u8],
-        _: i32,
+        _: XattrFlags,
         _: u32,
+        _: bool,
         reply: ReplyEmpty,
     ) {
         self.note_attribute(name);
@@ -657,9 +660,10 @@ impl Filesystem for Adapter {
         _: FileHandle,
         offset: u64,
         length: u64,
-        mode: i32,
+        mode: FallocateFlags,
         reply: ReplyEmpty,
     ) {
+        let mode = mode.bits();
         // Allocation takes space even if the size does not change.
         let grows = |_: &Files| Ok(mode & libc::FALLOC_FL_PUNCH_HOLE == 0);
         let done = self.write_to(Truncate, ino.0, grows, |files| {

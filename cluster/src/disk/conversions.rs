@@ -3,7 +3,7 @@
 use std::os::unix::fs::MetadataExt;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use fuser::{FileAttr, FileType, Generation, INodeNo, ReplyEmpty, ReplyEntry, TimeOrNow};
+use fuser::{FileAttr, FileType, Generation, INodeNo, Mode, ReplyEmpty, ReplyEntry, TimeOrNow};
 use nix::errno::Errno;
 
 use super::files::{Attributes, Owner};
@@ -16,11 +16,11 @@ pub(super) const TTL: Duration = Duration::from_secs(3600);
 /// Inode numbers are never reused, so the generation is constant.
 pub(super) const GENERATION: Generation = Generation(0);
 
-pub(super) fn owner(creator: fuser::Owner, mode: u32, umask: u32) -> Owner {
+pub(super) fn owner(creator: fuser::Owner, mode: Mode, umask: Mode) -> Owner {
     Owner {
         uid: creator.uid,
         gid: creator.gid,
-        mode: mode & !umask,
+        mode: mode.difference(umask).bits().into(),
     }
 }
 

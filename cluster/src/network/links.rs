@@ -1,6 +1,6 @@
 //! Configures interfaces, addresses and neighbours through netlink.
 
-use std::net::{IpAddr, Ipv4Addr, UdpSocket};
+use std::net::{Ipv4Addr, UdpSocket};
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::pin::pin;
 use std::sync::Arc;
@@ -11,13 +11,13 @@ use futures_util::TryStreamExt;
 use nix::errno::Errno;
 use nix::net::if_::if_nametoindex;
 use rtnetlink::packet_route::link::{InfoData, InfoKind, InfoVeth, LinkAttribute, State};
-use rtnetlink::packet_route::route::{RouteAttribute, RouteMetric, RouteScope};
+use rtnetlink::packet_route::route::{RouteAttribute, RouteMetric, RouteMetricLock, RouteScope};
 use rtnetlink::{
-    AddressMessageBuilder, Handle, LinkBridge, LinkMessageBuilder, LinkUnspec, LinkVeth,
+    Handle, LinkBridge, LinkMessageBuilder, LinkUnspec, LinkVeth, NeighbourMessageBuilder,
     RouteMessageBuilder, new_connection,
 };
 use tokio::runtime::{Builder, Runtime};
-use tokio::task::JoinHandle;
+use tokio::task::AbortHandle;
 use tokio::time::sleep;
 
 use crate::error::{CallContext, ClusterError, SystemCall};
@@ -44,8 +44,6 @@ const SEGMENT_BYTES: usize = 2304;
 const PAYLOAD_BYTES: u32 = 1448;
 /// The lowest cap on a congestion window, in segments.
 const WINDOW_SEGMENTS_MIN: usize = 24;
-/// The congestion window among a route's metrics (linux/rtnetlink.h).
-const RTAX_CWND: u32 = 7;
 
 /// How long a cable may take to become operational.
 const RUNNING_LIMIT: Duration = Duration::from_secs(10);
@@ -112,7 +110,9 @@ pub(crate) fn bridge_cables(switch: &OwnedFd, hosts: &[Host]) -> Result<(), Clus
             for host in hosts {
                 let interface = switch_interface(host.number);
                 let index = if_nametoindex(interface.as_str()).call("find a cable's end")?;
-                let join = LinkUnspec::new_with_index(index).controller(bridge).build();
+                let join = LinkUnspec::new_with_ifindex(index)
+                    .controller(bridge)
+                    .build();
                 let joined = netlink.handle.link().set(join).execute().await;
                 joined.map_err(|error| failed(format!("join {interface} to a bridge"), error))?;
             }
@@ -130,8 +130,8 @@ pub(crate) fn segment_on_hosts(hosts: &[Host]) -> Result<(), ClusterError> {
                 let netlink = Netlink::open()?;
                 let interface = if_nametoindex(HOST_INTERFACE).call("find a host's interface")?;
                 // The kernel then segments larger frames before sending them.
-                let one = LinkUnspec::new_with_index(interface)
-                    .append_extra_attribute(LinkAttribute::GsoMaxSegs(1))
+                let one = LinkUnspec::new_with_ifindex(interface)
+                    .append_attribute(LinkAttribute::GsoMaxSegs(1))
                     .build();
                 let set = netlink.handle.link().set(one).execute().await;
                 set.map_err(|error| failed(format!("switch offloads off on {}", host.name), error))
@@ -159,7 +159,7 @@ pub(crate) fn fit_to_switch(hosts: &[Host], buffer_bytes: usize) -> Result<(), C
             route.attributes.push(window_for(buffer_bytes));
             runtime()?.block_on(async {
                 let netlink = Netlink::open()?;
-                let set = netlink.handle.route().add(route).replace().execute().await;
+                let set = netlink.handle.route().replace(route).execute().await;
                 set.map_err(|error| failed(format!("limit the TCP window of {}", host.name), error))
             })
         })??;
@@ -172,7 +172,7 @@ pub(super) fn window_for(buffer_bytes: usize) -> RouteAttribute {
     let segments =
         (buffer_bytes / WINDOWS_PER_BUFFER / SEGMENT_BYTES).max(WINDOW_SEGMENTS_MIN) as u32;
     RouteAttribute::Metrics(vec![
-        RouteMetric::Lock(1 << RTAX_CWND),
+        RouteMetric::Lock(RouteMetricLock::Cwnd),
         RouteMetric::Cwnd(segments),
         // Newer kernels ignore that lock for the first connections to a peer, so the receive
         // window is capped too. Autotuning can double it.
@@ -191,9 +191,11 @@ pub(crate) fn change_address(
         runtime()?.block_on(async {
             let netlink = Netlink::open()?;
             let interface = if_nametoindex(HOST_INTERFACE).call("find a host's interface")?;
-            let old = AddressMessageBuilder::<Ipv4Addr>::new().index(interface);
-            let old = old.address(old_address, PREFIX_BITS).build();
-            let removed = netlink.handle.address().del(old).execute().await;
+            let addresses = netlink.handle.address();
+            let removed = (addresses
+                .del_ip(interface, old_address.into(), PREFIX_BITS)
+                .execute())
+            .await;
             removed.map_err(|error| failed(format!("take the address of {}", host.name), error))?;
             // The kernel has forgotten the neighbours along with the address.
             netlink.configure_host(host, hosts).await?;
@@ -222,7 +224,7 @@ pub(crate) fn source_towards(peer: Ipv4Addr) -> std::io::Result<Ipv4Addr> {
 /// A netlink socket of one network namespace.
 pub(super) struct Netlink {
     pub handle: Handle,
-    connection: JoinHandle<()>,
+    connection: AbortHandle,
 }
 
 impl Netlink {
@@ -230,7 +232,7 @@ impl Netlink {
         let (connection, handle, _) = new_connection().call("open a netlink socket")?;
         Ok(Self {
             handle,
-            connection: tokio::spawn(connection),
+            connection: tokio::spawn(connection).abort_handle(),
         })
     }
 
@@ -244,7 +246,7 @@ impl Netlink {
             .build();
         let cable = LinkMessageBuilder::<LinkVeth>::new_with_info_kind(InfoKind::Veth)
             .name(switch_interface(host.number))
-            .set_info_data(InfoData::Veth(InfoVeth::Peer(far_end)))
+            .set_info_data(InfoData::Veth(vec![InfoVeth::Peer(far_end)]))
             .up()
             .build();
         let laid = self.handle.link().add(cable).execute().await;
@@ -262,7 +264,7 @@ impl Netlink {
         }
         self.handle
             .address()
-            .add(interface, host.address.into(), PREFIX_BITS)
+            .add_ip(interface, host.address.into(), PREFIX_BITS)
             .execute()
             .await
             .map_err(|error| failed(format!("give {} its address", host.name), error))?;
@@ -276,14 +278,12 @@ impl Netlink {
     /// Tells `host`, in whose namespace this thread is, the hardware address of `other`.
     async fn add_neighbour(&self, host: &Host, other: &Host) -> Result<(), ClusterError> {
         let interface = if_nametoindex(HOST_INTERFACE).call("find a host's interface")?;
-        self.handle
-            .neighbours()
-            .add(interface, IpAddr::V4(other.address))
-            .link_layer_address(&hardware_address(other.number))
-            .replace()
-            .execute()
-            .await
-            .map_err(|error| failed(format!("tell {} of its neighbours", host.name), error))
+        let neighbour = NeighbourMessageBuilder::new()
+            .ifindex(interface)
+            .destination(other.address.into())
+            .link_layer_address(&hardware_address(other.number));
+        let told = self.handle.neighbour().replace(neighbour.build()).execute();
+        (told.await).map_err(|error| failed(format!("tell {} of its neighbours", host.name), error))
     }
 
     /// Waits until an interface is operational. The kernel drops packets until it notices, after a
@@ -294,7 +294,7 @@ impl Netlink {
         let action = || format!("see {interface} in service");
         let deadline = Instant::now() + RUNNING_LIMIT;
         while Instant::now() < deadline {
-            let request = self.handle.link().get().match_name(interface);
+            let request = self.handle.link().dump().match_name(interface);
             let answer = pin!(request.execute()).try_next().await;
             let link = answer.map_err(|error| failed(action(), error))?;
             let is_up = |attribute| matches!(attribute, LinkAttribute::OperState(State::Up));
@@ -309,7 +309,7 @@ impl Netlink {
     }
 
     async fn up(&self, index: u32) -> Result<(), ClusterError> {
-        let up = LinkUnspec::new_with_index(index).up().build();
+        let up = LinkUnspec::new_with_ifindex(index).up().build();
         let set = self.handle.link().set(up).execute().await;
         set.map_err(|error| failed("switch an interface on".into(), error))
     }

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use faults::{Name, Unavailable};
 use procfs::FromReadSI;
 use procfs::net::{TcpNetEntries, TcpState};
-use rtnetlink::RouteMessageBuilder;
-use rtnetlink::packet_route::rule::{RuleAction, RuleAttribute, RulePortRange};
+use rtnetlink::packet_route::rule::{RuleAction, RulePortRange};
+use rtnetlink::{RouteMessageBuilder, RuleMessageBuilder};
 
 use super::links::{self, Netlink};
 use super::{Entrance, Fabric, Network, namespace};
@@ -108,26 +108,15 @@ async fn route(loopback: &Loopback, host: usize, buffer_bytes: usize) -> Result<
     }
     let netlink = Netlink::open()?;
     let failed = |error| links::failed("route a port of the loopback".into(), error);
+    let (rules, routes) = (netlink.handle.rule(), netlink.handle.route());
     let rule = |table, priority| {
-        netlink
-            .handle
-            .rule()
-            .add()
-            .v4()
-            .action(RuleAction::ToTable)
-            .table_id(table)
-            .priority(priority)
+        let rule = RuleMessageBuilder::<Ipv4Addr>::new().action(RuleAction::ToTable);
+        rule.table_id(table).priority(priority)
     };
     // The kernel's first rule would deliver every loopback address here, so it moves behind ours.
-    rule(LOCAL_TABLE, 2).execute().await.map_err(failed)?;
-    let first = rule(LOCAL_TABLE, 0).message_mut().clone();
-    netlink
-        .handle
-        .rule()
-        .del(first)
-        .execute()
-        .await
-        .map_err(failed)?;
+    let (later, first) = (rule(LOCAL_TABLE, 2).build(), rule(LOCAL_TABLE, 0).build());
+    rules.add(later).execute().await.map_err(failed)?;
+    rules.del(first).execute().await.map_err(failed)?;
     for (start, end, holder) in loopback.routes(host) {
         let table = holder.to_bits();
         let route = RouteMessageBuilder::<Ipv4Addr>::new()
@@ -138,24 +127,11 @@ async fn route(loopback: &Loopback, host: usize, buffer_bytes: usize) -> Result<
             .table_id(table)
             .build();
         route.attributes.push(links::window_for(buffer_bytes));
-        netlink
-            .handle
-            .route()
-            .add(route)
-            .replace()
-            .execute()
-            .await
-            .map_err(failed)?;
+        routes.replace(route).execute().await.map_err(failed)?;
         // For a rule, `lo` is where the host's own packets come from.
-        let mut by_port = rule(table, 1).input_interface("lo");
-        by_port
-            .message_mut()
-            .attributes
-            .push(RuleAttribute::DestinationPortRange(RulePortRange {
-                start,
-                end,
-            }));
-        by_port.execute().await.map_err(failed)?;
+        let by_port = rule(table, 1).input_interface("lo");
+        let by_port = by_port.destination_port_range(RulePortRange::new(start, end));
+        rules.add(by_port.build()).execute().await.map_err(failed)?;
     }
     Ok(())
 }

@@ -355,7 +355,7 @@ impl Raft {
         };
         // The encoding of plain data into memory does not fail; if it did, the next heartbeat
         // would try again.
-        let Ok(bytes) = postcard::to_stdvec(&*snapshot) else {
+        let Ok(bytes) = postcard::to_vec(&*snapshot) else {
             return false;
         };
         let last = (snapshot.index, snapshot.term);

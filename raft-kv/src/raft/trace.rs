@@ -281,9 +281,8 @@ fn entry_id((index, term): (u64, u64)) -> impl Display {
 
 fn hashed(entry: &Entry) -> impl Display {
     from_fn(move |f| {
-        let hash = crc32fast::hash(
-            &postcard::to_extend(entry, Vec::with_capacity(128)).unwrap_or_default(),
-        );
+        let mut bytes = Vec::with_capacity(128);
+        let hash = postcard::to_extend(entry, &mut bytes).map_or(0, |()| crc32fast::hash(&bytes));
         write!(
             f,
             r#""index":{},"term":{},"hash":{hash}"#,

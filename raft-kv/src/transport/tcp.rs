@@ -129,7 +129,8 @@ async fn connect(local: SocketAddr, to: SocketAddr) -> io::Result<TcpStream> {
 }
 
 async fn write_frame(stream: &mut TcpStream, messages: &[Message]) -> io::Result<()> {
-    let mut frame = postcard::to_extend(messages, vec![0; 4]).map_err(io::Error::other)?;
+    let mut frame = vec![0; 4];
+    postcard::to_extend(messages, &mut frame).map_err(io::Error::other)?;
     let length = u32::try_from(frame.len() - 4).map_err(io::Error::other)?;
     frame[..4].copy_from_slice(&length.to_le_bytes());
     timeout(WRITE_TIMEOUT, stream.write_all(&frame)).await?

@@ -44,7 +44,7 @@ impl Udp {
 
 impl Transport for Udp {
     fn send(&mut self, to: SocketAddr, message: Message) {
-        match postcard::to_stdvec(&message) {
+        match postcard::to_vec(&message) {
             Ok(bytes) if bytes.len() <= DATAGRAM_BYTES_MAX => {
                 // Treat a full buffer or a refusal as ordinary packet loss.
                 drop(self.socket.try_send_to(&bytes, to));

@@ -21,7 +21,7 @@ pub(crate) fn free_below(folder: &Path) {
     let entries = WalkDir::new(folder).same_file_system(true);
     for entry in entries.into_iter().flatten() {
         // A file with another name may be in use outside the run.
-        if let Ok(facts) = entry.metadata()
+        if let Ok(facts) = entry.path().symlink_metadata()
             && facts.is_file()
             && facts.nlink() == 1
             && facts.blocks() * SECTOR_BYTES > ZEROS.len() as u64
