@@ -194,7 +194,7 @@ fn interrupt() -> Result<Interrupt> {
 
 /// Returns the command line, and the options of its command by name.
 fn parse(args: &[OsString]) -> Result<(Cli, ArgMatches), clap::Error> {
-    let mut matches = help::command().try_get_matches_from(init::with_transport(args))?;
+    let mut matches = help::command().try_get_matches_from(args)?;
     let cli = Cli::from_arg_matches(&matches)?;
     Ok((cli, matches.remove_subcommand().unwrap_or_default().1))
 }

@@ -6,7 +6,7 @@ use basics::ErrorKind;
 use checkers::Verdict;
 
 /// The result of a command. The exit codes are part of the interface and never change.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Exit {
     /// Everything that was checked holds.
@@ -18,6 +18,7 @@ pub enum Exit {
     /// The verdict is unknown. The reason was printed.
     Undecided,
     /// The run failed to start or finish.
+    #[default]
     NotRun,
 }
 

@@ -32,6 +32,7 @@ pub mod cli;
 mod exit;
 #[doc(hidden)]
 pub mod interrupt;
+mod migrate;
 mod notice;
 mod options;
 mod symptom;

@@ -2,8 +2,6 @@
 //!
 //! A stored plan is complete, including the fault schedule, so reading it involves no random
 //! choices. It is written to the run folder before anything starts, and `replay` reads it there.
-//!
-//! The engine's plan is `format::Plan`. The path `plan::Plan` is released, and names its twin.
 
 pub(crate) mod accepted;
 pub(crate) mod criteria;
@@ -39,7 +37,7 @@ mod validate;
 mod versions;
 
 pub use format::{
-    DiskKind, HistoryFormat, NetworkBackend, NetworkPlan, PLAN_VERSION, PlanError, SandboxMode,
+    HistoryFormat, NetworkBackend, NetworkPlan, PLAN_VERSION, PlanError, SandboxMode,
 };
 pub(crate) use make::{draw, of_options, parse_options};
 pub use versions::VersionPlan;

@@ -277,28 +277,18 @@ pub trait Model: Send + Sync {
     }
 
     /// Decides the history of one part with a polynomial algorithm for this model, if one applies.
-    /// The intervals are as for `register_view`.
+    /// The intervals are as for `register_view`. One that may search for long gives up once `is_late`.
     #[doc(hidden)]
     fn monitor(
         &self,
         _initial: &Self::State,
         _history: &[Interval<Self::Op>],
+        _is_late: &dyn Fn() -> bool,
     ) -> Option<Monitored> {
         None
     }
 
-    /// Like `monitor`, for an algorithm that may search for long. It gives up once `is_late`.
-    #[doc(hidden)]
-    fn monitor_until(
-        &self,
-        initial: &Self::State,
-        history: &[Interval<Self::Op>],
-        _is_late: &dyn Fn() -> bool,
-    ) -> Option<Monitored> {
-        self.monitor(initial, history)
-    }
-
-    /// Calls `monitor_until` and, unless it returns an order, `register_view`. As one call, it lets
+    /// Calls `monitor` and, unless it returns an order, `register_view`. As one call, it lets
     /// a type-erased model convert the history only once.
     #[doc(hidden)]
     fn views(
@@ -307,7 +297,7 @@ pub trait Model: Send + Sync {
         history: &[Interval<Self::Op>],
         is_late: &dyn Fn() -> bool,
     ) -> (Option<Monitored>, Option<RegisterView>) {
-        match self.monitor_until(initial, history, is_late) {
+        match self.monitor(initial, history, is_late) {
             Some(Monitored::Ordered(order)) => (Some(Monitored::Ordered(order)), None),
             monitored => (monitored, self.register_view(initial, history)),
         }
@@ -347,18 +337,9 @@ pub trait Model: Send + Sync {
         false
     }
 
-    /// Tells an external model that `ops` are about to be tried in the first of `states`, and
-    /// probably in the others. [`Model::foresee_steps`] replaces it.
-    #[doc(hidden)]
-    fn foresee(&self, _states: &[&Self::State], _ops: &[&Self::Op]) {}
-
     /// Tells an external model that exactly these steps are about to be tried.
     #[doc(hidden)]
-    fn foresee_steps(&self, steps: &[(&Self::State, &Self::Op)]) {
-        for (state, op) in steps {
-            self.foresee(&[state], &[op]);
-        }
-    }
+    fn foresee_steps(&self, _steps: &[(&Self::State, &Self::Op)]) {}
 
     /// Lets an external model search the histories of all parts by itself. The checker verifies
     /// what it proposes for each, so any answer is correct.
@@ -370,16 +351,4 @@ pub trait Model: Send + Sync {
     /// Tells the model that the general search has tried every order of a part, in vain.
     #[doc(hidden)]
     fn refuted(&self, _part: Option<&Value>) {}
-
-    #[doc(hidden)]
-    #[deprecated(note = "has no effect; `register_view` is used instead")]
-    fn access(&self, _op: &Self::Op) -> Option<Access<Value>> {
-        None
-    }
-
-    #[doc(hidden)]
-    #[deprecated(note = "has no effect; `register_view` is used instead")]
-    fn held(&self, _state: &Self::State) -> Option<Value> {
-        None
-    }
 }

@@ -20,13 +20,14 @@ use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use faults::target::DiskModel;
 use faults::{
     CLIENTS, Clock, Commands, Distortion, Membership, Name, Target, TargetError, Unavailable,
 };
 use histories::Value;
 
 use crate::cluster::keeper::Keeper;
-use crate::disk::{Model, NodeDisk};
+use crate::disk::NodeDisk;
 use crate::error::ClusterError;
 use crate::exit::{ExitCallback, tail_text};
 use crate::interfaces::Interfaces;
@@ -39,12 +40,12 @@ use crate::network::{Addresses, CONTROL, NameOptions, Network, NetworkSpec};
 use crate::node::running::Node;
 use crate::node::spec::{NodeCommand, NodeSpec, OnOverdue, Readiness, Supervision};
 use crate::trace::OrWarn;
-use basics::{Context, Error, Result};
+use basics::{Context, Result};
 pub(crate) use disks::no_disks;
 use disks::{check_disks, open_disk, watch_crashes};
 use parking_lot::Mutex;
 use patience::Patience;
-use replacements::{Joining, Renewal};
+use replacements::Renewal;
 use simulated::Simulated;
 use tracing::debug;
 
@@ -80,7 +81,7 @@ pub type Teardown = BTreeMap<Name, Vec<NodeCommand>>;
 /// For each node, the index in its commands of each program that has a name.
 pub type ProgramNames = BTreeMap<Name, BTreeMap<String, u8>>;
 
-/// Further options of a cluster. Unlike [`ClusterSpec`], it may get more fields.
+/// The options of a cluster that have a default.
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct ClusterOptions {
@@ -88,13 +89,8 @@ pub struct ClusterOptions {
     pub teardown: Teardown,
     /// The commands of nodes that restart otherwise than they first start.
     pub restarts: BTreeMap<Name, Vec<NodeCommand>>,
-    /// How each node joins after it was emptied. If this is empty, none can be replaced.
-    pub joining: BTreeMap<Name, Joining>,
-    /// Whether a file's fsync also makes the earlier directory changes on its disk durable.
-    pub ordered_disks: bool,
-    /// Whether the disks guarantee what ext4 does, and no more. This overrides `ordered_disks`.
-    #[doc(hidden)]
-    pub ext4_disks: bool,
+    /// What the disks guarantee.
+    pub disk_model: DiskModel,
     /// Whether segmentation offload stays on under packet faults.
     #[doc(hidden)]
     pub keeps_offload: bool,
@@ -154,8 +150,7 @@ pub struct Cluster {
     /// The system's own interfaces.
     #[doc(hidden)]
     pub interfaces: Interfaces,
-    joining: BTreeMap<Name, Joining>,
-    /// Takes the place of `joining`.
+    /// Without it, no node can be replaced.
     renewal: Option<Renewal>,
     programs: ProgramNames,
     on_overdue: Option<OnOverdue>,
@@ -177,7 +172,7 @@ impl Cluster {
     pub fn start_with(spec: ClusterSpec, options: ClusterOptions) -> Result<Self, ClusterError> {
         let (one_by_one, limit_ms) = (spec.one_by_one, spec.ready_limit_ms);
         let cluster = Cluster::build(spec, options)?;
-        cluster.launch(&cluster.nodes(), one_by_one, limit_ms)?;
+        cluster.launch(&cluster.nodes(), one_by_one, &(limit_ms..=limit_ms))?;
         Ok(cluster)
     }
 
@@ -258,7 +253,6 @@ impl Cluster {
             boots_tried: OnceLock::new(),
             disks,
             interfaces: Interfaces::default(),
-            joining: options.joining,
             renewal: None,
             programs: options.programs,
             on_overdue: options.supervision.on_overdue,
@@ -270,27 +264,15 @@ impl Cluster {
         };
         watch_crashes(&cluster.nodes, crashes)?;
         supervisor::watch(&cluster.nodes, exits)?;
-        if options.ext4_disks {
-            cluster.set_disk_model(Model::Ext4);
-        } else if options.ordered_disks {
-            cluster.set_disk_model(Model::Ordered);
-        }
+        (cluster.nodes.iter().filter_map(Node::disk))
+            .for_each(|disk| disk.set_model(options.disk_model));
         Ok(cluster)
     }
 
-    /// Prepares and starts these nodes for the first time, and waits until each is ready.
-    pub fn launch(
-        &self,
-        nodes: &[Name],
-        one_by_one: bool,
-        limit_ms: u64,
-    ) -> Result<(), ClusterError> {
-        self.launch_within(nodes, one_by_one, &(limit_ms..=limit_ms))
-    }
-
-    /// Like [`Cluster::launch`], with a limit that grows within `limits_ms` while the nodes are at work.
+    /// Prepares and starts these nodes for the first time, and waits until each is ready. The limit
+    /// grows within `limits_ms` while the nodes are at work.
     #[doc(hidden)]
-    pub fn launch_within(
+    pub fn launch(
         &self,
         nodes: &[Name],
         one_by_one: bool,
@@ -323,13 +305,6 @@ impl Cluster {
         if let Some(commands) = self.restarts.lock().remove(&node.spec.name) {
             node.restart_with(commands);
         }
-    }
-
-    pub(crate) fn set_disk_model(&self, model: Model) {
-        self.nodes
-            .iter()
-            .filter_map(Node::disk)
-            .for_each(|disk| disk.set_model(model));
     }
 
     /// Enables membership changes through the interface of the system under test.
@@ -545,7 +520,7 @@ fn try_ready(readiness: &Readiness, address: Ipv4Addr) -> Result<()> {
         Readiness::TcpPort(port) => try_port(address, *port),
         Readiness::Answer(port, check) => {
             try_port(address, *port)?;
-            check(address).map_err(Error::failed)
+            check(address)
         }
     }
 }

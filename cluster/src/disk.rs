@@ -50,9 +50,7 @@ mod synchronous;
 mod tree;
 mod unsynced;
 
-pub(crate) use durability::Model;
 pub use gaps::DISK_GAPS_LOG;
-pub(crate) use rules::Rule;
 pub(crate) use served::{NodeDisk, try_in, use_in_trial};
 
 #[cfg(test)]

@@ -89,8 +89,7 @@ mod process;
 #[doc(hidden)]
 pub use {
     cluster::{
-        Cluster, ClusterOptions, ClusterSpec, ProgramNames, Teardown,
-        replacements::{Incarnation, Joining},
+        Cluster, ClusterOptions, ClusterSpec, ProgramNames, Teardown, replacements::Incarnation,
         versions::VersionSpec,
     },
     disk::{DISK_GAPS_LOG, images as crash_images},

@@ -7,8 +7,8 @@ use std::fs;
 use std::process::ExitCode;
 
 use cluster::{ClusterOptions, Sandbox};
-use faults::target::{Harm, Reordering, Trap};
-use faults::{Crash, Damage, DiskOperation, DiskRule, Spot, Target};
+use faults::target::{DiskModel, FileAccess, FileOperation, Harm, Reordering, Trap};
+use faults::{Crash, Damage, DiskRule, Spot, Target};
 use histories::Value;
 
 use self::node::Node;
@@ -228,15 +228,13 @@ fn names_are_durable_after_a_directory_fsync() {
     assert_eq!(shell.ask("list e"), "log");
 }
 
-fn crash(operation: DiskOperation, path: &str, nth: u64, after: bool, crash: Crash) -> DiskRule {
-    let path = path.into();
-    DiskRule::Crash {
-        operation,
-        path,
+fn crash(operation: FileOperation, path: &str, nth: u64, after: bool, crash: Crash) -> DiskRule {
+    DiskRule::Trap(Trap::new(
+        FileAccess::new(operation, path),
         nth,
         after,
         crash,
-    }
+    ))
 }
 
 fn a_synchronous_write_can_overtake_an_earlier_one() {
@@ -248,7 +246,7 @@ fn a_synchronous_write_can_overtake_an_earlier_one() {
         shell.all(&["write log 0 y", "append log end dsync", sync]);
         let mut trap = Trap::new("mkdir *".parse().unwrap(), 1, false, Crash::PowerLoss);
         trap.reorder = Some(Reordering::AllButOne);
-        node.disks().set_trap("n1", fault, &trap).unwrap();
+        node.impose(fault, DiskRule::Trap(trap));
         node.crash_on("mkdir d");
         let evidence = node.lift(fault);
         node.restart();
@@ -264,7 +262,7 @@ fn a_synchronous_write_can_overtake_an_earlier_one() {
 
 fn ext4_commits_a_replaced_file_with_its_data() {
     let mut options = ClusterOptions::default();
-    options.ext4_disks = true;
+    options.disk_model = DiskModel::Ext4;
     let node = Node::with(options);
     let shell = &node.shell;
     shell.all(&["append a old", "append b old", "sync"]);
@@ -282,7 +280,7 @@ fn a_crash_hits_the_chosen_operation() {
 
     node.impose(
         1,
-        crash(DiskOperation::Rename, "log", 1, true, Crash::PowerLoss),
+        crash(FileOperation::Rename, "log", 1, true, Crash::PowerLoss),
     );
     shell.all(&["append log.new new", "sync log.new", "rename log.new other"]);
     node.crash_on("rename other log");
@@ -292,14 +290,14 @@ fn a_crash_hits_the_chosen_operation() {
     assert_eq!(number(evidence.get("crash").unwrap(), "lost_names"), 3);
     assert_eq!(shell.ask("list ."), "log");
 
-    node.impose(2, crash(DiskOperation::Write, "l?g", 2, false, Crash::Kill));
+    node.impose(2, crash(FileOperation::Write, "l?g", 2, false, Crash::Kill));
     shell.all(&["append log 1"]);
     node.crash_on("append log 2");
     node.restart();
     assert_eq!(number(&node.lift(2), "hits"), 1);
     assert_eq!(shell.ask("read log"), "old1");
 
-    node.impose(3, crash(DiskOperation::Write, "log", 1, true, Crash::Kill));
+    node.impose(3, crash(FileOperation::Write, "log", 1, true, Crash::Kill));
     node.crash_on("append log 2");
     node.restart();
     assert_eq!(shell.ask("read log"), "old12");
@@ -308,7 +306,7 @@ fn a_crash_hits_the_chosen_operation() {
     for (fault, after, expected) in [(4, false, "old"), (5, true, "old12")] {
         node.impose(
             fault,
-            crash(DiskOperation::Fsync, "log", 1, after, Crash::PowerLoss),
+            crash(FileOperation::Fsync, "log", 1, after, Crash::PowerLoss),
         );
         if fault == 5 {
             shell.all(&["append log 12"]);
@@ -320,7 +318,7 @@ fn a_crash_hits_the_chosen_operation() {
     }
 
     // A rule that never fires has no hits.
-    node.impose(6, crash(DiskOperation::Rename, "*", 9, true, Crash::Kill));
+    node.impose(6, crash(FileOperation::Rename, "*", 9, true, Crash::Kill));
     shell.all(&["rename log log2"]);
     assert_eq!(number(&node.lift(6), "hits"), 0);
 }
@@ -347,7 +345,7 @@ fn each_kind_in_the_census_can_be_crashed_at() {
         for after in [false, true] {
             let mut trap = Trap::new(access.clone(), 1, after, Crash::Kill);
             trap.stall_ms = u64::from(after);
-            node.disks().set_trap("n1", 1, &trap).unwrap();
+            node.impose(1, DiskRule::Trap(trap));
             assert!(!node.disks().has_fired("n1", 1).unwrap());
             node.crash_on(command);
             eventually("it has fired", || node.disks().has_fired("n1", 1).unwrap());
@@ -419,7 +417,7 @@ fn a_torn_write_keeps_a_prefix() {
             keep_permille,
             boundary_bytes,
         };
-        node.impose(fault, crash(DiskOperation::Write, "log", 1, true, torn));
+        node.impose(fault, crash(FileOperation::Write, "log", 1, true, torn));
         node.crash_on("fill log 3000");
         node.restart();
         assert_eq!(shell.ask("read log").len(), kept);
@@ -436,7 +434,7 @@ fn a_torn_new_file_may_keep_its_name() {
     };
     let outcomes = (1..=12).map(|fault| {
         node.shell.all(&[&format!("mkdir {fault}")]);
-        node.impose(fault, crash(DiskOperation::Write, "*", 1, true, torn));
+        node.impose(fault, crash(FileOperation::Write, "*", 1, true, torn));
         node.crash_on(&format!("append {fault}/new 1234"));
         node.restart();
         let is_torn = node
@@ -476,12 +474,12 @@ fn a_sync_of_the_disk_meets_the_faults_of_an_fsync() {
     let node = Node::new();
     let shell = &node.shell;
     shell.all(&["append log one", "sync", "write log 0 two"]);
-    node.impose(1, fail(DiskOperation::Fsync, "log", true));
+    node.impose(1, fail(FileOperation::Fsync, "log", true));
     assert_eq!(shell.ask("syncfs ."), "EIO");
     shell.all(&["syncfs ."]);
     node.impose(
         2,
-        crash(DiskOperation::Fsync, ".", 1, false, Crash::PowerLoss),
+        crash(FileOperation::Fsync, ".", 1, false, Crash::PowerLoss),
     );
     node.crash_on("sync");
     node.restart();
@@ -530,20 +528,16 @@ fn refused_calls_are_recorded() {
     }
 }
 
-fn fail(operation: DiskOperation, path: &str, once: bool) -> DiskRule {
-    let path = path.into();
-    DiskRule::Fail {
-        operation,
-        path,
-        once,
-    }
+fn fail(operation: FileOperation, path: &str, once: bool) -> DiskRule {
+    let access = FileAccess::new(operation, path);
+    DiskRule::Fail { access, once }
 }
 
 fn matching_operations_fail_until_healed() {
     let node = Node::new();
     let shell = &node.shell;
     shell.all(&["append log one", "append b b"]);
-    node.impose(1, fail(DiskOperation::Write, "log", true));
+    node.impose(1, fail(FileOperation::Write, "log", true));
     shell.all(&["append b b"]);
     assert_eq!(shell.ask("append log x"), "EIO");
     shell.all(&["append log two"]);
@@ -551,8 +545,8 @@ fn matching_operations_fail_until_healed() {
 
     // Reads fail even for cached data.
     assert_eq!(shell.ask("read log"), "onetwo");
-    node.impose(2, fail(DiskOperation::Read, "log", false));
-    node.impose(3, fail(DiskOperation::Fsync, "*", false));
+    node.impose(2, fail(FileOperation::Read, "log", false));
+    node.impose(3, fail(FileOperation::Fsync, "*", false));
     for command in ["read log", "read log", "sync log", "sync ."] {
         assert_eq!(shell.ask(command), "EIO", "{command}");
     }
@@ -572,7 +566,7 @@ fn a_later_fsync_repairs_only_pages_that_changed_again() {
     let shell = &node.shell;
     shell.all(&["fill log 4094", "sync log", "sync ."]);
     shell.all(&["append log two"]);
-    node.impose(1, fail(DiskOperation::Fsync, "log", true));
+    node.impose(1, fail(FileOperation::Fsync, "log", true));
     assert_eq!(shell.ask("sync log"), "EIO");
     // The page cache outlives the process.
     node.cluster().kill("n1").unwrap();
@@ -588,7 +582,7 @@ fn a_failed_fsync_does_not_strand_direct_writes() {
     let node = Node::new();
     let shell = &node.shell;
     shell.all(&["append log one direct", "sync ."]);
-    node.impose(1, fail(DiskOperation::Fsync, "log", true));
+    node.impose(1, fail(FileOperation::Fsync, "log", true));
     assert_eq!(shell.ask("sync log"), "EIO");
     shell.all(&["sync log"]);
     node.lose_power();
@@ -599,7 +593,7 @@ fn a_direct_read_does_not_see_stranded_writes() {
     let node = Node::new();
     let shell = &node.shell;
     shell.all(&["append log old", "sync log", "write log 0 new"]);
-    node.impose(1, fail(DiskOperation::Fsync, "log", true));
+    node.impose(1, fail(FileOperation::Fsync, "log", true));
     assert_eq!(shell.ask("sync log"), "EIO");
     assert_eq!(shell.ask("read log direct"), "old");
     assert_eq!(shell.ask("read log"), "new");
@@ -609,7 +603,7 @@ fn a_mapped_write_outlasts_a_failed_writeback() {
     let node = Node::new();
     let shell = &node.shell;
     shell.all(&["append log ....", "sync log", "sync ."]);
-    node.impose(1, fail(DiskOperation::Write, "log", true));
+    node.impose(1, fail(FileOperation::Write, "log", true));
     assert_eq!(shell.ask("map log one. msync"), "EIO");
     node.cluster().kill("n1").unwrap();
     node.restart();
@@ -643,8 +637,8 @@ fn a_full_disk_rejects_growth() {
 fn an_fsync_can_be_slow_or_hang() {
     let node = Node::new();
     let shell = &node.shell;
-    let slow = |delay_ms| DiskRule::SlowFsync {
-        path: "log".into(),
+    let slow = |delay_ms| DiskRule::Slow {
+        access: "fsync log".parse().unwrap(),
         delay_ms,
     };
     shell.all(&["append log one", "sync ."]);
@@ -684,7 +678,7 @@ fn an_fsync_can_be_slow_or_hang() {
 fn an_fsync_can_lie() {
     let node = Node::new();
     let shell = &node.shell;
-    node.impose(1, DiskRule::LyingFsync { path: "*".into() });
+    node.impose(1, DiskRule::Lie("fsync *".parse().unwrap()));
     shell.all(&["append log one", "sync log", "sync ."]);
     assert_eq!(number(&node.lift(1), "hits"), 2);
     node.lose_power();

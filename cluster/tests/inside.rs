@@ -352,7 +352,7 @@ fn a_node_that_never_serves_is_named() {
         PORT,
         std::sync::Arc::new(|address| {
             assert_eq!(address, Ipv4Addr::new(10, 77, 0, 1));
-            Err("it thinks".to_owned())
+            Err(basics::Error::failed("it thinks"))
         }),
     );
     let port = PORT.to_string();

@@ -114,7 +114,7 @@ fn early_pause_of_a_node() {
         program: "sleep".into(),
         args: args(&["1000"]),
         env: long_path(),
-        user: None,
+        ..Default::default()
     };
     let started = Started::with(Mode::Plain, &["n1"], command, &Readiness::Started, LIMIT);
     let cluster = started.cluster();

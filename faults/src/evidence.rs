@@ -19,7 +19,7 @@ pub use reordered::{FileChange, Reordered};
 use crate::aim::Shape;
 use crate::kinds::Kind;
 use crate::kinds::common::members::{REJOINS_EMPTY, Reported};
-use crate::target::{Arming, DiskOperation, FileAccess, Name, Part};
+use crate::target::{Arming, FileAccess, FileOperation, Name, Part};
 
 /// The recorded parameters of a fault, with the choices that were made when it began.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
@@ -35,7 +35,7 @@ pub struct Parameters {
     pub flap_period_ms: u64,
     /// The operation at which a disk failed.
     #[serde(deserialize_with = "histories::or_default")]
-    pub operation: Option<DiskOperation>,
+    pub operation: Option<FileOperation>,
     /// Whether a change of members kept its nodes as learners.
     pub learner: bool,
     /// The one program of each node that it hit. The nodes ran on.

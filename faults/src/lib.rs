@@ -41,8 +41,8 @@ pub use names::UnknownName;
 pub use scenario::Timing;
 pub use schedule::Rhythm;
 pub use target::{
-    Boots, CLIENTS, Checksums, Clock, Clocks, Commands, Crash, Damage, Delays, DiskOperation,
-    DiskRule, Disks, Distortion, Distribution, LimitShown, Limits, Link, Membership, Name, Network,
-    NetworkAbility, Part, Resource, Rule, RuleCounts, Spot, Target, TargetError, Treatment,
-    Unavailable, Versions, no_commands, no_versions,
+    Boots, CLIENTS, Checksums, Clock, Clocks, Commands, Crash, Damage, Delays, DiskRule, Disks,
+    Distortion, Distribution, LimitShown, Limits, Link, Membership, Name, Network, NetworkAbility,
+    Part, Resource, Rule, RuleCounts, Spot, Target, TargetError, Treatment, Unavailable, Versions,
+    no_commands, no_versions,
 };

@@ -21,7 +21,7 @@ use strum::{IntoStaticStr, VariantArray};
 pub use administration::{
     Commands, Job, JoinOrder, Membership, Part, Purpose, Replacements, no_commands, no_replacements,
 };
-pub use disks::{Crash, Damage, DiskOperation, DiskRule, Disks, Spot};
+pub use disks::{Crash, Damage, DiskModel, DiskRule, Disks, Spot};
 pub use failpoints::{Arming, Failpoints, no_failpoints};
 pub use files::{Census, FileAccess, FileOperation, Harm, Trap};
 pub use names::{Names, no_names};

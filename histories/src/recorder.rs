@@ -4,7 +4,6 @@ mod secrets;
 
 use std::io::{self, Write};
 use std::mem;
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, TryRecvError, sync_channel};
 use std::sync::{Arc, OnceLock};
 use std::thread::{self, JoinHandle};
@@ -136,10 +135,6 @@ pub struct Recorder {
     failure: Arc<OnceLock<RecordError>>,
     writer: Mutex<Writer>,
 }
-
-// Released, with locks that poison. No panic leaves their contents half changed.
-impl UnwindSafe for Recorder {}
-impl RefUnwindSafe for Recorder {}
 
 /// An event with its position in the system's log.
 type Placed = (Event, Position);

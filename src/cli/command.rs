@@ -7,7 +7,7 @@ use super::{
     runs, serve, shrink, systems, zoo,
 };
 use crate::options::GlobalArgs;
-use crate::plan::for_maelstrom::options::MaelstromCommand;
+use crate::plan::for_maelstrom::options::MaelstromArgs;
 use crate::plan::options::RunArgs;
 use crate::search::campaign::options::CampaignArgs;
 
@@ -53,7 +53,7 @@ pub enum Command {
     /// Find the first commit or binary at which a plan fails
     Bisect(bisect::BisectArgs),
     /// Test a node program that was written for Maelstrom
-    Maelstrom(Box<MaelstromCommand>),
+    Maelstrom(Box<MaelstromArgs>),
     /// Run the example nodes for Maelstrom; needs python3
     Demo(demo::DemoArgs),
     /// Show the stored runs in a browser
@@ -65,9 +65,9 @@ pub enum Command {
     /// List the defined systems and whether they can run here
     Systems(systems::SystemsArgs),
     /// Create a commented definition for a new system
-    Init(init::InitOptions),
+    Init(init::InitArgs),
     /// Check what this machine supports, or test a definition
-    Doctor(DoctorOptions),
+    Doctor(DoctorArgs),
     /// Clean up after killed runs: here, on hosts or in Docker
     Heal(HealArgs),
     /// Print a page of the manual, or list the pages
@@ -81,18 +81,6 @@ pub enum Command {
 }
 
 // These two commands exist only on Linux, but their options are parsed everywhere.
-
-/// The options of `doctor`.
-#[derive(Debug, Clone, Args)]
-#[non_exhaustive]
-pub struct DoctorOptions {
-    /// Those for a machine.
-    #[command(flatten)]
-    pub args: DoctorArgs,
-    /// Those for a definition.
-    #[command(flatten)]
-    pub definition: ExaminedArgs,
-}
 
 /// The definition that `doctor` tries.
 #[derive(Debug, Clone, Default, Args)]
@@ -116,7 +104,7 @@ pub struct ExaminedArgs {
     pub election_timeout: Option<String>,
 }
 
-/// The options of `doctor` for a machine.
+/// The options of `doctor`.
 #[derive(Debug, Clone, Args)]
 pub struct DoctorArgs {
     /// Print the findings as JSON
@@ -132,6 +120,9 @@ pub struct DoctorArgs {
     /// if one is unavailable
     #[arg(long, value_name = "KINDS", conflicts_with_all = ["json", "hosts", "docker"])]
     pub require: Option<String>,
+    /// The definition to try instead.
+    #[command(flatten)]
+    pub definition: ExaminedArgs,
 }
 
 /// The options of `heal`.

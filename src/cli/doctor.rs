@@ -7,7 +7,7 @@ use cluster::network::Relaying;
 use cluster::remote::HostFacts;
 use faults::Unavailable;
 
-use super::command::{DoctorArgs, DoctorOptions};
+use super::command::DoctorArgs;
 use super::{complain, interrupt, print, print_json};
 use crate::exit::Exit;
 use crate::plan::format::Plan;
@@ -15,9 +15,9 @@ use crate::plan::options::PlanArgs;
 
 /// Tests each capability and prints the results. A missing capability is not an error unless it was
 /// explicitly requested.
-pub fn doctor(DoctorOptions { args, definition }: &DoctorOptions) -> Result<Exit> {
-    if let Some(system) = &definition.system {
-        return definition::examine(system, definition, args.json);
+pub fn doctor(args: &DoctorArgs) -> Result<Exit> {
+    if let Some(system) = &args.definition.system {
+        return definition::examine(system, &args.definition, args.json);
     }
     if !args.hosts.is_empty() {
         return hosts(args);

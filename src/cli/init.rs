@@ -4,7 +4,6 @@ mod compose;
 mod procfile;
 mod requests;
 
-use std::ffi::OsString;
 use std::io::{BufRead, IsTerminal};
 use std::path::{Path, PathBuf};
 
@@ -18,44 +17,7 @@ use crate::report::progress::say;
 use crate::store::output::Outputs;
 use crate::terminal::{hanging, harmless};
 
-/// The options of `init`.
-#[derive(Debug, Clone, Args)]
-#[non_exhaustive]
-pub struct InitOptions {
-    /// Those of any definition.
-    #[command(flatten)]
-    pub args: InitArgs,
-    /// Generate the definition from this Compose file, with its services as groups of containers
-    /// (see `whitewater docs compose`)
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["command", "nodes"])]
-    pub compose: Option<PathBuf>,
-    /// Generate the definition from this Procfile, whose nodes talk over localhost (see
-    /// `whitewater docs localhost`)
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["command", "nodes", "compose"])]
-    pub procfile: Option<PathBuf>,
-    /// The command that starts one node on localhost; give it once for each node
-    #[arg(long, value_name = "COMMAND", conflicts_with_all = ["command", "nodes", "compose", "procfile"])]
-    pub node: Vec<String>,
-    /// Send requests over this transport instead of HTTP (see `whitewater docs http`)
-    #[arg(long, value_name = "NAME", conflicts_with = "client")]
-    pub transport: Option<InitTransport>,
-}
-
-/// The transports besides HTTP that `init` can describe.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
-#[non_exhaustive]
-pub enum InitTransport {
-    /// gRPC, using a .proto file or server reflection
-    Grpc,
-    /// Lines of text over TCP
-    Lines,
-    /// Plain commands in the Redis protocol
-    Resp,
-    /// The system's own command-line client
-    Command,
-}
-
-/// The options of any definition. On a terminal, `init` prompts for missing options.
+/// The options of `init`. On a terminal, it prompts for missing options.
 #[derive(Debug, Clone, Args)]
 pub struct InitArgs {
     /// The system's name [default: mine]
@@ -73,68 +35,45 @@ pub struct InitArgs {
     /// The workload
     #[arg(long, value_name = "NAME", default_value = "register")]
     pub workload: String,
-    /// The client: HTTP requests described in the definition, or your own program in any language,
-    /// starting from a generated Python skeleton. The names of --transport work too [default: http]
-    #[arg(long, value_name = "CLIENT")]
-    pub client: Option<InitClient>,
+    /// The client: requests that the definition describes (see `whitewater docs http`), or your own
+    /// program, starting from a generated Python skeleton [default: http]
+    #[arg(long, visible_alias = "transport", value_name = "CLIENT")]
+    pub client: Option<Client>,
     /// The directory to write into
     #[arg(long, value_name = "DIR", default_value = ".")]
     pub dir: PathBuf,
     /// Overwrite existing files
     #[arg(long)]
     pub force: bool,
+    /// Generate the definition from this Compose file, with its services as groups of containers
+    /// (see `whitewater docs compose`)
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["command", "nodes"])]
+    pub compose: Option<PathBuf>,
+    /// Generate the definition from this Procfile, whose nodes talk over localhost (see
+    /// `whitewater docs localhost`)
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["command", "nodes", "compose"])]
+    pub procfile: Option<PathBuf>,
+    /// The command that starts one node on localhost; give it once for each node
+    #[arg(long, value_name = "COMMAND", conflicts_with_all = ["command", "nodes", "compose", "procfile"])]
+    pub node: Vec<String>,
 }
 
 /// The clients that `init` can generate.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
-pub enum InitClient {
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum, strum::Display, strum::EnumString)]
+#[strum(serialize_all = "kebab-case")]
+pub enum Client {
     /// HTTP requests described in the definition
     Http,
     /// A program in any language that exchanges JSON lines
     Program,
-}
-
-impl std::fmt::Display for InitClient {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(match self {
-            InitClient::Http => "http",
-            InitClient::Program => "program",
-        })
-    }
-}
-
-impl std::str::FromStr for InitClient {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, Self::Err> {
-        clap::ValueEnum::from_str(text, false)
-    }
-}
-
-/// Rewrites `init --client grpc` as `init --transport grpc`. [`InitClient`] is released, and can get no
-/// more variants.
-pub(super) fn with_transport(args: &[OsString]) -> Vec<OsString> {
-    let word = |place: usize| {
-        args.get(place)
-            .and_then(|word| word.to_str())
-            .unwrap_or_default()
-    };
-    let is_init = (1..args.len())
-        .map(word)
-        .find(|word| !word.starts_with('-'))
-        == Some("init");
-    let rewritten = |place: usize| {
-        let (option, value) = word(place)
-            .split_once('=')
-            .unwrap_or((word(place), word(place + 1)));
-        match <InitTransport as clap::ValueEnum>::from_str(value, false) {
-            Ok(_) if is_init && option == "--client" => {
-                word(place).replace(option, "--transport").into()
-            }
-            _ => args[place].clone(),
-        }
-    };
-    (0..args.len()).map(rewritten).collect()
+    /// gRPC, using a .proto file or server reflection
+    Grpc,
+    /// Lines of text over TCP
+    Lines,
+    /// Plain commands in the Redis protocol
+    Resp,
+    /// The system's own command-line client
+    Command,
 }
 
 const HEAD: &str = include_str!("init/head.toml");
@@ -157,18 +96,12 @@ struct Answers {
     port: u16,
     nodes: u64,
     workload: String,
-    client: InitClient,
-    transport: Option<InitTransport>,
+    client: Client,
 }
 
 impl Answers {
     /// Returns the answers for nodes that a file or their own commands describe.
-    fn unasked(
-        InitOptions {
-            args, transport, ..
-        }: &InitOptions,
-        name: Option<String>,
-    ) -> Self {
+    fn unasked(args: &InitArgs, name: Option<String>) -> Self {
         Answers {
             name: args
                 .name
@@ -182,27 +115,26 @@ impl Answers {
             client: args
                 .client
                 .unwrap_or(match requests::needs_program(&args.workload) {
-                    true => InitClient::Program,
-                    false => InitClient::Http,
+                    true => Client::Program,
+                    false => Client::Http,
                 }),
-            transport: *transport,
         }
     }
 
     fn client_table(&self) -> String {
         let workload = workloads::kinds::find(&self.workload);
         if let Some(workload) = workload.filter(|workload| workload.name != "register")
-            && self.client != InitClient::Program
+            && self.client != Client::Program
         {
-            return requests::tables(workload, self.transport);
+            return requests::tables(workload, self.client);
         }
-        let template = match (self.transport, self.client) {
-            (Some(InitTransport::Grpc), _) => include_str!("init/grpc.toml"),
-            (Some(InitTransport::Lines), _) => include_str!("init/lines.toml"),
-            (Some(InitTransport::Resp), _) => include_str!("init/resp.toml"),
-            (Some(InitTransport::Command), _) => include_str!("init/command.toml"),
-            (None, InitClient::Http) => include_str!("init/http.toml"),
-            (None, InitClient::Program) => include_str!("init/program.toml"),
+        let template = match self.client {
+            Client::Grpc => include_str!("init/grpc.toml"),
+            Client::Lines => include_str!("init/lines.toml"),
+            Client::Resp => include_str!("init/resp.toml"),
+            Client::Command => include_str!("init/command.toml"),
+            Client::Http => include_str!("init/http.toml"),
+            Client::Program => include_str!("init/program.toml"),
         };
         template.to_owned()
     }
@@ -216,40 +148,39 @@ impl Answers {
 }
 
 /// Writes the files. On a terminal, prompts for missing options.
-pub fn init(options @ InitOptions { args, .. }: &InitOptions) -> Result<Exit> {
-    requests::check(&args.workload, options.transport)?;
-    if args.client == Some(InitClient::Http) {
-        requests::require_no_program(&args.workload)?;
+pub fn init(args: &InitArgs) -> Result<Exit> {
+    if let Some(client) = args.client {
+        requests::check(&args.workload, client)?;
     }
-    if let Some(file) = &options.compose {
-        return from_compose(options, file);
+    if let Some(file) = &args.compose {
+        return from_compose(args, file);
     }
-    if options.procfile.is_some() || !options.node.is_empty() {
-        return from_commands(options);
+    if args.procfile.is_some() || !args.node.is_empty() {
+        return from_commands(args);
     }
-    let answers = ask(options).or_usage("failed to read an answer")?;
+    let answers = ask(args).or_usage("failed to read an answer")?;
     let Some(words) = shlex::split(&answers.command).filter(|words| !words.is_empty()) else {
         let command = &answers.command;
         let why = format!("the command {command:?} is empty, or a quote in it is not closed");
         return Err(Error::usage(why));
     };
     let text = definition(&answers, &words, &args.dir);
-    finish(options, &answers, text)
+    finish(args, &answers, text)
 }
 
-fn from_commands(options @ InitOptions { args, .. }: &InitOptions) -> Result<Exit> {
-    let commands = match &options.procfile {
+fn from_commands(args: &InitArgs) -> Result<Exit> {
+    let commands = match &args.procfile {
         Some(file) => procfile::Commands::read(file, &args.dir)?,
-        None => procfile::Commands::of(&options.node, Path::new("."), &args.dir)?,
+        None => procfile::Commands::of(&args.node, Path::new("."), &args.dir)?,
     };
     let converted = commands.convert(args.port);
     let answers = Answers {
         nodes: converted.nodes as u64,
         port: converted.client_port,
-        ..Answers::unasked(options, None)
+        ..Answers::unasked(args, None)
     };
     remark(&converted.remarks);
-    finish(options, &answers, answers.around(&converted.text))
+    finish(args, &answers, answers.around(&converted.text))
 }
 
 fn remark(remarks: &[String]) {
@@ -261,17 +192,17 @@ fn remark(remarks: &[String]) {
     }
 }
 
-fn from_compose(options @ InitOptions { args, .. }: &InitOptions, file: &Path) -> Result<Exit> {
+fn from_compose(args: &InitArgs, file: &Path) -> Result<Exit> {
     let read = compose::Compose::read(file)?;
     let project = String::from_iter(read.project.replace('_', "-").chars().take(32));
     let project = Some(project).filter(|it| !it.is_empty());
-    let answers = Answers::unasked(options, project);
+    let answers = Answers::unasked(args, project);
     let converted = compose::convert(
         &read,
         &answers.name,
         &args.dir,
         args.port,
-        args.client.is_some() || options.transport.is_some(),
+        args.client.is_some(),
     );
     let mut converted =
         converted.map_err(|why| why.within(format_args!("cannot convert {}", file.display())))?;
@@ -281,25 +212,21 @@ fn from_compose(options @ InitOptions { args, .. }: &InitOptions, file: &Path) -
             .push_str(&filled(&answers.client_table(), &answers));
     }
     remark(&Vec::from_iter(converted.remarks));
-    finish(options, &answers, converted.text)
+    finish(args, &answers, converted.text)
 }
 
 /// Checks a definition, and writes it with its client.
-fn finish(
-    options @ InitOptions { args, .. }: &InitOptions,
-    answers: &Answers,
-    text: String,
-) -> Result<Exit> {
+fn finish(args: &InitArgs, answers: &Answers, text: String) -> Result<Exit> {
     Definition::parse(&text).map_err(Error::usage)?;
     let path = args.dir.join(format!("{}.toml", answers.name));
     let mut files = vec![(path.clone(), text)];
-    if answers.client == InitClient::Program {
+    if answers.client == Client::Program {
         let client = args.dir.join(format!("{}-client.py", answers.name));
         files.push((client, filled(CLIENT, answers)));
     }
     std::fs::create_dir_all(&args.dir)
         .or_usage(format!("failed to create {}", args.dir.display()))?;
-    let inputs = || Vec::from_iter(options.compose.iter().chain(&options.procfile).cloned());
+    let inputs = || Vec::from_iter(args.compose.iter().chain(&args.procfile).cloned());
     let mut outputs = Outputs::new(inputs).with_force(args.force);
     // None is written if one is refused.
     let claimed = files.iter().map(|(path, _)| outputs.claim("init", path));
@@ -318,11 +245,7 @@ fn finish(
     Ok(Exit::Valid)
 }
 
-fn ask(
-    InitOptions {
-        args, transport, ..
-    }: &InitOptions,
-) -> std::io::Result<Answers> {
+fn ask(args: &InitArgs) -> std::io::Result<Answers> {
     let name = args.name.clone();
     let name = name.map_or_else(|| prompt("What is the system's name?", "mine"), Ok)?;
     let command = args.command.clone();
@@ -340,11 +263,10 @@ fn ask(
     };
     let client = match args.client {
         Some(client) => client,
-        None if transport.is_some() => InitClient::Http,
-        None if requests::needs_program(&args.workload) => InitClient::Program,
+        None if requests::needs_program(&args.workload) => Client::Program,
         None => prompt_parsed(
-            "What do clients speak? (http, or program: one in any language)",
-            InitClient::Http,
+            "What do clients speak? (http, grpc, lines, resp, command, or program: one in any language)",
+            Client::Http,
         )?,
     };
     Ok(Answers {
@@ -354,7 +276,6 @@ fn ask(
         nodes,
         workload: args.workload.clone(),
         client,
-        transport: *transport,
     })
 }
 

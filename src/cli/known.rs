@@ -9,12 +9,11 @@ use super::{complain, interrupt, print, print_json, write_junit};
 use crate::exit::Exit;
 use crate::options::OutputArgs;
 use crate::options::StoreArgs;
-use crate::report::progress::{inform, say};
-use crate::search::known::{self, Behaviour, Listed, Row, Search, Table};
+use crate::report::progress::say;
+use crate::search::known::{self, Behaviour, Search, Table};
 use crate::search::nightly::reports::Reports;
-use crate::search::recipe;
+use crate::search::recipe::rows;
 use crate::store::output::Outputs;
-use crate::units::amount;
 use crate::units::time_ms;
 
 /// The options of `known`.
@@ -28,7 +27,7 @@ pub struct KnownArgs {
     #[arg(long, conflicts_with = "behaviours")]
     pub all: bool,
     /// Instead of running the behaviours, download the versions they need into ~/.cache/whitewater,
-    /// using micromamba, mamba, conda or pip
+    /// from conda-forge, as Go modules or from PyPI (see `whitewater docs known`)
     #[arg(long, conflicts_with_all = ["runs", "time", "junit", "json"])]
     pub fetch: bool,
     /// Instead of running a behaviour, print its schedule file, headed by the command that runs it
@@ -89,7 +88,11 @@ pub fn known(args: &KnownArgs) -> Result<Exit> {
     }
     if !are_chosen && !args.print {
         match args.output.json {
-            true => print_json(&Vec::from_iter(behaviours.into_iter().map(Listed::from))),
+            true => print_json(&Vec::from_iter(
+                behaviours
+                    .iter()
+                    .map(|it| it.with_fields([("install", it.install().into())])),
+            )),
             false => print(&known::render_list(&behaviours)),
         }
         return Ok(Exit::Valid);
@@ -120,14 +123,16 @@ pub fn known(args: &KnownArgs) -> Result<Exit> {
         print(&known::render_recipe(&search, known, binary)?);
         return Ok(Exit::Valid);
     }
-    let rows = known::run(&search, binary, &interrupt()?, &mut report_row)?;
+    let rows = known::run(&search, binary, &interrupt()?)?;
+    let as_json = (behaviours.iter().zip(&rows)).map(|(it, row)| known::to_json(it, row));
     match args.output.json {
-        true => print_json(&rows),
-        false => print(&known::render(&rows)),
+        true => print_json(&Vec::from_iter(as_json)),
+        false => print(&rows::render(&rows)),
     }
-    let statuses: Vec<_> = rows.iter().map(|row| row.status).collect();
-    let exit = recipe::exit(&statuses, behaviours.len());
-    Ok(write_junit(junit, exit, || known::render_junit(&rows)))
+    let exit = rows::exit(&rows, behaviours.len());
+    Ok(write_junit(junit, exit, || {
+        rows::render_junit("whitewater known", &rows)
+    }))
 }
 
 /// Downloads the programs that these behaviours need and prints their paths.
@@ -150,15 +155,4 @@ fn fetch(behaviours: &[&Behaviour]) -> Exit {
         }
     }
     exit
-}
-
-fn report_row(row: &Row) {
-    inform(format_args!(
-        "{}: {} after {}, {:.0} s: {}",
-        row.known.name,
-        row.status.name(),
-        amount(row.made, "run"),
-        row.elapsed_ms as f64 / 1e3,
-        row.reason
-    ));
 }

@@ -12,25 +12,6 @@ use crate::store::output::Outputs;
 /// The link and the text of each page in docs/SUMMARY.md.
 const PAGES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/pages.rs"));
 
-/// The names of released pages that were merged, each with the page that now has its text.
-const FORMER_NAMES: &[(&str, &str)] = &[
-    ("algorithms", "checker"),
-    ("certificates", "checker"),
-    ("clock-faults", "faults"),
-    ("crash-points", "disk-faults"),
-    ("docker", "hosts"),
-    ("failed-fsync", "disk-faults"),
-    ("groups", "starting"),
-    ("guarantees", "checker"),
-    ("investigations", "debugging"),
-    ("kafka", "jepsen"),
-    ("liveness", "health"),
-    ("network-faults", "faults"),
-    ("object-stores", "ci"),
-    ("performance", "evidence"),
-    ("replicas", "health"),
-];
-
 /// `docs`.
 #[derive(Debug, Clone, Args)]
 #[non_exhaustive]
@@ -71,8 +52,6 @@ pub fn docs(args: &DocsArgs) -> Result<Exit> {
         name_of(link),
         Vec::from_iter(PAGES.iter().map(|(link, _)| name_of(link))),
     );
-    let former = FORMER_NAMES.iter().find(|(former, _)| *former == name);
-    let name = former.map_or(name, |&(_, page)| page.to_owned());
     let place = names.iter().position(|known| *known == name);
     let place =
         place.ok_or_else(|| Error::unknown("page", &name, names.iter().map(String::as_str)))?;
@@ -106,7 +85,7 @@ fn section(page: &str, name: &str) -> Result<String> {
 }
 
 /// Returns `faults` for `docs/faults.md#targets`, and `rafts` for `../examples/rafts/README.md`. The
-/// example of a library is `rafts/jraft`, because `jraft` is its adapter. `kafka` is a former name.
+/// example of a library is `rafts/jraft`, because `jraft` is its adapter.
 fn name_of(link: &str) -> String {
     let file = link.split('#').next().unwrap_or(link);
     let path = file

@@ -9,7 +9,7 @@ use crate::judge::outcome::Outcome;
 use crate::options::OutputArgs;
 use crate::plan;
 use crate::plan::for_maelstrom::make::{plan_of, remarks};
-use crate::plan::for_maelstrom::options::MaelstromCommand;
+use crate::plan::for_maelstrom::options::MaelstromArgs;
 use crate::plan::format::Plan;
 use crate::plan::options::RunArgs;
 use crate::report::command_on;
@@ -31,13 +31,12 @@ pub fn run(args: &RunArgs) -> Result<Exit> {
 }
 
 /// Executes the requested runs of a program that was written for Maelstrom.
-pub fn maelstrom(command: &MaelstromCommand) -> Result<Exit> {
-    let args = &command.args;
+pub fn maelstrom(args: &MaelstromArgs) -> Result<Exit> {
     remarks(args).into_iter().for_each(remark);
     let fresh_seed = fresh_seed();
     let plans = (0..args.test_count).map(|number| {
         let mut plan = plan_of(args, fresh_seed, number)?;
-        if command.deterministic {
+        if args.deterministic {
             plan.make_deterministic();
         }
         Ok(plan)

@@ -10,11 +10,10 @@ use raft_kv::Bug;
 use super::{interrupt, print, print_json, write_junit};
 use crate::exit::Exit;
 use crate::options::{OutputArgs, StoreArgs};
-use crate::report::progress::inform;
 use crate::search::nightly::reports::Reports;
-use crate::search::zoo::{self, Method, Row, Zoo};
+use crate::search::recipe::rows;
+use crate::search::zoo::{self, Method, Zoo};
 use crate::store::output::Outputs;
-use crate::units::amount;
 use crate::units::time_ms;
 
 /// The options of `zoo`.
@@ -84,36 +83,23 @@ pub fn zoo(args: &ZooArgs) -> Result<Exit> {
         .iter()
         .map(|it| format!("--system-option={it}"));
     let options = of_system.chain(args.deterministic.then(|| "--deterministic".to_owned()));
-    let rows = zoo::search(
-        &Zoo {
-            bugs: &bugs,
-            correct: args.correct,
-            first_seed: args.seed,
-            seeds_max: args.runs,
-            time_ms: args.total_time,
-            folder: &args.store.store,
-        },
+    let zoo = Zoo {
+        bugs: &bugs,
+        correct: args.correct,
+        first_seed: args.seed,
+        seeds_max: args.runs,
+        time_ms: args.total_time,
+        folder: &args.store.store,
         method,
-        &Vec::from_iter(options),
-        args.jobs,
-        &interrupt()?,
-        &mut report_row,
-    )?;
+    };
+    let rows = zoo::search(&zoo, &Vec::from_iter(options), args.jobs, &interrupt()?)?;
+    let as_json = (bugs.iter().zip(&rows)).map(|(bug, row)| zoo::to_json(&zoo, *bug, row));
     match args.output.json {
-        true => print_json(&rows),
-        false => print(&zoo::render(&rows)),
+        true => print_json(&Vec::from_iter(as_json)),
+        false => print(&rows::render(&rows)),
     }
-    let exit = zoo::exit(&rows, bugs.len());
-    Ok(write_junit(junit, exit, || zoo::render_junit(&rows)))
-}
-
-fn report_row(row: &Row) {
-    let how = row.reason.as_deref().unwrap_or("every run was valid");
-    inform(format_args!(
-        "{}: {} after {}, {:.0} s: {how}",
-        row.bug,
-        row.status.name(),
-        amount(row.runs, "run"),
-        row.elapsed_ms as f64 / 1e3
-    ));
+    let exit = rows::exit(&rows, bugs.len());
+    Ok(write_junit(junit, exit, || {
+        rows::render_junit("whitewater zoo", &rows)
+    }))
 }

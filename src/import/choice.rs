@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use basics::{Error, Named, Result};
 use checkers::NilReads;
-use checkers::analyses::{Analysis, IsolationModel};
+use checkers::analyses::{Analysis, Consistency};
 use checkers::models::{ModelKind, ModelOptions};
 use histories::{Format, History, Outcome, Tuples, Value};
 use workloads::Workload;
@@ -64,9 +64,9 @@ pub fn resolve(source: &Source<'_>, history: &mut History, form: Form) -> Result
         rows::apply_options(test, row, &mut criteria);
     }
     for name in &options.consistency_models {
-        criteria.require(consistency(name)?);
+        criteria.consistency.push(consistency(name)?);
     }
-    if !criteria.isolation().is_empty() && !criteria.has_transactions() {
+    if !criteria.consistency.is_empty() && !criteria.has_transactions() {
         return Err(Error::usage(
             "--consistency-model does nothing without the check list-append or rw-register",
         ));
@@ -130,7 +130,7 @@ pub fn resolve(source: &Source<'_>, history: &mut History, form: Form) -> Result
     }
     let mut readings = Vec::new();
     if let Some(test) = &test {
-        let mut is_promised = !criteria.isolation().is_empty();
+        let mut is_promised = !criteria.consistency.is_empty();
         if criteria.has_transactions() && !is_promised {
             let models = rows::consistency(test, row).map_err(|why| why.within(&file))?;
             is_promised = !models.is_empty();
@@ -262,9 +262,9 @@ fn misnamed<'a>(error: &impl Display, name: &str, known: impl Iterator<Item = &'
 }
 
 /// Parses a consistency model, also under the other names that Elle has for it.
-fn consistency(name: &str) -> Result<IsolationModel> {
-    let known = IsolationModel::all().map(IsolationModel::as_str);
-    IsolationModel::from_str(name).map_err(|error| suggest(&error, name, known))
+fn consistency(name: &str) -> Result<Consistency> {
+    let known = Consistency::all().map(Consistency::as_str);
+    Consistency::from_str(name).map_err(|error| suggest(&error, name, known))
 }
 
 /// Returns true if a missing key reads as the empty string, as in Porcupine's histories. Those are

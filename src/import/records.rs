@@ -213,7 +213,7 @@ pub fn require(history: &History, origin: Option<&Origin>, criteria: &Criteria) 
                 .with_hint("--model versioned-register; or --field ignore=PATH for each version"),
         );
     }
-    match criteria.isolation().iter().find(|model| model.needs_sessions()) {
+    match criteria.consistency.iter().find(|model| model.needs_sessions()) {
         Some(model) if origin.lacks_sessions => Err(Error::usage(format!(
             "{model} needs the order of each client's operations, but the clients are not named, or \
              their operations overlap"

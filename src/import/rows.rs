@@ -4,7 +4,6 @@ use std::collections::{BTreeSet, HashSet};
 
 use basics::{Error, Result};
 use checkers::Consistency;
-use checkers::analyses::IsolationModel;
 use histories::{History, Value};
 use workloads::foreign::{self, Habit, Row, Shape, Tool};
 
@@ -148,22 +147,22 @@ pub fn consistency(test: &Test, row: Option<&Row>) -> Result<Vec<String>> {
     }
     if let Some(name) = models
         .iter()
-        .find(|name| name.parse::<IsolationModel>().is_err())
+        .find(|name| name.parse::<Consistency>().is_err())
     {
         let error = format!("the test expects {name}, which is not a known consistency model");
         return Err(Error::usage(error).with_hint("--consistency-model"));
     }
-    let own = Consistency::ALL.map(|it| (it.as_str(), it.as_str()));
+    let own = Consistency::all()
+        .filter(|it| it.is_always_ranked())
+        .map(|it| (it.as_str(), it.as_str()));
     let name = test.option("name").concat();
-    Ok(
-        match mentioned(&name, own.into_iter().chain(SPELLINGS))[..] {
-            _ if !models.is_empty() => models,
-            // Only Maelstrom is sure to have no default of its own in its code.
-            _ if test.is_logged && row.is_some_and(|row| row.tool == Tool::Maelstrom) => {
-                vec![Consistency::default().to_string()]
-            }
-            [model] => vec![model.to_owned()],
-            _ => Vec::new(),
-        },
-    )
+    Ok(match mentioned(&name, own.chain(SPELLINGS))[..] {
+        _ if !models.is_empty() => models,
+        // Only Maelstrom is sure to have no default of its own in its code.
+        _ if test.is_logged && row.is_some_and(|row| row.tool == Tool::Maelstrom) => {
+            vec![Consistency::default().to_string()]
+        }
+        [model] => vec![model.to_owned()],
+        _ => Vec::new(),
+    })
 }

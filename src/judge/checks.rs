@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use checkers::analyses::{Analysis, AnalysisContext, IsolationModel};
+use checkers::analyses::{Analysis, AnalysisContext, Consistency};
 use checkers::judge::Judgement;
 use checkers::models::ModelKind;
 use checkers::results::Concern;
@@ -187,14 +187,14 @@ impl<'a> Search<'a> {
     fn context(
         &self,
         record: &Record<'a>,
-        isolation: &'a [IsolationModel],
+        isolation: &'a [Consistency],
         limits: &'a Limits,
     ) -> AnalysisContext<'a> {
         let criteria = record.criteria;
         let mut context = AnalysisContext::new(limits, self.cancel);
         context.initial = criteria.initial.as_ref();
         context.settled_index = settled_index(&record.nemesis);
-        context.isolation = isolation;
+        context.consistency = isolation;
         context.is_foreign = !record.is_run();
         context.forbids_stale_reads = criteria.linearizable;
         context.negative_balances = criteria.negative_balances;

@@ -15,8 +15,8 @@ use super::diagnosis::Scene;
 use super::record::Record;
 use crate::notes::ending::Nodes;
 use crate::notes::setup::Disk;
-use crate::plan::disks::DiskModel;
 use crate::units::seconds;
+use faults::target::DiskModel;
 
 /// The maximum number of names or files listed per loss.
 const NAMES_MAX: usize = 3;

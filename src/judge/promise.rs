@@ -1,6 +1,6 @@
 //! The consistency models that a history's transactions are held against.
 
-use checkers::analyses::IsolationModel;
+use checkers::analyses::Consistency;
 use histories::Event;
 
 use crate::notes::{Note, setup};
@@ -9,7 +9,7 @@ use crate::plan::criteria::Criteria;
 /// What the transactions must satisfy. No model at all means strict serializability.
 #[derive(Debug, Default)]
 pub(crate) struct Promise {
-    pub models: Vec<IsolationModel>,
+    pub models: Vec<Consistency>,
     /// The condition under which the system makes the promise.
     pub condition: Option<String>,
 }
@@ -17,7 +17,7 @@ pub(crate) struct Promise {
 impl Promise {
     /// Returns the requested models, or else those recorded in the history.
     pub fn of(criteria: &Criteria, nemesis: &[Event]) -> Self {
-        let models = criteria.isolation();
+        let models = criteria.consistency.clone();
         if models.is_empty() {
             return Promise::recorded(nemesis);
         }

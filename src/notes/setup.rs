@@ -11,10 +11,10 @@ use workloads::clients::sql::Script;
 
 use super::Note;
 use crate::plan::accepted::Accepted;
-use crate::plan::disks::DiskModel;
 use crate::plan::lacks::checks::OffCheck;
 use crate::plan::limits::Basis;
 use crate::plan::obligations::Obligation;
+use faults::target::DiskModel;
 
 /// The names of the run's obligations. Recorded first, so a run that is cut short owes them.
 #[derive(Debug, Serialize, Deserialize)]

@@ -2,7 +2,7 @@
 
 use basics::{Error, Result};
 use checkers::Consistency;
-use checkers::analyses::{Analysis, IsolationModel};
+use checkers::analyses::Analysis;
 use checkers::models::Object;
 use checkers::models::{ModelKind, ModelOptions};
 use histories::Value;
@@ -26,8 +26,6 @@ pub struct Criteria {
     pub initial: Option<Value>,
     /// The consistency models for transactions. With none, those recorded in the history apply.
     pub consistency: Vec<Consistency>,
-    /// More such models, which the released list lacks.
-    pub newer_consistency: Vec<IsolationModel>,
     /// Whether a stale read is a violation to the check `set-full`.
     pub linearizable: bool,
     /// Whether the accounts of a bank may be overdrawn.
@@ -41,20 +39,6 @@ pub struct Criteria {
 }
 
 impl Criteria {
-    /// Returns all consistency models for transactions.
-    pub(crate) fn isolation(&self) -> Vec<IsolationModel> {
-        let released = self.consistency.iter().map(|model| (*model).into());
-        released.chain(self.newer_consistency.clone()).collect()
-    }
-
-    /// Adds a consistency model for transactions.
-    pub(crate) fn require(&mut self, model: IsolationModel) {
-        match model.try_into() {
-            Ok(released) => self.consistency.push(released),
-            Err(_) => self.newer_consistency.push(model),
-        }
-    }
-
     /// Creates criteria with only this model.
     #[cfg(test)]
     pub fn of_model(model: ModelOptions) -> Self {

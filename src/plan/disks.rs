@@ -1,56 +1,14 @@
 //! The model that the nodes' disks follow, and whether a power loss may reorder their writes.
 
 use faults::kinds::{Action, CrashKind, Kind};
-use faults::target::Reordering;
+use faults::target::{DiskModel, Reordering};
 use seeds::{Purpose, Stream};
-use serde::{Deserialize, Serialize};
 use systems::definition::Disk;
 
+use super::PlanError;
 use super::format::Plan;
-use super::{DiskKind, PlanError};
-
-/// The successor of [`DiskKind`].
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
-#[serde(rename_all = "kebab-case")]
-pub enum DiskModel {
-    /// What POSIX guarantees: a file's name needs an fsync of its directory
-    #[default]
-    Strict,
-    /// Any fsync makes all earlier directory changes durable
-    Ordered,
-    /// What ext4 guarantees with its default options: directory changes persist in order
-    Ext4,
-}
-
-impl DiskModel {
-    /// Returns the released kind that is most like it.
-    pub(crate) fn kind(self) -> DiskKind {
-        match self {
-            DiskModel::Strict => DiskKind::Strict,
-            DiskModel::Ordered | DiskModel::Ext4 => DiskKind::Ordered,
-        }
-    }
-
-    pub(crate) fn of(kind: DiskKind) -> Self {
-        match kind {
-            DiskKind::Strict => DiskModel::Strict,
-            DiskKind::Ordered => DiskModel::Ordered,
-        }
-    }
-}
 
 impl Plan {
-    /// A program that has set the public field `disk` to another kind gets that kind.
-    pub(crate) fn disk_model(&self) -> DiskModel {
-        let exact = self.exact_disk.filter(|model| model.kind() == self.disk);
-        exact.unwrap_or(DiskModel::of(self.disk))
-    }
-
-    pub(crate) fn set_disk_model(&mut self, model: DiskModel) {
-        self.disk = model.kind();
-        self.exact_disk = Some(model).filter(|model| *model != DiskModel::of(self.disk));
-    }
-
     /// Returns the disks that the definition says its system must survive.
     pub(crate) fn declared_disk(&self) -> Option<DiskModel> {
         Some(match self.system.definition().ok()?.disk? {
@@ -63,12 +21,12 @@ impl Plan {
     /// no stricter than a common file system.
     pub(super) fn enable_disks(&mut self, typed: Option<DiskModel>) {
         self.disk_faults = true;
-        self.set_disk_model(typed.or(self.declared_disk()).unwrap_or(DiskModel::Ext4));
+        self.disk = typed.or(self.declared_disk()).unwrap_or(DiskModel::Ext4);
     }
 
     /// Follows the definition, if it declares a model.
     pub(crate) fn follow_declared_disk(&mut self) {
-        self.set_disk_model(self.declared_disk().unwrap_or(self.disk_model()));
+        self.disk = self.declared_disk().unwrap_or(self.disk);
     }
 
     /// Returns the exclusion that rules out reordered writes, and its reason. They need a power loss,
@@ -124,9 +82,9 @@ mod tests {
     #[test]
     fn each_model_is_stored_under_its_name() {
         for (line, kind) in [
-            ("disk = \"ext4\"\n", DiskKind::Ordered),
-            ("disk = \"ordered\"\n", DiskKind::Ordered),
-            ("", DiskKind::Strict),
+            ("disk = \"ext4\"\n", DiskModel::Ext4),
+            ("disk = \"ordered\"\n", DiskModel::Ordered),
+            ("", DiskModel::Strict),
         ] {
             let plan = read(line);
             let stored = plan.to_toml();
@@ -153,7 +111,7 @@ mod tests {
         ] {
             let words = Vec::from_iter(options.split(' '));
             let plan = crate::plan::of_options(&words, "", None, 1).unwrap();
-            assert_eq!(plan.disk_model(), expected, "{options}");
+            assert_eq!(plan.disk, expected, "{options}");
         }
     }
 
@@ -168,18 +126,8 @@ mod tests {
         ] {
             std::fs::write(&file, format!("{line}\nsystem.name = 'etcd'")).unwrap();
             let plan = crate::plan::of_options(&words, "", None, 1).unwrap();
-            assert_eq!(plan.disk_model(), expected, "{line}");
+            assert_eq!(plan.disk, expected, "{line}");
         }
-    }
-
-    #[test]
-    fn the_released_field_still_sets_the_model() {
-        let mut plan = read("disk = 'ext4'");
-        plan.disk = DiskKind::Strict;
-        assert_eq!(read(&plan.to_toml()).disk_model(), DiskModel::Strict);
-        plan = read("");
-        plan.disk = DiskKind::Ordered;
-        assert_eq!(read(&plan.to_toml()).disk_model(), DiskModel::Ordered);
     }
 
     #[test]

@@ -3,7 +3,7 @@
 pub(crate) mod make;
 pub(crate) mod options;
 
-use checkers::analyses::IsolationModel;
+use checkers::analyses::Consistency;
 use faults::kinds::{Action, Family, Kind};
 use faults::schedule::Schedule;
 use faults::{Direction, Peers};
@@ -62,8 +62,8 @@ pub(super) fn validate(
         )));
     }
     for model in &options.consistency_models {
-        if model.parse::<IsolationModel>().is_err() {
-            let known = IsolationModel::all().map(IsolationModel::as_str);
+        if model.parse::<Consistency>().is_err() {
+            let known = Consistency::all().map(Consistency::as_str);
             return Err(PlanError::unknown("consistency model", model, known));
         }
     }

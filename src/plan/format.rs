@@ -1,6 +1,5 @@
 //! The parts of a plan, as `plan.toml` has them.
 
-mod stored;
 mod system;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,7 +16,6 @@ use workloads::{Mix, TransactionOptions};
 
 use super::accepted::Accepted;
 use super::deterministic::DeterministicPlan;
-use super::disks::DiskModel;
 use super::drivers::TestPlan;
 use super::images::ImagePlan;
 use super::make::{self, parse_options};
@@ -25,13 +23,15 @@ use super::model_program::{MODEL_NAME, ModelProgram};
 use super::scenarios::ScenarioPlan;
 use super::versions;
 use crate::symptom::Fingerprint;
+use faults::target::DiskModel;
 pub use system::SystemPlan;
 
 /// The version of the plan's format, raised when its meaning changes.
 pub const PLAN_VERSION: u32 = 1;
 
 /// The complete description of a run.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct Plan {
     /// The format's version.
@@ -44,33 +44,38 @@ pub struct Plan {
     pub sandbox: SandboxMode,
     /// Whether each node has a fault-injecting disk. Any disk fault in the plan implies this.
     pub disk_faults: bool,
-    /// The durability mode of those disks. For `--disk ext4` it is `Ordered`.
-    pub disk: DiskKind,
-    /// Their model, if `disk` cannot name it.
-    pub(crate) exact_disk: Option<DiskModel>,
+    /// What those disks guarantee.
+    #[serde(skip_serializing_if = "is_default")]
+    pub disk: DiskModel,
     /// Whether the nodes' stacks are taken at the end even if no node is stuck.
+    #[serde(skip_serializing_if = "is_default")]
     pub(crate) stacks: bool,
     /// How the history is recorded.
     pub history_format: HistoryFormat,
     /// The network between the nodes.
     pub network: NetworkPlan,
     /// Set if the seed repeats the whole run.
+    #[serde(skip_serializing_if = "is_default")]
     pub deterministic: Option<DeterministicPlan>,
     /// The system under test.
     pub system: SystemPlan,
     /// The client workload.
     pub workload: WorkloadPlan,
     /// The user's own tests. With them, the workload may have no clients.
+    #[serde(skip_serializing_if = "is_default")]
     pub tests: Option<TestPlan>,
     /// The parameters for generating faults.
     pub faults: FaultPlan,
     /// How the history is judged.
     pub check: CheckPlan,
     /// The options of a Maelstrom run, or `None` for other runs.
+    #[serde(skip_serializing_if = "is_default")]
     pub maelstrom: Option<MaelstromOptions>,
     /// The crash images that are booted after the run, if any.
+    #[serde(skip_serializing_if = "is_default")]
     pub(crate) images: Option<ImagePlan>,
     /// The failure that the plan was made to reproduce, if any.
+    #[serde(skip_serializing_if = "is_default")]
     pub(crate) reproduces: Option<Reproduces>,
     /// The time, kind, targets and duration of each fault.
     pub schedule: Schedule,
@@ -94,17 +99,6 @@ pub enum SandboxMode {
     Auto,
     /// As ordinary processes on loopback addresses, without packet and disk faults.
     Plain,
-}
-
-/// The fsync semantics of a fault-injecting disk.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
-#[serde(rename_all = "kebab-case")]
-pub enum DiskKind {
-    /// Persists only the file, as POSIX guarantees. Its name needs an fsync of its directory.
-    #[default]
-    Strict,
-    /// Also persists all earlier directory entries.
-    Ordered,
 }
 
 /// How the history is recorded.
@@ -367,8 +361,7 @@ impl Default for Plan {
             sandbox: SandboxMode::Auto,
             disk_faults: false,
             stacks: false,
-            disk: DiskKind::Strict,
-            exact_disk: None,
+            disk: DiskModel::Strict,
             history_format: HistoryFormat::Jsonl,
             network: NetworkPlan::default(),
             system: SystemPlan::default(),
@@ -469,7 +462,7 @@ impl Plan {
     }
 
     pub(crate) fn parse(text: &str) -> Result<Self, PlanError> {
-        let mut plan: Plan = parse::toml(text)?;
+        let mut plan: Plan = parse::toml(&crate::migrate::plan(text))?;
         let unsealed = plan.unseal(&|_| None);
         unsealed.map_err(|why| PlanError::new(why.to_string()))?;
         Ok(plan)

@@ -11,11 +11,11 @@ use systems::parse;
 use workloads::{Workload, kinds};
 
 use super::accepted::Accepted;
-use super::disks::DiskModel;
 use super::format::Plan;
 use super::options::{PlanArgs, RunArgs, overlay, set};
 use super::origin::Origin;
 use super::{PlanError, for_maelstrom, scenarios, versions};
+use faults::target::DiskModel;
 
 impl Plan {
     /// Builds a plan from the options, filling in defaults and generating the schedule.
@@ -68,7 +68,7 @@ impl Plan {
         if !from_file {
             plan.follow_declared_disk();
         }
-        plan.set_disk_model(args.disk.unwrap_or(plan.disk_model()));
+        plan.disk = args.disk.unwrap_or(plan.disk);
         super::explored::narrow(&mut plan);
         exclude_kinds(&mut plan)?;
         set(&mut plan.seed, args.seed);
@@ -151,7 +151,7 @@ impl Plan {
             && self.images.is_none()
         {
             self.disk_faults = false;
-            self.set_disk_model(DiskModel::default());
+            self.disk = DiskModel::default();
             self.faults.kinds.retain(|kind, _| !kind.needs_disk());
         }
     }

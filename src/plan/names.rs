@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use checkers::analyses::IsolationModel;
+use checkers::analyses::Consistency;
 use checkers::models::ModelKind;
 use faults::Name;
 use faults::schedule::{Condition, Sign};
@@ -44,7 +44,7 @@ fn validate_mix(plan: &Plan) -> Result<(), PlanError> {
 fn validate_transactions(plan: &Plan, origin: Origin) -> Result<(), PlanError> {
     let (models, drawn) = (&plan.check.consistency, &plan.workload.transactions);
     for model in models {
-        IsolationModel::from_str(model).map_err(|error| PlanError::new(error.to_string()))?;
+        Consistency::from_str(model).map_err(|error| PlanError::new(error.to_string()))?;
     }
     drawn.validate().map_err(|why| {
         PlanError::new(format!("{}: {why}", origin.name("workload.transactions")))

@@ -11,13 +11,13 @@ use faults::Profile;
 use faults::kinds::Kind;
 
 use super::accepted::Accepted;
-use super::disks::DiskModel;
 use super::drivers::{self, TestArgs};
 use super::format::{FaultPlan, Plan};
 use super::model_program::ModelProgram;
 use super::{HistoryFormat, NetworkBackend, PlanError, SandboxMode, versions};
 use crate::options::{LimitArgs, OutputArgs, StoreArgs};
 use crate::units::{size_bytes, size_mib, time_ms};
+use faults::target::DiskModel;
 pub use transactions::TransactionArgs;
 
 /// `run`.

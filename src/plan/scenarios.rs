@@ -4,9 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use faults::kinds::{CrashKind, Family, Kind, Point};
-use faults::scenario::{
-    Combination, Load, Offer, Scenario, ScenarioFile, Scene, Staging, State, Traits,
-};
+use faults::scenario::{Load, Offer, Scenario, ScenarioFile, Scene, Staging, State, Traits};
 use faults::schedule::{Draw, DrawError, Event, Schedule};
 use faults::target::Purpose;
 use faults::{Profile, Timing};
@@ -61,9 +59,6 @@ pub struct ScenarioPlan {
     /// The system's commands.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub commands: Vec<Offer>,
-    /// The generated scenarios to begin with. Only the plans of earlier releases have any.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) combinations: Vec<Combination>,
     /// The user's scenarios.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) files: Vec<ScenarioFile>,
@@ -93,7 +88,6 @@ impl ScenarioPlan {
             failpoints: Vec::new(),
             patience: BTreeMap::new(),
             commands: Vec::new(),
-            combinations: Vec::new(),
             files: Vec::new(),
             load: None,
             extra_kinds: Vec::new(),
@@ -134,7 +128,6 @@ impl ScenarioPlan {
         staging.points = &self.points;
         staging.failpoints = &self.failpoints;
         staging.commands = &self.commands;
-        staging.combinations = &self.combinations;
         staging.traits = plan.traits();
         staging.files = &self.files;
         staging.extra_kinds = &self.extra_kinds;

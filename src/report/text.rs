@@ -22,10 +22,10 @@ use crate::notes::groups::Declared;
 use crate::notes::setup::{Disk, OffChecks};
 use crate::notes::versions::{VersionSpan, told, versions};
 use crate::notice::UnavailableFault;
-use crate::plan::disks::DiskModel;
 use crate::plan::lacks::checks::OffCheck;
 use crate::terminal::{hanging, harmless, one_line, one_message};
 use crate::units::{amount, listed};
+use faults::target::DiskModel;
 
 /// Run metadata for the report. Empty if a history was checked without a run.
 #[derive(Debug, Default)]

@@ -43,7 +43,7 @@ pub(crate) use detours::Detour;
 pub(crate) use doubt::Doubt;
 pub use failure::Failure;
 pub(crate) use generator::PlanGenerator;
-pub(crate) use problem::{PLANS_FOLDER, Problem, Status};
+pub(crate) use problem::{Inherited, PLANS_FOLDER, Problem, Status};
 pub use reach::Reach;
 pub(crate) use runs::{Campaign, Job, Progress, Rules, is_suspect};
 pub use shard::Shard;

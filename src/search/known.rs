@@ -3,8 +3,8 @@
 //!
 //! These runs validate the harness: it must find known bugs to be trusted with unknown ones.
 
+mod listing;
 mod package;
-mod rows;
 mod table;
 
 use std::path::Path;
@@ -13,14 +13,18 @@ use basics::{Context, Error, Result};
 use checkers::Verdict;
 use checkers::results::Check;
 
-use super::recipe::{self, Finding, Recipe, Status};
+use serde_json::{Value as Json, json};
+
+use super::recipe::rows::Row;
+use super::recipe::{self, Finding, Recipe, Searched, Status};
 use crate::interrupt::Interrupt;
 use crate::judge::outcome::Outcome;
 use crate::plan::format::SystemPlan;
 use crate::plan::{PlanError, programs};
+use crate::report::progress::inform;
 use crate::store::StoreError;
+pub use listing::render_list;
 use package::{Package, expand_home};
-pub use rows::{Listed, Row, render, render_junit, render_list};
 pub use table::{Behaviour, Expect, Table};
 
 /// The configuration for reproducing known behaviours.
@@ -48,21 +52,45 @@ pub(crate) fn run(
     search: &Search<'_>,
     binary: Option<&Path>,
     interrupt: &Interrupt,
-    on_row: &mut dyn FnMut(&Row),
 ) -> Result<Vec<Row>, StoreError> {
     let all = search.behaviours;
     let begin = |at: usize| match binary.map_or_else(|| all[at].find_program(), |_| Ok(())) {
         Ok(()) => Ok(recipe_for(search, all[at], binary).begin(Status::Stopped)),
         Err(error) => Err(Finding::new(Status::Unavailable, error)),
     };
-    let mut rows = Vec::new();
-    let ended = &mut |at: usize, searched| {
-        let row = Row::new(all[at], searched);
-        on_row(&row);
-        rows.push(row);
+    let ended = &mut |at: usize, searched: Searched| {
+        let row = Row {
+            name: all[at].name.clone(),
+            class: format!("{}.known", all[at].system),
+            expected: all[at].expect.name(),
+            label: searched.finding.status.name(),
+            searched,
+        };
+        inform(format_args!("{row}"));
+        row
     };
-    recipe::side_by_side(all.len(), 1, search.folder, interrupt, &begin, ended)?;
-    Ok(rows)
+    recipe::side_by_side(all.len(), 1, search.folder, interrupt, &begin, ended)
+}
+
+/// Returns the result for a behaviour as JSON.
+pub(crate) fn to_json(known: &Behaviour, row: &Row) -> Json {
+    let Searched {
+        finding,
+        runs,
+        elapsed_ms,
+        ..
+    } = &row.searched;
+    known.with_fields([
+        ("status", json!(finding.status)),
+        (
+            "reason",
+            json!(finding.reason.as_deref().unwrap_or_default()),
+        ),
+        ("seed", json!(row.last().map(|run| run.seed))),
+        ("made", json!(runs)),
+        ("elapsed_ms", json!(elapsed_ms)),
+        ("folder", json!(row.folder().map(Path::to_string_lossy))),
+    ])
 }
 
 /// Returns a recipe as a schedule file. Its comments have the command of the first run.

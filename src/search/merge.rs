@@ -119,7 +119,6 @@ pub(crate) fn join(mut parts: Vec<Summary>) -> Summary {
         all.cells.extend(part.cells);
         all.runs.extend(part.runs);
         all.remarks.extend(part.remarks);
-        all.note(part.failures);
         all.inherit(part.inherited);
         all.explain_percent = all.explain_percent.max(part.explain_percent);
         for (cell, inside) in &part.inside {

@@ -1,6 +1,8 @@
 //! Searches whose result is known in advance: a recipe runs seed after seed until it shows its
 //! violation, or for as long as it shows none.
 
+pub(crate) mod rows;
+
 use std::ops::Range;
 use std::path::Path;
 use std::time::Instant;
@@ -131,15 +133,17 @@ pub(crate) trait Search {
 /// A search, or why it cannot begin.
 pub(crate) type Begun<'a> = Result<Box<dyn Search + 'a>, Finding>;
 
-/// Makes `count` searches, `jobs` at a time. `begin` and `ended` get each search's index.
-pub(crate) fn side_by_side<'a>(
+/// Makes `count` searches, `jobs` at a time, and returns their rows in order. `begin` and `ended` get each search's index.
+pub(crate) fn side_by_side<'a, T>(
     count: usize,
     jobs: u64,
     store: &Path,
     interrupt: &Interrupt,
     begin: &dyn Fn(usize) -> Begun<'a>,
-    ended: &mut dyn FnMut(usize, Searched),
-) -> Result<(), StoreError> {
+    ended: &mut dyn FnMut(usize, Searched) -> T,
+) -> Result<Vec<T>, StoreError> {
+    let mut rows = std::collections::BTreeMap::new();
+    let mut ended = |at, searched| drop(rows.insert(at, ended(at, searched)));
     let mut runner: Runner<(usize, Box<dyn Search + 'a>)> = Runner::new(store, jobs, interrupt);
     let mut waiting = 0..count;
     loop {
@@ -157,7 +161,7 @@ pub(crate) fn side_by_side<'a>(
             search.record(run?)?;
             (at, search)
         } else {
-            return Ok(());
+            return Ok(rows.into_values().collect());
         };
         match runner.has_room().then(|| search.next_plan()).flatten() {
             Some(plan) => runner.start((at, search), plan.into()),

@@ -8,7 +8,7 @@ use faults::evidence::DiskHits;
 use faults::kinds::{Action, Kind, Point};
 use faults::scenario::{Combination, Scenario, State};
 use faults::target::Census;
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 
 use crate::exit::Exit;
 use crate::judge::coverage::aims::{Aims, Played};
@@ -40,8 +40,7 @@ use crate::symptom::Fingerprint;
 pub(crate) const DISK_CONTROLS: u64 = 2;
 
 /// The result of one run.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct RunSummary {
     /// The run's place in the campaign over all shards, from 1.
     #[serde(default)]
@@ -70,7 +69,7 @@ pub struct RunSummary {
     /// The generated ones whose activity and faults the history shows.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) combinations: Vec<Combination>,
-    /// How often the leader changed, unless an earlier release made the run.
+    /// How often the leader changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) elections: Option<u64>,
     /// Its scenes, for the campaign that made it to learn from.
@@ -83,7 +82,6 @@ pub struct RunSummary {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub unshown: BTreeMap<State, String>,
     /// The verdict.
-    #[serde(deserialize_with = "verdict")]
     pub verdict: Verdict,
     /// The pattern and cause of an invalid run.
     pub signature: Option<Signature>,
@@ -128,7 +126,7 @@ pub struct RunSummary {
     pub(crate) crashes: Vec<CrashCount>,
     /// How many operations were recorded.
     pub operations: u64,
-    /// When the run began, unless an earlier release made it.
+    /// When the run began.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub began: Option<String>,
     /// The total time of the run, in milliseconds.
@@ -141,13 +139,16 @@ pub struct RunSummary {
     /// The text report, unless the run is valid.
     #[serde(skip)]
     pub text: Option<String>,
+    /// How many replays of its plan were invalid.
+    #[serde(skip)]
+    pub replays: Rate,
     /// The number of operations in the counterexample.
     #[serde(skip)]
     pub counterexample_operations: Option<usize>,
     /// Whether other seeds would fail alike, as when this machine lacks a requested capability.
     #[serde(skip)]
     pub is_refused: bool,
-    /// What the history of an invalid run shows, unless an earlier release made the run.
+    /// What the history of an invalid run shows.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) diagnosis: Option<Diagnosis>,
     /// Its other violations.
@@ -159,7 +160,7 @@ pub struct RunSummary {
     /// The operations that such a run made, and that its workload can do without.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) optional_operations: BTreeSet<String>,
-    /// The conditions that it went through, unless an earlier release made the run.
+    /// The conditions that it went through.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) stages: BTreeSet<Stage>,
     /// What it went without, to get past its campaign's frequent problems.
@@ -214,76 +215,6 @@ pub(crate) struct Study {
     /// Whether it was taken up again, from the run of its first minimal plan.
     pub was_resumed: bool,
     pub elapsed_ms: u64,
-}
-
-pub(super) fn verdict<'de, D: Deserializer<'de>>(from: D) -> Result<Verdict, D::Error> {
-    let name = String::deserialize(from)?;
-    let found = [Verdict::Valid, Verdict::Unknown, Verdict::Invalid]
-        .into_iter()
-        .find(|it| it.as_str() == name);
-    found.ok_or_else(|| serde::de::Error::custom(format!("{name:?} is not a verdict")))
-}
-
-impl Default for RunSummary {
-    fn default() -> Self {
-        RunSummary {
-            number: 0,
-            cell: String::new(),
-            seed: 0,
-            signature: None,
-            load_percent: None,
-            interrupted: false,
-            exercised: Vec::new(),
-            file_operations: Census::new(),
-            crash_points: BTreeMap::new(),
-            images: None,
-            system: String::new(),
-            workload: String::new(),
-            settings: String::new(),
-            scenarios: Vec::new(),
-            reached: Vec::new(),
-            custom: Vec::new(),
-            combinations: Vec::new(),
-            elections: None,
-            played: Vec::new(),
-            states: BTreeMap::new(),
-            unshown: BTreeMap::new(),
-            verdict: Verdict::Unknown,
-            reason: None,
-            failure: None,
-            unavailable: Vec::new(),
-            lacking: Vec::new(),
-            lacking_besides_overlap: None,
-            obligations: Vec::new(),
-            checks_off: Vec::new(),
-            crashes: Vec::new(),
-            operations: 0,
-            began: None,
-            elapsed_ms: 0,
-            start_processor_ms: None,
-            folder: None,
-            text: None,
-            counterexample_operations: None,
-            is_refused: false,
-            diagnosis: None,
-            also: BTreeSet::new(),
-            had: BTreeSet::new(),
-            optional_operations: BTreeSet::new(),
-            stages: BTreeSet::new(),
-            detours: BTreeSet::new(),
-            showed_set_aside: false,
-            passes_on_ext4: None,
-            doubt: None,
-            is_suspect: false,
-            study: None,
-            reserved_ms: None,
-            plan: None,
-            reproduces: None,
-            accepted: BTreeSet::new(),
-            inside: Inside::default(),
-            cluster_states: BTreeSet::new(),
-        }
-    }
 }
 
 impl RunSummary {
@@ -386,8 +317,7 @@ impl RunSummary {
             .map_or("", String::as_str)
     }
 
-    /// Returns each scenario that started, and whether it reached its state. The runs of earlier
-    /// releases have none.
+    /// Returns each scenario that started, and whether it reached its state.
     pub(crate) fn scenes(&self) -> impl Iterator<Item = (Scenario, bool)> {
         (self.scenarios.iter().copied()).zip(self.reached.iter().copied())
     }
@@ -409,6 +339,10 @@ impl RunSummary {
                 .as_ref()
                 .map_or_else(|| signature.fingerprint(), Diagnosis::fingerprint),
         )
+    }
+
+    pub fn has(&self, signature: &Signature) -> bool {
+        self.signature.as_ref() == Some(signature)
     }
 
     pub(crate) fn explanation(&self) -> Option<&Explanation> {

@@ -1,4 +1,4 @@
-//! The released name of a failure, for `failures` in JSON and for JUnit. One bug has many.
+//! The name of an invalid run in JSON, derived from its diagnosis. One bug has many.
 
 use std::fmt;
 
@@ -25,7 +25,7 @@ pub struct Signature {
     /// What the clients saw: a pattern such as `stale read`, or the violated check and its anomaly.
     /// A failed assertion has its message here, and a failed test its name.
     pub pattern: String,
-    /// The name of the first [cause](crate::judge::diagnosis::Cause).
+    /// The name of its entry in `causes`.
     pub cause: String,
 }
 
@@ -60,7 +60,7 @@ impl Signature {
         }
     }
 
-    /// Returns what this says about a run that has no diagnosis, since an earlier release stored it.
+    /// Returns what this says about a run that has no diagnosis.
     pub(crate) fn fingerprint(&self) -> Fingerprint {
         use SymptomKind::*;
         let invariant = match &*self.cause {

@@ -4,20 +4,21 @@
 //! Detection is probabilistic because it depends on how processes interleave.
 
 mod drawn;
-mod rows;
 
-use std::collections::BTreeMap;
 use std::path::Path;
 
 use checkers::Verdict;
 use checkers::results::Check;
 use raft_kv::Bug;
 
-use super::recipe::{self, Finding, Recipe};
+use serde_json::{Value as Json, json};
+
+use super::recipe::rows::Row;
+use super::recipe::{self, Finding, Recipe, Searched, Status};
 use crate::interrupt::Interrupt;
 use crate::judge::outcome::Outcome;
+use crate::report::progress::inform;
 use crate::store::StoreError;
-pub use rows::{Row, exit, render, render_junit};
 
 /// The configuration of a bug search.
 #[derive(Debug)]
@@ -34,6 +35,8 @@ pub struct Zoo<'a> {
     pub time_ms: u64,
     /// The parent of the run folders. Runs with findings are kept.
     pub folder: &'a Path,
+    /// How to search.
+    pub method: Method,
 }
 
 /// The search method.
@@ -47,35 +50,69 @@ pub enum Method {
     DrawnFixed,
 }
 
-/// Searches for each bug with `method`, `jobs` bugs at a time. Returns rows in the bugs' order.
+/// Searches for each bug, `jobs` bugs at a time. Returns rows in the bugs' order.
 /// `options` are further options of `run`.
 ///
 /// # Errors
 /// Fails if a run folder cannot be created or removed.
 pub(crate) fn search(
     zoo: &Zoo<'_>,
-    method: Method,
     options: &[String],
     jobs: u64,
     interrupt: &Interrupt,
-    on_row: &mut dyn FnMut(&Row),
 ) -> Result<Vec<Row>, StoreError> {
-    let begin = |at: usize| match method {
+    let begin = |at: usize| match zoo.method {
         Method::Recipes => {
             let mut recipe = recipe_for(zoo, zoo.bugs[at]);
             recipe.options.extend_from_slice(options);
-            Ok(recipe.begin(recipe::Status::NotAsKnown))
+            Ok(recipe.begin(Status::NotAsKnown))
         }
-        _ => drawn::begin(zoo, zoo.bugs[at], method == Method::DrawnFixed, options),
+        _ => drawn::begin(zoo, zoo.bugs[at], zoo.method == Method::DrawnFixed, options),
     };
-    let mut rows = BTreeMap::new();
-    let ended = &mut |at: usize, searched| {
-        let row = Row::new(zoo.bugs[at], method, zoo.correct, searched);
-        on_row(&row);
-        rows.insert(at, row);
+    let ended = &mut |at: usize, searched: Searched| {
+        let row = Row {
+            name: zoo.bugs[at].name().to_owned(),
+            class: "raft-kv.zoo".to_owned(),
+            expected: if zoo.correct { "valid" } else { "invalid" },
+            label: match (searched.finding.status, zoo.correct) {
+                (Status::AsKnown, false) => "found",
+                (Status::NotAsKnown, false) => "MISSED",
+                (Status::AsKnown, true) => "not blamed",
+                (Status::NotAsKnown, true) => "BLAMED",
+                (other, _) => other.name(),
+            },
+            searched,
+        };
+        inform(format_args!("{row}"));
+        row
     };
-    recipe::side_by_side(zoo.bugs.len(), jobs, zoo.folder, interrupt, &begin, ended)?;
-    Ok(rows.into_values().collect())
+    recipe::side_by_side(zoo.bugs.len(), jobs, zoo.folder, interrupt, &begin, ended)
+}
+
+/// Returns the result for a bug as JSON.
+pub(crate) fn to_json(zoo: &Zoo<'_>, bug: Bug, row: &Row) -> Json {
+    let (options, schedule) = match zoo.method {
+        Method::Recipes => (bug.recipe().options, bug.recipe().schedule),
+        Method::Drawn | Method::DrawnFixed => (bug.topic(), ""),
+    };
+    let evidence = row.last().filter(|run| run.folder.is_some());
+    let mut fields = json!({
+        "bug": bug.name(),
+        "breaks": bug.breaks().name(),
+        "source": bug.source(),
+        "options": options,
+        "status": row.label.to_lowercase().replace(' ', "-"),
+        "reason": row.searched.finding.reason,
+        "seed": evidence.map(|run| run.seed),
+        "runs": row.searched.runs,
+        "elapsed_ms": row.searched.elapsed_ms,
+        "counterexample_operations": evidence.and_then(|run| run.counterexample_operations),
+        "folder": row.folder().map(Path::to_string_lossy),
+    });
+    if !schedule.is_empty() {
+        fields["schedule"] = schedule.into();
+    }
+    fields
 }
 
 fn recipe_for(zoo: &Zoo<'_>, bug: Bug) -> Recipe<'static> {
@@ -110,8 +147,8 @@ fn judge(outcome: &Outcome, bug: Bug) -> Finding {
             && names_any(check, bug.anomalies())
     });
     let (status, reason) = match found {
-        Some(check) => (recipe::Status::AsKnown, check.reason.clone()),
-        None => (recipe::Status::NotAsKnown, reason_of(outcome)),
+        Some(check) => (Status::AsKnown, check.reason.clone()),
+        None => (Status::NotAsKnown, reason_of(outcome)),
     };
     Finding { status, reason }
 }
@@ -120,8 +157,8 @@ fn judge(outcome: &Outcome, bug: Bug) -> Finding {
 fn judge_correct(outcome: &Outcome) -> Finding {
     Finding {
         status: match outcome.verdict() {
-            Verdict::Invalid => recipe::Status::NotAsKnown,
-            _ => recipe::Status::AsKnown,
+            Verdict::Invalid => Status::NotAsKnown,
+            _ => Status::AsKnown,
         },
         reason: reason_of(outcome),
     }
@@ -139,9 +176,7 @@ fn names_any(check: &Check, anomalies: &[&str]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::rows::Status;
     use super::*;
-    use crate::exit::Exit;
 
     #[test]
     fn every_recipe_is_a_run_with_its_bug() {
@@ -152,6 +187,7 @@ mod tests {
             seeds_max: 1,
             time_ms: 1,
             folder: Path::new(""),
+            method: Method::Recipes,
         };
         for bug in Bug::ALL {
             let recipe = recipe_for(&zoo, bug);
@@ -159,37 +195,5 @@ mod tests {
             assert_eq!(plan.system.bugs, [bug.name()]);
             assert!(recipe.schedule.is_empty() || plan.faults.explicit, "{bug}");
         }
-    }
-
-    #[test]
-    fn success_requires_every_bug_to_be_found() {
-        let row = |status| Row {
-            bug: "stale-read",
-            breaks: "",
-            source: "",
-            options: "",
-            schedule: None,
-            status,
-            reason: None,
-            seed: None,
-            runs: 1,
-            elapsed_ms: 1,
-            counterexample_operations: None,
-            folder: None,
-            text: None,
-        };
-        let exit_of = |statuses: &[Status]| {
-            let rows: Vec<Row> = statuses.iter().map(|status| row(*status)).collect();
-            exit(&rows, statuses.len())
-        };
-        use Status::{Blamed, Failed, Found, Missed, NotBlamed, Stopped, Unavailable};
-        assert_eq!(exit_of(&[Found, Found]), Exit::Valid);
-        assert_eq!(exit_of(&[Found, Unavailable]), Exit::Undecided);
-        assert_eq!(exit_of(&[Found, Stopped]), Exit::Undecided);
-        assert_eq!(exit_of(&[Unavailable, Failed]), Exit::NotRun);
-        assert_eq!(exit_of(&[Failed, Missed]), Exit::Violation);
-        assert_eq!(exit_of(&[NotBlamed, NotBlamed]), Exit::Valid);
-        assert_eq!(exit_of(&[NotBlamed, Blamed]), Exit::Violation);
-        assert_eq!(exit_of(&[]), Exit::NotRun);
     }
 }

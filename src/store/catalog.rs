@@ -100,7 +100,6 @@ impl Entry {
         let may_run = modified("plan.toml").is_some() || stored["unfinished"] == true;
         let (verdict, reason) = match (stored["verdict"].as_str(), text) {
             _ if may_run && is_claimed(path) => ("running", read(PROGRESS_FILE)),
-            // Earlier releases called a campaign valid before its end.
             (Some("valid"), _) if stored["unfinished"] == true => {
                 ("unknown", Some("it has not ended".to_owned()))
             }

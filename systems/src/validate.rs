@@ -422,7 +422,6 @@ impl Definition {
                 format!("{field}.raft-trace"),
                 "the trace answers only `roles.ask`, and needs `[raft]`",
             )),
-            Probe::Absent => Ok(()),
             Probe::Command(words) => validate_words(&format!("{field}.command"), words, fill),
             Probe::Client(_) if self.client.command().is_none() => {
                 let why = "only the client of `[client.program]` takes probes";

@@ -115,27 +115,6 @@ fn the_binary_has_the_manual() {
         .says(&["did you mean `glossary`"]);
 }
 
-#[test]
-fn every_released_page_name_still_prints_its_text() {
-    let released = "built-in-clients built-in-models campaigns certificates checker checks ci \
-                    clients clock-faults compose crash-points deterministic disk-faults docker \
-                    failed-fsync failures faults fields glossary groups guarantees histories \
-                    history-format hosts http inside install jepsen json judging kafka known \
-                    library limits liveness long-runs maelstrom models network-faults nightly \
-                    object-stores options performance raft records replicas report run-folder \
-                    sandbox scenarios schedules starting systems testing tls transactions \
-                    unknown upgrades workloads zoo investigations mutants algorithms";
-    for name in released.split(' ') {
-        whitewater(&["docs", name]).expect(0);
-    }
-    for (name, heading) in [
-        ("docker", "\n## Containers\n"),
-        ("docs/replicas.md#digests", "\n### Digests\n"),
-    ] {
-        whitewater(&["docs", name]).expect(0).says(&[heading]);
-    }
-}
-
 /// Messages and help point to pages by their current names.
 #[test]
 fn every_page_that_a_message_names_exists() {

@@ -2,7 +2,7 @@
 
 use histories::Value;
 
-use super::transactions::{Consistency, IsolationModel};
+use super::transactions::Consistency;
 use crate::limits::{Cancel, Limits};
 use crate::results::Verdict;
 
@@ -17,8 +17,6 @@ pub struct AnalysisContext<'a> {
     /// The index of the event by which the nodes had had time to converge, if it is recorded.
     pub settled_index: Option<u64>,
     /// The models that transactions must all satisfy. With none, they must be strictly serializable.
-    pub isolation: &'a [IsolationModel],
-    /// More such models, from the released list.
     pub consistency: &'a [Consistency],
     /// Resource limits for analyses that search.
     pub limits: &'a Limits,
@@ -45,7 +43,6 @@ impl<'a> AnalysisContext<'a> {
             initial: None,
             linearizable: None,
             settled_index: None,
-            isolation: &[],
             consistency: &[],
             limits,
             cancel,

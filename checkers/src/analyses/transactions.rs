@@ -32,7 +32,6 @@ mod objects;
 mod parse;
 mod reads_from;
 mod registers;
-mod released;
 mod report;
 mod serial;
 mod topological_order;
@@ -52,10 +51,9 @@ use demands::Ruling;
 use graph::Graph;
 use initial::Initial;
 use lists::Lists;
-pub use models::{IsolationModel, UnknownConsistency};
+pub use models::{Consistency, UnknownConsistency};
 use objects::Objects;
 use registers::Registers;
-pub use released::Consistency;
 use report::Report;
 use versions::Versions;
 
@@ -102,8 +100,7 @@ const PATTERNS: Patterns = &[
 
 /// Checks `txn` operations against the requested consistency models.
 fn check(operations: &Operations<'_>, objects: Objects, context: &AnalysisContext<'_>) -> Check {
-    let released = context.consistency.iter().map(|model| (*model).into());
-    let models = released.chain(context.isolation.iter().copied());
+    let models = context.consistency.iter().copied();
     let weaker = Vec::from_iter(models.clone().map(|model| model.bounds().0));
     let mut check = check_against(&weaker, operations, objects, context);
     for model in models {
@@ -127,7 +124,7 @@ fn check(operations: &Operations<'_>, objects: Objects, context: &AnalysisContex
 }
 
 fn check_against(
-    models: &[IsolationModel],
+    models: &[Consistency],
     operations: &Operations<'_>,
     objects: Objects,
     context: &AnalysisContext<'_>,
@@ -157,9 +154,7 @@ fn check_against(
         Objects::Registers => Box::new(Registers::new(&txns, &initial, &mut report)),
     };
     let graph = Graph::new(&txns, versions.hubs(), |add| versions.each_edge(add));
-    // Scripts may read the ranking that comes with a released model.
-    let is_released = |model: &IsolationModel| Consistency::try_from(*model).is_ok();
-    let is_brief = is_long && context.is_foreign && !models.iter().any(is_released);
+    let is_brief = is_long && context.is_foreign && !models.iter().any(|it| it.is_always_ranked());
     let mut decisions =
         Decisions::new(&txns, &graph, &*versions, objects, &budget, report.wanted());
     decisions.decide_all(is_brief, &mut report);

@@ -142,7 +142,7 @@ pub(super) fn order_by_engines<M: Model>(
     }
     // Use the order from the model's monitor if replaying it succeeds.
     let is_late = || budget.check().is_err();
-    if let Some(Monitored::Ordered(order)) = model.monitor_until(&initial, &history, &is_late)
+    if let Some(Monitored::Ordered(order)) = model.monitor(&initial, &history, &is_late)
         && replay(model, &initial, &history, &order) == Replayed::Explains
     {
         return Ok(Some(order.into_iter().map(source).collect()));

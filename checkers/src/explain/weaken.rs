@@ -130,7 +130,7 @@ impl<M: Model> Problem<'_, M> {
         {
             return Some(self.violated_at(None));
         }
-        match model.monitor_until(start, intervals, &|| budget.check().is_err())? {
+        match model.monitor(start, intervals, &|| budget.check().is_err())? {
             Monitored::Linearizable => Some(Decision::Linearizable),
             Monitored::Ordered(order) => {
                 let replayed = replay(model, start, intervals, &order);

@@ -164,7 +164,7 @@ impl<'a, M: Model> Case<'a, M> {
     /// Checks the monitor's verdict and the operations that it blames.
     fn monitor(&self) -> Tried {
         let (model, intervals) = (self.model, &self.intervals);
-        match model.monitor(self.start, intervals)? {
+        match model.monitor(self.start, intervals, &|| false)? {
             Monitored::Ordered(order)
                 if replay(model, self.start, intervals, &order) == Replayed::DoesNot =>
             {

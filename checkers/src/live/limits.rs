@@ -5,14 +5,8 @@
 pub struct LiveLimits {
     /// Steps that a search of one part may take for each of its operations.
     pub nodes_per_return_max: u64,
-    /// Has no effect any more.
-    #[doc(hidden)]
-    pub configurations_max: usize,
     /// The memory limit for retained operations, in bytes.
     pub memory_bytes: u64,
-    /// Has no effect any more.
-    #[doc(hidden)]
-    pub waiting_events_max: usize,
     /// The maximum number of idle parts to retain. Beyond it, the least recently used parts are
     /// evicted. The check gives up on an evicted part that is used again.
     pub resting_parts_max: usize,
@@ -23,9 +17,7 @@ impl Default for LiveLimits {
     fn default() -> Self {
         LiveLimits {
             nodes_per_return_max: 1 << 16,
-            configurations_max: 1 << 12,
             memory_bytes: 256 << 20,
-            waiting_events_max: 1 << 20,
             resting_parts_max: 1 << 12,
         }
     }
@@ -37,17 +29,9 @@ pub enum LiveLimit {
     /// [`LiveLimits::nodes_per_return_max`] was reached.
     #[error("too many possible orders of the pending operations")]
     Work,
-    /// No longer reported.
-    #[doc(hidden)]
-    #[error("too many configurations")]
-    Configurations,
     /// [`LiveLimits::memory_bytes`] was reached.
     #[error("too much memory")]
     Memory,
-    /// No longer reported.
-    #[doc(hidden)]
-    #[error("too many events since the oldest operation under way began")]
-    Waiting,
     /// An operation touches several parts, and some of them were evicted.
     #[error("an operation touches several keys")]
     TiedParts,

@@ -226,16 +226,13 @@ methods! {
     fn register_view(&self, initial: &State, history: &[Interval<Op>]) -> Option<RegisterView> {
         self.0.register_view(initial.typed(), &intervals(history))
     }
-    fn monitor(&self, initial: &State, history: &[Interval<Op>]) -> Option<Monitored> {
-        self.0.monitor(initial.typed(), &intervals(history))
-    }
-    fn monitor_until(
+    fn monitor(
         &self,
         initial: &State,
         history: &[Interval<Op>],
         is_late: &dyn Fn() -> bool,
     ) -> Option<Monitored> {
-        self.0.monitor_until(initial.typed(), &intervals(history), is_late)
+        self.0.monitor(initial.typed(), &intervals(history), is_late)
     }
     fn views(
         &self,

@@ -202,12 +202,8 @@ impl Model for Bank {
         }
     }
 
-    fn monitor(&self, initial: &Balances, history: &[Interval<BankOp>]) -> Option<Monitored> {
-        self.monitor_until(initial, history, &|| false)
-    }
-
     /// Uses reads of all balances to infer which transfers have not taken effect yet.
-    fn monitor_until(
+    fn monitor(
         &self,
         initial: &Balances,
         history: &[Interval<BankOp>],

@@ -204,11 +204,7 @@ impl Model for Counter {
         Some(states.into_iter().collect())
     }
 
-    fn monitor(&self, initial: &i128, history: &[Interval<CounterOp>]) -> Option<Monitored> {
-        self.monitor_until(initial, history, &|| false)
-    }
-
-    fn monitor_until(
+    fn monitor(
         &self,
         initial: &i128,
         history: &[Interval<CounterOp>],

@@ -153,14 +153,6 @@ impl Model for FifoQueue {
         &self,
         initial: &Self::State,
         history: &[Interval<FifoQueueOp>],
-    ) -> Option<Monitored> {
-        self.monitor_until(initial, history, &|| false)
-    }
-
-    fn monitor_until(
-        &self,
-        initial: &Self::State,
-        history: &[Interval<FifoQueueOp>],
         is_late: &dyn Fn() -> bool,
     ) -> Option<Monitored> {
         let moves = |op: &Self::Op| self.moves(op);

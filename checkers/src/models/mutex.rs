@@ -120,7 +120,12 @@ impl Model for Mutex {
         })
     }
 
-    fn monitor(&self, initial: &Option<Owner>, history: &[Interval<MutexOp>]) -> Option<Monitored> {
+    fn monitor(
+        &self,
+        initial: &Option<Owner>,
+        history: &[Interval<MutexOp>],
+        _is_late: &dyn Fn() -> bool,
+    ) -> Option<Monitored> {
         match initial {
             None => mutex::decide(history),
             Some(_) => None,

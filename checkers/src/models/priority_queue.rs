@@ -149,6 +149,7 @@ impl Model for PriorityQueue {
         &self,
         initial: &Arc<[i64]>,
         history: &[Interval<PriorityQueueOp>],
+        _is_late: &dyn Fn() -> bool,
     ) -> Option<Monitored> {
         priority_queue::decide(initial, history, |op| self.moves(op))
     }

@@ -365,7 +365,12 @@ impl Model for Set {
         })
     }
 
-    fn monitor(&self, initial: &Self::State, history: &[Interval<SetOp>]) -> Option<Monitored> {
+    fn monitor(
+        &self,
+        initial: &Self::State,
+        history: &[Interval<SetOp>],
+        _is_late: &dyn Fn() -> bool,
+    ) -> Option<Monitored> {
         let starts_in = |element: &Element| self.is_in(initial, element);
         // The monitor knows the full contents of a set only for the model's initial state.
         initial

@@ -134,11 +134,7 @@ impl Model for Stack {
         Some(state.elements().cloned().collect())
     }
 
-    fn monitor(&self, initial: &Pile, history: &[Interval<StackOp>]) -> Option<Monitored> {
-        self.monitor_until(initial, history, &|| false)
-    }
-
-    fn monitor_until(
+    fn monitor(
         &self,
         initial: &Pile,
         history: &[Interval<StackOp>],

@@ -274,7 +274,12 @@ impl Model for VersionedRegister {
         unobserved
     }
 
-    fn monitor(&self, initial: &Versioned, history: &[Interval<VersionedOp>]) -> Option<Monitored> {
+    fn monitor(
+        &self,
+        initial: &Versioned,
+        history: &[Interval<VersionedOp>],
+        _is_late: &dyn Fn() -> bool,
+    ) -> Option<Monitored> {
         if initial.excluded.is_some() {
             return None;
         }

@@ -30,8 +30,8 @@ pub struct Step {
     pub from: u64,
     /// The transaction that comes after it.
     pub to: u64,
-    /// Why it does. Only an anomaly that was converted from the released type lacks this.
-    pub kind: Option<EdgeKind>,
+    /// Why it does.
+    pub kind: EdgeKind,
     /// The key that shows it, unless the order is one of time.
     #[serde(serialize_with = "json::key")]
     pub key: Option<Value>,

@@ -146,8 +146,8 @@ fn a_cycle_has_its_edges_even_if_a_key_looks_like_two_sentences() {
     edges.sort_by_key(|edge| edge.0);
     let [append, read] = [0, 1].map(|at| history.operations().get(at).invoked.index);
     let expected = [
-        (append, read, Some(EdgeKind::Realtime), None),
-        (read, append, Some(EdgeKind::Rw), Some("a; b".into())),
+        (append, read, EdgeKind::Realtime, None),
+        (read, append, EdgeKind::Rw, Some("a; b".into())),
     ];
     assert_eq!(edges, expected);
     assert_eq!(anomaly.pattern, Some(Pattern::LostWrite));

@@ -17,7 +17,9 @@ use crate::results::findings::Findings;
     PartialOrd,
     Ord,
     Hash,
+    Default,
     Serialize,
+    serde::Deserialize,
     strum::Display,
     strum::IntoStaticStr,
 )]
@@ -27,6 +29,7 @@ pub enum Verdict {
     /// A correct system could have produced it.
     Valid,
     /// The check could not decide, or had nothing to decide. It gives the reason separately.
+    #[default]
     Unknown,
     /// No correct system could have produced it.
     Invalid,

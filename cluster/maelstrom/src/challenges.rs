@@ -21,7 +21,7 @@ use crate::client::{CallError, Client};
 use crate::session::Session;
 use crate::topology::Topology;
 
-/// All Maelstrom workloads. Add new ones at the end, because the first ten are released in order.
+/// All Maelstrom workloads.
 pub const ALL: &[&Challenge] = &[
     &echo::ECHO,
     &sets::BROADCAST,

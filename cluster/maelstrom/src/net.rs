@@ -53,9 +53,6 @@ struct Shared {
     on_exit: OnceLock<cluster::ExitCallback>,
 }
 
-// Each step leaves the state consistent, so a panic only loses a message.
-impl std::panic::RefUnwindSafe for Shared {}
-
 struct State {
     is_over: bool,
     /// The ports of nodes and services.

@@ -5,13 +5,13 @@ use std::sync::mpsc::{Receiver, channel};
 use std::thread;
 use std::time::Duration;
 
-use faults::target::{Census, FileAccess, Harm, Trap};
+use faults::target::{Census, FileAccess, Harm};
 use faults::{DiskRule, Spot, TargetError, Unavailable};
 use histories::Value;
 
 use super::Cluster;
 use super::target::in_plain_mode;
-use crate::disk::{NodeDisk, Rule};
+use crate::disk::NodeDisk;
 use crate::doctor;
 use crate::error::ClusterError;
 use crate::node::running::Node;
@@ -37,7 +37,7 @@ impl faults::Disks for Cluster {
     }
 
     fn impose(&self, node: &str, fault: u64, rule: &DiskRule) -> Result<Value, TargetError> {
-        self.disk(node)?.1.impose(fault, rule.clone().into());
+        self.disk(node)?.1.impose(fault, rule.clone());
         Ok(Value::Nil)
     }
 
@@ -51,11 +51,6 @@ impl faults::Disks for Cluster {
         let (_, disk) = self.disk(node)?;
         disk.damage(path, spots)
             .map_err(|error| TargetError(format!("cannot damage the files of {node}: {error}")))
-    }
-
-    fn set_trap(&self, node: &str, fault: u64, trap: &Trap) -> Result<Value, TargetError> {
-        self.disk(node)?.1.impose(fault, Rule::Trap(trap.clone()));
-        Ok(Value::Nil)
     }
 
     fn has_fired(&self, node: &str, fault: u64) -> Result<bool, TargetError> {

@@ -11,25 +11,20 @@ use super::Cluster;
 use crate::files::empty_data;
 use crate::node::spec::NodeCommand;
 
-/// What a node needs to start again without its data.
-#[derive(Debug, Clone, Default)]
-#[non_exhaustive]
-pub struct Joining {
-    /// Extra arguments of its program, for every later start.
-    pub args: Vec<OsString>,
-    /// The files that it had before its first start, with their texts.
-    pub files: Vec<(PathBuf, String)>,
-}
-
 /// How a node is started after it was emptied, in place of what it was first given.
 #[doc(hidden)]
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct Incarnation {
-    pub joining: Joining,
+    /// Extra arguments of its program, for every later start.
+    pub join_args: Vec<OsString>,
+    /// The files that it had before its first start, with their texts.
+    pub files: Vec<(PathBuf, String)>,
+    /// Its programs.
     pub commands: Vec<NodeCommand>,
     /// The commands of each version, after its name.
     pub versions: Vec<(String, Vec<NodeCommand>)>,
+    /// What runs before its first start.
     pub prepare: Vec<NodeCommand>,
 }
 
@@ -50,33 +45,22 @@ impl Replacements for Cluster {
         Ok(())
     }
 
-    fn empty(&self, name: &str) -> Result<(), TargetError> {
-        let others = self.all().iter().map(|node| node.spec.name.clone());
-        self.empty_among(name, &Vec::from_iter(others.filter(|node| **node != *name)))
-    }
-
-    fn empty_among(&self, name: &str, members: &[Name]) -> Result<(), TargetError> {
+    fn empty(&self, name: &str, members: &[Name]) -> Result<(), TargetError> {
         let failed = |why: String| TargetError(format!("cannot empty {name}: {why}"));
         let node = self.node(name)?;
-        let (joining, prepare) = match (&self.renewal, self.joining.get(name)) {
-            (Some(renewal), _) => {
-                let next = renewal(name, members).map_err(|why| failed(why.to_string()))?;
-                node.restart_with(next.commands);
-                node.versions.lock().renew(next.versions);
-                (next.joining, next.prepare)
-            }
-            (None, Some(joining)) => (joining.clone(), node.spec.prepare.clone()),
-            (None, None) => return Err(failed("it has no way to join".to_owned())),
-        };
+        let renewal = (self.renewal.as_ref()).ok_or_else(faults::target::no_replacements)?;
+        let next = renewal(name, members).map_err(|why| failed(why.to_string()))?;
+        node.restart_with(next.commands);
+        node.versions.lock().renew(next.versions);
         node.kill()?;
-        let renew = || renew(&node.spec.data_dir, &joining.files);
+        let renew = || renew(&node.spec.data_dir, &next.files);
         let renewed = match node.disk() {
             Some(disk) => disk.rewrite(renew),
             None => renew(),
         };
         renewed.map_err(|error| failed(error.to_string()))?;
-        node.join_with(joining.args);
-        Ok(node.prepare_with(prepare)?)
+        node.join_with(next.join_args);
+        Ok(node.prepare_with(next.prepare)?)
     }
 
     fn becomes_ready(&self, node: &str, limit_ms: u64) -> bool {

@@ -94,7 +94,7 @@ impl Target for Cluster {
     }
 
     fn replacements(&self) -> Result<&dyn Replacements, Unavailable> {
-        match self.joining.is_empty() && self.renewal.is_none() {
+        match self.renewal.is_none() {
             true => Err(no_replacements()),
             false => Ok(self),
         }

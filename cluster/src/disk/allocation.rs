@@ -8,11 +8,11 @@ use std::ops::Range;
 
 use rangemap::RangeSet;
 
-use super::durability::Model;
 use super::files::Files;
 use super::journal::Ino;
 use super::recording::Edit;
 use super::unsynced::{PAGE_BYTES, Route, whole_pages};
+use faults::target::DiskModel;
 
 /// Which blocks a file has, as ranges of bytes.
 #[derive(Debug, Default)]
@@ -42,7 +42,11 @@ pub(super) struct Flush {
 impl Files {
     /// Notes what happens to a range of a file that had `size` bytes.
     pub(super) fn note_blocks(&mut self, ino: Ino, size: u64, range: Range<u64>, what: Blocks) {
-        let Some(inode) = self.tree.inode(ino).filter(|_| self.model == Model::Ext4) else {
+        let Some(inode) = self
+            .tree
+            .inode(ino)
+            .filter(|_| self.model == DiskModel::Ext4)
+        else {
             return;
         };
         let file = inode.allocation.get_or_insert_with(|| Allocation {

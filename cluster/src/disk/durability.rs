@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use faults::target::DiskModel;
 use nix::errno::Errno;
 use serde::{Deserialize, Serialize};
 
@@ -18,17 +19,6 @@ const CHANGES_BESIDE_DSYNC_MAX: usize = 1_024;
 
 /// The resolution of modification times, in a kernel with the usual 250 ticks a second.
 const TICK_MS: u128 = 4;
-
-/// What a disk guarantees about directory changes.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Model {
-    /// They are durable once their directory is synced.
-    Strict,
-    /// They are durable once anything is synced.
-    Ordered,
-    /// They share a journal with the lengths of files. A sync commits it only as far as it needs to.
-    Ext4,
-}
 
 /// What a sync is to make durable.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
@@ -87,7 +77,7 @@ impl Files {
         if self.tree.kind(ino)? != FileKind::Directory {
             return self.sync_part(ino, 0..u64::MAX, true);
         }
-        if self.model == Model::Strict {
+        if self.model == DiskModel::Strict {
             let durable = self.journal.commit(ino);
             self.made_durable(durable);
         } else {
@@ -97,7 +87,7 @@ impl Files {
     }
 
     fn sync_part(&mut self, ino: Ino, range: Range<u64>, has_inode: bool) -> Result<(), Errno> {
-        let is_ext4 = self.model == Model::Ext4;
+        let is_ext4 = self.model == DiskModel::Ext4;
         if is_ext4 {
             self.note_writeback(ino, &range);
             let inode = self.tree.inode(ino).ok_or(Errno::ESTALE)?;
@@ -105,7 +95,7 @@ impl Files {
             let changed_at = if has_inode { inode.changed_at } else { 0 };
             let number = inode.made_at.max(resized_at).max(changed_at);
             self.commit_journal(number);
-        } else if self.model == Model::Ordered {
+        } else if self.model == DiskModel::Ordered {
             self.sync_names();
         }
         if !self.unsynced.contains_key(&ino) {
@@ -113,17 +103,11 @@ impl Files {
         }
         let size = self.size(ino)?;
         self.update_unsynced(ino, |unsynced| {
-            let is_whole = range.end == u64::MAX
-                || unsynced.len() > CHANGES_BESIDE_DSYNC_MAX
-                || !is_ext4 && unsynced.has_failed();
+            let is_whole = range.end == u64::MAX || unsynced.len() > CHANGES_BESIDE_DSYNC_MAX;
             if is_whole {
                 return unsynced.commit(size);
             }
             unsynced.commit_range(range.start..range.end.min(size));
-            if !is_ext4 {
-                // Stored plans for these models count on a power loss that keeps the rest of the file.
-                unsynced.spare(size);
-            }
         });
         Ok(())
     }
@@ -139,7 +123,7 @@ impl Files {
         let durable = self.journal.take_up_to(number);
         self.made_durable(durable);
         self.commit_flushes(number);
-        if self.model == Model::Ext4 && self.truncated_at.min(number) > self.committed_at {
+        if self.model == DiskModel::Ext4 && self.truncated_at.min(number) > self.committed_at {
             for ino in Vec::from_iter(self.unsynced.keys().copied()) {
                 self.update_unsynced(ino, |unsynced| unsynced.commit_truncations(number));
             }
@@ -169,7 +153,7 @@ impl Files {
 
     /// Notes that a file is written now. ext4 changes its inode for that at most once in each tick.
     pub fn update_modification_time(&mut self, ino: Ino) {
-        if self.model == Model::Ext4 {
+        if self.model == DiskModel::Ext4 {
             let now = SystemTime::now().duration_since(UNIX_EPOCH);
             let tick = now.unwrap_or_default().as_millis() / TICK_MS;
             let earlier =
@@ -186,7 +170,7 @@ impl Files {
         let has_uncommitted = self.journal.len() > 0
             || self.truncated_at > self.committed_at
             || !self.flushes.is_empty();
-        if self.model == Model::Ext4 && has_uncommitted {
+        if self.model == DiskModel::Ext4 && has_uncommitted {
             self.record(&Edit::Touch(ino), &[]);
             self.note_inode_change(ino);
         }
@@ -218,9 +202,9 @@ impl Files {
         self.sync_names();
     }
 
-    /// Returns whether a power failure without a reordering would lose anything.
+    /// Returns whether a power failure would lose anything.
     pub fn has_unsynced(&self) -> bool {
-        self.unsynced.values().any(Unsynced::is_at_risk) || self.journal.len() > 0
+        self.unsynced.values().any(|it| !it.is_empty()) || self.journal.len() > 0
     }
 
     /// Records a failed fsync. A later fsync writes only the pages that change again.

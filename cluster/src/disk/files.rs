@@ -18,11 +18,11 @@ use nix::fcntl::{PosixFadviseAdvice, posix_fadvise};
 use nix::sys::stat::{Mode as NixMode, SFlag, mknod};
 
 use super::allocation::Flush;
-use super::durability::Model;
 use super::journal::{Change, Ino, Journal};
 use super::recording::{Edit, Recorder};
 use super::tree::{FileKind, KEPT, Tree};
 use super::unsynced::Unsynced;
+use faults::target::DiskModel;
 
 /// The maximum number of unsynced directory changes. Above it all become durable, as the kernel
 /// would make them after a few seconds.
@@ -67,7 +67,7 @@ pub(super) struct Files {
     pub(super) kept_bytes: u64,
     /// How often a memory limit forced a writeback.
     pub(super) written_back: u64,
-    pub(super) model: Model,
+    pub(super) model: DiskModel,
     /// How many writes, truncations and directory changes there have been.
     pub(super) changes: u64,
     /// How many of them came before the last sync of anything.
@@ -105,7 +105,7 @@ impl Files {
             kept_last: 0,
             kept_bytes: 0,
             written_back: 0,
-            model: Model::Strict,
+            model: DiskModel::Strict,
             changes: 0,
             synced_after: 0,
             truncated_at: 0,

@@ -19,7 +19,7 @@ pub use super::recording::RECORDING_BYTES_MAX;
 use super::recording::{Edit, Records};
 use super::replay::Replay;
 use super::tree::{FileKind, KEPT, ROOT};
-use super::unsynced::{SECTOR_BYTES, Torn, Unsynced};
+use super::unsynced::{SECTOR_BYTES, Torn};
 use crate::selection::Selection;
 
 /// What a node did to its files.
@@ -175,7 +175,7 @@ impl Replay {
                     let (ino, length) = (self.ino(ino), record.bytes.len() as u64);
                     let bytes = pending.entry(ino).or_default();
                     let has_earlier =
-                        (self.files.unsynced.get(&ino)).is_some_and(Unsynced::is_at_risk);
+                        (self.files.unsynced.get(&ino)).is_some_and(|it| !it.is_empty());
                     *bytes = length + *bytes * u64::from(has_earlier);
                     tear = tear_of(offset, length, *bytes);
                     shape.take_if(|_| self.files.size(ino) == Ok(0));
@@ -220,7 +220,7 @@ impl Replay {
     fn unsynced_kinds(&self) -> BTreeSet<String> {
         let files = &self.files;
         let named = (files.unsynced.iter())
-            .filter(|(ino, unsynced)| unsynced.is_at_risk() && files.tree.has_name(**ino))
+            .filter(|(ino, unsynced)| !unsynced.is_empty() && files.tree.has_name(**ino))
             .map(|(ino, _)| ino);
         let names = (files.journal.len() > 0).then_some(&ROOT);
         (named.chain(names))

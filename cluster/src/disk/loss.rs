@@ -6,13 +6,13 @@ use std::os::unix::fs::FileExt;
 use faults::evidence::{Losses, NameChange};
 use nix::errno::Errno;
 
-use super::durability::Model;
 use super::files::{Files, errno};
 use super::journal::{Change, Ino, Name};
 use super::recording::Edit;
 use super::sparse::{ZEROS, for_filled_blocks};
 use super::tree::{FileKind, KEPT};
 use super::unsynced::{Content, Reversal, Torn};
+use faults::target::DiskModel;
 
 /// How many files and names evidence lists.
 const LISTED_MAX: usize = 16;
@@ -29,7 +29,7 @@ impl Files {
     /// unsynced writes.
     pub fn lose_unsynced(&mut self, torn: Option<(Ino, Torn)>) -> Result<Losses, Errno> {
         self.record(&Edit::LosePower(torn), &[]);
-        if torn.is_some() && self.model == Model::Ext4 {
+        if torn.is_some() && self.model == DiskModel::Ext4 {
             // The file may get longer, and ext4 commits that after all earlier entries of its journal.
             self.sync_names();
         }

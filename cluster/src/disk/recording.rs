@@ -13,7 +13,7 @@ use std::time::Instant;
 use nix::unistd::{getegid, geteuid};
 use serde::{Deserialize, Serialize};
 
-use super::durability::{Extent, Model};
+use super::durability::Extent;
 use super::files::Files;
 use super::journal::{Ino, Name};
 use super::sparse::for_filled_blocks;
@@ -21,6 +21,7 @@ use super::tree::{FileKind, ROOT};
 use super::unsynced::{Route, Torn};
 use crate::selection::Selection;
 use crate::trace::OrWarn;
+use faults::target::DiskModel;
 
 /// A node's recording stops at this size.
 pub const RECORDING_BYTES_MAX: u64 = 128 << 20;
@@ -58,7 +59,7 @@ pub(super) enum Edit {
     Select(Selection),
     LosePower(Option<(Ino, Torn)>),
     /// All so far is durable. Names the disk's model from now on.
-    Settle(Model),
+    Settle(DiskModel),
     /// The kernel has written back a page that the node had mapped.
     Mapped,
     /// Later changes are missing. Says whether that is for the size of the recording.

@@ -16,13 +16,13 @@ use nix::errno::Errno;
 use rangemap::RangeSet;
 use seeds::{Purpose, Stream};
 
-use super::durability::Model;
 use super::files::Files;
 use super::journal::Ino;
 use super::recording::Edit;
 use super::subsets;
 use super::unsynced::whole_sectors;
 use crate::selection::{Lost, Remnant, Selection};
+use faults::target::DiskModel;
 
 /// A pattern is drawn again if it loses nothing, as when a later write covers the lost one.
 const DRAWS_MAX: usize = 8;
@@ -117,7 +117,7 @@ impl Files {
         };
         let mut stream = Stream::new(draw.seed, Purpose::Services, 0);
         let mut drawn = (0..DRAWS_MAX).map(|_| {
-            let is_in_order = self.model != Model::Strict;
+            let is_in_order = self.model != DiskModel::Strict;
             let lost = subsets::draw(draw, pending, self.changes, is_in_order, &mut stream);
             self.obey_rules(pending, lost)
         });
@@ -152,7 +152,7 @@ impl Files {
             };
             later.bytes.extend(bytes);
             later.has_length |= is_in_journal;
-            if !is_committed && is_in_journal && self.model != Model::Strict {
+            if !is_committed && is_in_journal && self.model != DiskModel::Strict {
                 is_committed = true;
                 let flushes = self.flushes_before(change.number).iter();
                 flushed.extend(flushes.map(|flush| (flush.ino, flush.after)));

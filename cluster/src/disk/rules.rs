@@ -1,6 +1,6 @@
 //! The active faults of a node's disk, and their effect on operations.
 
-use faults::target::{FileAccess, FileOperation, Reordering, Trap};
+use faults::target::{FileAccess, FileOperation, Reordering};
 use faults::{Crash, DiskRule};
 use histories::Value;
 
@@ -12,63 +12,6 @@ const IDLE: &str = "idle";
 /// The active faults, in the order they were imposed.
 #[derive(Debug, Default)]
 pub(super) struct Rules(Vec<Imposed>);
-
-/// What a fault does to a disk.
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Rule {
-    Trap(Trap),
-    Fail { access: FileAccess, once: bool },
-    Slow { access: FileAccess, delay_ms: u64 },
-    Lie(FileAccess),
-    Full,
-}
-
-impl From<DiskRule> for Rule {
-    fn from(rule: DiskRule) -> Self {
-        let fsync = |path| FileAccess::new(FileOperation::Fsync, path);
-        match rule {
-            DiskRule::Crash {
-                operation,
-                path,
-                nth,
-                after,
-                crash,
-            } => Rule::Trap(Trap::new(
-                FileAccess::new(operation, path),
-                nth,
-                after,
-                crash,
-            )),
-            DiskRule::Fail {
-                operation,
-                path,
-                once,
-            } => Rule::Fail {
-                access: FileAccess::new(operation, path),
-                once,
-            },
-            DiskRule::SlowFsync { path, delay_ms } => Rule::Slow {
-                access: fsync(path),
-                delay_ms,
-            },
-            DiskRule::LyingFsync { path } => Rule::Lie(fsync(path)),
-            DiskRule::Full => Rule::Full,
-        }
-    }
-}
-
-impl Rule {
-    /// Returns the operations that it applies to.
-    fn access(&self) -> Option<&FileAccess> {
-        match self {
-            Rule::Trap(Trap { access, .. })
-            | Rule::Fail { access, .. }
-            | Rule::Slow { access, .. }
-            | Rule::Lie(access) => Some(access),
-            Rule::Full => None,
-        }
-    }
-}
 
 /// A crash that is due at an operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -83,7 +26,7 @@ pub(super) struct Sprung {
 #[derive(Debug)]
 struct Imposed {
     fault: u64,
-    rule: Rule,
+    rule: DiskRule,
     /// How many operations matched the rule's kind and path.
     seen: u64,
     /// How many operations a trap has let pass since its nth match.
@@ -113,11 +56,11 @@ pub(super) struct RuleEffect {
 
 impl Rules {
     /// Activates a fault's rule, replacing its previous rule.
-    pub fn impose(&mut self, fault: u64, rule: impl Into<Rule>) {
+    pub fn impose(&mut self, fault: u64, rule: DiskRule) {
         self.lift(fault);
         self.0.push(Imposed {
             fault,
-            rule: rule.into(),
+            rule,
             seen: 0,
             passed: None,
             at: None,
@@ -142,7 +85,7 @@ impl Rules {
             evidence.extend(at);
             let crash = imposed.crash.map(|crash| ("crash".into(), crash));
             evidence.extend(crash);
-            if hits == 0 && imposed.rule == Rule::Full {
+            if hits == 0 && imposed.rule == DiskRule::Full {
                 let why = "nothing that the node did needed space";
                 evidence.push((IDLE.into(), why.into()));
             }
@@ -172,7 +115,7 @@ impl Rules {
             let matched = (imposed.rule.access()).and_then(|it| selects(it, operation, paths));
             imposed.seen += u64::from(matched.is_some());
             let hits = match &imposed.rule {
-                Rule::Trap(trap) if imposed.hits == 0 => {
+                DiskRule::Trap(trap) if imposed.hits == 0 => {
                     imposed.passed = match imposed.passed {
                         None => (matched.is_some() && imposed.seen >= trap.nth).then_some(0),
                         Some(passed) => Some(passed + u64::from(operation != FileOperation::Read)),
@@ -191,22 +134,22 @@ impl Rules {
                     now
                 }
                 _ if matched.is_none() => false,
-                Rule::Fail { once, .. } => {
+                DiskRule::Fail { once, .. } => {
                     let fails = !once || imposed.hits == 0;
                     effect.fails |= fails;
                     fails
                 }
-                Rule::Slow { delay_ms, .. } => {
+                DiskRule::Slow { delay_ms, .. } => {
                     if effect.delay.is_none_or(|(longest, _)| longest < *delay_ms) {
                         effect.delay = Some((*delay_ms, imposed.fault));
                     }
                     true
                 }
-                Rule::Lie(_) => {
+                DiskRule::Lie(_) => {
                     effect.lies = true;
                     true
                 }
-                Rule::Trap(_) | Rule::Full => false,
+                DiskRule::Trap(_) | DiskRule::Full => false,
             };
             imposed.hit(hits, matched.unwrap_or(last));
         }
@@ -219,13 +162,13 @@ impl Rules {
 
     /// Returns whether the disk is full, and if so counts a hit on `path`.
     pub fn refuse_growth(&mut self, path: &str) -> bool {
-        let full = self.0.iter_mut().find(|it| it.rule == Rule::Full);
+        let full = self.0.iter_mut().find(|it| it.rule == DiskRule::Full);
         full.map(|imposed| imposed.hit(true, path)).is_some()
     }
 
     /// Returns whether the disk is full, without counting a hit.
     pub fn is_full(&self) -> bool {
-        self.0.iter().any(|imposed| imposed.rule == Rule::Full)
+        self.0.iter().any(|imposed| imposed.rule == DiskRule::Full)
     }
 }
 
@@ -240,7 +183,7 @@ impl Imposed {
 
 #[cfg(test)]
 mod tests {
-    use faults::DiskOperation;
+    use faults::target::Trap;
 
     use super::*;
 
@@ -270,7 +213,7 @@ mod tests {
         ] {
             let mut trap = Trap::new(access.parse().unwrap(), 1, false, Crash::Kill);
             trap.later = later;
-            rules.impose(fault, Rule::Trap(trap));
+            rules.impose(fault, DiskRule::Trap(trap));
         }
         let steps = "create 1.snap, truncate a, truncate a, fsync a, fsync a, \
                      create 2.snap, read a, write a, unlink 1.snap, create 3.snap";
@@ -282,13 +225,12 @@ mod tests {
     #[test]
     fn a_crash_comes_at_the_nth_operation_that_matches_and_never_again() {
         let mut rules = Rules::default();
-        let rule = DiskRule::Crash {
-            operation: DiskOperation::Rename,
-            path: "*.new".into(),
-            nth: 2,
-            after: true,
-            crash: Crash::PowerLoss,
-        };
+        let rule = DiskRule::Trap(Trap::new(
+            "rename *.new".parse().unwrap(),
+            2,
+            true,
+            Crash::PowerLoss,
+        ));
         rules.impose(7, rule);
         let steps = "rename a.new a, fsync a.new, rename a b, rename a b.new, rename a.new a";
         assert_eq!(crashes(&mut rules, steps), [0, 0, 0, 7, 0]);
@@ -300,20 +242,19 @@ mod tests {
 
     #[test]
     fn faults_that_overlap_add_up() {
-        let fsync = |path: &str, delay_ms| DiskRule::SlowFsync {
-            path: path.into(),
+        let fsync = |path: &str, delay_ms| DiskRule::Slow {
+            access: FileAccess::new(FileOperation::Fsync, path),
             delay_ms,
         };
         let fail = |once| DiskRule::Fail {
-            operation: DiskOperation::Fsync,
-            path: "log".into(),
+            access: "fsync log".parse().unwrap(),
             once,
         };
         let mut rules = Rules::default();
         rules.impose(1, fsync("*", 5));
         rules.impose(2, fsync("log", 9));
         rules.impose(3, fail(true));
-        rules.impose(4, DiskRule::LyingFsync { path: "x".into() });
+        rules.impose(4, DiskRule::Lie("fsync x".parse().unwrap()));
         let first = meet(&mut rules, "fsync log");
         assert_eq!(
             (first.fails, first.delay, first.lies),

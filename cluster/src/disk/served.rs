@@ -27,17 +27,17 @@ use tracing::debug;
 use super::adapter::Adapter;
 use super::census::Activity;
 use super::damage;
-use super::durability::Model;
 use super::files::Files;
 use super::gaps::Gaps;
 use super::gate::{CRASH_LIMIT, Crashing, Shared, State};
 use super::journal::Ino;
 use super::mount;
-use super::rules::{Rule, Rules};
+use super::rules::Rules;
 use super::unsynced::Torn;
 use crate::error::{CallContext, SystemCall};
 use crate::process::namespaces::make_mounts_private;
 use crate::selection::Selection;
+use faults::target::{DiskModel, DiskRule};
 
 /// How long the kernel may take to write back the mapped pages of a dead node.
 const WRITEBACK_LIMIT: Duration = Duration::from_secs(10);
@@ -126,7 +126,7 @@ impl NodeDisk {
     }
 
     /// Makes directory changes durable now, and follows this model from then on.
-    pub fn set_model(&self, model: Model) {
+    pub fn set_model(&self, model: DiskModel) {
         let files = &mut self.shared.state.lock().files;
         files.model = model;
         files.sync_names();
@@ -278,8 +278,8 @@ impl NodeDisk {
     }
 
     /// Activates a fault's rule.
-    pub fn impose(&self, fault: u64, rule: Rule) {
-        let reads = matches!(&rule, Rule::Fail { access, .. }
+    pub fn impose(&self, fault: u64, rule: DiskRule) {
+        let reads = matches!(&rule, DiskRule::Fail { access, .. }
             if access.operation == FileOperation::Read);
         self.shared.state.lock().rules.impose(fault, rule);
         if reads {

@@ -20,15 +20,14 @@ impl Files {
     pub(super) fn telling_patterns(&self, has_sectors: bool) -> Vec<Reordering> {
         let names = self.journal.len();
         let (mut changes, mut groups) = (names, usize::from(names > 0));
-        let (mut has_grown, mut has_spared) = (false, false);
+        let mut has_grown = false;
         for (_, file) in (self.unsynced.iter()).filter(|(ino, _)| self.may_survive(**ino)) {
             (changes, groups) = (changes + file.len(), groups + 1);
             has_grown |= file.has_grown();
-            has_spared |= file.has_spared();
         }
         let patterns = [
             (Reordering::OnlyLast, changes > 1),
-            (Reordering::AllButOne, changes > 1 || has_spared),
+            (Reordering::AllButOne, changes > 1),
             (Reordering::OneFile, groups > 1 && changes > 2),
             (Reordering::LengthOnly, has_grown),
             (Reordering::AllButOneSector, has_sectors),

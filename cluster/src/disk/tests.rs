@@ -19,11 +19,12 @@ use nix::unistd::{getegid, geteuid};
 use proptest::collection::vec;
 use proptest::prelude::*;
 
-use super::durability::{Extent, Model as DiskModel};
+use super::durability::Extent;
 use super::files::{Files, Owner};
 use super::journal::Ino;
 use super::tree::{FileKind, ROOT};
 use super::unsynced::Route;
+use faults::target::DiskModel;
 
 /// An operation. Indexes select among the existing folders and files, and among `NAMES`.
 #[derive(Debug, Clone)]

@@ -27,8 +27,6 @@ pub(super) struct Unsynced {
     /// The file's size after a power failure.
     durable_size: u64,
     changes: Vec<Change>,
-    /// How many of the first changes only a reordering loses, and the file's size after those.
-    spared: Option<(usize, u64)>,
     /// Whether an fsync of the file failed.
     has_failed: bool,
     /// Whether the node changed or synced the file after that.
@@ -129,7 +127,6 @@ impl Unsynced {
         Self {
             durable_size: size,
             changes: Vec::new(),
-            spared: None,
             has_failed: false,
             went_on: false,
         }
@@ -137,25 +134,6 @@ impl Unsynced {
 
     pub fn is_empty(&self) -> bool {
         self.changes.is_empty()
-    }
-
-    /// Lets the changes so far survive any power failure but a reordering. The file has `size` bytes.
-    /// No fsync of it may have failed.
-    pub fn spare(&mut self, size: u64) {
-        self.spared = Some((self.changes.len(), size));
-    }
-
-    pub fn has_spared(&self) -> bool {
-        self.spared.is_some()
-    }
-
-    /// Returns whether a power failure without a reordering would lose anything.
-    pub fn is_at_risk(&self) -> bool {
-        self.changes.len() > self.spared_count()
-    }
-
-    fn spared_count(&self) -> usize {
-        self.spared.map_or(0, |(count, _)| count)
     }
 
     /// Returns whether a failed fsync may have stranded writes.
@@ -224,14 +202,13 @@ impl Unsynced {
         }
         left.retain(|change| change.lost_bytes() > 0);
         self.changes = left;
-        (self.durable_size, self.spared) = (size, None);
+        self.durable_size = size;
     }
 
     /// Records a failed fsync.
     pub fn fail(&mut self) {
         self.has_failed = true;
-        let spared = self.spared_count();
-        for change in &mut self.changes[spared..] {
+        for change in &mut self.changes {
             change.has_failed = true;
         }
     }
@@ -270,10 +247,6 @@ impl Unsynced {
 
     /// Returns the effect of a power failure on the file.
     pub fn revert(mut self, torn: Option<Torn>) -> Reversal {
-        if let Some((count, size)) = self.spared {
-            self.changes.drain(..count);
-            self.durable_size = size;
-        }
         let kept_bytes = torn.map_or(0, |torn| self.keep(torn));
         let mut reversal = Reversal {
             writes: Vec::new(),

@@ -23,7 +23,6 @@ mod tcp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::net::SocketAddr;
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::process::{Command, Stdio};
 use std::sync::{Arc, OnceLock, mpsc};
 use std::thread::{self, JoinHandle};
@@ -102,10 +101,6 @@ pub(crate) struct Relay {
     /// The thread ends when the sender is dropped.
     thread: Option<(oneshot::Sender<()>, JoinHandle<()>)>,
 }
-
-// Each of its changes is made whole under a lock.
-impl UnwindSafe for Relay {}
-impl RefUnwindSafe for Relay {}
 
 /// What the relay's tasks share. A host is known by its index: the nodes, the clients, the controller.
 struct Shared {
@@ -291,9 +286,6 @@ pub(super) struct Gate {
     shared: Arc<Shared>,
     host: usize,
 }
-
-impl UnwindSafe for Gate {}
-impl RefUnwindSafe for Gate {}
 
 impl fmt::Debug for Gate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

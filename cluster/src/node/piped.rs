@@ -124,8 +124,7 @@ impl Program {
             &[NodeCommand {
                 program: spec.program,
                 args: spec.args,
-                env: Vec::new(),
-                user: None,
+                ..Default::default()
             }],
         )?;
         let (orders, their_end) = Orders::pair()?;

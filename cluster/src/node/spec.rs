@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fmt;
 use std::net::Ipv4Addr;
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -35,7 +34,7 @@ pub struct NodeSpec {
 }
 
 /// A program with its arguments and additional environment variables.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NodeCommand {
     /// The program: a path, or a name to be searched for in PATH. [`NodeCommand::own`] runs this
     /// very executable.
@@ -46,6 +45,10 @@ pub struct NodeCommand {
     pub env: Vec<(OsString, OsString)>,
     /// The user to run as, for programs that refuse to run as root.
     pub user: Option<User>,
+    /// Its working folder, if that is not the data folder.
+    pub folder: Option<PathBuf>,
+    /// How long it may take to prepare a node or to tear it down, if not a minute.
+    pub step_limit: Option<Duration>,
 }
 
 /// The numeric user that a program runs as. It takes effect only if root starts the program.
@@ -81,7 +84,7 @@ impl Readiness {
 }
 
 /// Checks whether the node at an address is ready. The error says why not.
-pub type Check = Arc<dyn Fn(Ipv4Addr) -> Result<(), String> + Send + Sync>;
+pub type Check = Arc<dyn Fn(Ipv4Addr) -> basics::Result<()> + Send + Sync>;
 
 /// Gets a node that has just been started, and the way to a host that reaches it. It must not block.
 pub type OnStart = Arc<dyn Fn(&Name, &Entrance) + Send + Sync>;
@@ -102,10 +105,6 @@ pub struct Supervision {
     pub on_overdue: Option<OnOverdue>,
 }
 
-// The released `HostOptions` holds one, and had these traits.
-impl UnwindSafe for Supervision {}
-impl RefUnwindSafe for Supervision {}
-
 impl fmt::Debug for Supervision {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         (f.debug_struct("Supervision")
@@ -114,29 +113,11 @@ impl fmt::Debug for Supervision {
     }
 }
 
-/// Stands among a command's variables for its working folder, since [`NodeCommand`] is released.
-pub(super) const WORKING_DIR: &str = "WHITEWATER_WORKING_DIR";
-/// Likewise for its time limit in milliseconds, if it prepares a node or tears it down.
-const STEP_LIMIT: &str = "WHITEWATER_STEP_LIMIT_MS";
 const STEP_LIMIT_DEFAULT: Duration = Duration::from_secs(60);
 
 impl NodeCommand {
-    /// Sets how long it may take to prepare a node or to tear it down.
-    #[doc(hidden)]
-    pub fn limit_to(&mut self, limit_ms: u64) {
-        self.env
-            .push((STEP_LIMIT.into(), limit_ms.to_string().into()));
-    }
-
     pub(crate) fn limit(&self) -> Duration {
-        let given = self.env.iter().rfind(|(name, _)| name == STEP_LIMIT);
-        let given = given.and_then(|(_, limit_ms)| limit_ms.to_str()?.parse().ok());
-        given.map_or(STEP_LIMIT_DEFAULT, Duration::from_millis)
-    }
-
-    /// Makes the program start in this folder.
-    pub fn start_in(&mut self, folder: impl Into<OsString>) {
-        self.env.push((WORKING_DIR.into(), folder.into()));
+        self.step_limit.unwrap_or(STEP_LIMIT_DEFAULT)
     }
 
     /// Lets the node's init remove from this directory what the node's earlier starts have unpacked.
@@ -150,8 +131,7 @@ impl NodeCommand {
         Self {
             program: PathBuf::from(OWN_EXECUTABLE),
             args: args.into_iter().collect(),
-            env: Vec::new(),
-            user: None,
+            ..Default::default()
         }
     }
 }

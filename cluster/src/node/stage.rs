@@ -18,7 +18,7 @@ use tracing::debug;
 use crate::disk::mount::attach;
 use crate::error::{CallContext, SystemCall};
 use crate::mode::Mode;
-use crate::node::spec::{NodeCommand, User, WORKING_DIR};
+use crate::node::spec::{NodeCommand, User};
 use crate::node::{held_calls, temporary};
 use crate::process::bundled::is_bundled;
 use crate::process::init::{self, Begin, Request};
@@ -50,6 +50,8 @@ const DEPOSIT: &str = "WHITEWATER_INIT_DEPOSIT";
 /// Carries a program's own variables to the init, before its index and their names. Arguments would
 /// show them to every user.
 const OWN_VARIABLE: &str = "WHITEWATER_INIT_ENV_";
+/// Stands among those for its working folder.
+const WORKING_DIR: &str = "WHITEWATER_WORKING_DIR";
 
 /// The command that starts the init of a node with these programs below it.
 pub(crate) fn command(
@@ -95,9 +97,12 @@ pub(crate) fn command(
             .args(&program.args);
     }
     for (at, program) in programs.iter().enumerate() {
+        if let Some(folder) = &program.folder {
+            command.env(format!("{OWN_VARIABLE}{at}_{WORKING_DIR}"), folder);
+        }
         for (name, value) in &program.env {
             command.env(format!("{OWN_VARIABLE}{at}_{}", name.display()), value);
-            if at == 0 && name != WORKING_DIR {
+            if at == 0 {
                 command.env(name, value);
             }
         }

@@ -41,9 +41,6 @@ struct End {
     ended: Condvar,
 }
 
-// The status is written whole or not at all, so a panic cannot tear it.
-impl std::panic::RefUnwindSafe for End {}
-
 impl Watched {
     /// Runs `start` on a new thread, which calls `on_end` once the child is reaped. Also returns
     /// the extra value from `start`. During `start` the child is visible in /proc, even if it exits

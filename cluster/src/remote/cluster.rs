@@ -215,14 +215,6 @@ impl Remote {
         Ok((remote, places))
     }
 
-    /// Starts every node and waits until each is ready and reachable from this machine.
-    ///
-    /// # Errors
-    /// Returns the error of the first node that failed to start.
-    pub fn start(&self, spec: RemoteNodes) -> Result<(), RemoteError> {
-        self.start_with(spec, HostOptions::default())
-    }
-
     /// Returns what the image of a node's container would run.
     pub fn image(&self, node: &str) -> Option<&Image> {
         self.lease.as_ref()?.images.get(node)
@@ -241,11 +233,12 @@ impl Remote {
             .copy(node, from, to)
     }
 
-    /// Starts the nodes of `spec` with further options. Further calls may start other nodes.
+    /// Starts the nodes of `spec`, and waits until each is ready and reachable from this machine.
+    /// Further calls may start other nodes.
     ///
     /// # Errors
-    /// As [`Remote::start`].
-    pub fn start_with(&self, spec: RemoteNodes, options: HostOptions) -> Result<(), RemoteError> {
+    /// Returns the error of the first node that failed to start.
+    pub fn start(&self, spec: RemoteNodes, options: HostOptions) -> Result<(), RemoteError> {
         // All calls have the same options.
         let options = self.options.get_or_init(|| options);
         let on_start = options.supervision.on_start.clone();

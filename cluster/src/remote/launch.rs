@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use basics::Error;
 use faults::Name;
+use faults::target::DiskModel;
 
 use super::error::RemoteError;
 use super::placement::{AddressSet, Map};
@@ -54,11 +54,8 @@ pub struct HostOptions {
     pub programs: ProgramNames,
     /// Whether each node gets a FUSE disk. That needs root.
     pub disk_faults: bool,
-    /// Whether a file's fsync on those disks also makes names durable.
-    pub ordered_disks: bool,
-    /// Whether they guarantee what ext4 does, and no more. This overrides `ordered_disks`.
-    #[doc(hidden)]
-    pub ext4_disks: bool,
+    /// What those disks guarantee.
+    pub disk_model: DiskModel,
     /// Decides what those disks leave to chance.
     pub seed: u64,
     /// Whether the parent of each node's data folder is a new folder outside the agent's.
@@ -123,8 +120,7 @@ pub(super) fn launch(
         prepare: on_wire(&spec.prepare)?,
         teardown: on_wire(options.teardown.get(&spec.name).map_or(&[], Vec::as_slice))?,
         disk_faults: options.disk_faults,
-        ordered_disk: options.ordered_disks,
-        ext4_disk: options.ext4_disks,
+        disk_model: options.disk_model,
         seed: options.seed,
         data_home: spec
             .data_dir
@@ -160,7 +156,7 @@ pub(super) fn launch(
         if begin.elapsed() >= limit + preparing {
             let limit_ms = all.ready_limit_ms;
             let late = format!("node {} was not ready within {limit_ms} ms", spec.name);
-            return Err(session.refused(Error::failed(why).within(late)));
+            return Err(session.refused(why.within(late)));
         }
         thread::sleep(REACH_POLL);
     }
@@ -180,6 +176,8 @@ fn on_wire(command: &NodeCommand, node: &Name) -> Result<wire::Command, RemoteEr
         programs: vec![text(command.program.as_os_str())?],
         args: args.collect::<Result<_, _>>()?,
         env: env.collect::<Result<_, RemoteError>>()?,
+        folder: command.folder.clone(),
+        step_limit: command.step_limit,
     })
 }
 

@@ -87,9 +87,6 @@ type Waiter = SyncSender<Result<Json>>;
 /// Called when a node is started or exits unexpectedly.
 pub(super) type OnLife = Box<dyn Fn(Life) + Send>;
 
-// Its values are only replaced whole or appended to, so a panic cannot tear them.
-impl std::panic::RefUnwindSafe for Session {}
-
 impl Session {
     pub fn new(
         place: Place,

@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use faults::target::{FileAccess, Harm, ProgramAction, Trap};
+use faults::target::{FileAccess, Harm, ProgramAction};
 use faults::{Clock, DiskRule, Distortion, Resource, Spot, Treatment, Unavailable};
 use histories::Value;
 use serde::{Deserialize, Serialize};
@@ -137,8 +137,7 @@ pub(super) struct Launch {
     pub teardown: Vec<Command>,
     /// Whether it gets a FUSE disk, and which model that follows.
     pub disk_faults: bool,
-    pub ordered_disk: bool,
-    pub ext4_disk: bool,
+    pub disk_model: faults::target::DiskModel,
     pub seed: u64,
     /// A new folder for the data outside the agent's own, and whether it stays.
     pub data_home: Option<PathBuf>,
@@ -170,6 +169,8 @@ pub(super) struct Command {
     pub programs: Vec<String>,
     pub args: Vec<String>,
     pub env: Vec<(String, String)>,
+    pub folder: Option<PathBuf>,
+    pub step_limit: Option<std::time::Duration>,
 }
 
 /// A call of [`faults::Disks`].
@@ -180,7 +181,6 @@ pub(super) enum DiskRequest {
     Impose { fault: u64, rule: DiskRule },
     Lift { fault: u64 },
     Damage { path: String, spots: Vec<Spot> },
-    SetTrap { fault: u64, trap: Trap },
     HasFired { fault: u64 },
     HasSeen(FileAccess),
     TakeCensus,

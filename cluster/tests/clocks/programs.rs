@@ -109,8 +109,7 @@ pub fn interpreter(program: &str, version: &str, arguments: &[&Path]) -> Option<
             .iter()
             .map(|argument| argument.as_os_str().to_owned())
             .collect(),
-        env: Vec::new(),
-        user: None,
+        ..Default::default()
     })
 }
 
@@ -118,8 +117,7 @@ pub fn plain_command(program: &Path, arguments: &[&str]) -> NodeCommand {
     NodeCommand {
         program: program.to_owned(),
         args: arguments.iter().map(Into::into).collect(),
-        env: Vec::new(),
-        user: None,
+        ..Default::default()
     }
 }
 

@@ -7,7 +7,7 @@ use crate::aim::{Role, Shape};
 use crate::evidence::Parameters;
 use crate::kinds::{IoError, Kill, Partition, Pause};
 use crate::target::fake::{Fake, NodeState};
-use crate::target::{DiskOperation, Resource};
+use crate::target::{FileOperation, Resource};
 
 mod administration;
 mod disks;
@@ -104,7 +104,7 @@ fn recorded_parameters_are_read_back_as_types() {
     let read = Parameters::of(&event.parameters);
     assert_eq!(
         (read.shape, read.operation),
-        (None, Some(DiskOperation::Fsync))
+        (None, Some(FileOperation::Fsync))
     );
 }
 

@@ -13,7 +13,7 @@ use super::common::{
 };
 use crate::aim::{Aim, Prepared, Role};
 use crate::names::by_name;
-use crate::target::{Crash, FileAccess, FileOperation, Name, Reordering, Trap};
+use crate::target::{Crash, DiskRule, FileAccess, FileOperation, Name, Reordering, Trap};
 
 pub(super) const ABOUT: About = About {
     family: Family::Disk,
@@ -212,7 +212,7 @@ impl FaultKind for CrashPoint {
     }
 
     fn inject(&self, site: &mut Site<'_>) -> Effect {
-        let trap = Trap {
+        let rule = DiskRule::Trap(Trap {
             access: self.point().access,
             nth: self.nth,
             later: self.later,
@@ -223,9 +223,9 @@ impl FaultKind for CrashPoint {
                 CrashKind::Kill => Crash::Kill,
                 CrashKind::PowerLoss => Crash::PowerLoss,
             },
-        };
+        });
         Effect::on_each(site.nodes(), |node| {
-            site.target.disks()?.set_trap(node, site.id, &trap)
+            site.target.disks()?.impose(node, site.id, &rule)
         })
     }
 

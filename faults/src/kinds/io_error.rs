@@ -8,8 +8,8 @@ use super::common::{
     Site, Undo,
 };
 use crate::aim::{Aim, Prepared, Role};
-use crate::target::DiskOperation::{Fsync, Read, Rename, Write};
-use crate::target::{DiskOperation, DiskRule};
+use crate::target::FileOperation::{Fsync, Read, Rename, Write};
+use crate::target::{DiskRule, FileAccess, FileOperation};
 
 pub(super) const ABOUT: About = About {
     family: Family::Disk,
@@ -28,7 +28,7 @@ pub struct IoError {
     /// The target nodes.
     pub target: Role,
     /// The kind of operation that fails.
-    pub operation: DiskOperation,
+    pub operation: FileOperation,
     /// A pattern for paths in the data directory. `*` matches any string, `?` any one character.
     pub path: String,
     /// Whether only the first matching operation fails. Otherwise all fail until healing.
@@ -39,7 +39,7 @@ impl Default for IoError {
     fn default() -> Self {
         IoError {
             target: Role::default(),
-            operation: DiskOperation::Fsync,
+            operation: FileOperation::Fsync,
             path: "*".to_owned(),
             once: true,
         }
@@ -48,7 +48,7 @@ impl Default for IoError {
 
 /// Operations for random schedules. Only a walk has the last two: most programs read only as they
 /// start, and seldom rename, so those need another fault to take effect.
-const OPERATIONS: [DiskOperation; 6] = [Write, Fsync, Write, Fsync, Read, Rename];
+const OPERATIONS: [FileOperation; 6] = [Write, Fsync, Write, Fsync, Read, Rename];
 
 impl FaultKind for IoError {
     fn draw(draws: &mut Draws<'_>) -> Option<Self> {
@@ -64,6 +64,12 @@ impl FaultKind for IoError {
     }
 
     fn problem(&self) -> Option<(&'static str, String)> {
+        if !OPERATIONS.contains(&self.operation) {
+            return Some((
+                "operation",
+                format!("{}, expected read, write, fsync or rename", self.operation),
+            ));
+        }
         pattern_problem(&self.path)
     }
 
@@ -77,8 +83,7 @@ impl FaultKind for IoError {
 
     fn inject(&self, site: &mut Site<'_>) -> Effect {
         site.impose_on_disks(&DiskRule::Fail {
-            operation: self.operation,
-            path: self.path.clone(),
+            access: FileAccess::new(self.operation, &self.path),
             once: self.once,
         })
     }

@@ -10,7 +10,7 @@ use super::common::{
     About, Data, Draws, Effect, Family, FaultKind, InWalks, Needs, Processes, Site, Undo,
 };
 use crate::aim::{Aim, Prepared, Role};
-use crate::target::DiskRule;
+use crate::target::{DiskRule, FileAccess, FileOperation};
 
 pub(super) const ABOUT: About = About {
     family: Family::Disk,
@@ -62,9 +62,10 @@ impl FaultKind for LyingFsync {
     }
 
     fn inject(&self, site: &mut Site<'_>) -> Effect {
-        site.impose_on_disks(&DiskRule::LyingFsync {
-            path: self.path.clone(),
-        })
+        site.impose_on_disks(&DiskRule::Lie(FileAccess::new(
+            FileOperation::Fsync,
+            &self.path,
+        )))
     }
 
     fn heal(&self, site: &mut Site<'_>) -> Effect {

@@ -7,7 +7,7 @@ use super::common::{
     About, Data, Draws, Effect, Family, FaultKind, InWalks, Needs, Processes, Profile, Site, Undo,
 };
 use crate::aim::{Aim, Prepared, Role};
-use crate::target::DiskRule;
+use crate::target::{DiskRule, FileAccess, FileOperation};
 
 pub(super) const ABOUT: About = About {
     family: Family::Disk,
@@ -70,8 +70,8 @@ impl FaultKind for SlowFsync {
     }
 
     fn inject(&self, site: &mut Site<'_>) -> Effect {
-        site.impose_on_disks(&DiskRule::SlowFsync {
-            path: self.path.clone(),
+        site.impose_on_disks(&DiskRule::Slow {
+            access: FileAccess::new(FileOperation::Fsync, &self.path),
             delay_ms: self.added_ms,
         })
     }

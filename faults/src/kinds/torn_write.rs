@@ -7,7 +7,7 @@ use super::common::{
     About, Data, Draws, Effect, Family, FaultKind, InWalks, Needs, Processes, Profile, Site, Undo,
 };
 use crate::aim::{Aim, Prepared, Role};
-use crate::target::{Crash, DiskOperation, DiskRule};
+use crate::target::{Crash, DiskRule, FileAccess, FileOperation, Trap};
 
 pub(super) const ABOUT: About = About {
     family: Family::Disk,
@@ -75,16 +75,12 @@ impl FaultKind for TornWrite {
     }
 
     fn inject(&self, site: &mut Site<'_>) -> Effect {
-        site.impose_on_disks(&DiskRule::Crash {
-            operation: DiskOperation::Write,
-            path: self.path.clone(),
-            nth: self.nth,
-            after: true,
-            crash: Crash::TornWrite {
-                keep_permille: self.keep_permille,
-                boundary_bytes: self.boundary_bytes,
-            },
-        })
+        let crash = Crash::TornWrite {
+            keep_permille: self.keep_permille,
+            boundary_bytes: self.boundary_bytes,
+        };
+        let writes = FileAccess::new(FileOperation::Write, &self.path);
+        site.impose_on_disks(&DiskRule::Trap(Trap::new(writes, self.nth, true, crash)))
     }
 
     fn heal(&self, site: &mut Site<'_>) -> Effect {

@@ -34,14 +34,10 @@ struct Play<'s, 'a> {
     first_fault: Option<Begun>,
 }
 
-/// Plays one combination: the next that the plan lists, or else a random one.
+/// Plays a random combination.
 pub(super) fn generated(script: &mut Script<'_>, _: Kind) {
     let product = script.product();
-    let earlier = script.scenes.iter().filter_map(|scene| scene.combination);
-    let listed = (script.staging.combinations.get(earlier.count()).copied()).filter(|due| {
-        product.activities.contains(&due.activity) && product.follow_ups.contains(&due.follow_up)
-    });
-    if let Some(combination) = listed.or_else(|| product.any(&mut script.draws.stream)) {
+    if let Some(combination) = product.any(&mut script.draws.stream) {
         let ids = write(script, combination);
         if let Some(scene) = &mut script.scene {
             scene.combination = Some(combination);

@@ -11,7 +11,7 @@ use crate::aim::{Direction, Peers, Role, Shape};
 use crate::kinds::{Action, Command, CrashKind, CrashPoint, IoError, Kind, Moment, SlowFsync};
 use crate::schedule::{Event, Operations};
 use crate::target::FileOperation::{self, Create, Fsync, Rename};
-use crate::target::{DiskOperation, Name, Purpose};
+use crate::target::{Name, Purpose};
 
 const TRANSFER: &[Purpose] = &[Purpose::Transfer];
 const MAINTENANCE: &[Purpose] = &[Purpose::Snapshot, Purpose::Compact];
@@ -354,7 +354,7 @@ pub(super) fn failed_command(script: &mut Script<'_>, _: Kind) {
     for path in [TEMPORARY_FILES, "*"] {
         let error = IoError {
             target: Role::One,
-            operation: script.pick([DiskOperation::Write, DiskOperation::Fsync]),
+            operation: script.pick([FileOperation::Write, FileOperation::Fsync]),
             path: path.to_owned(),
             once: false,
         };

@@ -5,7 +5,7 @@ use std::slice;
 use super::script::{Begun, Script};
 use crate::aim::{Direction, Role, Shape};
 use crate::kinds::{Action, BitFlip, IoError, Kind, SlowFsync, TornWrite};
-use crate::target::{DiskOperation, Name};
+use crate::target::{FileOperation, Name};
 
 fn slow_syncs(script: &mut Script<'_>, target: Role, leader: &Name) -> Begun {
     let slow = SlowFsync {
@@ -51,7 +51,7 @@ pub(super) fn failed_sync(script: &mut Script<'_>, by: Kind) {
     let error = |target, once| {
         Action::IoError(IoError {
             target,
-            operation: DiskOperation::Fsync,
+            operation: FileOperation::Fsync,
             once,
             ..IoError::default()
         })

@@ -46,9 +46,6 @@ pub struct Staging<'a> {
     pub failpoints: &'a [String],
     /// The system's commands.
     pub commands: &'a [Offer],
-    /// The generated scenarios to begin with.
-    #[doc(hidden)]
-    pub combinations: &'a [Combination],
     /// What else the system and its clients allow.
     #[doc(hidden)]
     pub traits: Traits,
@@ -85,7 +82,6 @@ impl<'a> Staging<'a> {
             points: &[],
             failpoints: &[],
             commands: &[],
-            combinations: &[],
             traits: Traits {
                 has_snapshots: timing.snapshot_writes.is_some(),
                 may_idle: true,

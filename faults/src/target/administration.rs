@@ -74,13 +74,8 @@ pub trait Replacements {
     fn dismiss(&self, node: &str) -> Result<(), TargetError>;
 
     /// Kills the node, deletes its data and prepares it as for its first start. Every later start
-    /// has its arguments for joining.
-    fn empty(&self, node: &str) -> Result<(), TargetError>;
-
-    /// Like `empty`, for a node that will join these members. The first is the likeliest to answer.
-    fn empty_among(&self, node: &str, _members: &[Name]) -> Result<(), TargetError> {
-        self.empty(node)
-    }
+    /// has its arguments for joining these members. The first is the likeliest to answer.
+    fn empty(&self, node: &str, members: &[Name]) -> Result<(), TargetError>;
 
     /// Waits up to `limit_ms` for a node that was started. Returns whether it became ready.
     fn becomes_ready(&self, node: &str, limit_ms: u64) -> bool;

@@ -2,18 +2,21 @@
 
 use histories::Value;
 use serde::{Deserialize, Serialize};
-use strum::{IntoStaticStr, VariantArray};
 
-use super::{Census, FileAccess, FileOperation, Harm, TargetError, Trap};
-use crate::names::by_name;
+use super::{Census, FileAccess, Harm, TargetError, Trap};
 
-basics::released! {
-    /// The [`FileOperation`]s that a [`DiskRule`] can name.
-    #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, VariantArray, IntoStaticStr)]
-    #[strum(serialize_all = "kebab-case")]
-    pub enum DiskOperation => FileOperation { Read, Write, Fsync, Rename }
+/// What a disk guarantees about directory changes (docs/disk-faults.md).
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub enum DiskModel {
+    /// What POSIX guarantees: a file's name needs an fsync of its directory
+    #[default]
+    Strict,
+    /// Any fsync makes all earlier directory changes durable
+    Ordered,
+    /// What ext4 guarantees with its default options: directory changes persist in order
+    Ext4,
 }
-by_name!(DiskOperation, "disk operation");
 
 /// The nodes' disks. A node's disk is the file system under its data directory.
 ///
@@ -39,7 +42,8 @@ pub trait Disks {
     /// Removes the rule of `fault`, if any. A crash that the rule triggered is complete on return.
     ///
     /// Returns the number of affected operations and the path of the first as evidence:
-    /// `{"hits" 3 "first" "log"}`. After a crash, `"crash"` holds the evidence of `lose_power`.
+    /// `{"hits" 3 "first" "log"}`. After a crash, `"crash"` holds the evidence of `lose_power`,
+    /// and `"at"` the kind of operation: `"rename snap/#"`.
     fn lift(&self, node: &str, fault: u64) -> Result<Value, TargetError>;
 
     /// Corrupts the node's files that match `path`, on disk and in the page cache.
@@ -47,90 +51,44 @@ pub trait Disks {
     /// Returns evidence: `[{"path" "log" "offset" 17 "bit" 3}]`. It is empty if no file matches.
     fn damage(&self, node: &str, path: &str, spots: &[Spot]) -> Result<Value, TargetError>;
 
-    /// Installs a crash for `fault`, like [`impose`](Disks::impose). After the crash, the evidence
-    /// of [`lift`](Disks::lift) names the kind of operation: `{"at" "rename snap/#"}`.
-    fn set_trap(&self, node: &str, fault: u64, trap: &Trap) -> Result<Value, TargetError> {
-        let operation = trap.access.operation.try_into();
-        let (Ok(operation), 0, 0, None) = (operation, trap.later, trap.stall_ms, trap.reorder)
-        else {
-            return Err(cannot("crash a node in this way"));
-        };
-        let rule = DiskRule::Crash {
-            operation,
-            path: trap.access.path.clone(),
-            nth: trap.nth,
-            after: trap.after,
-            crash: trap.crash,
-        };
-        self.impose(node, fault, &rule)
-    }
-
     /// Returns whether the rule of `fault` has affected an operation, and its crash is complete.
-    fn has_fired(&self, _node: &str, _fault: u64) -> Result<bool, TargetError> {
-        Err(cannot("tell whether a fault has fired"))
-    }
+    fn has_fired(&self, node: &str, fault: u64) -> Result<bool, TargetError>;
 
     /// Returns whether the node made such an operation since the previous call for it.
-    fn has_seen(&self, _node: &str, _access: &FileAccess) -> Result<bool, TargetError> {
-        Err(cannot("watch file operations"))
-    }
+    fn has_seen(&self, node: &str, access: &FileAccess) -> Result<bool, TargetError>;
 
     /// Returns the operations that the node made since the previous call.
-    fn take_census(&self, _node: &str) -> Result<Census, TargetError> {
-        Err(cannot("count file operations"))
-    }
+    fn take_census(&self, node: &str) -> Result<Census, TargetError>;
 
     /// Harms the files of a node that is down.
     ///
     /// Returns evidence for each file that changed: `[{"path" "log" "bytes" 96 "left" 17}]`.
-    fn harm(&self, _node: &str, _harm: &Harm) -> Result<Value, TargetError> {
-        Err(cannot("truncate, delete or restore files"))
-    }
-}
-
-fn cannot(what: &str) -> TargetError {
-    TargetError(format!("these disks cannot {what}"))
+    fn harm(&self, node: &str, harm: &Harm) -> Result<Value, TargetError>;
 }
 
 /// A disk fault that stays installed until it is lifted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DiskRule {
     /// The node crashes once, at a matching operation.
-    Crash {
-        /// The kind of operation to crash at.
-        operation: DiskOperation,
-        /// The path pattern. A rename matches on either of its paths.
-        path: String,
-        /// Crash at the nth matching operation after installation, counting from 1.
-        nth: u64,
-        /// If true, the operation completes first, but the node never sees the result.
-        after: bool,
-        /// The kind of crash.
-        crash: Crash,
-    },
+    Trap(Trap),
     /// Operations fail with EIO.
     Fail {
-        /// The kind of operation that fails.
-        operation: DiskOperation,
-        /// The path pattern.
-        path: String,
+        /// The operations that fail.
+        access: FileAccess,
         /// Whether only the first matching operation fails.
         once: bool,
     },
     /// Operations that need space fail with ENOSPC.
     Full,
-    /// Fsyncs are delayed.
-    SlowFsync {
-        /// The path pattern.
-        path: String,
-        /// The delay added to each fsync.
+    /// Operations are delayed.
+    Slow {
+        /// The operations that are delayed.
+        access: FileAccess,
+        /// The delay added to each.
         delay_ms: u64,
     },
-    /// Fsyncs report success but make nothing durable.
-    LyingFsync {
-        /// The path pattern.
-        path: String,
-    },
+    /// These fsyncs report success but make nothing durable.
+    Lie(FileAccess),
 }
 
 /// How a node crashes at an operation.
@@ -170,4 +128,17 @@ pub enum Damage {
     Bit(u8),
     /// Zeroes this many bytes, stopping at the end of the file.
     Zeros(u64),
+}
+
+impl DiskRule {
+    /// Returns the operations that it applies to.
+    pub fn access(&self) -> Option<&FileAccess> {
+        match self {
+            DiskRule::Trap(Trap { access, .. })
+            | DiskRule::Fail { access, .. }
+            | DiskRule::Slow { access, .. }
+            | DiskRule::Lie(access) => Some(access),
+            DiskRule::Full => None,
+        }
+    }
 }

@@ -482,6 +482,24 @@ impl Disks for Fake {
         let done = spots.iter().filter(|_| state.unsynced_bytes > 0);
         Ok(Value::List(done.map(|_| path.into()).collect()))
     }
+
+    fn has_fired(&self, node: &str, fault: u64) -> Result<bool, TargetError> {
+        let state = self.call(format!("ask whether {fault} has fired on {node}"))?;
+        Ok(state.disk_rules.get(&(node.into(), fault)) > Some(&0))
+    }
+
+    fn has_seen(&self, _: &str, _: &super::FileAccess) -> Result<bool, TargetError> {
+        Ok(false)
+    }
+
+    fn take_census(&self, _: &str) -> Result<super::Census, TargetError> {
+        Ok(super::Census::new())
+    }
+
+    fn harm(&self, node: &str, harm: &super::Harm) -> Result<Value, TargetError> {
+        drop(self.call(format!("harm {node}: {harm:?}"))?);
+        Ok(Value::List(Vec::new()))
+    }
 }
 
 impl Limits for Fake {

@@ -52,9 +52,9 @@ pub type Census = BTreeMap<FileAccess, u64>;
 
 impl FileAccess {
     /// Names an operation on these paths.
-    pub fn new(operation: impl Into<FileOperation>, path: impl Into<String>) -> Self {
+    pub fn new(operation: FileOperation, path: impl Into<String>) -> Self {
         FileAccess {
-            operation: operation.into(),
+            operation,
             path: path.into(),
         }
     }

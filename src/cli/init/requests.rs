@@ -4,7 +4,7 @@ use basics::{Error, Result};
 use workloads::kinds::{KV, Reads, WorkloadKind, find};
 use workloads::{Signature, Workload};
 
-use super::InitTransport;
+use super::Client;
 
 const HEADING: &str = "\
 # Each operation is one request (`whitewater docs http`), and `whitewater docs workloads` says what it takes and returns.
@@ -20,29 +20,22 @@ pub(super) fn needs_program(workload: &str) -> bool {
     find(workload).is_some_and(|kind| kind.reads == Reads::Polls)
 }
 
-pub(super) fn require_no_program(workload: &str) -> Result<()> {
-    if needs_program(workload) {
+/// Refuses a transport that cannot carry the workload. The steps of a transaction are sent as JSON.
+pub(super) fn check(workload: &str, transport: Client) -> Result<()> {
+    if transport != Client::Program && needs_program(workload) {
         let why = format!("only a client program can do the operations of {workload}");
         return Err(Error::usage(why).with_hint("use --client program"));
     }
-    Ok(())
-}
-
-/// Refuses a transport that cannot carry the workload. The steps of a transaction are sent as JSON.
-pub(super) fn check(workload: &str, transport: Option<InitTransport>) -> Result<()> {
-    if transport.is_some() {
-        require_no_program(workload)?;
-    }
     let has_steps = find(workload).is_some_and(|kind| kind.operations().contains(&"txn"));
-    if has_steps && transport == Some(InitTransport::Resp) {
+    if has_steps && transport == Client::Resp {
         let why = format!("a RESP command cannot carry the transactions of {workload}");
         return Err(Error::usage(why).with_hint("use --client program"));
     }
     Ok(())
 }
 
-/// Returns the tables of the client. `None` is HTTP.
-pub(super) fn tables(workload: &WorkloadKind, transport: Option<InitTransport>) -> String {
+/// Returns the tables of the client.
+pub(super) fn tables(workload: &WorkloadKind, transport: Client) -> String {
     let all = |workload: &WorkloadKind| -> Option<String> {
         let operations = workload.operations().into_iter();
         operations
@@ -56,11 +49,7 @@ pub(super) fn tables(workload: &WorkloadKind, transport: Option<InitTransport>) 
 }
 
 /// Returns `None` if a request cannot express the operation.
-fn table(
-    workload: &WorkloadKind,
-    operation: &str,
-    transport: Option<InitTransport>,
-) -> Option<String> {
+fn table(workload: &WorkloadKind, operation: &str, transport: Client) -> Option<String> {
     let signature = Signature::of(workload.name, operation);
     // Each is the name of a field, and its placeholder.
     let arguments: &[(&str, &str)] = match (signature, operation) {
@@ -88,25 +77,25 @@ fn table(
     );
     let has_steps = signature == Signature::Transaction;
     let (name, request) = match transport {
-        None => (
+        Client::Http | Client::Program => (
             "http",
             format!("method = \"POST\"\npath = \"/{operation}\"\n{json}"),
         ),
-        Some(InitTransport::Grpc) => (
+        Client::Grpc => (
             "grpc",
             format!("method = \"{}{}\"\n{json}", &capitals[..1], &operation[1..]),
         ),
-        Some(InitTransport::Lines) if has_steps => ("lines", json),
-        Some(InitTransport::Lines) => ("lines", format!("send = \"{capitals}{}\"", words(" ", ""))),
-        Some(InitTransport::Resp) => (
+        Client::Lines if has_steps => ("lines", json),
+        Client::Lines => ("lines", format!("send = \"{capitals}{}\"", words(" ", ""))),
+        Client::Resp => (
             "resp",
             format!("command = [\"{capitals}\"{}]", words(", \"", "\"")),
         ),
-        Some(InitTransport::Command) if has_steps => (
+        Client::Command if has_steps => (
             "command",
             format!("command = [{program}, \"{operation}\"]\n{json}"),
         ),
-        Some(InitTransport::Command) => (
+        Client::Command => (
             "command",
             format!(
                 "command = [{program}, \"{operation}\"{}]",
@@ -114,11 +103,11 @@ fn table(
             ),
         ),
     };
-    let has_fields = matches!(transport, None | Some(InitTransport::Grpc));
+    let has_fields = matches!(transport, Client::Http | Client::Grpc);
     let rule = match (signature, transport) {
         (Signature::Transaction, _) => r#"ok.pointer = "/results/*""#,
-        (Signature::Update, None) => r#"status = 200, ok = "nil""#,
-        (Signature::Update, Some(InitTransport::Grpc)) => r#"equals."/success" = true, ok = "nil""#,
+        (Signature::Update, Client::Http) => r#"status = 200, ok = "nil""#,
+        (Signature::Update, Client::Grpc) => r#"equals."/success" = true, ok = "nil""#,
         (Signature::Update, _) => r#"matches = '^OK$', ok = "nil""#,
         _ if has_fields => r#"ok.pointer = "/value""#,
         (Signature::FetchAll | Signature::Exchange, _) => r#"ok.pointer = """#,
@@ -144,8 +133,10 @@ mod tests {
 
     #[test]
     fn every_workload_gets_a_sound_definition_on_every_transport() {
-        let others = InitTransport::value_variants().iter().copied().map(Some);
-        for transport in others.chain([None]) {
+        for &transport in Client::value_variants()
+            .iter()
+            .filter(|it| **it != Client::Program)
+        {
             let all = workloads::kinds::BUILT_IN.iter();
             for workload in all.filter(|workload| !needs_program(workload.name)) {
                 let text = format!(

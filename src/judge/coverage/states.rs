@@ -11,7 +11,7 @@ use faults::evidence::{Losses, Parameters};
 use faults::kinds::{Kind, Processes};
 use faults::scenario::State;
 use faults::schedule::Event;
-use faults::target::{CLIENTS, DiskOperation};
+use faults::target::{CLIENTS, FileOperation};
 use histories::{FaultSpan, History, Operation, Outcome};
 use workloads::Invocation;
 
@@ -190,7 +190,7 @@ impl Part<'_> {
                 lost(|it| it.lost_bytes + it.lost_names + it.lost_truncations > 0)
             }
             State::SyncFailed => any(&|it| {
-                let is_sync = it.parameters.operation == Some(DiskOperation::Fsync);
+                let is_sync = it.parameters.operation == Some(FileOperation::Fsync);
                 it.kind == Kind::IoError && is_sync && it.took_effect()
             }),
             State::WriteTorn => lost(|it| it.torn_bytes > 0),

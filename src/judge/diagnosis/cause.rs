@@ -1,4 +1,4 @@
-//! The released form of a diagnosis: one name, for `causes` in JSON and for signatures.
+//! Derives one name from a diagnosis, for `causes` in JSON and for signatures.
 
 use checkers::Pattern;
 use checkers::raft::Rule;

@@ -52,7 +52,7 @@ impl Transactions {
         let (limits, cancel) = (Limits::default(), Cancel::new());
         let mut context = AnalysisContext::new(&limits, &cancel);
         context.initial = self.criteria.initial.as_ref();
-        context.isolation = &consistency;
+        context.consistency = &consistency;
         let check = self.analysis.check(&self.history.operations(), &context);
         if check.verdict == Verdict::Invalid {
             self.violation = check.reason;

@@ -40,9 +40,7 @@ pub(crate) fn plan_of(
     plan.system.binary = Some(program(&args.bin)?);
     plan.workload.name = workload.name().to_owned();
     plan.workload.clients = concurrency(&args.concurrency, plan.system.nodes.len() as u64)?;
-    let rate = args
-        .rate_thousandths
-        .unwrap_or(args.rate.saturating_mul(1_000));
+    let rate = args.rate_thousandths.unwrap_or(5_000);
     (plan.workload.rate_per_s, plan.workload.rate_thousandths) = (rate / 1_000, rate % 1_000);
     plan.workload.keys = args.key_count.unwrap_or(0);
     plan.workload.timeout_ms = args.timeout.unwrap_or_else(|| match workload.name() {

@@ -8,21 +8,7 @@ use clap::Args;
 use crate::options::{LimitArgs, OutputArgs, StoreArgs};
 use crate::units::time_ms;
 
-/// `maelstrom`.
-#[derive(Debug, Clone, Args)]
-#[non_exhaustive]
-pub struct MaelstromCommand {
-    /// The released options.
-    #[command(flatten)]
-    pub args: MaelstromArgs,
-    /// Run one thread at a time in virtual time, so that the same seed gives the same history
-    ///
-    /// See `whitewater docs deterministic`.
-    #[arg(long)]
-    pub deterministic: bool,
-}
-
-/// The released options of `maelstrom`.
+/// The options of `maelstrom`.
 #[derive(Debug, Clone, Args)]
 pub struct MaelstromArgs {
     /// Optional, for compatibility with Maelstrom. `serve` and `demo` run those commands
@@ -68,9 +54,6 @@ pub struct MaelstromArgs {
     /// The rate is over all clients. 0 is as fast as the nodes respond.
     #[arg(long = "rate", value_name = "RATE", value_parser = thousandths)]
     pub rate_thousandths: Option<u64>,
-    /// The rate to use without `--rate`.
-    #[arg(skip = 5u64)]
-    pub rate: u64,
     /// Number of concurrent clients; 4n means four per node
     #[arg(long, value_name = "N", default_value = "1n")]
     pub concurrency: String,
@@ -153,6 +136,11 @@ pub struct MaelstromArgs {
     /// How the verdict is printed.
     #[command(flatten)]
     pub output: OutputArgs,
+    /// Run one thread at a time in virtual time, so that the same seed gives the same history
+    ///
+    /// See `whitewater docs deterministic`.
+    #[arg(long)]
+    pub deterministic: bool,
 }
 
 impl MaelstromArgs {

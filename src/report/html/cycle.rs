@@ -71,7 +71,7 @@ pub(super) fn figure(facts: &Facts, anomaly: &Anomaly) -> Option<Markup> {
                 )
             }
         };
-        let is_of_time = matches!(edge.kind, Some(EdgeKind::Process | EdgeKind::Realtime));
+        let is_of_time = matches!(edge.kind, EdgeKind::Process | EdgeKind::Realtime);
         html! {
             path.arrow.of-time[is_of_time] d={ "M" (Px(from)) " " (bottom) (path) } marker-end="url(#arrow)" {}
             text.bad.halo x=(Px(x + 8.0)) y=(Px(y)) { (place + 1) ". " (words(edge).0) }
@@ -88,7 +88,7 @@ pub(super) fn figure(facts: &Facts, anomaly: &Anomaly) -> Option<Markup> {
                 ol {
                     @for edge in edges {
                         @let (name, meaning) = words(edge);
-                        li { @if edge.kind.is_some() { strong.bad { (name) } " (" (meaning) "): " } (edge.text) }
+                        li { strong.bad { (name) } " (" (meaning) "): " (edge.text) }
                     }
                 }
             }
@@ -99,12 +99,12 @@ pub(super) fn figure(facts: &Facts, anomaly: &Anomaly) -> Option<Markup> {
 /// Returns the name of an edge's kind, and what it means.
 fn words(edge: &Step) -> (&'static str, &'static str) {
     match edge.kind {
-        Some(EdgeKind::Ww) => ("ww", "write, then write"),
-        Some(EdgeKind::Wr) => ("wr", "write, then read"),
-        Some(EdgeKind::Rw) => ("rw", "read, then write"),
-        Some(EdgeKind::Process) => ("process", "order in one process"),
-        Some(EdgeKind::Realtime) => ("real time", "order in time"),
-        Some(EdgeKind::Found) => ("found", "order of versions"),
+        EdgeKind::Ww => ("ww", "write, then write"),
+        EdgeKind::Wr => ("wr", "write, then read"),
+        EdgeKind::Rw => ("rw", "read, then write"),
+        EdgeKind::Process => ("process", "order in one process"),
+        EdgeKind::Realtime => ("real time", "order in time"),
+        EdgeKind::Found => ("found", "order of versions"),
         _ => ("", ""),
     }
 }
@@ -138,16 +138,16 @@ impl<'a> Row<'a> {
             let is_linked = move |place: &usize| match steps[*place].as_list() {
                 Some([f, key, _]) => {
                     edge.key.as_ref() == Some(key)
-                        && (f.as_text() == Some("r")) == (edge.kind == Some(reads))
+                        && (f.as_text() == Some("r")) == (edge.kind == reads)
                 }
                 _ => false,
             };
-            let has_steps = matches!(edge.kind, Some(EdgeKind::Ww | EdgeKind::Wr | EdgeKind::Rw));
+            let has_steps = matches!(edge.kind, EdgeKind::Ww | EdgeKind::Wr | EdgeKind::Rw);
             Vec::from_iter((0..steps.len()).filter(is_linked).filter(|_| has_steps))
         };
         let (arrivals, departures) = (linked(arrives, EdgeKind::Wr), linked(leaves, EdgeKind::Rw));
         let departure = match leaves.kind {
-            Some(EdgeKind::Rw) => departures.first(),
+            EdgeKind::Rw => departures.first(),
             _ => departures.last(),
         };
         let ends = [arrivals.first(), departure];

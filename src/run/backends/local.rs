@@ -23,7 +23,6 @@ use super::{Backend, Setup, Started, Starter};
 use crate::notes::Note;
 use crate::notes::incidents::Disturbance;
 use crate::plan::NetworkPlan;
-use crate::plan::disks::DiskModel;
 use crate::run::stacks;
 use crate::run::system::{System, groups};
 use crate::store::{boot::Boot, recording_in};
@@ -113,8 +112,7 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
         let mut faults = plan.schedule.faults.iter();
         options.spares_clients = !faults.any(|fault| fault.action.reaches_clients());
     }
-    options.ordered_disks = plan.disk_model() == DiskModel::Ordered;
-    options.ext4_disks = plan.disk_model() == DiskModel::Ext4;
+    options.disk_model = plan.disk;
     for node in plan.system.nodes.iter().filter(|_| plan.images.is_some()) {
         (options.recordings).insert(node.clone(), (recording_in(folder.path(), node), origin));
     }
@@ -136,7 +134,7 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
                 grown_ms.clamp(least_ms, most_ms)..=most_ms
             }
         };
-        let launched = cluster.launch_within(group.names(), start.one_by_one, &limits_ms);
+        let launched = cluster.launch(group.names(), start.one_by_one, &limits_ms);
         launched.or_failed("failed to start the cluster")?;
         cluster
             .control_entrance()

@@ -13,7 +13,6 @@ use systems::definition::Moment;
 use super::{Backend, Setup, Started};
 use crate::notes::Note;
 use crate::notes::incidents::Disturbance;
-use crate::plan::disks::DiskModel;
 use crate::run::system::{System, groups};
 use crate::store::RunFolder;
 
@@ -40,8 +39,7 @@ pub fn start(setup: &Setup<'_>, mut remote: Remote, places: &[NodePlace]) -> Res
     options.programs = groups.iter().flat_map(System::program_names).collect();
     options.supervision = groups::supervision(&groups, setup.exits);
     options.disk_faults = plan.disk_faults && plan.system.docker.is_none();
-    options.ordered_disks = plan.disk_model() == DiskModel::Ordered;
-    options.ext4_disks = plan.disk_model() == DiskModel::Ext4;
+    options.disk_model = plan.disk;
     options.seed = plan.seed;
     options.own_data_dir = plan.system.data_dir.is_some();
     options.keep_data = plan.system.keep_data;
@@ -64,7 +62,7 @@ pub fn start(setup: &Setup<'_>, mut remote: Remote, places: &[NodePlace]) -> Res
             ready_limit_ms: group.definition.ready.limit_ms(),
             on_exit: Arc::new(move |exit| exits.report(&exit)),
         };
-        let started = remote.start_with(spec, options.clone());
+        let started = remote.start(spec, options.clone());
         started.or_failed("failed to start the cluster")?;
         group.run_steps(Moment::Bootstrap)
     })?;

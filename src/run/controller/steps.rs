@@ -1,58 +1,48 @@
 //! The steps of one run, from starting the nodes to stopping them.
 
 mod beginning;
-mod booting;
-mod catch_up;
-mod checkpoint;
+mod cluster;
 mod doctor;
 mod ending;
-mod first_start;
-mod group;
+mod faults;
+mod health;
 mod image;
 mod injection;
+mod monitors;
 mod notes;
-mod progress;
-mod read_back;
 mod relaying;
-mod serving;
+mod run;
 mod setup;
 mod testing;
 
-use std::fs::File;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, mpsc};
 use std::thread::{self, Scope, ScopedJoinHandle};
 use std::time::Instant;
 
+use ::cluster::Mode;
+use ::cluster::network::Relaying;
+use ::faults::injector::Injector;
 use basics::{Context, Error, Result};
-use cluster::Mode;
-use cluster::network::Relaying;
-use faults::injector::{Injector, Ledger};
-use faults::kinds::Kind;
-use histories::{Fault, Recorder};
+use histories::Fault;
 use parking_lot::Mutex;
-use workloads::clients::Node;
 
-use crate::interrupt::STOP_FILE;
+use self::cluster::{Cluster, Group};
+use self::faults::Faults;
 use crate::notes::Note;
 use crate::notes::ending::Stacks;
 use crate::notes::incidents::Disturbance;
 use crate::notes::unavailable::Unavailable;
-use crate::notes::watch::Outage;
 use crate::notice::{Failure, Notice, Notifier};
 use crate::plan::format::Plan;
-use crate::plan::limits::Limit;
-use crate::run::backends::{self, Backend, Setup, Started};
+use crate::run::backends::{self, Setup, Started};
 use crate::run::clients::{Clients, Milestones};
 use crate::run::clock::Clock;
 use crate::run::drivers::quiet::Quiet;
 use crate::run::monitors::disks;
 use crate::run::monitors::exits::Exits;
-use crate::run::monitors::leader::{Change, LeaderMonitor};
-use crate::run::monitors::logs::{Excuses, Keeper};
-use crate::run::monitors::outages;
+use crate::run::monitors::logs::Keeper;
 use crate::run::monitors::replicas::Probes;
-use crate::run::monitors::starts::Starts;
 use crate::run::pace::Pace;
 use crate::run::phase::{Phase, Signal};
 use crate::run::stacks;
@@ -60,7 +50,14 @@ use crate::run::system::System;
 use crate::store::boot::Boot;
 use crate::store::{RunFolder, TESTS, examination};
 use crate::units::ms;
-use group::Group;
+use beginning::Beginning;
+use ending::Ending;
+use health::Health;
+use image::Images;
+use injection::{Injection, first_start};
+use monitors::Monitors;
+use run::Run;
+use testing::Tests;
 
 /// The polling interval for a stop request.
 const POLL_MS: u64 = 100;
@@ -179,30 +176,68 @@ fn start_run_and_stop(
         .tests
         .as_ref()
         .map(|_| Quiet::new(&folder.path().join(TESTS)));
-    let mut run = Run {
+    let run = &Run {
         plan,
         folder,
-        backend: &*backend,
-        groups: &groups,
-        nodes,
+        cluster: Cluster {
+            backend: &*backend,
+            groups: &groups,
+            nodes,
+            logs: &logs,
+            excuses: &exits.excuses,
+            starts: &exits.starts,
+            start_took_ms: (boot.as_ref())
+                .map_or(after_ms, |boot| boot.recording.start_ms)
+                .into(),
+        },
         clients: Clients::new(plan, load, signal.clone(), &recorder, clock.clone()),
-        logs: &logs,
-        available,
-        active: Mutex::default(),
-        quiet: quiet.transpose()?,
-        led: Mutex::default(),
-        reconnected: Mutex::new(begun),
-        has_stuck_node: AtomicBool::new(false),
-        had_long_outage: AtomicBool::new(false),
-        excuses: &exits.excuses,
-        starts: &exits.starts,
+        recorder: &recorder,
         signal,
         pace: Pace::of(plan),
-        recorder: &recorder,
-        start_took_ms: (boot.as_ref()).map_or(after_ms, |boot| boot.recording.start_ms),
-        awaits_stale_replicas: plan.accepts_stale_reads() && !boot.iter().any(|boot| boot.is_hasty),
         clock: &clock,
         notifier,
+    };
+    let faults = &Faults {
+        run,
+        active: Mutex::default(),
+        reconnected: Mutex::new(begun),
+    };
+    let health = &Health {
+        run,
+        faults,
+        has_stuck_node: false.into(),
+        led: Mutex::default(),
+    };
+    let tests = &Tests {
+        run,
+        quiet: quiet.transpose()?,
+    };
+    let awaits_stale_replicas =
+        plan.accepts_stale_reads() && !boot.iter().any(|boot| boot.is_hasty);
+    let steps = Steps {
+        run,
+        faults,
+        health,
+        beginning: Beginning { run },
+        monitors: Monitors {
+            run,
+            faults,
+            had_long_outage: false.into(),
+        },
+        tests,
+        injection: Injection {
+            run,
+            faults,
+            health,
+            tests,
+            available,
+        },
+        ending: Ending {
+            run,
+            faults,
+            health,
+            awaits_stale_replicas,
+        },
     };
     if !only_prepares {
         notifier.send(Notice::Ready { after_ms });
@@ -212,17 +247,29 @@ fn start_run_and_stop(
     run.note_events(recorder.clone());
     logs.record_failures(recorder.clone(), &clock);
     exits.precede_by(logs.flusher());
-    let mut injector = run.injector()?;
-    let (stopped, unformed) = match run.disturb_first_start(&mut injector) {
-        Ok(None) if let Some(boot) = &boot => (run.go_on_from_images(boot, injector), None),
+    let mut injector = faults.injector()?;
+    let (stopped, unformed) = match steps.injection.disturb_first_start(&mut injector) {
+        Ok(None) if let Some(boot) = &boot => {
+            let images = Images {
+                run,
+                faults,
+                health,
+                boot,
+            };
+            let go_on = |away| steps.go_through_phases(injector, Some((&images, away)));
+            match boot.is_brief {
+                true => (images.boot_briefly().map(|()| false), None),
+                false => (images.boot().and_then(go_on), None),
+            }
+        }
         Ok(None) => {
             if only_prepares {
                 // This overstates a start without faults, so the limits that follow from it are safe.
                 let after_ms = ms(begun.elapsed());
-                run.start_took_ms = after_ms;
+                run.cluster.start_took_ms.store(after_ms, Ordering::Relaxed);
                 notifier.send(Notice::Ready { after_ms });
             }
-            (run.go_through_phases(injector, None), None)
+            (steps.go_through_phases(injector, None), None)
         }
         started => (
             started.as_ref().map(|_| false).map_err(Error::clone),
@@ -242,11 +289,11 @@ fn start_run_and_stop(
     }
     let zero = clock.beginning();
     // The live check stops a run whose outage has no excuse.
-    let is_stuck = run.has_stuck_node.load(Ordering::Relaxed)
-        || run.had_long_outage.load(Ordering::Relaxed) && matches!(stopped, Ok(true));
+    let is_stuck = health.has_stuck_node.load(Ordering::Relaxed)
+        || steps.monitors.had_long_outage.load(Ordering::Relaxed) && matches!(stopped, Ok(true));
     // A debugger could not attach under the supervisor, and images come by the hundred.
     let can_dump = !exact::is_inside() && boot.is_none() && plan.images.is_none();
-    drop(run);
+    drop(steps);
     let searched = (can_dump && unformed.is_none() && (is_stuck || plan.stacks)).then(|| {
         // Neither what the nodes print now, nor that some end with it, is evidence.
         exits.end();
@@ -308,278 +355,144 @@ fn start_run_and_stop(
     Ok(Notice::Finished { stopped, events })
 }
 
-/// A run with its nodes serving.
-struct Run<'a> {
-    plan: &'a Plan,
-    folder: &'a RunFolder,
-    backend: &'a dyn Backend,
-    /// Empty without a definition.
-    groups: &'a [Group<'a>],
-    /// The nodes that the clients talk to. Empty without a definition.
-    nodes: Arc<[Node]>,
-    clients: Clients<'a>,
-    logs: &'a Keeper,
-    /// The kinds of faults that can be injected.
-    available: Vec<Kind>,
-    active: Mutex<Vec<injection::Active>>,
-    /// `None` without tests.
-    quiet: Option<Quiet>,
-    led: Mutex<testing::Led>,
-    /// When the nodes will have tried again to reach each other, after the faults so far.
-    reconnected: Mutex<Instant>,
-    /// Whether a node did not serve, join or catch up in time. Only the judge can tell if it had to.
-    has_stuck_node: AtomicBool,
-    /// Whether no update succeeded for as long as the limit of liveness.
-    had_long_outage: AtomicBool,
-    /// The log ranges in which a fault explains failures.
-    excuses: &'a Excuses,
-    starts: &'a Starts,
-    signal: Signal,
-    pace: Pace,
-    recorder: &'a Recorder,
-    /// How long the cluster took to start.
-    start_took_ms: u64,
-    awaits_stale_replicas: bool,
-    clock: &'a Clock,
-    notifier: &'a Notifier,
+/// The steps between the start of the nodes and their end. Each uses only those before it.
+struct Steps<'a> {
+    run: &'a Run<'a>,
+    faults: &'a Faults<'a>,
+    health: &'a Health<'a>,
+    beginning: Beginning<'a>,
+    monitors: Monitors<'a>,
+    tests: &'a Tests<'a>,
+    injection: Injection<'a>,
+    ending: Ending<'a>,
 }
 
 /// The thread of the clients. If they fail to start, joining it returns the error.
 type ClientsThread<'scope> = ScopedJoinHandle<'scope, Result<()>>;
 
-impl Run<'_> {
-    fn injector(&self) -> Result<Injector> {
-        let ledger = File::create(self.folder.ledger_path());
-        let ledger = ledger.or_failed("failed to create the ledger of undos")?;
-        Ok(Injector::new(Ledger::new(ledger)).among(self.plan.system.fault_groups()))
-    }
-
+impl Steps<'_> {
     /// Runs clients and faults concurrently, then heals, awaits recovery and makes the final reads.
     /// Returns whether the run stopped early. A run on crash images has its order, and the fault that
     /// keeps the other nodes down.
-    fn go_through_phases(
+    pub fn go_through_phases(
         &self,
         mut injector: Injector,
-        images: Option<(&Boot, Option<Fault>)>,
+        images: Option<(&Images<'_>, Option<Fault>)>,
     ) -> Result<bool> {
-        self.leave_out(&self.clients.load.lacking)?;
+        self.beginning.leave_out(&self.run.clients.load.lacking)?;
         let (recovered, recoveries) = mpsc::channel();
         let (ready, clients_ready) = mpsc::channel();
         let milestones = Milestones { ready, recovered };
         let mut probes = Vec::new();
-        for group in self.groups {
-            let entrance = self.backend.control_entrance();
+        for group in self.run.cluster.groups {
+            let entrance = self.run.cluster.backend.control_entrance();
             probes.extend(Probes::all(group.system, &group.raft_groups, &entrance)?);
         }
         let replicated = &Vec::from_iter(probes.iter().filter(|it| it.system.nodes_count() > 1));
         let before = replicated.iter().map(|it| Ok((*it, it.ask()?)));
         let before = before.collect::<Result<_>>()?;
-        let boots = &self.boots();
+        let boots = &self.monitors.boots();
         thread::scope(|scope| {
             // Stop the other threads on every path out of this scope.
-            let _over = OverOnDrop(&self.signal);
+            let _over = OverOnDrop(&self.run.signal);
             let clients = spawn(scope, "clients", || {
-                (self.backend.clients_entrance().enter()).map_err(Error::failed)?;
-                self.clients.run(&milestones)
+                (self.run.cluster.backend.clients_entrance().enter()).map_err(Error::failed)?;
+                self.run.clients.run(&milestones)
             })?;
-            self.await_clients(&clients_ready, &clients)?;
-            for (group, leaders) in self.groups.iter().flat_map(Group::monitors) {
-                spawn(scope, "leaders", || self.watch_leaders(group, leaders))?;
+            self.beginning.await_clients(&clients_ready, &clients)?;
+            for (group, leaders) in self.run.cluster.groups.iter().flat_map(Group::monitors) {
+                spawn(scope, "leaders", || {
+                    self.monitors.watch_leaders(group, leaders)
+                })?;
             }
             let has_schedule = images.is_none();
             match images {
-                Some((boot, away)) => self.await_service_on_images(boot, away)?,
-                None => self.await_service(before)?,
+                Some((images, away)) => images.await_service(away)?,
+                None => self.beginning.await_service(before)?,
             }
-            self.await_inference();
-            let drivers = self.begin_tests()?;
+            self.beginning.await_inference();
+            let drivers = self.tests.begin_tests()?;
             // Two versions of a program need not compute the same digest.
-            let has_versions = self.available.iter().any(|kind| kind.needs_versions());
+            let has_versions = self
+                .injection
+                .available
+                .iter()
+                .any(|kind| kind.needs_versions());
             let is_alike = |it: &Probes<'_>| !(has_versions && it.system.is_main);
             for probes in replicated
                 .iter()
                 .filter(|it| it.can_sample() && is_alike(it))
             {
-                spawn(scope, "digests", || self.watch_digests(probes))?;
+                spawn(scope, "digests", || self.monitors.watch_digests(probes))?;
             }
-            if let Some(liveness) = self.liveness() {
-                self.note(liveness);
-                spawn(scope, "outages", || self.watch_outages())?;
+            if let Some(liveness) = self.run.liveness() {
+                self.run.note(liveness);
+                spawn(scope, "outages", || self.monitors.watch_outages())?;
             }
             if let Some(boots) = boots {
-                spawn(scope, "boots", || self.watch_boots(boots))?;
+                spawn(scope, "boots", || self.monitors.watch_boots(boots))?;
             }
-            let zero = self.schedule_zero();
+            let zero = self.beginning.schedule_zero();
             let drive = |mut drivers| {
                 spawn(scope, "tests", move || {
-                    self.drive_tests(&mut drivers).map(|()| drivers)
+                    self.tests.drive_tests(&mut drivers).map(|()| drivers)
                 })
             };
             let tests = drivers.map(drive).transpose()?;
             let nemesis = spawn(scope, "nemesis", move || {
-                if has_schedule && !self.is_over() {
-                    self.inject_faults(zero, &mut injector, replicated, boots.as_ref());
+                if has_schedule && !self.run.is_over() {
+                    self.injection
+                        .inject_faults(zero, &mut injector, replicated, boots.as_ref());
                 }
                 injector
             })?;
-            let is_playing = || self.election_ms().is_some() && !nemesis.is_finished();
-            let stopped = self.await_end(zero, &is_playing);
-            self.signal.advance(Phase::Heal);
+            let is_playing = || self.run.election_ms().is_some() && !nemesis.is_finished();
+            let stopped = self.monitors.await_end(zero, &is_playing);
+            self.run.signal.advance(Phase::Heal);
             let mut injector = nemesis.join().map_err(|_| bug("the nemesis"))?;
-            self.heal(&mut injector)?;
+            self.faults.heal(&mut injector)?;
             let drivers = tests
                 .map(|it| it.join().map_err(|_| bug("the tests"))?)
                 .transpose()?;
-            let never_served = stopped && self.must_serve() && !self.clients.tally.has_served();
-            self.clients.answers.begin_round();
-            self.signal.advance(match self.is_broken() || never_served {
-                true => Phase::Over,
-                false => Phase::Recover,
-            });
+            let never_served =
+                stopped && self.run.must_serve() && !self.run.clients.tally.has_served();
+            self.run.clients.answers.begin_round();
+            self.run
+                .signal
+                .advance(match self.run.is_broken() || never_served {
+                    true => Phase::Over,
+                    false => Phase::Recover,
+                });
             let mut ended_drivers = None;
-            if self.signal.phase() < Phase::Over
-                && let Some(has_recovered) = self.await_recovery(&recoveries)
+            if self.run.signal.phase() < Phase::Over
+                && let Some(has_recovered) = self.ending.await_recovery(&recoveries)
             {
                 if has_recovered {
-                    self.await_outsiders(&mut injector, &|| self.is_broken())?
+                    self.health
+                        .await_outsiders(&mut injector, &|| self.run.is_broken())?
                         .into_iter()
-                        .for_each(|note| self.note(note));
+                        .for_each(|note| self.run.note(note));
                 }
-                self.await_nodes(has_recovered, &injector)?;
-                let end = |drivers| self.end_drivers(drivers, has_recovered);
+                self.health.await_nodes(has_recovered, &injector)?;
+                let end = |drivers| self.tests.end_drivers(drivers, has_recovered);
                 ended_drivers = drivers.map(end).transpose()?;
-                match self.plan.has_only_tests() {
-                    true => drop(self.compare_replicas(&probes, 0)?),
-                    false => self.run_final_reads(&clients, &probes, has_recovered)?,
+                match self.run.plan.has_only_tests() {
+                    true => drop(self.ending.compare_replicas(&probes, 0)?),
+                    false => self
+                        .ending
+                        .run_final_reads(&clients, &probes, has_recovered)?,
                 }
             }
-            self.signal.advance(Phase::Over);
+            self.run.signal.advance(Phase::Over);
             clients.join().map_err(|_| bug("a client"))??;
-            self.note_large_values();
-            ended_drivers.map_or(Ok(()), |drivers| self.finish_tests(drivers))?;
+            self.run.note_large_values();
+            ended_drivers.map_or(Ok(()), |drivers| self.tests.finish_tests(drivers))?;
             // A broken client's results are no evidence about the system.
-            match self.clients.load.complaints.first() {
+            match self.run.clients.load.complaints.first() {
                 Some(complaint) => Err(Error::failed(complaint)),
                 None => Ok(stopped),
             }
         })
-    }
-
-    /// Records the changes of leader and roles until the run is over.
-    fn watch_leaders(&self, group: &Group<'_>, leaders: &LeaderMonitor) {
-        let watched = group.watch(
-            leaders,
-            self.plan,
-            self.backend,
-            &self.signal,
-            &self.clients.tally,
-            &|change| match change {
-                Change::Leader(leader) => self.note_leader(group, leaders, leader),
-                Change::Role(node, answer, text) => {
-                    self.note_role(group, leaders, node, answer, text)
-                }
-                Change::Inferred(inferred) => self.note(inferred),
-            },
-        );
-        // If the leader is unknown, the schedule's node order picks the fault targets.
-        if let Err(error) = watched {
-            tracing::warn!(%error, "cannot watch the leader");
-        }
-    }
-
-    fn watch_digests(&self, probes: &Probes<'_>) {
-        match probes.sample(&self.signal, self.clock, self.pace) {
-            Ok(sampled) => self.note(sampled),
-            Err(error) => self.note_skip(&format!("no digests were sampled: {error}")),
-        }
-    }
-
-    fn watch_outages(&self) {
-        let folder = self.folder.path();
-        let limit_ms = self
-            .liveness()
-            .map_or(u64::MAX, |liveness| liveness.limit_ms);
-        let note = |outage: Outage| {
-            let is_long = ms(self.clock.elapsed()).saturating_sub(outage.since_ms) >= limit_ms;
-            self.had_long_outage.fetch_or(is_long, Ordering::Relaxed);
-            self.note(outage);
-        };
-        let raft_groups = Vec::from_iter(self.main().into_iter().flat_map(Group::must_be_led));
-        outages::watch(
-            &self.clients,
-            &raft_groups,
-            &self.signal,
-            self.clock,
-            folder,
-            &note,
-        );
-    }
-
-    /// Asks for the nodes' stacks at the end of the run, if a wait for them was in vain.
-    fn suspect(&self, is_stuck: bool) {
-        self.has_stuck_node.fetch_or(is_stuck, Ordering::Relaxed);
-    }
-
-    fn recovery_limit(&self) -> Limit {
-        self.plan.recovery_limit(self.start_took_ms)
-    }
-
-    fn readiness_limit(&self) -> Limit {
-        self.plan.readiness_limit(self.start_took_ms)
-    }
-
-    /// Returns how long to wait under a limit. The long wait of an assumed one is for a run that can
-    /// still be valid.
-    fn patience_ms(&self, limit: Limit) -> u64 {
-        let is_in_vain = || {
-            let has_served = self.clients.tally.has_served() || self.plan.has_only_tests();
-            self.has_stuck_node.load(Ordering::Relaxed)
-                || !self.starts.given_up().is_empty()
-                || !has_served && self.signal.phase() >= Phase::Recover
-                || self.is_asked_to_stop()
-        };
-        match limit.wait_ms() {
-            wait_ms if wait_ms > limit.ms && !is_in_vain() => wait_ms,
-            _ => limit.ms,
-        }
-    }
-
-    /// Returns whether a broken client or a lost cluster keeps the run from continuing.
-    fn is_broken(&self) -> bool {
-        self.clients.load.complaints.first().is_some() || self.backend.lost().is_some()
-    }
-
-    /// Returns whether clients must get answers. Only a system with a definition promises that.
-    fn must_serve(&self) -> bool {
-        !self.groups.is_empty() && !self.plan.has_only_tests()
-    }
-
-    fn is_asked_to_stop(&self) -> bool {
-        let file = self.folder.path().join(STOP_FILE);
-        match exact::is_inside() {
-            true => exact::Request::IsAskedToStop(file).ask().unwrap_or(true),
-            false => file.exists(),
-        }
-    }
-
-    /// Returns whether the run should end without further faults.
-    fn is_over(&self) -> bool {
-        self.signal.phase() > Phase::Main || self.is_broken() || self.is_asked_to_stop()
-    }
-
-    fn main(&self) -> Option<&Group<'_>> {
-        self.groups.iter().find(|it| it.system.is_main)
-    }
-
-    /// Returns each node as its group and its index there.
-    fn places(&self) -> impl Iterator<Item = (&System, usize)> {
-        let systems = self.groups.iter().map(|it| it.system);
-        systems.flat_map(|system| (0..system.nodes_count()).map(move |at| (system, at)))
-    }
-
-    /// The election timeout, in a run of scenarios.
-    fn election_ms(&self) -> Option<u64> {
-        Some(self.plan.faults.scenarios.as_ref()?.timing.election_ms)
     }
 }
 

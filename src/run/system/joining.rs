@@ -43,8 +43,8 @@ impl System {
         };
         let mut next = Incarnation::default();
         let join_args = system.scope_asking(at, asked)?.expand_all(&join_args)?;
-        next.joining.args = join_args.into_iter().map(Into::into).collect();
-        next.joining.files = system.files(at)?;
+        next.join_args = join_args.into_iter().map(Into::into).collect();
+        next.files = system.files(at)?;
         next.prepare = system.preparation(at)?;
         next.commands = system.commands(at, &system.program, None)?;
         for (version, program) in &system.versions {

@@ -111,7 +111,7 @@ impl System {
             main.env.push((name.into(), scope.expand(value)?.into()));
         }
         if let Some(folder) = &self.definition.node.working_dir {
-            main.start_in(scope.expand(folder)?);
+            main.folder = Some(scope.expand(folder)?.into());
         }
         let beside = self.steps(&self.definition.beside, at, program, &main.env)?;
         self.temporary.assign(&self.places[at].name, &mut main);
@@ -222,7 +222,7 @@ impl System {
                 command.env.push((name.into(), scope.expand(value)?.into()));
             }
             if let Some(limit_ms) = step.limit_ms {
-                command.limit_to(limit_ms);
+                command.step_limit = Some(std::time::Duration::from_millis(limit_ms));
             }
             let given = [inherited, &command.env].concat();
             command

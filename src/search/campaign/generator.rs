@@ -22,7 +22,6 @@ use super::bags::ShuffleBags;
 use super::scheduler::{Strategy, StrideScheduler};
 use super::untried::THIN_PERCENT;
 use super::{Detour, Doubt, Untried, measure, settings};
-use crate::plan::disks::DiskModel;
 use crate::plan::format::Plan;
 use crate::plan::options::PlanArgs;
 use crate::plan::scenarios::{NOMINAL_ELECTION_MS, NoScenarios};
@@ -30,6 +29,7 @@ use crate::plan::{self, PlanError, scenario_files, scenarios};
 use crate::search::run_summary::RunSummary;
 use crate::search::signature::Signature;
 use coverage::Coverage;
+use faults::target::DiskModel;
 use variation::{crashes_a_node, redrawn};
 pub(super) use walks::Unasked;
 
@@ -298,7 +298,6 @@ impl PlanGenerator {
             scenarios: (names.filter(|name| !self.coverage.played.contains(name)))
                 .chain(self.lacks_images().then(|| Scenario::CrashImages.into()))
                 .collect(),
-            possible_pairs: None,
             faults: idle.map(|kind| kind.name().to_owned()).collect(),
             allowed_percent: (is_out_of_time && !are_picked).then_some(THIN_PERCENT),
         }
@@ -382,7 +381,7 @@ impl PlanGenerator {
         // A scenario file may have brought the first fault of disks.
         plan.disk_faults |= plan.faults.kinds.keys().any(|kind| kind.needs_disk());
         self.drop_unused_disks(&mut plan);
-        self.has_ordered_disks |= plan.disk_faults && plan.disk_model() != DiskModel::Strict;
+        self.has_ordered_disks |= plan.disk_faults && plan.disk != DiskModel::Strict;
         plan.validate()?;
         Ok((plan, unasked.map_or(Purpose::Search, Purpose::Trying)))
     }

@@ -7,10 +7,10 @@
 mod tests;
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::problem::{Inherited, Problem, Status};
-use super::{Detour, Doubt, Failure, Summary};
+use super::{Detour, Doubt, Summary};
 use crate::search::explain::{Explanation, Need};
 use crate::search::rate::Rate;
 use crate::search::retest::Retest;
@@ -60,7 +60,7 @@ pub(super) fn problems(summary: &Summary) -> Vec<Problem> {
         match best {
             Some(problem) => join(problem, place, summary),
             None => {
-                let mut problem = founded(
+                let mut problem = Problem::founded(
                     &found,
                     &run.system,
                     &format!("{} {:?}", run.seed, run.began),
@@ -102,7 +102,7 @@ pub(super) fn problems(summary: &Summary) -> Vec<Problem> {
                         && summary.runs[*place].accepted.contains(entry)
                 })
                 .collect(),
-            ..founded(&entry.fingerprint(), system, &entry.reason)
+            ..Problem::founded(&entry.fingerprint(), system, &entry.reason)
         }
     }));
     problems
@@ -120,30 +120,6 @@ pub(super) fn problems(summary: &Summary) -> Vec<Problem> {
     problems
 }
 
-/// Returns the problems that a campaign of an earlier release had inherited as failures.
-pub(super) fn migrated(failures: &[Failure]) -> Vec<Inherited> {
-    let mut problems: BTreeMap<_, Problem> = BTreeMap::new();
-    for failure in failures.iter().filter(|failure| failure.known) {
-        let (system, found) = (&failure.signature.system, failure.signature.fingerprint());
-        let problem = problems
-            .entry((system, found.clone()))
-            .or_insert_with(|| Problem {
-                status: Status::Known,
-                ..founded(&found, system, "")
-            });
-        problem.signatures.insert(failure.signature.clone());
-        seen_on(problem, &failure.since);
-        seen_on(problem, &failure.last_seen);
-    }
-    problems
-        .into_values()
-        .map(|problem| Inherited {
-            problem,
-            ..Inherited::default()
-        })
-        .collect()
-}
-
 /// Gives an inherited problem the status that its plan has shown. A run may yet make it known.
 fn retested(inherited: &Inherited) -> Problem {
     let retest = inherited.all_retests();
@@ -158,17 +134,6 @@ fn retested(inherited: &Inherited) -> Problem {
         retest,
         reason: inherited.obstacle.clone(),
         ..inherited.problem.clone()
-    }
-}
-
-fn founded(found: &Fingerprint, system: &str, occasion: &str) -> Problem {
-    let checksum = crc32fast::hash(format!("{system} {found} {occasion}").as_bytes());
-    Problem {
-        id: format!("{}-{:06x}", found.symptom.kind, checksum >> 8),
-        title: found.to_string(),
-        system: system.to_owned(),
-        fingerprints: vec![found.clone()],
-        ..Problem::default()
     }
 }
 
@@ -278,7 +243,7 @@ fn has_evidence(
     found: &Fingerprint,
     summary: &Summary,
 ) -> bool {
-    // A campaign that an earlier release has stored has no checksums, and keeps its statuses.
+    // Without a checksum, nothing shows that the program has changed.
     let mut cells = summary
         .cells
         .iter()
@@ -353,20 +318,12 @@ fn join(problem: &mut Problem, place: usize, summary: &Summary) {
     }
 }
 
-fn seen_on(problem: &mut Problem, time: &str) {
-    let day = time.get(..10).unwrap_or(time).to_owned();
-    if problem.since.is_empty() || day < problem.since {
-        problem.since.clone_from(&day);
-    }
-    problem.last_seen = day.max(problem.last_seen.clone());
-}
-
 /// Counts a problem's runs, and picks its example.
 fn conclude(problem: &mut Problem, summary: &Summary) {
     let runs = Vec::from_iter(problem.runs.iter().map(|place| &summary.runs[*place]));
     for run in &runs {
         problem.cells.insert(run.cell.clone());
-        seen_on(problem, run.began.as_deref().unwrap_or(&summary.began));
+        problem.see_on(run.began.as_deref().unwrap_or(&summary.began));
     }
     let of_cells = summary
         .runs
@@ -395,14 +352,7 @@ fn conclude(problem: &mut Problem, summary: &Summary) {
             }),
         )
     }) else {
-        let failures = summary
-            .failures
-            .iter()
-            .filter(|failure| problem.signatures.contains(&failure.signature));
-        let untried = failures
-            .map(|failure| failure.untried.clone())
-            .reduce(|shared, next| &shared & &next)
-            .unwrap_or_default();
+        let untried = problem.untried_faults(summary);
         if problem.status == Status::Quiet && !problem.retest.has_runs() && !untried.is_empty() {
             problem.status = Status::NotRun;
             problem.reason = Some(format!(
@@ -433,6 +383,12 @@ fn conclude(problem: &mut Problem, summary: &Summary) {
         return;
     }
     problem.diagnosis.clone_from(&example.diagnosis);
+    let faults = runs
+        .iter()
+        .map(|run| BTreeSet::from_iter(run.exercised.clone()));
+    problem.faults = faults
+        .reduce(|shared, next| &shared & &next)
+        .unwrap_or_default();
     let cells = summary
         .cells
         .iter()

@@ -79,10 +79,9 @@ fn case_of(problem: &Problem, summary: &Summary) -> TestCase {
             .iter()
             .map(|folder| folder.display().to_string()),
     );
-    let failures = (summary.failures.iter())
-        .filter(|failure| failure.is_seen() && problem.signatures.contains(&failure.signature));
-    let example = failures.min_by_key(|failure| failure.folder != problem.folder);
-    let text = example.and_then(|failure| failure.text.as_deref());
+    let text = problem
+        .reported_run(summary)
+        .and_then(|run| run.text.as_deref());
     status.set_message(message.join("; ")).set_type(kind);
     status.set_description(text.unwrap_or_default());
     // CI servers take cases of one name for one test.

@@ -32,7 +32,7 @@ fn violation(killed: &RunFolder, cells: &[Cell]) -> Option<RunSummary> {
         .iter()
         .filter(|cell| cell.summary.system == plan.system.name);
     let cell = alike.min_by_key(|cell| cell.plan.workload.name != plan.workload.name)?;
-    let needs_controls = plan.disk_faults && plan.disk_model() != cell.plan.disk_model();
+    let needs_controls = plan.disk_faults && plan.disk != cell.plan.disk;
     let reopened = crate::run::reopen(killed.path(), plan).ok();
     let mut outcome = reopened.filter(|run| run.verdict() == Verdict::Invalid)?;
     crate::run::publish(&mut outcome);

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
 
 use super::cell::Build;
-use super::failure::is_remembered;
 use super::{CellSummary, Doubt, Summary};
 use crate::judge::diagnosis::Diagnosis;
 use crate::plan::accepted::Accepted;
@@ -21,6 +21,9 @@ use crate::units::amount;
 
 /// Where a campaign's folder has the minimal plans.
 pub(crate) const PLANS_FOLDER: &str = "plans";
+
+/// How long after it was last seen a fixed problem is watched for a regression.
+const MEMORY: Duration = Duration::from_hours(30 * 24);
 
 /// How a problem compares with earlier nights, the most urgent first.
 #[derive(
@@ -70,6 +73,9 @@ pub(crate) struct Problem {
     /// The cells that showed it, and in how many of their runs.
     pub cells: BTreeSet<String>,
     pub rate: Rate,
+    /// The kinds of faults that took effect in each of its runs, when it was last seen.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub faults: BTreeSet<String>,
     /// The seed, the folder and the diagnosis of an example.
     pub seed: Option<u64>,
     pub folder: Option<PathBuf>,
@@ -124,6 +130,26 @@ impl Inherited {
 }
 
 impl Problem {
+    /// Creates a problem without runs. The `occasion` sets its id apart from others with this fingerprint.
+    pub fn founded(found: &Fingerprint, system: &str, occasion: &str) -> Problem {
+        let checksum = crc32fast::hash(format!("{system} {found} {occasion}").as_bytes());
+        Problem {
+            id: format!("{}-{:06x}", found.symptom.kind, checksum >> 8),
+            title: found.to_string(),
+            system: system.to_owned(),
+            fingerprints: vec![found.clone()],
+            ..Problem::default()
+        }
+    }
+
+    pub fn see_on(&mut self, time: &str) {
+        let day = day(time).to_owned();
+        if self.since.is_empty() || day < self.since {
+            self.since.clone_from(&day);
+        }
+        self.last_seen = day.max(self.last_seen.clone());
+    }
+
     pub fn is_seen(&self) -> bool {
         self.rate.failed > 0
     }
@@ -142,6 +168,28 @@ impl Problem {
         summary: &'a Summary,
     ) -> impl Iterator<Item = &'a RunSummary> + Clone {
         self.runs.iter().map(|place| &summary.runs[*place])
+    }
+
+    /// Returns its faults that the runs of its system and workloads could not have had, or all if they
+    /// had none. Most faults of a run are incidental, so one that chance left out does not count.
+    pub fn untried_faults(&self, summary: &Summary) -> BTreeSet<String> {
+        let alike = summary.runs.iter().filter(|run| {
+            run.system == self.system
+                && self.signatures.iter().any(|it| it.workload == run.workload)
+        });
+        let exercised = BTreeSet::from_iter(alike.clone().flat_map(|run| run.exercised.clone()));
+        let mut untried = &self.faults - &exercised;
+        if untried != self.faults {
+            let cells = alike.filter_map(|run| summary.untried.get(&run.cell));
+            untried.retain(|kind| !cells.clone().any(|cell| cell.faults.contains(kind)));
+        }
+        untried
+    }
+
+    /// Returns its example if that has a text report, or else another of its runs that has.
+    pub fn reported_run<'a>(&'a self, summary: &'a Summary) -> Option<&'a RunSummary> {
+        let reported = self.runs_in(summary).filter(|run| run.text.is_some());
+        reported.min_by_key(|run| run.folder != self.folder)
     }
 
     /// Returns whether a cell's program or arguments have changed since it was last seen.
@@ -206,7 +254,13 @@ impl Problem {
             runs: Vec::new(),
             ..self.clone()
         };
-        is_remembered(self.status, &self.last_seen).then_some(Inherited {
+        let oldest = humantime::format_rfc3339(SystemTime::now() - MEMORY).to_string();
+        let is_remembered = match self.status {
+            Status::Accepted => false,
+            Status::Fixed => *self.last_seen >= *day(&oldest),
+            _ => true,
+        };
+        is_remembered.then_some(Inherited {
             problem,
             ..Inherited::default()
         })
@@ -295,4 +349,9 @@ impl Problem {
         }
         lines
     }
+}
+
+/// Returns the day of a time in RFC 3339.
+pub(super) fn day(time: &str) -> &str {
+    time.get(..10).unwrap_or(time)
 }

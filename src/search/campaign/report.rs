@@ -253,15 +253,11 @@ pub(crate) fn markdown(summary: &Summary) -> String {
 }
 
 /// Returns the text report of a problem's example, if the summary has it.
-pub(super) fn example_report<'a>(summary: &'a Summary, problem: &Problem) -> Option<&'a str> {
-    let mut failures = summary
-        .failures
-        .iter()
-        .filter(|failure| problem.is_seen() && problem.signatures.contains(&failure.signature));
-    failures
-        .find(|failure| failure.folder == problem.folder)?
-        .text
-        .as_deref()
+pub(super) fn example_report<'a>(summary: &'a Summary, problem: &'a Problem) -> Option<&'a str> {
+    let example = problem
+        .reported_run(summary)
+        .filter(|run| run.folder == problem.folder);
+    example?.text.as_deref()
 }
 
 /// Says where the time for experiments went, and what else they met.

@@ -383,12 +383,10 @@ impl Campaign {
         if let Purpose::Replay(signature) = &job.purpose {
             let run = &finished.summary;
             self.replayed_ms = self.replayed_ms + run.elapsed_ms - job.plan.duration_ms;
-            if let Some(failure) = self
-                .summary
-                .failure_mut(signature)
-                .filter(|_| !run.interrupted)
-            {
-                failure.replays.add(run.verdict == Verdict::Invalid);
+            let example = self.summary.runs.iter_mut().find(|it| it.has(signature));
+            if let Some(example) = example.filter(|_| !run.interrupted) {
+                example.replays.add(run.verdict == Verdict::Invalid);
+                self.summary.conclude();
             }
             on_progress(Progress::Replayed(&self.summary));
         } else if let Some(recorded) = finished.others.pop() {
@@ -460,7 +458,7 @@ impl Campaign {
             self.rules.keep_all || !run.is_valid() || run.has_new_report(&self.summary.runs);
         let mut run = finished.close(is_evidence)?;
         if let Some(signature) = &run.signature
-            && self.summary.failure_mut(signature).is_none()
+            && !self.summary.failures.iter().any(|it| it.signature == *signature)
             && run.passes_on_ext4.is_none()
             // Only here would a later run of its plan say more.
             && run.doubt.is_none_or(|doubt| doubt == Doubt::Unconfirmed)

@@ -1,6 +1,5 @@
 //! The state and result of a campaign, as stored in `campaign.json`.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::SystemTime;
@@ -15,17 +14,16 @@ use super::cluster_states::ClusterStates;
 use super::problem::{Inherited, Problem};
 use super::{Doubt, Failure, Reach, Shard, Untried, grouping};
 use crate::exit::Exit;
+use crate::migrate;
 use crate::plan::accepted::Accepted;
 use crate::search::inside::Inside;
 use crate::search::run_summary::RunSummary;
-use crate::search::signature::Signature;
 
 pub(crate) const SUMMARY_FILE: &str = "campaign.json";
 const VERSION: u32 = 1;
 
 /// The result of a campaign, of one shard, or of a merge.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Summary {
     /// The version of this format.
     #[serde(default)]
@@ -41,7 +39,6 @@ pub struct Summary {
     pub began: String,
     /// The worst verdict, apart from tolerated undecided runs. It is never `valid` without runs, or
     /// before the end.
-    #[serde(deserialize_with = "crate::search::run_summary::verdict")]
     pub verdict: Verdict,
     /// The reason for the verdict.
     pub reason: Option<String>,
@@ -53,7 +50,7 @@ pub struct Summary {
     /// How many campaigns were merged into this one.
     #[serde(default)]
     pub merged: u64,
-    /// Those campaigns, unless an earlier release merged them.
+    /// Those campaigns.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub parts: Vec<Part>,
     /// The seed from which the runs' seeds are drawn.
@@ -190,34 +187,13 @@ impl Summary {
         Summary {
             version: VERSION,
             whitewater: env!("CARGO_PKG_VERSION").to_owned(),
-            executable: None,
             began: humantime::format_rfc3339_nanos(SystemTime::now()).to_string(),
-            verdict: Verdict::Unknown,
-            reason: None,
-            exit: Exit::NotRun,
             unfinished: true,
-            merged: 0,
-            parts: Vec::new(),
             seed,
-            shard: None,
             jobs: 1,
             runs_asked,
-            undecided_percent: 0.0,
-            operations: 0,
-            elapsed_ms: 0,
             cells,
-            against: None,
-            groups: Vec::new(),
-            inherited: Vec::new(),
-            explain_percent: 0,
-            failures: Vec::new(),
-            problems: Vec::new(),
-            remarks: Vec::new(),
-            untried: BTreeMap::new(),
-            states: BTreeMap::new(),
-            inside: BTreeMap::new(),
-            cluster_states: BTreeMap::new(),
-            runs: Vec::new(),
+            ..Summary::default()
         }
     }
 
@@ -227,70 +203,32 @@ impl Summary {
         let what = format!("failed to read {}", path.display());
         let bytes = std::fs::read(&path).or_usage(&what)?;
         let mut summary: Summary = serde_json::from_slice(&bytes).or_usage(&what)?;
-        match summary.version {
-            0 => summary.upgrade(
-                path.metadata()
-                    .and_then(|it| it.modified())
-                    .or_usage(what)?,
-            ),
-            VERSION => {}
-            later => {
-                let why = format!("it has version {later}, and this build reads version {VERSION}");
-                return Err(Error::usage(why).within(what));
-            }
+        if summary.version > VERSION {
+            let later = summary.version;
+            let why = format!("it has version {later}, and this build reads version {VERSION}");
+            return Err(Error::usage(why).within(what));
         }
-        let of_runs = summary.runs.iter_mut().map(|run| &mut run.folder);
-        for kept in of_runs.chain(summary.failures.iter_mut().map(|it| &mut it.folder)) {
+        let written = path
+            .metadata()
+            .and_then(|it| it.modified())
+            .or_usage(what)?;
+        migrate::campaign(&mut summary, written);
+        for failure in std::mem::take(&mut summary.failures) {
+            failure.restore(&mut summary.runs);
+        }
+        for kept in summary.runs.iter_mut().map(|run| &mut run.folder) {
             *kept = kept
                 .as_ref()
                 .and_then(|it| Some(folder.join(it.file_name()?)))
                 .filter(|it| it.is_dir() && !it.is_symlink());
         }
-        Ok(summary.regrouped())
+        summary.group();
+        Ok(summary)
     }
 
-    /// Derives the problems again. A summary of an earlier release has only failures.
-    pub(crate) fn regrouped(mut self) -> Self {
-        if self.groups.is_empty() && self.inherited.is_empty() {
-            self.inherited = grouping::migrated(&self.failures);
-        }
-        self.group();
-        self
-    }
-
-    /// Only problems are tracked. A failure has the status of the problem that it is a name for.
     fn group(&mut self) {
         self.groups = grouping::problems(self);
-        let owners = self
-            .failures
-            .iter()
-            .map(|failure| self.problem_of(failure).map(|problem| problem.status));
-        for (status, failure) in Vec::from_iter(owners).into_iter().zip(&mut self.failures) {
-            failure.of_problem = status;
-        }
-    }
-
-    /// Returns the most urgent problem with a run of this failure, or else that once had one.
-    pub(crate) fn problem_of(&self, failure: &Failure) -> Option<&Problem> {
-        let is_own = |run: &RunSummary| run.signature.as_ref() == Some(&failure.signature);
-        self.groups.iter().find(|problem| {
-            problem.signatures.contains(&failure.signature)
-                && (!failure.is_seen() || problem.runs_in(self).any(is_own))
-        })
-    }
-
-    /// Adds the cells and signatures that release 0.1.0 did not record.
-    fn upgrade(&mut self, written: SystemTime) {
-        self.began =
-            humantime::format_rfc3339_nanos(written.max(SystemTime::UNIX_EPOCH)).to_string();
-        for mut run in std::mem::take(&mut self.runs) {
-            run.cell = format!("{}/{}", run.system, run.workload);
-            run.signature = (run.verdict == Verdict::Invalid)
-                .then(|| Signature::unexplained(&run.system, &run.workload));
-            self.note(Failure::of(&run, written));
-            self.runs.push(run);
-        }
-        self.conclude();
+        self.failures = Failure::all(self);
     }
 
     pub(crate) fn add(&mut self, mut run: RunSummary) {
@@ -301,7 +239,6 @@ impl Summary {
                 .or_default()
                 .see(state, self.elapsed_ms);
         }
-        self.note(Failure::of(&run, SystemTime::now()));
         self.runs.push(run);
         self.conclude();
     }
@@ -312,26 +249,9 @@ impl Summary {
         }
     }
 
-    /// Adds failures, or joins them with those of the same signature.
-    pub(crate) fn note(&mut self, failures: impl IntoIterator<Item = Failure>) {
-        for failure in failures {
-            match self.failure_mut(&failure.signature) {
-                Some(same) => same.absorb(failure),
-                None => self.failures.push(failure),
-            }
-        }
-    }
-
-    pub(crate) fn failure_mut(&mut self, signature: &Signature) -> Option<&mut Failure> {
-        self.failures
-            .iter_mut()
-            .find(|it| it.signature == *signature)
-    }
-
     /// Marks the failures of an earlier campaign as known.
     pub(crate) fn compare(&mut self, earlier: &Summary) {
         self.against = Some(earlier.versions()).filter(|it| !it.is_empty());
-        self.note(earlier.failures.iter().filter_map(Failure::remembered));
         for cell in &self.cells {
             if let Some(states) = earlier.cluster_states.get(&cell.name) {
                 self.cluster_states
@@ -359,26 +279,6 @@ impl Summary {
                 }
                 None => self.inherited.push(other),
             }
-        }
-    }
-
-    /// Earlier releases may have named another cause for the same history, so their failures are
-    /// known again by the rest of the signature.
-    fn recognise_renamed_failures(&mut self) {
-        let old = self
-            .inherited
-            .iter()
-            .filter(|old| old.problem.diagnosis.is_none());
-        let old = Vec::from_iter(old.flat_map(|old| &old.problem.signatures));
-        for failure in self.failures.iter_mut().filter(|failure| !failure.known) {
-            let new = &failure.signature;
-            failure.known = old.iter().any(|old| {
-                (&old.system, &old.workload, &old.pattern)
-                    == (&new.system, &new.workload, &new.pattern)
-            }) && self
-                .runs
-                .iter()
-                .any(|run| run.signature.as_ref() == Some(new) && run.diagnosis.is_some());
         }
     }
 
@@ -464,13 +364,7 @@ impl Summary {
         let cells = self.by_cell().into_iter();
         let states = cells.map(|(cell, runs)| (cell.to_owned(), Reach::of(&runs)));
         self.states = states.filter(|(_, states)| !states.is_empty()).collect();
-        self.failures
-            .iter_mut()
-            .for_each(|it| it.count(&self.runs, &self.untried));
-        self.recognise_renamed_failures();
         self.group();
-        self.failures
-            .sort_by_key(|it| (it.known, Reverse(it.rate.failed), it.signature.clone()));
 
         let invalid = (self.runs.iter()).find(|run| run.fails_campaign());
         let mut reasons =

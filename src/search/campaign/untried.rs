@@ -23,9 +23,6 @@ pub struct Untried {
     /// The share of the cell's kinds that may be among these. `None` allows any.
     #[serde(default)]
     pub allowed_percent: Option<u64>,
-    /// How many pairs its generated scenarios could cover, if an earlier release made it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) possible_pairs: Option<usize>,
 }
 
 impl Untried {
@@ -44,7 +41,6 @@ impl Untried {
         }
         Untried {
             scenarios: BTreeSet::new(),
-            possible_pairs: None,
             faults,
             allowed_percent: is_out_of_time.then_some(THIN_PERCENT),
         }
@@ -54,7 +50,6 @@ impl Untried {
     pub(crate) fn intersect(&mut self, other: &Untried) {
         self.scenarios.retain(|it| other.scenarios.contains(it));
         self.faults.retain(|it| other.faults.contains(it));
-        self.possible_pairs = self.possible_pairs.max(other.possible_pairs);
         let allowed = [self.allowed_percent, other.allowed_percent];
         self.allowed_percent = allowed.into_iter().flatten().min();
     }

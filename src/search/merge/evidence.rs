@@ -48,16 +48,10 @@ pub(crate) fn collect_evidence(summary: &mut Summary, sources: &Sources, out: &P
                 .push(format!("failed to copy {}: {error}", from.display())),
         }
     }
-    for failure in &mut summary.failures {
-        let copy = failure.folder.as_ref().and_then(|it| copies.get(it));
-        failure.text = (failure.text.take()).map(|text| readdressed(&text, copy));
-    }
-    let of_runs = summary.runs.iter_mut().map(|run| &mut run.folder);
-    for folder in of_runs.chain(summary.failures.iter_mut().map(|it| &mut it.folder)) {
-        *folder = folder
-            .take()
-            .map(|it| copies.get(&it).cloned().unwrap_or(it))
-            .filter(|it| !sources.is_temporary(it));
+    for run in &mut summary.runs {
+        let copy = run.folder.as_ref().and_then(|it| copies.get(it));
+        run.text = (run.text.take()).map(|text| readdressed(&text, copy));
+        run.folder = (copy.cloned().or(run.folder.take())).filter(|it| !sources.is_temporary(it));
     }
     summary.conclude();
 }

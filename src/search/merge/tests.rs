@@ -98,13 +98,17 @@ fn undecided_runs_are_tolerated_up_to_a_share() {
 #[test]
 fn a_failure_stays_known_over_a_night_without_it() {
     let mut earlier = shard("", "ax ay b.");
-    earlier.failures[0].since = "2020-01-02".to_owned();
+    earlier.groups[0].since = "2020-01-02".to_owned();
     let mut nights = Vec::new();
     for runs in ["ay a. bz", "ax a. b."] {
         let mut night = join(vec![shard("1/2", runs), shard("2/2", runs)]);
         night.compare(&earlier);
         nights.push(Vec::from_iter(night.failures.iter().map(|it| {
-            format!("{} {} {}", it.of_problem.unwrap(), it.signature, it.rate)
+            let problem = night
+                .groups
+                .iter()
+                .find(|problem| problem.signatures.contains(&it.signature));
+            format!("{} {} {}", problem.unwrap().status, it.signature, it.rate)
         })));
         earlier = night;
     }
@@ -298,12 +302,13 @@ fn a_merge_names_only_its_own_copies() {
     .unwrap();
     std::fs::write(run.join("report.html"), old.replace('&', "&amp;")).unwrap();
     let mut summary = shard("", "ax by");
-    for failure in &mut summary.failures {
+    for run in &mut summary.runs {
         let text =
             format!("INVALID\nrun:    a&b/run\nreport: a&b/run/report.html\nagain:  {old}\n");
-        failure.text = Some(text);
+        run.text = Some(text);
     }
-    summary.failures[0].folder = Some(run);
+    summary.runs[0].folder = Some(run);
+    summary.conclude();
     collect_evidence(&mut summary, &Sources::default(), &out);
 
     let copy = out.join("F1").display().to_string();

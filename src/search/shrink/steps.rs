@@ -96,7 +96,7 @@ pub(crate) fn keep(plan: &Plan, original: &Original, is_kept: impl Fn(u64) -> bo
         // A fault that needs them may have been added since they were dropped.
         if !plan.disk_faults {
             plan.disk_faults = original.plan.disk_faults;
-            plan.set_disk_model(original.plan.disk_model());
+            plan.disk = original.plan.disk;
         }
         plan.drop_unused_disks();
     }

@@ -102,7 +102,7 @@ impl std::error::Error for Error {
     }
 }
 
-/// For released functions that return their error as text.
+/// For parsers that return their error as text.
 impl From<Error> for String {
     fn from(error: Error) -> Self {
         error.to_string()

@@ -4,18 +4,15 @@
 //! - [`Named`] reads and writes an enum by name, and [`nearest`] suggests a name after a typo.
 //! - [`quoted`] puts what another program said into a message, and [`shell_word`] a word into a command.
 //! - [`read_text`] reads a file of settings.
-//! - [`released!`] keeps a released type beside the successor that the engine uses.
 //! - [`secrets`] keeps passwords and tokens out of what is stored or shown.
 
 mod error;
 mod names;
 mod quote;
-mod released;
 pub mod secrets;
 mod text;
 
 pub use error::{Context, Error, ErrorKind, Result};
 pub use names::{Named, nearest};
 pub use quote::{quoted, shell_word};
-pub use released::{Released, TooNew};
 pub use text::read_text;

@@ -30,8 +30,8 @@ pub enum Members {
 pub struct MemberRequests {
     /// Adds the node as a voter. Returns once the cluster has agreed. Unset if a node joins by
     /// itself when it is started with `join_args`.
-    #[serde(default = "Probe::absent", skip_serializing_if = "Probe::is_absent")]
-    pub add: Probe,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub add: Option<Probe>,
     /// Removes the node. Returns once the cluster has agreed.
     pub remove: Probe,
     /// Makes the node a learner, whether or not it is a member. Unset if the system has none.
@@ -81,7 +81,7 @@ pub enum Rejoin {
 impl MemberRequests {
     /// Returns `add`, or `None` if a node joins by itself.
     pub fn addition(&self) -> Option<&Probe> {
-        Some(&self.add).filter(|add| !add.is_absent())
+        self.add.as_ref()
     }
 
     /// Returns `join_order`, or its default.

@@ -34,21 +34,9 @@ pub enum Probe {
     Lines(Box<Call>),
     /// A command in the Redis protocol. A string reply is used as it is, and any other as JSON.
     Resp(Box<Call>),
-    /// Stands for a request that was left out, in a released field that cannot become an `Option`.
-    #[doc(hidden)]
-    #[serde(skip)]
-    Absent,
 }
 
 impl Probe {
-    pub(super) fn absent() -> Self {
-        Probe::Absent
-    }
-
-    pub(super) fn is_absent(&self) -> bool {
-        *self == Probe::Absent
-    }
-
     /// Returns the request, if a transport of the generic client carries it.
     pub fn call(&self) -> Option<(Transport, &Call)> {
         match self {

@@ -1,6 +1,5 @@
 //! Client errors that are not outcomes of operations.
 
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
@@ -19,10 +18,6 @@ impl PartialEq for Complaints {
 }
 
 impl Eq for Complaints {}
-
-// A panic cannot leave the list half changed.
-impl UnwindSafe for Complaints {}
-impl RefUnwindSafe for Complaints {}
 
 /// Later complaints are dropped: the first few explain the problem.
 const COMPLAINTS_MAX: usize = 20;

@@ -67,8 +67,7 @@ type Reader = fn(Json) -> serde_json::Result<ClientOptions>;
 
 static REGISTERED: RwLock<Vec<(&str, Reader)>> = RwLock::new(Vec::new());
 
-/// How many clients were built in when [`register`] was released. A program may have taken the name of
-/// any later one.
+/// How many of the first built-in clients a program cannot replace. A new one must not take a name from a program.
 const RESERVED_COUNT: usize = 9;
 
 /// Adds a client to this process. A definition can then choose it with `[client.NAME]`. It takes the

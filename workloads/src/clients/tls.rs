@@ -9,7 +9,6 @@ mod unverified;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
 #[doc(hidden)]
@@ -50,10 +49,6 @@ struct Tls {
     trust: Trust,
     connector: TlsConnector,
 }
-
-// Released clients hold one. It never changes, since it stores no sessions.
-impl UnwindSafe for Connector {}
-impl RefUnwindSafe for Connector {}
 
 impl fmt::Debug for Connector {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -98,7 +98,7 @@ fn has_recent_order<M: Model>(model: &M, ops: &[&Op], budget: &Budget) -> Result
     let initial = model.initial(None);
     let has_order = |calls: &[(bool, Interval<M::Op>)], stale: u64| {
         let history = stale_by(calls, stale);
-        let found = model.monitor_until(&initial, &history, &|| budget.check().is_err());
+        let found = model.monitor(&initial, &history, &|| budget.check().is_err());
         matches!(found, Some(Monitored::Ordered(order))
             if replay(model, &initial, &history, &order) == Replayed::Explains)
     };

@@ -175,7 +175,7 @@ fn report(ops: &[Op], cycle: Vec<Edge<'_>>, ww_deps: bool, tally: &mut Tally) {
         Step {
             from: from.began(),
             to: to.began(),
-            kind: Some(edge.kind),
+            kind: edge.kind,
             key: Some(edge.key.clone()).filter(|key| !key.is_nil()),
             is_lost: false,
             overwrites: false,

@@ -155,7 +155,7 @@ fn step(txns: &Txns<'_>, versions: &dyn Versions, cycle: &[Link], link: &Link) -
     Step {
         from: txns.operation(link.from).invoked.index,
         to: txns.operation(link.to).invoked.index,
-        kind: Some(link.kind),
+        kind: link.kind,
         key: has_key.then(|| txns.key(link.key)),
         is_lost,
         overwrites,

@@ -7,7 +7,7 @@ use super::demands::{Demand, Guarantee, Level, Order, Ruling};
 use super::evidence::Evidence;
 use super::graph::{Derived, Graph, View};
 use super::guarantees::{self, Rows};
-use super::models::IsolationModel;
+use super::models::Consistency;
 use super::objects::Objects;
 use super::parse::Txns;
 use super::reads_from::ReadsFrom;
@@ -52,7 +52,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
         versions: &'d dyn Versions,
         objects: Objects,
         budget: &'d Budget,
-        wanted: &[IsolationModel],
+        wanted: &[Consistency],
     ) -> Self {
         Decisions {
             txns,
@@ -95,9 +95,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
         if is_brief && self.wanted.iter().all(is_settled) {
             self.has_skipped = true;
         } else {
-            self.decide(&Vec::from_iter(
-                report.namesakes().map(IsolationModel::demand),
-            ));
+            self.decide(&Vec::from_iter(report.namesakes().map(Consistency::demand)));
             self.decide(&others);
         }
         sort_few(&mut self.broken, |Broken { demand, .. }| {

@@ -21,7 +21,7 @@ use crate::registry::known;
 )]
 #[strum(serialize_all = "kebab-case")]
 #[non_exhaustive]
-pub enum IsolationModel {
+pub enum Consistency {
     /// Writes of transactions do not interleave.
     ReadUncommitted,
     /// Read uncommitted, and transactions read only committed values.
@@ -101,10 +101,10 @@ pub enum IsolationModel {
     Linearizable,
 }
 
-use IsolationModel::*;
+use Consistency::*;
 
 /// The other names that Elle has for models.
-const ALIASES: &[(&str, IsolationModel)] = &[
+const ALIASES: &[(&str, Consistency)] = &[
     ("PL-1", ReadUncommitted),
     ("PL-2", ReadCommitted),
     ("PL-CS", CursorStability),
@@ -132,7 +132,7 @@ const ALIASES: &[(&str, IsolationModel)] = &[
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "no consistency model of transactions is named {name:?} (known: {})",
-    known::<IsolationModel>()
+    known::<Consistency>()
 )]
 pub struct UnknownConsistency {
     /// The name asked for.
@@ -145,7 +145,7 @@ impl From<UnknownConsistency> for basics::Error {
     }
 }
 
-impl IsolationModel {
+impl Consistency {
     /// Returns all models.
     pub fn all() -> impl Iterator<Item = Self> + Clone {
         <Self as strum::VariantArray>::VARIANTS.iter().copied()
@@ -154,6 +154,11 @@ impl IsolationModel {
     /// Returns the model's name.
     pub fn as_str(self) -> &'static str {
         self.into()
+    }
+
+    /// Returns whether it is one of the common models, which a report ranks without being asked.
+    pub fn is_always_ranked(self) -> bool {
+        self <= WritesFollowReads
     }
 
     /// Returns whether the model needs the order of each client's transactions.
@@ -251,7 +256,7 @@ impl IsolationModel {
     }
 }
 
-impl FromStr for IsolationModel {
+impl FromStr for Consistency {
     type Err = UnknownConsistency;
 
     fn from_str(name: &str) -> Result<Self, UnknownConsistency> {

@@ -3,9 +3,8 @@
 use histories::{Events, Operation, Packed, Value};
 
 use super::demands::{Demand, Guarantee, Level, Order, Ruling};
-use super::models::IsolationModel;
+use super::models::Consistency;
 use super::parse::Txns;
-use super::released::Consistency;
 use crate::analyses::descriptor::Descriptor;
 use crate::analyses::name_of;
 use crate::analyses::tally::{KEPT_MAX, Tally};
@@ -28,31 +27,31 @@ const NAMED_MAX: usize = 10;
 /// The anomalies found, and the requested models.
 pub(super) struct Report {
     pub tally: Tally,
-    wanted: Vec<IsolationModel>,
+    wanted: Vec<Consistency>,
     /// The models that are ranked: the common ones that the history can decide, and the wanted.
-    models: Vec<IsolationModel>,
+    models: Vec<Consistency>,
     /// The kinds of anomalies found.
     shown: Vec<&'static str>,
     has_real_time: bool,
 }
 
 impl Report {
-    pub fn new(analysis: &Descriptor, wanted: &[IsolationModel], events: &Events) -> Self {
+    pub fn new(analysis: &Descriptor, wanted: &[Consistency], events: &Events) -> Self {
         let mut tally = Tally::of(analysis, &COUNTS);
         let has_real_time = events.has_real_time();
         let is_decidable =
-            |model: &IsolationModel| has_real_time || model.demand().order != Order::Realtime;
+            |model: &Consistency| has_real_time || model.demand().order != Order::Realtime;
         let mut wanted = match wanted {
-            [] => vec![IsolationModel::default()],
+            [] => vec![Consistency::default()],
             models => models.to_vec(),
         };
         // What is left of such a model without real time can still be violated.
         for model in wanted.iter_mut().filter(|model| !is_decidable(model)) {
             let rest = match model.demand().level {
-                Level::Uncommitted => IsolationModel::StrongSessionReadUncommitted,
-                Level::Committed => IsolationModel::StrongSessionReadCommitted,
-                Level::Serial => IsolationModel::StrongSessionSerializable,
-                _ => IsolationModel::StrongSessionSnapshotIsolation,
+                Level::Uncommitted => Consistency::StrongSessionReadUncommitted,
+                Level::Committed => Consistency::StrongSessionReadCommitted,
+                Level::Serial => Consistency::StrongSessionSerializable,
+                _ => Consistency::StrongSessionSnapshotIsolation,
             };
             tally.unknown(format!(
                 "{model} needs real time, which the history does not have (hint: \
@@ -60,10 +59,8 @@ impl Report {
             ));
             *model = rest;
         }
-        let is_ranked = |model: &IsolationModel| {
-            Consistency::try_from(*model).is_ok() || wanted.contains(model)
-        };
-        let models = IsolationModel::all()
+        let is_ranked = |model: &Consistency| model.is_always_ranked() || wanted.contains(model);
+        let models = Consistency::all()
             .filter(is_ranked)
             .filter(is_decidable)
             .collect();
@@ -76,16 +73,16 @@ impl Report {
         }
     }
 
-    pub fn models(&self) -> &[IsolationModel] {
+    pub fn models(&self) -> &[Consistency] {
         &self.models
     }
 
-    pub fn wanted(&self) -> &[IsolationModel] {
+    pub fn wanted(&self) -> &[Consistency] {
         &self.wanted
     }
 
     /// Returns what AWDIT means by the wanted names, if the history has its form.
-    pub fn namesakes(&self) -> impl Iterator<Item = IsolationModel> {
+    pub fn namesakes(&self) -> impl Iterator<Item = Consistency> {
         let wanted = self.wanted.iter().filter(|_| !self.has_real_time);
         wanted.filter_map(|model| model.namesake())
     }
@@ -234,8 +231,7 @@ impl Report {
 
     /// Returns the result. `ruling` gives each model's status according to the dependencies.
     pub fn finish(mut self, ruling: impl Fn(Demand) -> Ruling) -> Check {
-        let ruling = |model: IsolationModel| match self.shown.iter().any(|kind| model.forbids(kind))
-        {
+        let ruling = |model: Consistency| match self.shown.iter().any(|kind| model.forbids(kind)) {
             true => Ruling::Broken,
             false => ruling(model.demand()),
         };
@@ -285,11 +281,7 @@ impl Report {
     }
 
     /// Says which definition a name stands for, and how the history fares under AWDIT's.
-    fn define(
-        &self,
-        model: IsolationModel,
-        ruling: impl Fn(IsolationModel) -> Ruling,
-    ) -> Option<String> {
+    fn define(&self, model: Consistency, ruling: impl Fn(Consistency) -> Ruling) -> Option<String> {
         let used = format!("{model} follows {}", model.definition()?);
         let Some(namesake) = self
             .namesakes()
@@ -309,24 +301,24 @@ impl Report {
 }
 
 /// Of equivalent models, neither is stronger.
-fn is_stronger(one: IsolationModel, other: IsolationModel) -> bool {
+fn is_stronger(one: Consistency, other: Consistency) -> bool {
     let (one, other) = (one.demand(), other.demand());
     one != other && one.implies(other)
 }
 
 /// Returns the strongest models that hold.
-fn strongest(rulings: &[(IsolationModel, Ruling)]) -> Vec<IsolationModel> {
+fn strongest(rulings: &[(Consistency, Ruling)]) -> Vec<Consistency> {
     let holding = rulings
         .iter()
         .filter(|it| it.1 == Ruling::Holds)
         .map(|it| it.0);
-    let is_strongest = |model: &IsolationModel| !holding.clone().any(|it| is_stronger(it, *model));
+    let is_strongest = |model: &Consistency| !holding.clone().any(|it| is_stronger(it, *model));
     holding.clone().filter(is_strongest).collect()
 }
 
 /// Describes the strongest models that hold and the weakest that do not.
-fn summarize(rulings: &[(IsolationModel, Ruling)]) -> String {
-    let models = |predicate: fn(Ruling) -> bool| -> Vec<IsolationModel> {
+fn summarize(rulings: &[(Consistency, Ruling)]) -> String {
+    let models = |predicate: fn(Ruling) -> bool| -> Vec<Consistency> {
         let found = rulings.iter().filter(|(_, ruling)| predicate(*ruling));
         found.map(|(model, _)| *model).collect()
     };
@@ -362,7 +354,7 @@ fn summarize(rulings: &[(IsolationModel, Ruling)]) -> String {
     parts.join("; ")
 }
 
-fn list<'a>(models: impl IntoIterator<Item = &'a IsolationModel>) -> String {
+fn list<'a>(models: impl IntoIterator<Item = &'a Consistency>) -> String {
     let names: Vec<&str> = models.into_iter().map(|model| model.as_str()).collect();
     names.join(", ")
 }

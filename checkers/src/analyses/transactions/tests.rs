@@ -85,13 +85,13 @@ fn int(word: &str) -> Value {
     Value::Int(word.parse().expect("a number"))
 }
 
-fn judge(row: &str, objects: Objects, wanted: &[IsolationModel]) -> Check {
+fn judge(row: &str, objects: Objects, wanted: &[Consistency]) -> Check {
     let check = judge_history(&History::from_operations(&operations(row)), objects, wanted);
     assert_facts_are_typed(&check, None);
     check
 }
 
-fn judge_history(history: &History, objects: Objects, wanted: &[IsolationModel]) -> Check {
+fn judge_history(history: &History, objects: Objects, wanted: &[Consistency]) -> Check {
     judge_within(&Limits::default(), history, objects, wanted)
 }
 
@@ -99,11 +99,11 @@ fn judge_within(
     limits: &Limits,
     history: &History,
     objects: Objects,
-    wanted: &[IsolationModel],
+    wanted: &[Consistency],
 ) -> Check {
     let cancel = Cancel::new();
     let context = AnalysisContext {
-        isolation: wanted,
+        consistency: wanted,
         ..AnalysisContext::new(limits, &cancel)
     };
     check(&history.operations(), objects, &context)
@@ -112,7 +112,7 @@ fn judge_within(
 /// Asserts that a row has these anomalies and violates exactly the models that forbid them.
 fn assert_anomalies(row: &str, objects: Objects, kinds: &[&str]) {
     // Guarantees report the same anomalies under other names.
-    let mut all = Consistency::ALL.map(IsolationModel::from).to_vec();
+    let mut all = Vec::from_iter(Consistency::all().filter(|it| it.is_always_ranked()));
     all.retain(|model| model.demand().guarantee.is_none());
     for wanted in all {
         let check = judge(row, objects, &[wanted]);
@@ -342,10 +342,10 @@ fn many_permitted_cycles_hide_no_other() {
         format!("0-9 ok r{one}=[], a{other}=1; 1-8 ok r{other}=[], a{one}=1; ")
     };
     let skews: String = (0..300).map(skew).collect();
-    let snapshot = [IsolationModel::SnapshotIsolation];
+    let snapshot = [Consistency::SnapshotIsolation];
     let check = judge(&skews, Objects::Lists, &snapshot);
     assert_eq!(check.verdict, Verdict::Valid, "{check:?}");
-    let check = judge(&skews, Objects::Lists, &[IsolationModel::Serializable]);
+    let check = judge(&skews, Objects::Lists, &[Consistency::Serializable]);
     assert_eq!(check.verdict, Verdict::Invalid, "{check:?}");
     let single = skews + "0-9 ok a1=1, a2=1; 1-8 ok r1=[1], r2=[]";
     let check = judge(&single, Objects::Lists, &snapshot);
@@ -509,7 +509,7 @@ fn a_shuffled_serial_execution_of_registers_is_serializable() {
         let timed = |(at, steps)| format!("{at}-{} ok {steps}", at + 100);
         let row: Vec<String> = txns.iter().enumerate().map(timed).collect();
         let row = row.join("; ");
-        let check = judge(&row, Objects::Registers, &[IsolationModel::Serializable]);
+        let check = judge(&row, Objects::Registers, &[Consistency::Serializable]);
         assert_eq!(check.verdict, Verdict::Valid, "{row}: {check:?}");
     }
 }
@@ -517,7 +517,7 @@ fn a_shuffled_serial_execution_of_registers_is_serializable() {
 #[test]
 fn serializable_implies_no_session_guarantee() {
     let row = "0-1@1 ok a1=1; 2-3@1 ok r1=[]";
-    let check = judge(row, Objects::Lists, &[IsolationModel::Serializable]);
+    let check = judge(row, Objects::Lists, &[Consistency::Serializable]);
     let summary = check.details.last().expect("a summary");
     assert!(
         summary.ends_with("the weakest that are contradicted: read-your-writes"),
@@ -530,8 +530,8 @@ fn serializable_implies_no_session_guarantee() {
 fn an_aborted_write_is_a_source_only_where_it_may_be_read() {
     use Verdict::{Invalid, Unknown, Valid};
     let models = [
-        IsolationModel::ReadUncommitted,
-        IsolationModel::StrictSerializable,
+        Consistency::ReadUncommitted,
+        Consistency::StrictSerializable,
     ];
     for (row, verdicts) in [
         (

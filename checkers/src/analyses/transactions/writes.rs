@@ -3,7 +3,7 @@
 use histories::Packed;
 
 use super::initial::Initial;
-use super::models::IsolationModel;
+use super::models::Consistency;
 use super::parse::{StepKind, Txns};
 use super::report::Report;
 use crate::groups::Groups;
@@ -62,7 +62,7 @@ pub(super) enum Writer {
 
 impl Writes {
     /// Indexes all writes. An initial value counts as one more write of that value.
-    pub fn of(txns: &Txns<'_>, initial: &Initial<'_>, wanted: &[IsolationModel]) -> Self {
+    pub fn of(txns: &Txns<'_>, initial: &Initial<'_>, wanted: &[Consistency]) -> Self {
         // A client that retries an aborted transaction writes its values again. If a read of the
         // aborted write is forbidden anyway, the retry is the only source that can be right.
         let forbids_aborted = wanted.iter().any(|model| model.forbids("G1a"));

@@ -222,7 +222,12 @@ impl Model for Wrong {
         Some(view)
     }
 
-    fn monitor(&self, initial: &Value, history: &[Interval<RegisterOp>]) -> Option<Monitored> {
+    fn monitor(
+        &self,
+        initial: &Value,
+        history: &[Interval<RegisterOp>],
+        _is_late: &dyn Fn() -> bool,
+    ) -> Option<Monitored> {
         let all_calls: Vec<usize> = (0..history.len()).collect();
         let truth = oracle::is_linearizable(&self.right, initial, history, 100_000)?;
         Some(match self.fault {

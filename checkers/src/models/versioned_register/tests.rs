@@ -92,7 +92,7 @@ fn the_monitor_needs_no_value_for_a_version() {
             true => Comparison::Linearizable,
             false => Comparison::Violated,
         };
-        let found = model.monitor(&model.initial(None), &history);
+        let found = model.monitor(&model.initial(None), &history, &|| false);
         assert_eq!(compare(&model, &history, found), expected, "{row}");
     }
 }
@@ -177,7 +177,11 @@ impl Verdicts {
     fn compare(&mut self, intervals: &[Interval<VersionedOp>]) {
         let model = register();
         let initial = model.initial(None);
-        match compare(&model, intervals, model.monitor(&initial, intervals)) {
+        match compare(
+            &model,
+            intervals,
+            model.monitor(&initial, intervals, &|| false),
+        ) {
             Comparison::Linearizable => self.valid += 1,
             Comparison::Violated => self.invalid += 1,
             Comparison::NotApplicable => self.undecided += 1,

@@ -103,7 +103,6 @@ impl Unsynced {
 
     /// Makes all changes durable except for the lost ones, and those that a failed fsync has stranded.
     pub fn keep_all_but(&mut self, lost: &Lost) {
-        self.spared = None;
         self.keep_remnants(|change| match change.is_stranded() {
             true => Some(&NOTHING),
             false => lost.get(&change.number),

@@ -50,8 +50,7 @@ impl Agent {
         }
         let options = ClusterOptions {
             teardown: [(Arc::clone(&name), commands(launch.teardown)?)].into(),
-            ordered_disks: launch.ordered_disk,
-            ext4_disks: launch.ext4_disk,
+            disk_model: launch.disk_model,
             supervision: Supervision {
                 policies: launch
                     .restart
@@ -114,7 +113,7 @@ impl Agent {
         found.env = env
             .map(|(name, value)| (name.into(), value.into()))
             .collect();
-        found.user = user;
+        (found.user, found.folder, found.step_limit) = (user, command.folder, command.step_limit);
         Ok(found)
     }
 
@@ -161,7 +160,6 @@ impl Agent {
             DiskRequest::Impose { fault, rule } => cluster.impose(node, fault, &rule),
             DiskRequest::Lift { fault } => cluster.lift(node, fault),
             DiskRequest::Damage { path, spots } => cluster.damage(node, &path, &spots),
-            DiskRequest::SetTrap { fault, trap } => cluster.set_trap(node, fault, &trap),
             DiskRequest::HasFired { fault } => cluster.has_fired(node, fault).map(Into::into),
             DiskRequest::HasSeen(access) => cluster.has_seen(node, &access).map(Into::into),
             DiskRequest::TakeCensus => cluster.take_census(node).map(|it| histories::to_value(&it)),

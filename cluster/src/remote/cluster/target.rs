@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use faults::target::{Census, Failpoints, FileAccess, Harm, ProgramAction, Trap};
+use faults::target::{Census, Failpoints, FileAccess, Harm, ProgramAction};
 use faults::{
     Clock, Commands, DiskRule, Distortion, LimitShown, Membership, Name, NetworkAbility, Resource,
     Rule, RuleCounts, Spot, Target, TargetError, Treatment, Unavailable,
@@ -235,11 +235,6 @@ impl faults::Disks for Remote {
     fn damage(&self, node: &str, path: &str, spots: &[Spot]) -> Result<Value, TargetError> {
         let (path, spots) = (path.to_owned(), spots.to_vec());
         self.evidence(node, Ask::Disk(DiskRequest::Damage { path, spots }), 0)
-    }
-
-    fn set_trap(&self, node: &str, fault: u64, trap: &Trap) -> Result<Value, TargetError> {
-        let trap = trap.clone();
-        self.evidence(node, Ask::Disk(DiskRequest::SetTrap { fault, trap }), 0)
     }
 
     fn has_fired(&self, node: &str, fault: u64) -> Result<bool, TargetError> {

@@ -122,7 +122,7 @@ impl<'site> Steps<'_, 'site> {
     fn join(&mut self) -> Result<Value, TargetError> {
         let (target, node, members) = (self.site.target, self.node, self.members()?);
         if self.replacement()?.stage == Stage::Removed {
-            (self.site).wait(|target| target.replacements()?.empty_among(node, &members))?;
+            (self.site).wait(|target| target.replacements()?.empty(node, &members))?;
             self.replacement()?.stage = Stage::Emptied;
         }
         let mut added = Value::Nil;

@@ -77,7 +77,7 @@ impl Replacements for Fake {
         self.call(format!("dismiss {node}")).map(drop)
     }
 
-    fn empty(&self, node: &str) -> Result<(), TargetError> {
+    fn empty(&self, node: &str, _: &[crate::Name]) -> Result<(), TargetError> {
         let mut state = self.call(format!("empty {node}"))?;
         state.nodes.get_mut(node).expect("a known node").0 = NodeState::Dead;
         Ok(())

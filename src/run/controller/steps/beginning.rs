@@ -2,7 +2,6 @@
 //! that does neither is set up wrongly, and a fault would shift the blame to the system.
 
 use std::sync::mpsc;
-use std::thread;
 use std::time::{Duration, Instant};
 
 use basics::{Error, Result};
@@ -11,20 +10,26 @@ use super::{ClientsThread, Run};
 use crate::notes::groups::in_raft_group;
 use crate::plan::limits::RECOVERY_MIN_MS;
 use crate::run::monitors::replicas::{Probes, State};
+use crate::run::pace::Wait;
 use crate::units::ms;
 
 /// The shortest polling interval while waiting for the first update. It grows with the wait.
-const POLL_MS: u64 = 2;
+const POLL: Duration = Duration::from_millis(2);
 /// The clients' error is shown after this long, while the wait goes on.
 const NOTICE_MS: u64 = 2_000;
 /// How long the first fault waits for an inferred leader. The system may have none.
-const INFERENCE_LIMIT: Duration = Duration::from_secs(3);
+const INFERENCE_LIMIT_MS: u64 = 3_000;
 /// A client startup that takes this long is reported.
 const CLIENTS_SLOW_MS: u64 = 1_000;
 
-impl Run<'_> {
+/// The step before the first fault.
+pub(super) struct Beginning<'a> {
+    pub run: &'a Run<'a>,
+}
+
+impl Beginning<'_> {
     /// Waits until every client is ready and starts the clock.
-    pub(super) fn await_clients(
+    pub fn await_clients(
         &self,
         ready: &mpsc::Receiver<Vec<&'static str>>,
         clients: &ClientsThread<'_>,
@@ -37,12 +42,13 @@ impl Run<'_> {
                 Err(_) => {}
             }
         };
-        self.clock.start();
-        self.backend.begin(self.clock.beginning());
+        self.run.clock.start();
+        self.run.cluster.backend.begin(self.run.clock.beginning());
         let took_ms = ms(begun.elapsed());
         tracing::info!(took_ms, "the clients have started");
         if took_ms >= CLIENTS_SLOW_MS {
-            self.notifier
+            self.run
+                .notifier
                 .phase(format!("clients ready after {took_ms} ms"));
         }
         self.leave_out(&lacking)
@@ -52,8 +58,8 @@ impl Run<'_> {
     ///
     /// # Errors
     /// Fails if the workload requires one of them.
-    pub(super) fn leave_out(&self, lacking: &[&str]) -> Result<()> {
-        let workload = self.clients.load.workload;
+    pub fn leave_out(&self, lacking: &[&str]) -> Result<()> {
+        let workload = self.run.clients.load.workload;
         let optional = workload.optional();
         if let Some(needed) = lacking.iter().find(|f| !optional.contains(f)) {
             let name = workload.name();
@@ -63,7 +69,7 @@ impl Run<'_> {
         }
         if !lacking.is_empty() {
             let lacking = lacking.join(", ");
-            self.notifier.phase(format!(
+            self.run.notifier.phase(format!(
                 "the client has no {lacking}: left out of the workload"
             ));
         }
@@ -75,38 +81,38 @@ impl Run<'_> {
     ///
     /// # Errors
     /// Fails if all updates fail, or a node does not replicate.
-    pub(super) fn await_service(&self, replicas: Vec<(&Probes<'_>, Vec<State>)>) -> Result<()> {
-        if !self.must_serve() {
+    pub fn await_service(&self, replicas: Vec<(&Probes<'_>, Vec<State>)>) -> Result<()> {
+        if !self.run.must_serve() {
             return Ok(());
         }
         self.await_first_update()?;
         tracing::info!(
-            has_served = self.clients.tally.has_served(),
+            has_served = self.run.clients.tally.has_served(),
             "waited for the first update"
         );
         let mut replicas = replicas
             .into_iter()
-            .filter(|_| self.clients.tally.has_served());
+            .filter(|_| self.run.clients.tally.has_served());
         replicas.try_for_each(|(probes, before)| self.await_replication(probes, before))
     }
 
     /// Waits until faults can aim at an inferred leader.
-    pub(super) fn await_inference(&self) {
-        let inferring = self
-            .main()
-            .filter(|group| group.system.infers_leader() && !self.plan.schedule.faults.is_empty());
-        let begun = Instant::now();
-        while inferring.is_some_and(|group| group.leaders.leader().is_none()) && !self.is_over() {
-            if begun.elapsed() >= INFERENCE_LIMIT {
-                return self.notifier.phase("no leader could be inferred yet, so faults aimed at the leader hit a randomly chosen node");
-            }
-            thread::sleep(self.pace.stretch(Duration::from_millis(POLL_MS)));
+    pub fn await_inference(&self) {
+        let inferring = self.run.cluster.main().filter(|group| {
+            group.system.infers_leader() && !self.run.plan.schedule.faults.is_empty()
+        });
+        let wait = Wait::up_to(INFERENCE_LIMIT_MS).every(self.run.pace.stretch(POLL));
+        if !wait.until(|| {
+            inferring.is_none_or(|it| it.leaders.leader().is_some()) || self.run.is_over()
+        }) {
+            let why = "no leader could be inferred yet, so faults aimed at the leader hit a randomly chosen node";
+            self.run.notifier.phase(why);
         }
     }
 
     fn await_replication(&self, probes: &Probes<'_>, before: Vec<State>) -> Result<()> {
-        let limit_ms = self.settle_limit(probes.system).ms.max(RECOVERY_MIN_MS);
-        let idle = probes.await_replication(before, limit_ms, &|| self.is_over())?;
+        let limit_ms = self.run.settle_limit(probes.system).ms.max(RECOVERY_MIN_MS);
+        let idle = probes.await_replication(before, limit_ms, &|| self.run.is_over())?;
         if idle.is_empty() {
             return Ok(());
         }
@@ -121,56 +127,58 @@ impl Run<'_> {
 
     fn await_first_update(&self) -> Result<()> {
         let (begun, limit_ms) = (Instant::now(), self.service_limit_ms());
-        let mut is_told = false;
-        while !self.clients.tally.has_served() && !self.is_over() {
-            let waited_ms = ms(begun.elapsed());
-            if waited_ms >= limit_ms {
-                // At a low rate no update may have been tried yet.
-                return self.clients.tally.refusal().map_or(Ok(()), |error| {
-                    let hint = format!(
-                        "no update succeeded in {limit_ms} ms without a fault; check the client's \
-                         options, or wait longer with --recovery-limit; `whitewater doctor --system` tries \
-                         a definition step by step"
-                    );
-                    Err(Error::failed(error)
-                        .within("the cluster never served")
-                        .with_hint(hint))
-                });
-            }
-            if waited_ms >= NOTICE_MS
+        let (tally, mut is_told) = (&self.run.clients.tally, false);
+        let is_settled = Wait::up_to(limit_ms).every(POLL).backing_off().until(|| {
+            let is_settled = tally.has_served() || self.run.is_over();
+            if !is_settled
                 && !is_told
-                && let Some(error) = self.clients.tally.refusal()
+                && ms(begun.elapsed()) >= NOTICE_MS
+                && let Some(error) = tally.refusal()
             {
                 is_told = true;
-                self.notifier
+                self.run
+                    .notifier
                     .phase(format!("no update has succeeded yet: {error}"));
             }
-            let poll_ms = (waited_ms / 10).clamp(POLL_MS, super::POLL_MS);
-            thread::sleep(Duration::from_millis(poll_ms));
-        }
-        Ok(())
+            is_settled
+        });
+        // At a low rate no update may have been tried yet.
+        tally.refusal().filter(|_| !is_settled).map_or(Ok(()), |error| {
+            let hint = format!(
+                "no update succeeded in {limit_ms} ms without a fault; check the client's options, or wait \
+                 longer with --recovery-limit; `whitewater doctor --system` tries a definition step by step"
+            );
+            Err(Error::failed(error).within("the cluster never served").with_hint(hint))
+        })
     }
 
     /// A cluster with a leader should serve at once. Any other may still be electing one, as after
     /// a fault.
     fn service_limit_ms(&self) -> u64 {
         let patience_ms = match self
+            .run
+            .cluster
             .groups
             .iter()
             .all(|group| group.roles().and(group.leaders.leader()).is_some())
         {
-            true => self.plan.faults.recovery_limit_ms.max(self.start_took_ms),
-            false => self.recovery_limit().ms,
+            true => self
+                .run
+                .plan
+                .faults
+                .recovery_limit_ms
+                .max(self.run.cluster.start_took_ms()),
+            false => self.run.recovery_limit().ms,
         };
-        let two_attempts_ms = self.plan.workload.timeout_ms.saturating_mul(2);
+        let two_attempts_ms = self.run.plan.workload.timeout_ms.saturating_mul(2);
         patience_ms.max(two_attempts_ms).max(RECOVERY_MIN_MS)
     }
 
     /// Returns when the schedule's time begins: when the clients did, or so much later that the
     /// wait for service has cut no fault short.
-    pub(super) fn schedule_zero(&self) -> Instant {
-        let faults = (self.plan.schedule.faults.iter()).filter(|fault| !fault.first_start);
+    pub fn schedule_zero(&self) -> Instant {
+        let faults = (self.run.plan.schedule.faults.iter()).filter(|fault| !fault.first_start);
         let first = Duration::from_millis(faults.map(|it| it.at_ms).min().unwrap_or(0));
-        self.clock.beginning() + self.clock.elapsed().saturating_sub(first)
+        self.run.clock.beginning() + self.run.clock.elapsed().saturating_sub(first)
     }
 }

@@ -3,24 +3,23 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use basics::{Context, Error, Result};
-use faults::injector::Injector;
 use faults::kinds::Kind;
 use faults::{Crash, Name};
 use histories::{Completion, Encoding, EventType, Fault, FaultPhase, Outcome, Process, Value};
 use systems::definition::Moment;
 
-use super::Run;
+use super::{Faults, Health, Run};
 use crate::notes::Note;
 use crate::notes::events::Logged;
-use crate::notes::images::{CrashImage, Recording, Unserved};
+use crate::notes::images::{CrashImage, Unserved};
 use crate::notes::roles::{LeaderChange, RoleChange};
 use crate::plan::images::Activity;
 use crate::plan::limits::RECOVERY_MIN_MS;
 use crate::run::monitors::readiness;
+use crate::run::pace::Wait;
 use crate::store::{self, boot::Boot};
 use crate::units::ms;
 
@@ -37,36 +36,38 @@ const COPIED: [&str; 4] = [
     CrashImage::NAME,
 ];
 
-impl Run<'_> {
-    /// Records what a run on this one's images needs. Its disks count their time from `origin`.
-    pub(super) fn note_recording(&self, origin: Instant) {
-        let zero = self.clock.beginning();
-        let lead_ns = (zero - origin).as_nanos() as i64 - (origin - zero).as_nanos() as i64;
-        self.note(Recording {
-            lead_ns,
-            generations: self.clients.load.keys.generations(),
-            start_ms: self.start_took_ms,
-        });
+/// The step that takes the place of the beginning.
+pub(super) struct Images<'a> {
+    pub run: &'a Run<'a>,
+    pub faults: &'a Faults<'a>,
+    pub health: &'a Health<'a>,
+    pub boot: &'a Boot,
+}
+
+impl Images<'_> {
+    /// Starts only the node whose image is tried, and gives it time to read its data.
+    pub fn boot_briefly(&self) -> Result<()> {
+        let own = Name::from(&*self.boot.image.node);
+        self.run.cluster.backend.restore(&own, self.boot)?;
+        self.run.cluster.logs.end_startup();
+        self.start_each(&[own])?;
+        self.leave_alone()
     }
 
-    /// Puts the images on the disks, starts the nodes that must serve without the others, and makes the
-    /// rest of the run. Returns whether that stopped early.
-    pub(super) fn go_on_from_images(&self, boot: &Boot, injector: Injector) -> Result<bool> {
-        let image = &boot.image;
+    /// Puts the images on the disks, and starts the nodes that must serve without the others. Returns the
+    /// fault that keeps those down.
+    pub fn boot(&self) -> Result<Option<Fault>> {
+        let image = &self.boot.image;
         let (own, peers) = ([Name::from(&*image.node)], names(&image.peers));
-        let mut absent = self.plan.system.nodes.clone();
+        let mut absent = self.run.plan.system.nodes.clone();
         absent.retain(|node| !own.contains(node) && !peers.contains(node));
-        let restore = |node: &Name| self.backend.restore(node, boot);
+        let restore = |node: &Name| self.run.cluster.backend.restore(node, self.boot);
         let losses = restore(&own[0])?;
-        self.logs.end_startup();
-        if boot.is_brief {
-            self.start_each(&own)?;
-            return self.leave_alone(boot).map(|()| false);
-        }
+        self.run.cluster.logs.end_startup();
         (peers.iter().chain(&absent)).try_for_each(|node| restore(node).map(drop))?;
-        let first_id = self.copy_history(boot)?;
-        self.note(image.clone());
-        let crashed = match boot.crash {
+        let first_id = self.copy_history()?;
+        self.run.note(image.clone());
+        let crashed = match self.boot.crash {
             Crash::Kill => self.note_crash(first_id, Kind::Kill, &own, Value::Nil),
             _ => {
                 let evidence = vec![(Value::from(&*image.node), histories::to_value(&losses))];
@@ -77,55 +78,68 @@ impl Run<'_> {
         let away = self.note_crash(first_id + 2, Kind::Kill, &absent, Value::Nil);
         self.end_crash(crashed)?;
         if image.window.alone {
-            self.leave_alone(boot)?;
+            self.leave_alone()?;
         }
         self.end_crash(killed)?;
         // Clients count on nodes that are ready. Whether these serve is judged afterwards.
-        self.await_readiness(&Vec::from_iter(absent.iter().map(Name::as_ref)), &|| {
-            self.is_over()
-        })?;
+        self.health
+            .await_readiness(&Vec::from_iter(absent.iter().map(Name::as_ref)), &|| {
+                self.run.is_over()
+            })?;
         if let Some(main) = self
+            .run
+            .cluster
             .main()
             .filter(|_| image.window.activity == Activity::FirstStart)
         {
             let bootstrap = || main.system.run_steps(Moment::Bootstrap);
-            self.backend.control_entrance().run(bootstrap)??;
+            self.run
+                .cluster
+                .backend
+                .control_entrance()
+                .run(bootstrap)??;
         }
-        self.go_through_phases(injector, Some((boot, away)))
+        Ok(away)
     }
 
     /// Waits until the first nodes have taken an update and were asked for the old keys. Only then do
     /// the others return, since they could repair a loss.
-    pub(super) fn await_service_on_images(&self, boot: &Boot, away: Option<Fault>) -> Result<()> {
-        let clients = &self.clients;
+    pub fn await_service(&self, away: Option<Fault>) -> Result<()> {
+        let clients = &self.run.clients;
         let has_served = || clients.tally.ok_writes.load(Ordering::Relaxed) > 0;
-        let is_over = || self.is_over() || !self.starts.given_up().is_empty();
-        let crashed = Duration::from_nanos(boot.recording.history_ns(boot.instant_ns));
-        let limit = self.recovery_limit();
-        let left_ms = (self.patience_ms(limit))
-            .saturating_sub(ms(self.clock.elapsed().saturating_sub(crashed)));
-        let ((), stall) = self.watching(|watch| {
-            let (begun, limit_ms) = (Instant::now(), left_ms.max(RECOVERY_MIN_MS));
-            while !has_served() && !is_over() && ms(begun.elapsed()) < limit_ms + watch.granted_ms()
-            {
-                self.start_dead_nodes();
-                thread::sleep(POLL);
-            }
+        let is_over = || self.run.is_over() || !self.run.cluster.starts.given_up().is_empty();
+        let crashed = Duration::from_nanos(self.boot.recording.history_ns(self.boot.instant_ns));
+        let limit = self.run.recovery_limit();
+        let left_ms = (self.health.patience_ms(limit)).saturating_sub(ms(self
+            .run
+            .clock
+            .elapsed()
+            .saturating_sub(crashed)));
+        let ((), stall) = self.run.watching(|watch| {
+            let wait = Wait::up_to(left_ms.max(RECOVERY_MIN_MS)).every(POLL);
+            wait.granted_by(watch).unless(&is_over).until(|| {
+                self.faults.start_dead_nodes();
+                has_served()
+            });
         });
         if has_served() {
             let mut reads = clients.load.workload.final_reads(&clients.load.keys);
             // They are taken from the end, and the newest keys are the likeliest to have lost a write.
             reads.reverse();
             *clients.rereads.lock() = reads;
-            wait(READS_LIMIT_MS, || {
-                clients.rereads.lock().is_empty() || is_over()
-            });
+            Wait::up_to(READS_LIMIT_MS)
+                .every(POLL)
+                .until(|| clients.rereads.lock().is_empty() || is_over());
             clients.rereads.lock().clear();
         } else if !is_over() {
-            let nodes = [std::slice::from_ref(&boot.image.node), &boot.image.peers].concat();
+            let nodes = [
+                std::slice::from_ref(&self.boot.image.node),
+                &self.boot.image.peers,
+            ]
+            .concat();
             let basis = limit.basis;
-            self.suspect(true);
-            self.note(Unserved {
+            self.health.suspect(true);
+            self.run.note(Unserved {
                 nodes,
                 stall,
                 basis,
@@ -136,11 +150,11 @@ impl Run<'_> {
 
     /// Copies the events before the crash, ends what was under way, and lets clients and clock go on
     /// from there. Returns the first id that no fault has.
-    fn copy_history(&self, boot: &Boot) -> Result<u64> {
-        let format = Encoding::from(self.plan.history_format).format();
-        let history = histories::read_file(&store::history_in(&boot.source), Some(format));
+    fn copy_history(&self) -> Result<u64> {
+        let format = Encoding::from(self.run.plan.history_format).format();
+        let history = histories::read_file(&store::history_in(&self.boot.source), Some(format));
         let events = history.or_failed("failed to read the recorded run")?.events;
-        let crash_ns = boot.recording.history_ns(boot.instant_ns);
+        let crash_ns = self.boot.recording.history_ns(self.boot.instant_ns);
         let (mut pending, mut faults, mut last_process) = (BTreeMap::new(), BTreeMap::new(), 0);
         for (place, event) in events.iter().enumerate() {
             match (event.process, Fault::try_from(&event)) {
@@ -157,14 +171,14 @@ impl Run<'_> {
                 _ if COPIED.contains(&&*event.f) => {}
                 _ => continue,
             }
-            self.recorder.copy(event, events.log_position(place))?;
+            self.run.recorder.copy(event, events.log_position(place))?;
         }
-        self.clock.start_at(Duration::from_nanos(crash_ns));
+        self.run.clock.start_at(Duration::from_nanos(crash_ns));
         for (process, (f, key)) in pending
             .into_iter()
             .filter_map(|(id, open)| Some((id, open?)))
         {
-            self.recorder.complete(Completion {
+            self.run.recorder.complete(Completion {
                 process,
                 f,
                 key,
@@ -179,14 +193,15 @@ impl Run<'_> {
             .values()
             .filter(|fault| fault.phase != FaultPhase::Heal)
         {
-            self.recorder.fault(&healed(fault.clone()))?;
+            self.run.recorder.fault(&healed(fault.clone()))?;
         }
         // A system may know a client by its process, and take a new request for an old one.
-        self.clients.continue_after(last_process);
-        self.clients
+        self.run.clients.continue_after(last_process);
+        self.run
+            .clients
             .load
             .keys
-            .continue_after(&boot.recording.generations);
+            .continue_after(&self.boot.recording.generations);
         Ok(faults.keys().last().map_or(1, |id| id + 1))
     }
 
@@ -207,40 +222,37 @@ impl Run<'_> {
             ..begin.clone()
         };
         // If the history cannot be written, the clients stop the run.
-        let _ = (self.recorder.fault(&begin)).and(self.recorder.fault(&inject));
+        let _ = (self.run.recorder.fault(&begin)).and(self.run.recorder.fault(&inject));
         Some(inject)
     }
 
     fn end_crash(&self, crash: Option<Fault>) -> Result<()> {
         if let Some(crash) = crash {
             self.start_each(&crash.targets)?;
-            self.recorder.fault(&healed(crash))?;
+            self.run.recorder.fault(&healed(crash))?;
         }
         Ok(())
     }
 
     fn start_each(&self, nodes: &[Name]) -> Result<()> {
-        let start = |node: &Name| self.backend.target().start(node).map(drop);
+        let start = |node: &Name| self.run.cluster.backend.target().start(node).map(drop);
         nodes.iter().try_for_each(start).map_err(Error::from)
     }
 
     /// Gives the node time to read its data. It may never listen without its peers.
-    fn leave_alone(&self, boot: &Boot) -> Result<()> {
-        let node = &*boot.image.node;
-        let is_over = || self.backend.exit_of(node).is_some() || self.is_over();
-        let place = (self.places()).find(|(system, at)| system.place(*at).name == node);
+    fn leave_alone(&self) -> Result<()> {
+        let node = &*self.boot.image.node;
+        let is_over = || self.run.cluster.backend.exit_of(node).is_some() || self.run.is_over();
+        let place = (self.run.cluster.places()).find(|(system, at)| system.place(*at).name == node);
         let listens = || place.is_none_or(|(system, at)| readiness::listens(system, at, 0).is_ok());
-        let limit_ms = 2 * boot.recording.start_ms + ALONE_MS;
-        (self.backend.control_entrance()).run(|| wait(limit_ms, || is_over() || listens()))?;
-        wait(ALONE_MS, is_over);
+        let limit_ms = 2 * self.boot.recording.start_ms + ALONE_MS;
+        (self.run.cluster.backend.control_entrance()).run(|| {
+            Wait::up_to(limit_ms)
+                .every(POLL)
+                .until(|| is_over() || listens())
+        })?;
+        Wait::up_to(ALONE_MS).every(POLL).until(is_over);
         Ok(())
-    }
-}
-
-fn wait(limit_ms: u64, is_done: impl Fn() -> bool) {
-    let begun = Instant::now();
-    while ms(begun.elapsed()) < limit_ms && !is_done() {
-        thread::sleep(POLL);
     }
 }
 

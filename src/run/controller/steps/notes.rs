@@ -11,7 +11,9 @@ use workloads::clients::Node;
 
 use super::{Group, Run};
 use crate::notes::Note;
+use crate::notes::ending::LargeValues;
 use crate::notes::groups::{self, Declared, Groups, Within};
+use crate::notes::images::Recording;
 use crate::notes::incidents::{CutShort, Disturbance, Emulation};
 use crate::notes::inside::FailpointNames;
 use crate::notes::roles::{LeaderChange, RoleChange, storable};
@@ -27,14 +29,42 @@ use crate::run::monitors::leader::{Answer, Leader, LeaderMonitor};
 use crate::run::phase::Phase;
 use crate::run::stacks;
 use crate::run::system::probe::Silence;
+use std::time::Instant;
 
 impl Run<'_> {
-    pub(super) fn note(&self, note: impl Note) {
+    /// Records whether large values have had any effect. A system may refuse them all.
+    pub fn note_large_values(&self) {
+        if let Some(padding) = &self.clients.load.padding {
+            let (read, bytes_max) = padding.read_back();
+            self.note(LargeValues { read, bytes_max });
+        }
+    }
+
+    /// Puts a skipped step into the verdict. A broken run has its own reason.
+    pub fn note_skip(&self, text: &str) {
+        tracing::warn!("{text}");
+        if !self.is_broken() {
+            self.note(Disturbance(text.to_owned()));
+        }
+    }
+
+    /// Records what a run on this one's images needs. Its disks count their time from `origin`.
+    pub fn note_recording(&self, origin: Instant) {
+        let zero = self.clock.beginning();
+        let lead_ns = (zero - origin).as_nanos() as i64 - (origin - zero).as_nanos() as i64;
+        self.note(Recording {
+            lead_ns,
+            generations: self.clients.load.keys.generations(),
+            start_ms: self.cluster.start_took_ms(),
+        });
+    }
+
+    pub fn note(&self, note: impl Note) {
         note.record(self.recorder);
     }
 
     /// Records the notes that precede the first operation.
-    pub(super) fn note_beginning(&self) -> Result<()> {
+    pub fn note_beginning(&self) -> Result<()> {
         self.note(Obligations(self.plan.obligations()));
         let off = OffCheck::of_plan(self.plan);
         if !off.is_empty() {
@@ -47,10 +77,10 @@ impl Run<'_> {
         if !self.plan.documented().is_empty() {
             self.note(Documentation(self.plan.documented()));
         }
-        if self.plan.disk_faults && self.backend.target().disks().is_ok() {
-            self.note(Disk(self.plan.disk_model()));
+        if self.plan.disk_faults && self.cluster.backend.target().disks().is_ok() {
+            self.note(Disk(self.plan.disk));
         }
-        if self.groups.len() > 1 {
+        if self.cluster.groups.len() > 1 {
             let noted = |Group { system, .. }: &Group<'_>| groups::Group {
                 name: system.group().map(String::from),
                 nodes: system.names().iter().map(|it| it.to_string()).collect(),
@@ -59,16 +89,16 @@ impl Run<'_> {
                 within: Within::Any,
                 raft_groups: Vec::new(),
             };
-            self.note(Groups(self.groups.iter().map(noted).collect()));
+            self.note(Groups(self.cluster.groups.iter().map(noted).collect()));
         }
-        for Group { system, .. } in self.groups {
+        for Group { system, .. } in self.cluster.groups {
             if let Some(raft_groups) = system.raft_groups.clone() {
                 let group = system.group().map(String::from);
                 self.note(Declared { group, raft_groups });
             }
         }
         self.note_first_leaders();
-        if let Ok(failpoints) = self.backend.target().failpoints() {
+        if let Ok(failpoints) = self.cluster.backend.target().failpoints() {
             self.note(FailpointNames(failpoints.points().to_vec()));
         }
         if self.plan.expects_failover() {
@@ -89,8 +119,8 @@ impl Run<'_> {
         Ok(())
     }
 
-    pub(super) fn note_first_leaders(&self) {
-        for (group, leaders) in self.groups.iter().flat_map(Group::monitors) {
+    pub fn note_first_leaders(&self) {
+        for (group, leaders) in self.cluster.groups.iter().flat_map(Group::monitors) {
             if let Some(leader) = leaders.leader() {
                 self.note_leader(group, leaders, Some(&leader));
             }
@@ -98,9 +128,10 @@ impl Run<'_> {
     }
 
     /// Returns the limit for serving under faults, unless the run has none.
-    pub(super) fn liveness(&self) -> Option<Liveness> {
-        let main = self.main().filter(|_| self.must_serve())?;
-        let limit = (self.plan).liveness_limit(&main.system.definition, self.start_took_ms)?;
+    pub fn liveness(&self) -> Option<Liveness> {
+        let main = self.cluster.main().filter(|_| self.must_serve())?;
+        let limit =
+            (self.plan).liveness_limit(&main.system.definition, self.cluster.start_took_ms())?;
         Some(Liveness {
             limit_ms: limit.ms,
             is_assumed: limit.basis == Basis::Assumed,
@@ -112,7 +143,7 @@ impl Run<'_> {
     }
 
     /// Records the capture's time origin, the backend's notes and any loss of the cluster.
-    pub(super) fn note_end(&self) {
+    pub fn note_end(&self) {
         let stacks = self.folder.path().join(stacks::STOP_FILE);
         if stacks.exists() {
             let file = stacks.display();
@@ -129,18 +160,18 @@ impl Run<'_> {
             self.note(Capture { zero_unix_us });
         }
         let operations = self.clients.tally.counts().iter().sum();
-        (self.backend).record_notes(self.recorder, self.clock.beginning(), operations);
-        for mix in self.groups.iter().filter_map(|it| it.system.mix()) {
+        (self.cluster.backend).record_notes(self.recorder, self.clock.beginning(), operations);
+        for mix in self.cluster.groups.iter().filter_map(|it| it.system.mix()) {
             let text = format!("the nodes' program is {mix}");
             self.note(Disturbance(text));
         }
-        if let Some(why) = self.backend.lost() {
+        if let Some(why) = self.cluster.backend.lost() {
             self.note(CutShort(why.to_string()));
         }
     }
 
     /// In a deterministic run, records where the emulation fell short.
-    pub(super) fn note_emulation(&self) -> Result<()> {
+    pub fn note_emulation(&self) -> Result<()> {
         if exact::is_inside() {
             let Shortfalls {
                 gaps, preempted, ..
@@ -150,28 +181,23 @@ impl Run<'_> {
         Ok(())
     }
 
-    pub(super) fn note_leader(
-        &self,
-        group: &Group<'_>,
-        leaders: &LeaderMonitor,
-        leader: Option<&Leader>,
-    ) {
+    pub fn note_leader(&self, group: &Group<'_>, leaders: &LeaderMonitor, leader: Option<&Leader>) {
         self.note(leader_change(group.system.group(), leaders, leader));
     }
 
     /// Records the events of the logs from their beginning until the nodes have stopped.
-    pub(super) fn note_events(&self, recorder: Arc<Recorder>) {
+    pub fn note_events(&self, recorder: Arc<Recorder>) {
         let monitor =
             |it: &Group<'_>| (it.system.group().map(String::from), it.raft_groups.clone());
         let (monitors, signal) = (
-            Vec::from_iter(self.groups.iter().map(monitor)),
+            Vec::from_iter(self.cluster.groups.iter().map(monitor)),
             self.signal.clone(),
         );
-        let inferring = self.main().filter(|group| {
+        let inferring = self.cluster.main().filter(|group| {
             group.system.infers_leader() && group.system.definition.shows(Event::Leader)
         });
         let inferring = inferring.map(|group| group.leaders.clone());
-        self.logs.follower.tell(move |logged| {
+        self.cluster.logs.follower.tell(move |logged| {
             logged.record(&recorder);
             if let (Event::Leader, Some(leaders)) = (logged.event, &inferring)
                 && (leaders.raft_group.is_none() || leaders.raft_group == logged.raft_group)
@@ -199,7 +225,7 @@ impl Run<'_> {
     }
 
     /// Records the role that a node reports, or why it does not answer.
-    pub(super) fn note_role(
+    pub fn note_role(
         &self,
         group: &Group<'_>,
         leaders: &LeaderMonitor,

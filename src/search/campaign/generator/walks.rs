@@ -9,11 +9,11 @@ use faults::kinds::Kind;
 
 use super::{Detour, PlanGenerator};
 use crate::plan::PlanError;
-use crate::plan::disks::DiskModel;
 use crate::plan::format::Plan;
 use crate::plan::options::PlanArgs;
 use crate::search::campaign::Doubt;
 use crate::search::run_summary::RunSummary;
+use faults::target::DiskModel;
 
 /// These ask no more of a system than that each key is linearizable.
 const WORKLOADS: [&str; 5] = ["register", "kv", "set", "append", "counter"];
@@ -156,7 +156,7 @@ impl PlanGenerator {
                 (is_due && plan.faults.kinds.contains_key(&Kind::PowerLoss)).then_some(())?;
                 // With other faults, another bug could pass for one that needs these disks.
                 (plan.faults.kinds).retain(|kind, _| kind.cuts_power() || kind.needs_commands());
-                plan.set_disk_model(DiskModel::Strict);
+                plan.disk = DiskModel::Strict;
             }
         }
         Some(unasked)
@@ -172,7 +172,7 @@ impl PlanGenerator {
     }
 
     pub(super) fn has_unasked_strict_disks(&self, plan: &Plan) -> bool {
-        plan.disk_faults && plan.disk_model() != self.base.disk_model()
+        plan.disk_faults && plan.disk != self.base.disk
     }
 
     /// Takes in a run with such a setting, and whether its cluster has shown that it works. If none has,

@@ -233,9 +233,9 @@ fn for_cell(old: Plan, base: &Plan) -> Result<Plan> {
         (old.faults, old.images, old.check.set_aside);
     (plan.faults.kinds, plan.faults.required) = (kinds.map(|kind| (kind, 1)).collect(), true);
     (plan.seed, plan.duration_ms) = (old.seed, old.duration_ms);
-    (plan.disk_faults, plan.disk, plan.exact_disk) = (old.disk_faults, old.disk, old.exact_disk);
+    (plan.disk_faults, plan.disk) = (old.disk_faults, old.disk);
     if base.declared_disk().is_some() {
-        plan.set_disk_model(base.disk_model());
+        plan.disk = base.disk;
     }
     (
         plan.system.nodes,

@@ -8,13 +8,13 @@ use faults::evidence::Losses;
 use super::counting::has_served;
 use super::{Campaign, Job};
 use crate::judge::outcome::Outcome;
-use crate::plan::disks::DiskModel;
 use crate::plan::format::Plan;
 use crate::search::campaign::Doubt;
 use crate::search::campaign::generator::{Purpose, Unasked};
 use crate::search::run_summary::{DISK_CONTROLS, RunSummary};
 use crate::store::RunFolder;
 use crate::symptom::{Fingerprint, SymptomKind};
+use faults::target::DiskModel;
 
 impl Campaign {
     /// Learns what a run was made to find out, and notes on it what the campaign's choice may have caused.
@@ -76,7 +76,7 @@ impl Campaign {
 
 pub(super) fn control_of(strict: &Job) -> Job {
     let mut plan = Plan::clone(&strict.plan);
-    plan.set_disk_model(DiskModel::Ext4);
+    plan.disk = DiskModel::Ext4;
     Job {
         purpose: Purpose::DiskControl {
             seed: plan.seed,

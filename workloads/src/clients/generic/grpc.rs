@@ -9,7 +9,6 @@ mod tests;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
 use basics::{Error, Result};
@@ -47,10 +46,6 @@ type MethodName = (Option<String>, String);
 /// The methods that clients and probes have looked up. Each lookup compiles a file or asks a node.
 #[derive(Debug, Clone, Default)]
 pub struct Methods(Arc<Mutex<BTreeMap<MethodName, MethodDescriptor>>>);
-
-// A released `Setting` holds one. A panic cannot leave the map half changed.
-impl UnwindSafe for Methods {}
-impl RefUnwindSafe for Methods {}
 
 impl Methods {
     /// Checks a table's requests against its `.proto` file, if it names one.

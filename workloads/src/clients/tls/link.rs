@@ -1,7 +1,6 @@
 //! A connection that behaves alike with and without TLS.
 
 use std::io;
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::pin::Pin;
 use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll, Waker, ready};
@@ -32,10 +31,6 @@ pub(crate) type Refusal = Arc<OnceLock<Error>>;
 /// A connection to a node. Flush it after writing.
 #[derive(Debug)]
 pub struct Link(Stream);
-
-// Released clients hold one. They reuse it only after a complete answer, so never after a panic.
-impl UnwindSafe for Link {}
-impl RefUnwindSafe for Link {}
 
 #[derive(Debug)]
 enum Stream {

@@ -98,7 +98,7 @@ fn a_reason_names_its_pattern_first_and_all_its_transactions() {
 #[test]
 fn a_read_is_no_evidence_for_the_order_of_appends_that_it_lacks() {
     let row = "0-9 ok r2=[], a1=1, a3=1; 1-8 ok r3=[], a1=2, a2=1; 2-3 ok r1=[]";
-    let check = judge(row, Objects::Lists, &[IsolationModel::SnapshotIsolation]);
+    let check = judge(row, Objects::Lists, &[Consistency::SnapshotIsolation]);
     let reason = check.reason.expect("invalid");
     assert!(reason.contains("wrote key 1 before"), "{reason}");
     assert!(!reason.contains(", as operation"), "{reason}");

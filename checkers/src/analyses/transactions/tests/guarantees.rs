@@ -2,11 +2,11 @@
 
 use super::*;
 
-use IsolationModel::{
+use Consistency::{
     Causal, MonotonicReads, MonotonicWrites, Pram, ReadAtomic, ReadYourWrites, WritesFollowReads,
 };
 
-const MODELS: [IsolationModel; 7] = [
+const MODELS: [Consistency; 7] = [
     ReadAtomic,
     Causal,
     Pram,
@@ -17,7 +17,7 @@ const MODELS: [IsolationModel; 7] = [
 ];
 
 /// Asserts that exactly these models are violated.
-fn assert_violates(row: &str, objects: Objects, broken: &[IsolationModel]) {
+fn assert_violates(row: &str, objects: Objects, broken: &[Consistency]) {
     for wanted in MODELS {
         let check = judge(row, objects, &[wanted]);
         let expected = match broken.contains(&wanted) {
@@ -30,7 +30,7 @@ fn assert_violates(row: &str, objects: Objects, broken: &[IsolationModel]) {
 
 #[test]
 fn each_guarantee_of_registers_is_broken_by_its_example() {
-    let rows: [(&str, &[IsolationModel]); 14] = [
+    let rows: [(&str, &[Consistency]); 14] = [
         (
             "0-1@1 ok w1=1; 2-3@1 ok r1=nil",
             &[ReadYourWrites, Pram, Causal],
@@ -97,7 +97,7 @@ fn each_guarantee_of_registers_is_broken_by_its_example() {
 
 #[test]
 fn each_guarantee_of_lists_is_broken_by_its_example() {
-    let rows: [(&str, &[IsolationModel]); 8] = [
+    let rows: [(&str, &[Consistency]); 8] = [
         (
             "0-1@1 ok a1=1; 2-3@1 ok r1=[]",
             &[ReadYourWrites, Pram, Causal],

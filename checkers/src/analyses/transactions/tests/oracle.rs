@@ -142,7 +142,7 @@ fn writes_are_whole(all: &[Txn], order: &[&Txn], key: u64) -> bool {
 }
 
 /// Returns whether the model orders `one` before `other` because of their intervals.
-fn precedes(model: IsolationModel, one: &Txn, other: &Txn) -> bool {
+fn precedes(model: Consistency, one: &Txn, other: &Txn) -> bool {
     let is_earlier = one.outcome == "ok" && one.ends < other.begins;
     match model.demand().order {
         Order::Realtime => is_earlier,
@@ -152,7 +152,7 @@ fn precedes(model: IsolationModel, one: &Txn, other: &Txn) -> bool {
 }
 
 /// Returns whether the model allows this commit order.
-fn is_legal(all: &[Txn], order: &[&Txn], objects: Objects, model: IsolationModel) -> bool {
+fn is_legal(all: &[Txn], order: &[&Txn], objects: Objects, model: Consistency) -> bool {
     let is_early = |turn: usize| {
         order[turn..]
             .iter()
@@ -198,7 +198,7 @@ fn is_legal(all: &[Txn], order: &[&Txn], objects: Objects, model: IsolationModel
 }
 
 /// Returns whether the history satisfies a model that is defined by a commit order.
-fn holds(txns: &[Txn], objects: Objects, model: IsolationModel) -> bool {
+fn holds(txns: &[Txn], objects: Objects, model: Consistency) -> bool {
     any_order(txns, &|order| is_legal(txns, order, objects, model))
 }
 
@@ -398,7 +398,7 @@ fn row(txns: &[Txn], objects: Objects) -> String {
 }
 
 /// The number of invalid histories per model.
-type Blamed = BTreeMap<IsolationModel, u64>;
+type Blamed = BTreeMap<Consistency, u64>;
 
 fn add(mut one: Blamed, other: Blamed) -> Blamed {
     for (model, count) in other {
@@ -408,16 +408,16 @@ fn add(mut one: Blamed, other: Blamed) -> Blamed {
 }
 
 /// Returns the models that have a definition.
-fn decided() -> impl Iterator<Item = IsolationModel> {
-    IsolationModel::all().filter(|model| model.bounds().0 == *model)
+fn decided() -> impl Iterator<Item = Consistency> {
+    Consistency::all().filter(|model| model.bounds().0 == *model)
 }
 
 /// Asserts that the checker agrees with the oracle under every model.
 fn compare(txns: &[Txn], objects: Objects) -> Blamed {
     let row = row(txns, objects);
     let history = History::from_operations(&operations(&row));
-    let is_committed = holds(txns, objects, IsolationModel::ReadCommitted);
-    let is_blamed = |model: &IsolationModel| {
+    let is_committed = holds(txns, objects, Consistency::ReadCommitted);
+    let is_blamed = |model: &Consistency| {
         let check = judge_history(&history, objects, &[*model]);
         let is_blamed = check.verdict == Verdict::Invalid;
         let holds = match model.demand().guarantee {
@@ -461,7 +461,7 @@ fn partly_visible_histories_agree_with_the_oracle() {
             .map(compare)
             .fold(Blamed::new(), add);
         println!("{objects:?}: invalid: {blamed:?}");
-        assert!(blamed[&IsolationModel::ReadAtomic] < blamed[&IsolationModel::ConsistentView]);
+        assert!(blamed[&Consistency::ReadAtomic] < blamed[&Consistency::ConsistentView]);
     }
 }
 
@@ -625,7 +625,7 @@ fn a_history_that_a_replay_explains_is_strictly_serializable() {
         );
         if serial::explains_reads(&txns, &Initial::new(None, objects, events).unwrap()) {
             assert!(
-                holds(&drawn, objects, IsolationModel::StrictSerializable),
+                holds(&drawn, objects, Consistency::StrictSerializable),
                 "{text}"
             );
             explained += 1;

@@ -2,11 +2,11 @@
 
 use super::*;
 
-use IsolationModel::*;
+use Consistency::*;
 
 /// Each row has a history of registers, models that allow it, and a model with its violation.
 #[rustfmt::skip]
-const EXAMPLES: &[(&str, &[IsolationModel], IsolationModel, &str)] = &[
+const EXAMPLES: &[(&str, &[Consistency], Consistency, &str)] = &[
     ("0-9 ok w1=1, w2=1; 1-8 ok r1=1, r2=nil",
         &[CursorStability], MonotonicAtomicView, "vanished-transaction"),
     ("0-9 ok w1=1, w2=1; 1-8 ok r2=nil, r1=1",
@@ -126,7 +126,7 @@ fn a_long_imported_history_is_ranked_only_on_request() {
             Cancel::new(),
         );
         let context = AnalysisContext {
-            isolation: &[model],
+            consistency: &[model],
             is_foreign: true,
             ..AnalysisContext::new(&limits, &cancel)
         };
@@ -175,7 +175,7 @@ fn sometimes_stale(seed: u64, txns: u64, sessions: u64, stale_reads: u64) -> Str
     steps.into_iter().map(|(_, step)| step).collect()
 }
 
-fn verdict_of(steps: &str, model: IsolationModel) -> Verdict {
+fn verdict_of(steps: &str, model: Consistency) -> Verdict {
     let history = histories::read("h", steps.as_bytes(), None).expect("steps");
     judge_history(&history, Objects::Registers, &[model]).verdict
 }

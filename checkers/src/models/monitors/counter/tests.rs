@@ -170,7 +170,7 @@ fn only_the_conflicting_calls_are_blamed() {
         ),
     ];
     for (history, calls) in rows {
-        let found = counter(0).monitor(&0, &history);
+        let found = counter(0).monitor(&0, &history, &|| false);
         assert_eq!(found, Some(Monitored::Violated(calls)), "{history:#?}");
         assert_eq!(judge(0, &history), Comparison::Violated);
     }

@@ -212,7 +212,7 @@ fn only_the_conflicting_calls_are_blamed() {
         ),
     ];
     for (history, calls) in rows {
-        let found = empty().monitor(&empty().initial(None), &history);
+        let found = empty().monitor(&empty().initial(None), &history, &|| false);
         assert_eq!(found, Some(Monitored::Violated(calls)), "{history:#?}");
         assert_eq!(judge(&empty(), &history), Comparison::Violated);
     }

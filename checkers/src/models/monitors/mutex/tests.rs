@@ -233,7 +233,7 @@ fn only_the_conflicting_calls_are_blamed() {
         ),
     ];
     for (history, calls) in rows {
-        let found = mutex().monitor(&None, &history);
+        let found = mutex().monitor(&None, &history, &|| false);
         assert_eq!(found, Some(Monitored::Violated(calls)), "{history:#?}");
         assert_eq!(judge(&history), Comparison::Violated);
     }

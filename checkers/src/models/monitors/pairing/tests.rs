@@ -82,7 +82,7 @@ fn stack_op(op: ValueOps) -> StackOp {
 }
 
 fn judge<M: Model>(model: &M, history: &[Interval<M::Op>]) -> Comparison {
-    let verdict = model.monitor(&model.initial(None), history);
+    let verdict = model.monitor(&model.initial(None), history, &|| false);
     compare(model, history, verdict)
 }
 
@@ -158,8 +158,8 @@ fn no_swap_is_made_once_it_is_late() {
         let initial = model.initial(None);
         let mut histories = (0..SEEDS).map(|seed| with_ops(simulate(seed, discipline, 0, 2), op));
         histories.any(|history| {
-            let late = model.monitor_until(&initial, &history, &|| true);
-            late.is_none() && model.monitor(&initial, &history).is_some()
+            let late = model.monitor(&initial, &history, &|| true);
+            late.is_none() && model.monitor(&initial, &history, &|| false).is_some()
         })
     }
     let (queue, stack) = models();

@@ -221,7 +221,7 @@ fn only_the_conflicting_calls_are_blamed() {
         ),
     ];
     for (history, calls) in rows {
-        let found = model(&[]).monitor(&model(&[]).initial(None), &history);
+        let found = model(&[]).monitor(&model(&[]).initial(None), &history, &|| false);
         assert_eq!(found, Some(Monitored::Violated(calls)), "{history:#?}");
     }
 }

@@ -19,7 +19,7 @@ fn bank(initial: &str) -> Bank {
 /// Compares the monitor with the oracle. Missing a linearization counts as wrong.
 fn judge<M: Model>(model: &M, history: &[Interval<M::Op>]) -> Comparison {
     let initial = model.initial(None);
-    let verdict = model.monitor(&initial, history);
+    let verdict = model.monitor(&initial, history, &|| false);
     let missed = verdict.is_none()
         && oracle::is_linearizable(model, &initial, history, 1_000_000) == Some(true);
     match missed {
@@ -314,8 +314,11 @@ fn the_search_gives_up_once_it_is_late() {
         };
         let history: Vec<_> = (0..).zip(&recorded).map(interval).collect();
         let initial = model.initial(None);
-        assert!(model.monitor(&initial, &history).is_some(), "{row}");
-        let late = model.monitor_until(&initial, &history, &|| true);
+        assert!(
+            model.monitor(&initial, &history, &|| false).is_some(),
+            "{row}"
+        );
+        let late = model.monitor(&initial, &history, &|| true);
         assert!(late.is_none(), "{row}");
     }
     let counter = Counter::new(None, NilReads::Observe).unwrap();

@@ -53,7 +53,7 @@ fn unset_options_vary_and_scenarios_rotate() {
     assert!(!unplayed.iter().copied().any(fits), "{unplayed:?}");
     for plan in &made {
         assert_eq!(Plan::parse(&plan.to_toml()).as_ref(), Ok(plan));
-        assert!(!plan.disk_faults || plan.disk_model() == plan::disks::DiskModel::Ext4);
+        assert!(!plan.disk_faults || plan.disk == faults::target::DiskModel::Ext4);
     }
 }
 

@@ -44,7 +44,7 @@ fn ten_thousand_plans_have_every_type_pair_target_size_and_end_of_a_range() {
     for seed in 0..10_000 {
         let plan = generator.next(seed, u64::MAX).unwrap().plan;
         seen.insert(format!("{} nodes", plan.system.nodes.len()));
-        seen.insert(format!("{:?} {}", plan.disk_model(), plan.disk_faults));
+        seen.insert(format!("{:?} {}", plan.disk, plan.disk_faults));
         seen.insert(plan.workload.name.clone());
         seen.insert(
             plan.faults

@@ -90,7 +90,7 @@ fn junit_names_a_problem_as_the_summary_does() {
             && xml.matches("message=\"KNOWN").count() == 1,
         "{xml}"
     );
-    assert!(later.failures[0].is_seen() && !later.failures[0].known);
+    assert!(later.failures[0].rate.failed > 0 && !later.failures[0].known);
 }
 
 #[test]
@@ -103,14 +103,14 @@ fn only_a_fixed_or_accepted_problem_is_forgotten() {
         let mut earlier = campaign(1, None, vec![run("lost-write")]);
         (earlier.groups[0].status, earlier.groups[0].rate) = (status, Rate::default());
         earlier.groups[0].last_seen = "2020-01-01".to_owned();
-        earlier.failures[0].last_seen = "2020-01-01".to_owned();
-        earlier.failures[0].of_problem = Some(status);
         let mut later = campaign(1, Some(&earlier), Vec::new());
         assert_eq!(later.groups.len(), usize::from(is_kept), "{status}");
         let entry = "symptom = 'lost-write'\nreason = 'by design'";
         later.cells[0].accepted.push(toml::from_str(entry).unwrap());
         later.conclude();
-        assert!(later.groups.is_empty() && later.regrouped().groups.is_empty());
+        crate::migrate::campaign(&mut later, std::time::SystemTime::now());
+        later.conclude();
+        assert!(later.groups.is_empty());
     }
 }
 

@@ -54,19 +54,19 @@ fn was_read_by(one: &Txn, other: &Txn, objects: Objects) -> bool {
 }
 
 /// Returns, for each transaction, which others it must see.
-fn seen(txns: &[Txn], objects: Objects, model: IsolationModel) -> Vec<Vec<bool>> {
+fn seen(txns: &[Txn], objects: Objects, model: Consistency) -> Vec<Vec<bool>> {
     let all = || 0..txns.len();
     let before = |one: usize, other: usize| precedes(&txns[one], &txns[other]);
     let same = |one: usize, other: usize| one == other || before(one, other);
     let read = |one: usize, other: usize| was_read_by(&txns[one], &txns[other], objects);
     let must = |one: usize, other: usize| match model {
-        IsolationModel::ReadYourWrites => before(one, other),
-        IsolationModel::MonotonicReads => all().any(|by| read(one, by) && before(by, other)),
-        IsolationModel::MonotonicWrites => all().any(|of| before(one, of) && read(of, other)),
-        IsolationModel::WritesFollowReads => {
+        Consistency::ReadYourWrites => before(one, other),
+        Consistency::MonotonicReads => all().any(|by| read(one, by) && before(by, other)),
+        Consistency::MonotonicWrites => all().any(|of| before(one, of) && read(of, other)),
+        Consistency::WritesFollowReads => {
             all().any(|by| read(one, by) && all().any(|of| same(by, of) && read(of, other)))
         }
-        IsolationModel::Pram => {
+        Consistency::Pram => {
             before(one, other)
                 || all().any(|of| same(one, of) && all().any(|by| read(of, by) && same(by, other)))
         }
@@ -75,7 +75,7 @@ fn seen(txns: &[Txn], objects: Objects, model: IsolationModel) -> Vec<Vec<bool>>
     let mut seen: Vec<Vec<bool>> = all()
         .map(|other| all().map(|one| must(one, other)).collect())
         .collect();
-    if model == IsolationModel::Causal {
+    if model == Consistency::Causal {
         for through in all() {
             for other in all() {
                 if seen[other][through] {
@@ -96,7 +96,7 @@ fn is_legal(
     readers: &[&Txn],
     seen: &[Vec<bool>],
     objects: Objects,
-    model: IsolationModel,
+    model: Consistency,
 ) -> bool {
     let turn = |txn: &Txn| order.iter().position(|other| std::ptr::eq(*other, txn));
     let number = |txn: &Txn| {
@@ -109,13 +109,10 @@ fn is_legal(
         .enumerate()
         .flat_map(|(turn, one)| order[turn + 1..].iter().map(move |other| (*one, *other)));
     let keeps_processes = match model {
-        IsolationModel::MonotonicWrites | IsolationModel::Pram | IsolationModel::Causal => true,
+        Consistency::MonotonicWrites | Consistency::Pram | Consistency::Causal => true,
         _ => objects == Objects::Registers,
     };
-    let keeps_reads = matches!(
-        model,
-        IsolationModel::Causal | IsolationModel::WritesFollowReads
-    );
+    let keeps_reads = matches!(model, Consistency::Causal | Consistency::WritesFollowReads);
     for (one, other) in pairs {
         if keeps_processes && precedes(other, one)
             || keeps_reads && was_read_by(other, one, objects)
@@ -163,11 +160,11 @@ fn is_legal(
 }
 
 /// Returns whether a guarantee holds, assuming that read committed holds.
-pub fn hold(txns: &[Txn], objects: Objects, model: IsolationModel) -> bool {
+pub fn hold(txns: &[Txn], objects: Objects, model: Consistency) -> bool {
     let acknowledged: Vec<&Txn> = txns.iter().filter(|txn| txn.outcome == "ok").collect();
     let is_whole = !matches!(
         model,
-        IsolationModel::MonotonicWrites | IsolationModel::WritesFollowReads
+        Consistency::MonotonicWrites | Consistency::WritesFollowReads
     );
     if is_whole
         && !acknowledged

@@ -4,7 +4,7 @@
 use super::guarantees::{agrees_with_itself, precedes, wrote};
 use super::*;
 
-use IsolationModel::*;
+use Consistency::*;
 
 /// A read of other transactions' writes. Transactions are named by their turn in the commit order.
 struct Observed {
@@ -21,7 +21,7 @@ struct Execution<'e> {
     reads: Vec<Observed>,
 }
 
-pub fn hold(txns: &[Txn], objects: Objects, model: IsolationModel) -> bool {
+pub fn hold(txns: &[Txn], objects: Objects, model: Consistency) -> bool {
     let is_coherent = |txn: &Txn| match model {
         MonotonicAtomicView | CursorStability | MonotonicView | MonotonicSnapshotRead => true,
         AwditReadCommitted => sees_own_writes(txn, objects),
@@ -76,7 +76,7 @@ impl<'e> Execution<'e> {
         }
     }
 
-    fn satisfies(&self, model: IsolationModel) -> bool {
+    fn satisfies(&self, model: Consistency) -> bool {
         self.reads.iter().all(|read| {
             (0..self.order.len())
                 .all(|writer| !self.misses(read, writer) || !self.must_see(read, writer, model))
@@ -89,7 +89,7 @@ impl<'e> Execution<'e> {
             && read.writers.last() < Some(&writer)
     }
 
-    fn must_see(&self, read: &Observed, writer: usize, model: IsolationModel) -> bool {
+    fn must_see(&self, read: &Observed, writer: usize, model: Consistency) -> bool {
         let reader = read.txn;
         let is_stepwise = [
             MonotonicAtomicView,

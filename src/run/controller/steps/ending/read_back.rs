@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use workloads::Invocation;
 
-use super::Run;
+use super::Ending;
 use crate::notes::ending::ReadBack;
 use crate::run::clients::final_reads::FinalRead;
 use crate::run::phase::Phase;
@@ -19,33 +19,33 @@ const REST_LIMIT_MS: u64 = 20_000;
 /// Waits up to so many milliseconds for a condition, and returns whether it holds.
 pub(super) type Wait<'a> = &'a dyn Fn(u64, &dyn Fn() -> bool) -> bool;
 
-impl Run<'_> {
+impl Ending<'_> {
     /// Tries these reads until each is answered, or none has been for the recovery limit.
-    pub(super) fn read_back(&self, reads: &[Invocation], has_recovered: bool, wait: Wait<'_>) {
-        let (load, queue) = (&self.clients.load, &self.clients.final_reads);
+    pub fn read_back(&self, reads: &[Invocation], has_recovered: bool, wait: Wait<'_>) {
+        let (load, queue) = (&self.run.clients.load, &self.run.clients.final_reads);
         let absent = FinalRead::of_absent_key(load.workload, &load.keys)
-            .filter(|_| self.must_serve() && !reads.is_empty());
+            .filter(|_| self.run.must_serve() && !reads.is_empty());
         queue.add(
             absent
                 .iter()
                 .cloned()
                 .chain(reads.iter().cloned().map(FinalRead::anywhere)),
         );
-        self.signal.advance(Phase::FinalReads);
-        let two_attempts_ms = self.plan.workload.timeout_ms.saturating_mul(2);
-        let limit = self.recovery_limit().at_least(two_attempts_ms);
+        self.run.signal.advance(Phase::FinalReads);
+        let two_attempts_ms = self.run.plan.workload.timeout_ms.saturating_mul(2);
+        let limit = self.run.recovery_limit().at_least(two_attempts_ms);
         let keys = reads.len() as u64;
         // A cluster that has not recovered has had its time, and no wait teaches a client "not found".
         let is_unread = || queue.progress.lock().keys < keys;
         let patience_ms = || match (has_recovered, is_unread()) {
             (false, _) => two_attempts_ms,
             (true, false) => limit.ms,
-            (true, true) => self.patience_ms(limit),
+            (true, true) => self.health.patience_ms(limit),
         };
-        let total_ms = TOTAL_LIMIT_MS + 2 * ms(self.clock.elapsed());
+        let total_ms = TOTAL_LIMIT_MS + 2 * ms(self.run.clock.elapsed());
         let (begun, answers) = (Instant::now(), || queue.progress.lock().answers);
         let mut limit_ms = patience_ms();
-        let ((), stall) = self.watching(|watch| {
+        let ((), stall) = self.run.watching(|watch| {
             while !queue.are_over() && ms(begun.elapsed()) < total_ms.max(limit_ms) {
                 limit_ms = patience_ms();
                 let before = answers();
@@ -56,17 +56,24 @@ impl Run<'_> {
             }
         });
         queue.give_up();
-        let has_ended = wait(REST_LIMIT_MS, &|| self.clients.has_read());
+        let has_ended = wait(REST_LIMIT_MS, &|| self.run.clients.has_read());
         let progress = queue.progress.lock();
         if !has_ended {
-            self.note_skip("the final reads ran out of time, so some keys were not read");
-        } else if let Some(error) = self.clients.own_read_error.get().filter(|_| has_recovered) {
-            self.note_skip(&format!(
+            self.run
+                .note_skip("the final reads ran out of time, so some keys were not read");
+        } else if let Some(error) = self
+            .run
+            .clients
+            .own_read_error
+            .get()
+            .filter(|_| has_recovered)
+        {
+            self.run.note_skip(&format!(
                 "a node failed its final read, so its data may be lost: {error}"
             ));
         }
         // In most of Maelstrom's workloads, each client makes its own final reads instead.
-        if (self.must_serve() || keys > 0) && !self.is_broken() {
+        if (self.run.must_serve() || keys > 0) && !self.run.is_broken() {
             let absent_key_error =
                 absent
                     .filter(|_| progress.absent_key_value.is_none())
@@ -76,7 +83,7 @@ impl Run<'_> {
                             .commonest()
                             .unwrap_or_else(|| "no answer".to_owned())
                     });
-            self.note(ReadBack {
+            self.run.note(ReadBack {
                 keys,
                 unread: keys - progress.keys,
                 answers: progress.answers,

@@ -1,16 +1,93 @@
-//! A group of nodes during a run, and the monitors of its leaders.
+//! The cluster of a run: its groups of nodes, and the monitors of their leaders.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
-use basics::{Error, Result};
+use basics::{Context, Error, Result};
+use faults::Name;
+use workloads::clients::Node;
 
 use crate::plan::format::Plan;
 use crate::run::backends::Backend;
 use crate::run::clients::tally::Tally;
 use crate::run::monitors::leader::{Change, LeaderMonitor};
+use crate::run::monitors::logs::{Excuses, Keeper};
+use crate::run::monitors::starts::Starts;
 use crate::run::pace::Pace;
 use crate::run::phase::Signal;
 use crate::run::system::System;
+
+/// The nodes, and what is known of their processes.
+pub(super) struct Cluster<'a> {
+    pub backend: &'a dyn Backend,
+    /// Empty without a definition.
+    pub groups: &'a [Group<'a>],
+    /// The nodes that the clients talk to. Empty without a definition.
+    pub nodes: Arc<[Node]>,
+    pub logs: &'a Keeper,
+    /// The log ranges in which a fault explains failures.
+    pub excuses: &'a Excuses,
+    pub starts: &'a Starts,
+    /// How long it took to start. After faults in the first start, that is known only later.
+    pub start_took_ms: AtomicU64,
+}
+
+impl Cluster<'_> {
+    pub fn start_took_ms(&self) -> u64 {
+        self.start_took_ms.load(Ordering::Relaxed)
+    }
+
+    pub fn start_exited_nodes(&self, except: &[&str]) -> Result<()> {
+        let target = self.backend.target();
+        let nodes = target.nodes();
+        let mut nodes = nodes
+            .iter()
+            .map(Name::as_ref)
+            .filter(|node| !except.contains(node));
+        nodes.try_for_each(|node| {
+            let started = target.start(node).map(drop);
+            started.or_failed(format!("failed to start {node} again"))
+        })
+    }
+
+    /// Returns whether a node has refused its damaged files, as it may, or cannot start. No wait
+    /// brings it back.
+    pub fn has_given_up(&self, node: &str) -> bool {
+        let cannot_start = self.starts.given_up().contains(&node.into());
+        (cannot_start || self.excuses.is_damaged(node)) && self.backend.stays_down(node)
+    }
+
+    /// Returns whether more than its port shows that a ready node is at work: its probe, its role, or
+    /// the digest that it is asked for next.
+    pub fn is_probed(&self, node: &str) -> bool {
+        let has_it = |group: &&Group<'_>| group.system.names().iter().any(|name| **name == *node);
+        self.groups.iter().find(has_it).is_some_and(|group| {
+            let definition = &group.system.definition;
+            let mut roles = group.raft_groups.iter().filter(|_| group.roles().is_some());
+            definition.ready.ask.is_some()
+                || definition.replicas.is_some()
+                || roles.any(|roles| {
+                    roles.denies_leading(node) || roles.leader().is_some_and(|it| *it.node == *node)
+                })
+        })
+    }
+
+    /// Returns whether each group that must have a leader has one, or `None` if none must.
+    pub fn has_leader(&self) -> Option<bool> {
+        let led = (self.groups.iter()).filter(|it| it.roles().is_some_and(|it| !it.may_lack));
+        led.map(|it| it.leaders.leading() > 0).min()
+    }
+
+    pub fn main(&self) -> Option<&Group<'_>> {
+        self.groups.iter().find(|it| it.system.is_main)
+    }
+
+    /// Returns each node as its group and its index there.
+    pub fn places(&self) -> impl Iterator<Item = (&System, usize)> {
+        let systems = self.groups.iter().map(|it| it.system);
+        systems.flat_map(|system| (0..system.nodes_count()).map(move |at| (system, at)))
+    }
+}
 
 /// A group of nodes, with the monitor of its leader.
 pub(super) struct Group<'a> {

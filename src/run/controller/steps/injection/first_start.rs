@@ -10,7 +10,8 @@ use faults::injector::Injector;
 use faults::schedule::Schedule;
 use systems::definition::Moment;
 
-use super::{Group, Run, bug, setup, spawn};
+use super::super::{Group, bug, setup, spawn};
+use super::Injection;
 use crate::notes::Ordered;
 use crate::notes::setup::Unformed;
 use crate::plan::format::Plan;
@@ -24,32 +25,37 @@ use crate::store::RunFolder;
 /// The polling interval for a stop request, and for the end of the faults.
 const POLL: Duration = Duration::from_millis(10);
 
-impl Run<'_> {
+impl Injection<'_> {
     /// Starts the nodes under the faults of the first start, if there are any. Returns a note if the
     /// cluster does not form afterwards.
-    pub(super) fn disturb_first_start(&self, injector: &mut Injector) -> Result<Option<Unformed>> {
-        let (schedule, _) = self.plan.schedule.split_at_first_start();
-        let Some(Group { system, .. }) = self.main().filter(|_| !schedule.faults.is_empty()) else {
+    pub fn disturb_first_start(&self, injector: &mut Injector) -> Result<Option<Unformed>> {
+        let (schedule, _) = self.run.plan.schedule.split_at_first_start();
+        let Some(Group { system, .. }) = self
+            .run
+            .cluster
+            .main()
+            .filter(|_| !schedule.faults.is_empty())
+        else {
             return Ok(None);
         };
-        self.notifier.phase("starting the nodes under faults");
-        self.clock.start();
+        self.run.notifier.phase("starting the nodes under faults");
+        self.run.clock.start();
         thread::scope(|scope| {
             let follow = || self.follow(&schedule, Instant::now(), injector, &[], None);
             let nemesis = spawn(scope, "nemesis", follow)?;
             while !nemesis.is_finished() {
-                if self.is_asked_to_stop() {
-                    self.signal.advance(Phase::Heal);
+                if self.run.is_asked_to_stop() {
+                    self.run.signal.advance(Phase::Heal);
                 }
                 thread::sleep(POLL);
             }
             nemesis.join().map_err(|_| bug("the nemesis"))
         })?;
-        self.heal(injector)?;
-        let limit = self.readiness_limit();
-        let (why, stall) = self.watching(|_| -> Result<Option<String>> {
-            let unready = self.await_readiness(&[], &|| false)?;
-            let mut problems = self.places().zip(unready);
+        self.faults.heal(injector)?;
+        let limit = self.run.readiness_limit();
+        let (why, stall) = self.run.watching(|_| -> Result<Option<String>> {
+            let unready = self.health.await_readiness(&[], &|| false)?;
+            let mut problems = self.run.cluster.places().zip(unready);
             if let Some(why) = problems.find_map(|((system, at), problem)| {
                 Some(format!(
                     "{} does not serve: {}",
@@ -61,32 +67,36 @@ impl Run<'_> {
             }
             // A step may count on a fresh cluster, so its failure says nothing about the system.
             let bootstrap = || system.run_steps(Moment::Bootstrap);
-            (self.backend.control_entrance().run(bootstrap)?)
+            (self.run.cluster.backend.control_entrance().run(bootstrap)?)
                 .map_err(|why| why.within("after faults in the first start"))?;
-            let led =
-                setup::await_first_leaders(self.patience_ms(limit), self.groups, self.backend);
+            let led = setup::await_first_leaders(
+                self.health.patience_ms(limit),
+                self.run.cluster.groups,
+                self.run.cluster.backend,
+            );
             Ok(led.err().map(|why| why.message().to_owned()))
         });
         let Some(why) = why? else {
-            setup::require_methods(system, self.backend, self.folder)?;
-            self.logs.end_startup();
-            self.note_first_leaders();
+            setup::require_methods(system, self.run.cluster.backend, self.run.folder)?;
+            self.run.cluster.logs.end_startup();
+            self.run.note_first_leaders();
             return Ok(None);
         };
-        self.notifier
+        self.run
+            .notifier
             .phase("the cluster has not formed: trying a start without faults");
         let mut logs = Ordered::default();
-        for (system, at) in self.places() {
-            if let Some(lines) = logs::last_lines(system, self.folder, at) {
+        for (system, at) in self.run.cluster.places() {
+            if let Some(lines) = logs::last_lines(system, self.run.folder, at) {
                 logs.push(&system.place(at).name, lines);
             }
         }
-        let mut nodes = self.plan.system.nodes.iter();
+        let mut nodes = self.run.plan.system.nodes.iter();
         Ok(Some(Unformed {
             why,
             logs,
             stall,
-            has_exited: nodes.any(|node| self.backend.stays_down(node)),
+            has_exited: nodes.any(|node| self.run.cluster.backend.stays_down(node)),
             basis: limit.basis,
         }))
     }
@@ -96,12 +106,7 @@ impl Run<'_> {
 ///
 /// # Errors
 /// Fails as an ordinary run would. The set-up is then to blame, and not the faults.
-pub(super) fn control(
-    plan: &Plan,
-    folder: &RunFolder,
-    mode: Mode,
-    relaying: &Relaying,
-) -> Result<()> {
+pub fn control(plan: &Plan, folder: &RunFolder, mode: Mode, relaying: &Relaying) -> Result<()> {
     let plan = &Plan {
         schedule: Schedule::default(),
         images: None,

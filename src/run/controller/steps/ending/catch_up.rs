@@ -12,7 +12,7 @@ use histories::Value;
 use systems::definition::Replicas;
 use workloads::Invocation;
 
-use super::Run;
+use super::Ending;
 use super::read_back::Wait;
 use crate::run::clients::final_reads::{FinalRead, Sample};
 use crate::run::monitors::replicas::CATCH_UP_LIMIT_MS;
@@ -25,10 +25,10 @@ const AGREEMENT_MS: u64 = 1_000;
 const PAUSE_MS: u64 = 200;
 const ROUND_LIMIT_MS: u64 = 10_000;
 
-impl Run<'_> {
+impl Ending<'_> {
     /// Waits until the answers to these reads stand still. Returns `false` if they never do.
-    pub(super) fn await_current_reads(&self, reads: &[Invocation], wait: Wait<'_>) -> bool {
-        let load = &self.clients.load;
+    pub fn await_current_reads(&self, reads: &[Invocation], wait: Wait<'_>) -> bool {
+        let load = &self.run.clients.load;
         let is_pure = |read: &Invocation| load.workload.has_pure_reads() || read.is_read_only_txn();
         if !self.awaits_stale_replicas || !reads.first().is_some_and(is_pure) {
             return true;
@@ -37,17 +37,23 @@ impl Run<'_> {
         let (newest, retired) = reads.split_at(reads.len().min(2 * load.keys.slots() as usize));
         let spread = retired.iter().step_by(retired.len() / RETIRED_KEYS_MAX + 1);
         let watched = Vec::from_iter(newest.iter().chain(spread));
-        let limits_ms = self.groups.iter().map(|it| self.settle_limit(it.system).ms);
+        let limits_ms = self
+            .run
+            .cluster
+            .groups
+            .iter()
+            .map(|it| self.run.settle_limit(it.system).ms);
         let settle_ms = limits_ms.max().unwrap_or(Replicas::SETTLE_MS);
-        let (begun, back_off_ms) = (Instant::now(), self.back_off_ms());
-        self.notifier.phase(format!(
+        let (begun, back_off_ms) = (Instant::now(), self.faults.back_off_ms());
+        self.run.notifier.phase(format!(
             "waiting for the nodes to catch up, since stale reads are accepted: {} s, or less if \
              the client can ask each node",
             (back_off_ms + settle_ms).div_ceil(1_000)
         ));
-        let (is_still, _) = self.watching(|watch| {
+        let (is_still, _) = self.run.watching(|watch| {
             let (mut answers, mut changed_ms) = (Answers::default(), 0);
-            while !self.is_broken() && changed_ms < back_off_ms + settle_ms + CATCH_UP_LIMIT_MS {
+            while !self.run.is_broken() && changed_ms < back_off_ms + settle_ms + CATCH_UP_LIMIT_MS
+            {
                 let asked_ms = ms(begun.elapsed());
                 let until_ms = match answers.compare(self.sample(&watched, wait)) {
                     Round::Changed => {
@@ -69,9 +75,14 @@ impl Run<'_> {
 
     /// Makes each read through each node, and through any, since a client may be unable to choose.
     fn sample(&self, reads: &[&Invocation], wait: Wait<'_>) -> Vec<Sample> {
-        let queue = &self.clients.final_reads;
+        let queue = &self.run.clients.final_reads;
         for (number, read) in reads.iter().enumerate() {
-            let nodes = self.nodes.iter().map(|node| Some(node.name.clone()));
+            let nodes = self
+                .run
+                .cluster
+                .nodes
+                .iter()
+                .map(|node| Some(node.name.clone()));
             queue.add(
                 nodes
                     .chain([None])

@@ -1,0 +1,66 @@
+//! Converts what earlier releases have stored, as it is read. Elsewhere, a field that they lack only has a default.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::time::SystemTime;
+
+use checkers::Verdict;
+
+use crate::search::campaign::{Inherited, Problem, Status, Summary};
+use crate::search::signature::Signature;
+
+/// Drops the `combinations` that a plan's scenarios were to begin with. Its schedule has their faults.
+pub(crate) fn plan(text: &str) -> Cow<'_, str> {
+    let without = || {
+        let mut plan: toml::Table = text.contains("combinations").then(|| text.parse())?.ok()?;
+        let scenarios = plan.get_mut("faults")?.get_mut("scenarios")?;
+        scenarios.as_table_mut()?.remove("combinations")?;
+        Some(plan.to_string())
+    };
+    without().map_or(text.into(), Cow::Owned)
+}
+
+/// Completes a `campaign.json` that was last written at this time.
+pub(crate) fn campaign(summary: &mut Summary, written: SystemTime) {
+    // Without a version, it has neither cells nor signatures.
+    if summary.version == 0 {
+        let written = written.max(SystemTime::UNIX_EPOCH);
+        summary.began = humantime::format_rfc3339_nanos(written).to_string();
+        for run in &mut summary.runs {
+            run.cell = format!("{}/{}", run.system, run.workload);
+            run.signature = (run.verdict == Verdict::Invalid)
+                .then(|| Signature::unexplained(&run.system, &run.workload));
+        }
+        summary.conclude();
+    }
+    if summary.groups.is_empty() && summary.inherited.is_empty() {
+        summary.inherited = known_problems(summary);
+    }
+    // Only the failures may have the faults of their problems.
+    for Inherited { problem, .. } in &mut summary.inherited {
+        let own = (summary.failures.iter()).filter(|it| problem.signatures.contains(&it.signature));
+        let shared = own
+            .map(|it| it.faults.clone())
+            .reduce(|all, next| &all & &next);
+        if problem.faults.is_empty() {
+            problem.faults = shared.unwrap_or_default();
+        }
+    }
+}
+
+/// Returns the problems of a campaign that has inherited failures instead.
+fn known_problems(summary: &Summary) -> Vec<Inherited> {
+    let mut all: BTreeMap<_, Inherited> = BTreeMap::new();
+    for failure in summary.failures.iter().filter(|failure| failure.known) {
+        let (system, found) = (&failure.signature.system, failure.signature.fingerprint());
+        let Inherited { problem, .. } = all.entry((system, found.clone())).or_insert(Inherited {
+            problem: Problem::founded(&found, system, ""),
+            ..Inherited::default()
+        });
+        problem.status = Status::Known;
+        problem.signatures.insert(failure.signature.clone());
+        problem.see_on(&failure.since);
+        problem.see_on(&failure.last_seen);
+    }
+    all.into_values().collect()
+}
